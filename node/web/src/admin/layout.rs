@@ -17,7 +17,7 @@ use crate::components::layout;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::notes::moderation;
-use crate::i18n::{admin as msg, council, links};
+use crate::i18n::{admin as msg, common, links};
 use crate::page::{PageResult, Rejection, respond};
 
 /// The context for rendering an admin page: the layout, the user and the CSRF token.
@@ -136,14 +136,14 @@ impl AdminUi<'_> {
     /// item.
     pub(super) fn around(&self, title: &str, here: &str, main: &Markup) -> Markup {
         let tasks = [
-            ("/share", msg::OVERVIEW),
-            ("/share/dataset", msg::NEW),
+            ("/share", common::OVERVIEW),
+            ("/share/dataset", common::NEW_DATASET),
             ("/share/datasets", msg::OWN),
             ("/share/import", msg::IMPORT),
             ("/share/sources", msg::SOURCES),
             (super::links::PATH, links::LINKS),
             (super::notes::PATH, moderation::NAME),
-            ("/share/federation", council::GOVERN),
+            ("/share/federation", common::FEDERATION),
         ];
         let whole = html! {
             div.wide.share {

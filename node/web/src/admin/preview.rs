@@ -18,7 +18,7 @@ use super::{AdminUi, findings, review};
 use crate::components::external_link;
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
-use crate::i18n::{files, review as correct};
+use crate::i18n::{common, files, review as correct};
 
 /// Returns the page. `file` comes with the reason that publishing was refused, if it was, and with
 /// its specifications.
@@ -140,7 +140,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
                 }
             }
         }
-        (technical::folded(language, &html! { p { (msg::IRI.text(language)) ": " code.id { (resource.iri) } } }))
+        (technical::folded(language, &html! { p { (common::IDENTIFIER.text(language)) ": " code.id { (resource.iri) } } }))
     }
 }
 
@@ -195,18 +195,24 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         format!("{} – {}", end(&one.start), end(&one.end))
     };
     vec![
-        (msg::LICENCE, resource.license.iter().map(|raw| vocabulary::licence(raw).label).collect()),
-        (msg::PUBLISHER, publishers.collect()),
-        (msg::CONTACT, contacts.collect()),
-        (msg::THEMES, each(&resource.theme, vocabulary::theme)),
-        (msg::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
+        (
+            common::LICENCE,
+            resource.license.iter().map(|raw| vocabulary::licence(raw).label).collect(),
+        ),
+        (common::PUBLISHER, publishers.collect()),
+        (common::CONTACT, contacts.collect()),
+        (common::THEMES, each(&resource.theme, vocabulary::theme)),
+        (common::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
         (msg::ACCESS_SHORT, each(&resource.access_rights, vocabulary::access_right)),
         (msg::FREQUENCY_SHORT, each(&resource.accrual_periodicity, vocabulary::frequency)),
         (msg::ISSUED, day(&resource.issued)),
         (msg::MODIFIED, day(&resource.modified)),
-        (msg::PERIOD_SHORT, resource.temporal.iter().map(period).collect()),
-        (msg::PLACE, each(&resource.spatial, vocabulary::place)),
-        (msg::HIGH_VALUE_SHORT, each(&resource.hvd_category, vocabulary::high_value_category)),
+        (common::PERIOD, resource.temporal.iter().map(period).collect()),
+        (common::PLACE, each(&resource.spatial, vocabulary::place)),
+        (
+            common::HIGH_VALUE_DATASETS,
+            each(&resource.hvd_category, vocabulary::high_value_category),
+        ),
         (
             msg::LANGUAGES_SHORT,
             resource.language.iter().map(|raw| language_name(language, raw)).collect(),

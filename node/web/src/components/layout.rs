@@ -329,7 +329,7 @@ impl Masthead {
             ("/about", about::TITLE),
             ("/accessibility", about::ACCESSIBILITY),
             ("/privacy", about::PRIVACY),
-            ("/about#contact", about::CONTACT),
+            ("/about#contact", common::CONTACT),
             ("/about#api", about::API),
             ("/specifications", specification::TITLE),
             ("/federation", federation::MENU),

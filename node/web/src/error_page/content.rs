@@ -52,7 +52,7 @@ impl Failure {
                 @if !is_removed { p { (self.text(text.explanation)) } }
                 @if let Some(cause) = cause { (self.specifics(cause, withdrawn)) }
                 @if let Some(line) = self.error.problem.line {
-                    p { (self.text(msg::ON_LINE)) " " (line) "." }
+                    p { (self.text(common::ON_LINE)) " " (line) "." }
                 }
                 h2 { (self.text(msg::WHAT_TO_DO)) }
                 p { (self.text(text.next_step)) }

@@ -8,7 +8,6 @@ use dela_catalogue::language::{Words, words};
 pub(crate) const TITLE: Words = words("Om webbplatsen", "About this site");
 pub(crate) const ACCESSIBILITY: Words = words("Tillgänglighet", "Accessibility");
 pub(crate) const PRIVACY: Words = words("Integritet", "Privacy");
-pub(crate) const CONTACT: Words = words("Kontakt", "Contact");
 pub(crate) const API: Words = words("API", "API");
 pub(crate) const AGENCY_UNNAMED: Words =
     words("Organisationen bakom webbplatsen", "The agency behind this site");
@@ -44,7 +43,6 @@ pub(crate) const STATE: Words = words(
     "Se alla organisationer och hur aktuell webbplatsen är",
     "See all agencies and how up to date this site is",
 );
-pub(crate) const COPIES: Words = words("Kopior av filer", "Copies of files");
 pub(crate) const COPIES_LONG: Words = words(
     "Organisationer kan förvara kopior av varandras filer, så att en fil går att hämta även när \
      utgivarens server inte svarar. En kopia kontrolleras mot utgivarens signatur innan den \

@@ -12,9 +12,7 @@ pub(crate) mod form;
 
 pub(crate) const NAME: Words = words("Dela data", "Share data");
 pub(crate) const MENU: Words = words("Meny för Dela data", "Share data menu");
-pub(crate) const OVERVIEW: Words = words("Översikt", "Overview");
 pub(crate) const OWN: Words = words("Våra datamängder", "Our datasets");
-pub(crate) const NEW: Words = words("Ny datamängd", "New dataset");
 pub(crate) const IMPORT: Words = words("Läs in en katalog", "Import a catalogue");
 pub(crate) const SOURCES: Words = words("Källor", "Sources");
 pub(crate) const SIGN_OUT: Words = words("Logga ut", "Sign out");
@@ -41,7 +39,6 @@ pub(crate) const FOREIGN_TEXT: Words = words(
     "The form has expired or was not sent from this site. Nothing has changed. Reload the page and \
      try again.",
 );
-pub(crate) const TOO_LARGE: Words = words("Filen är för stor", "The file is too large");
 pub(crate) const TOO_LARGE_TEXT: Words = words(
     "Ingenting har ändrats. En fil får vara högst 64 MiB.",
     "Nothing has changed. The file must be 64 MiB or smaller.",
@@ -70,7 +67,6 @@ pub(crate) const SOURCES_TEXT: Words = words(
 // Own datasets
 
 pub(crate) const SEARCH_OWN: Words = words("Sök bland våra datamängder", "Search our datasets");
-pub(crate) const SEARCH: Words = words("Sök", "Search");
 pub(crate) const NOTHING_OWN: Words = words("Inga träffar.", "No results.");
 pub(crate) const NONE_OWN: Words = words(
     "Organisationen har inte publicerat något än.",
@@ -78,8 +74,6 @@ pub(crate) const NONE_OWN: Words = words(
 );
 pub(crate) const CHANGE: Words = words("Ändra", "Edit");
 pub(crate) const WITHDRAW: Words = words("Återkalla", "Withdraw");
-pub(crate) const NEXT_PAGE: Words = words("Nästa sida", "Next page");
-pub(crate) const CHANGED_AT: Words = words("Ändrad", "Updated");
 pub(crate) const FOUND: Words = words("Antal:", "Total:");
 pub(crate) const PUBLISHED: Words = words(
     "Publicerad. Det brukar ta några sekunder innan den syns hos andra i federationen.",
@@ -167,7 +161,6 @@ pub(crate) const IMPORT_LEAD: Words = words(
      that is missing from the new catalogue. Datasets that come from a source are always kept.",
 );
 pub(crate) const FROM_FILE: Words = words("Från en fil", "From a file");
-pub(crate) const FILE: Words = words("Fil", "File");
 pub(crate) const FILE_HINT: Words = words(
     "Ett kalkylblad med en datamängd per rad, eller en katalog som har exporterats från ett \
      annat system (DCAT eller CKAN). Högst 64 MiB.",
@@ -289,7 +282,6 @@ pub(crate) const GRACE_UNIT: Words =
 pub(crate) const RUN: Words = words("Läs nu", "Read now");
 pub(crate) const ACCEPT: Words =
     words("Ja, ta bort det som saknas i källan", "Yes, withdraw the missing entries");
-pub(crate) const SAVE: Words = words("Spara", "Save");
 pub(crate) const PAUSED: Words =
     words("Läs inte källan automatiskt", "Do not read the source automatically");
 pub(crate) const REMOVE: Words = words("Ta bort källan", "Remove the source");
@@ -314,7 +306,6 @@ pub(crate) const LAST_READ: Words = words("Senast läst", "Last read");
 pub(crate) const NEXT_READ: Words = words("Läses nästa gång", "Next read");
 pub(crate) const NEVER: Words = words("aldrig", "never");
 pub(crate) const BY_HAND: Words = words("inte automatiskt", "not automatically");
-pub(crate) const RECORDS: Words = words("Poster", "Records");
 pub(crate) const LAST_ERROR: Words =
     words("Senaste försöket misslyckades", "The last attempt failed");
 pub(crate) const MANAGE: Words = words("Hantera källorna", "Manage sources");
@@ -335,8 +326,6 @@ pub(crate) const TO_FIX: Words = words(
 );
 pub(crate) const TO_IMPROVE: Words = words("Kan bli bättre", "Suggested improvements");
 pub(crate) const SCORE: Words = words("Beskrivningens kvalitet", "Quality of the description");
-pub(crate) const OF: Words = words("av", "out of");
-pub(crate) const POINTS: Words = words("poäng", "points");
 pub(crate) const GAINS: Words = words("Det här ger mest", "What would improve it most");
 pub(crate) const OTHER_FORMAT: Words = words(
     "Dela också uppgifterna i ett öppet tabellformat, till exempel CSV.",

@@ -35,15 +35,12 @@ pub(crate) const RIVALS: Words = words(
 );
 pub(crate) const CHARTER: Words = words("Stadgan", "The charter");
 pub(crate) const PURPOSE: Words = words("Syfte", "Purpose");
-pub(crate) const NUMBER: Words = words("Version", "Version");
-pub(crate) const OF_DAY: Words = words("från", "from");
 pub(crate) const REVIEW: Words = words("Ses över senast", "Review due by");
 pub(crate) const ADMITS: Words = words("Krävs för att anta medlemmar", "Needed to admit members");
 pub(crate) const REVOKES: Words =
     words("Krävs för att stänga av eller utesluta", "Needed to suspend or expel");
 pub(crate) const AMENDS: Words =
     words("Krävs för att ändra stadgan", "Needed to change the charter");
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const OF_ONE_SEAT: Words = words("plats", "seat");
 pub(crate) const OF_SEATS: Words = words("platser", "seats");
 pub(crate) const READERS: Words = words("Får läsa", "Who can read");
@@ -55,11 +52,8 @@ pub(crate) const COUNCIL: Words = words("Rådet", "The council");
 pub(crate) const SIGNED: Words = words("har skrivit under", "has signed");
 pub(crate) const NOT_SIGNED: Words = words("har inte skrivit under", "has not signed");
 pub(crate) const MEMBERS: Words = words("Medlemmar", "Members");
-pub(crate) const AGENCY: Words = words("Organisation", "Agency");
 pub(crate) const IS: Words = words("Roll", "Role");
-pub(crate) const ORGANISATION_NUMBER: Words = words("Organisationsnummer", "Organisation number");
 pub(crate) const UNSOUND: Words = words("är inte giltigt", "is not valid");
-pub(crate) const DOMAIN: Words = words("Domän", "Domain");
 pub(crate) const DOMAIN_HOLDS: Words = words("bekräftad", "confirmed");
 pub(crate) const DOMAIN_FAILS: Words = words("inte bekräftad", "not confirmed");
 pub(crate) const MEMBER: Words = words("medlem", "member");
@@ -68,7 +62,6 @@ pub(crate) const REVOKED: Words = words("utesluten", "expelled");
 pub(crate) const RESIGNED: Words = words("utträdde", "left on");
 pub(crate) const SEAT: Words = words("plats i rådet", "seat on the council");
 pub(crate) const APPLICANTS: Words = words("Ansöker om medlemskap", "Applications for membership");
-pub(crate) const SINCE: Words = words("sedan", "since");
 pub(crate) const MOTIONS: Words = words("Förslag att rösta om", "Proposals to vote on");
 pub(crate) const NO_MOTIONS: Words =
     words("Inga förslag väntar på röster.", "No proposals are waiting for votes.");
@@ -101,7 +94,6 @@ pub(crate) const GOVERN_LINK: Words = words("Rösta eller föreslå", "Vote or p
 
 // The governance page
 
-pub(crate) const GOVERN: Words = words("Federationen", "The federation");
 pub(crate) const GOVERN_TASK: Words = words(
     "Bjud in andra organisationer, besvara ansökningar, rösta eller gå med i en annan federation.",
     "Invite other agencies, answer applications, vote or join another federation.",
@@ -158,7 +150,6 @@ pub(crate) const AMEND_TEXT: Words = words(
     "Both the current council and the new one must vote for the change. Decisions made before you \
      propose it stay in force.",
 );
-pub(crate) const FEDERATION_NAME: Words = words("Federationens namn", "Name of the federation");
 pub(crate) const SEATS: Words =
     words("Vilka ska ha en plats i rådet?", "Who should have a seat on the council?");
 pub(crate) const KEY: Words = words("Organisationens signeringsnyckel", "The agency's signing key");
@@ -425,7 +416,6 @@ pub(crate) const OWN_REACH_REMEDY: Words = words(
 
 // Joining
 
-pub(crate) const CONTINUE: Words = words("Fortsätt", "Continue");
 pub(crate) const NO_INVITATION: Words = words(
     "Texten innehåller ingen inbjudan. En inbjudan är en lång rad som börjar med ”dela:”.",
     "The text contains no invitation. An invitation is a long line that starts with ‘dela:’.",

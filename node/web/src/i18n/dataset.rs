@@ -2,10 +2,6 @@
 
 use dela_catalogue::language::{Words, words};
 
-/// The word between a publisher and the agency that publishes on its behalf.
-pub(crate) const THROUGH: Words = words("genom", "via");
-
-pub(crate) const UPDATED: Words = words("Ändrad", "Updated");
 pub(crate) const ISSUED: Words = words("Publicerad", "Published");
 pub(crate) const OVERDUE: Words = words("Uppdatering försenad sedan", "Update overdue since");
 pub(crate) const NO_DATE: Words = words("Datum saknas", "No date given");

@@ -444,7 +444,6 @@ pub(crate) const MUST_BE_ONE_OF: Words = words("måste vara något av:", "must b
 pub(crate) const MUST_BE_UP_TO: Words =
     words("måste vara ett tal från 1 till", "must be a number from 1 to");
 pub(crate) const LIMIT_IS: Words = words("Gränsen är", "The limit is");
-pub(crate) const ON_LINE: Words = words("Felet finns på rad", "The error is on line");
 
 pub(crate) const DATASET_WITHDRAWN: Words =
     words("Datamängden är återkallad", "This dataset has been withdrawn");

@@ -2,7 +2,6 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const TITLE: Words = words("Federationen", "The federation");
 pub(crate) const MENU: Words = words("Federation", "Federation");
 pub(crate) const LEDE: Words = words(
     "Här delar organisationer öppna data direkt med varandra, utan en central server. Varje \
@@ -12,7 +11,6 @@ pub(crate) const LEDE: Words = words(
      its own catalogue and keeps a copy of every catalogue on its own server. This page shows the \
      federation as this site sees it.",
 );
-pub(crate) const NAME: Words = words("Federationens namn", "Name of the federation");
 pub(crate) const RECORDS: Words = words("Signerade poster", "Signed records");
 pub(crate) const PEERS: Words = words("Anslutna servrar", "Connected servers");
 pub(crate) const PEERS_SAME: Words =
@@ -28,11 +26,7 @@ pub(crate) const NODES_KNOWN: Words = words("Kända servrar", "Known servers");
 pub(crate) const ALL: Words = words("Alla", "All");
 pub(crate) const MEMBERS: Words =
     words("Organisationer i federationen", "Agencies in the federation");
-pub(crate) const STATE: Words = words("Status", "Status");
-pub(crate) const CONFIRMED: Words = words("Senast bekräftad", "Last confirmed");
 pub(crate) const NEVER: Words = words("inte än", "not yet");
-pub(crate) const SHOW: Words = words("Visa", "Show");
-pub(crate) const SORT_BY: Words = words("Sortera efter", "Sort by");
 pub(crate) const NO_MEMBERS: Words =
     words("Ingen organisation har den statusen.", "No agency has that status.");
 
@@ -102,9 +96,7 @@ pub(crate) const ROOT_LABEL: Words = words("Indexets rot", "Index root");
 pub(crate) const ACTIVITY: Words = words("Senaste ändringarna", "Latest changes");
 pub(crate) const NO_ACTIVITY: Words = words("Inga ändringar än.", "No changes yet.");
 pub(crate) const CREATED: Words = words("Ny", "New");
-pub(crate) const CHANGED: Words = words("Ändrad", "Changed");
 pub(crate) const WITHDRAWN: Words = words("Återkallad", "Withdrawn");
-pub(crate) const UNTITLED: Words = words("Utan titel", "Untitled");
 pub(crate) const FOLLOW: Words =
     words("Följ ändringarna som flöde (Atom)", "Follow changes as a feed (Atom)");
 pub(crate) const AS_EVENTS: Words = words("som händelser (SSE)", "as events (SSE)");
@@ -134,8 +126,6 @@ pub(crate) const NOT_CONFIRMED: Words = words(
     "Webbplatsen har inte fått hela katalogen än.",
     "This site has not received the whole catalogue yet.",
 );
-pub(crate) const TODAY: Words = words("i dag", "today");
-pub(crate) const YESTERDAY: Words = words("i går", "yesterday");
 pub(crate) const LATELY: Words = words("De senaste 30 dagarna", "In the last 30 days");
 pub(crate) const LATELY_SINCE: Words = words("Sedan", "Since");
 pub(crate) const LATELY_NOTHING: Words = words("inga ändringar", "no changes");
@@ -147,7 +137,6 @@ pub(crate) const RECORDS_NEW: Words = words("nya poster", "new records");
 pub(crate) const RECORDS_CHANGED: Words = words("ändrade", "changed");
 pub(crate) const RECORDS_WITHDRAWN: Words = words("återkallade", "withdrawn");
 
-pub(crate) const CONTACT: Words = words("Kontakt", "Contact");
 pub(crate) const NO_CONTACT: Words = words(
     "Katalogen har ingen angiven kontakt. Se kontakten för varje datamängd.",
     "The catalogue has no contact details. Use the contact details for each dataset.",
@@ -183,9 +172,7 @@ pub(crate) const NODE_CLAIM: Words = words(
     "Each server declares which agency it belongs to.",
 );
 
-pub(crate) const CHECKERS: Words = words("Tekniska uppgifter", "Technical details");
 pub(crate) const POSITION: Words = words("Epok, löpnummer", "Epoch, sequence number");
-pub(crate) const BYTES: Words = words("Storlek i byte", "Size in bytes");
 pub(crate) const HEAD: Words =
     words("Senaste signerade version (huvud)", "Latest signed version (head)");
 pub(crate) const AS_DATA: Words =

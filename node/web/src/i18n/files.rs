@@ -3,20 +3,15 @@
 use dela_catalogue::language::{Words, words};
 
 pub(crate) const IN_SHORT: Words = words("Data i korthet", "The data at a glance");
-pub(crate) const ROW: Words = words("rad", "row");
-pub(crate) const ROWS: Words = words("rader", "rows");
 pub(crate) const FIRST_ROWS: Words = words("De första raderna i", "The first rows of");
 pub(crate) const SHOW_ALL: Words =
     words("Visa och filtrera alla rader", "Show and filter all rows");
-pub(crate) const DOWNLOAD: Words = words("Ladda ner", "Download");
 pub(crate) const SHARED: Words = words("Delad", "Shared");
 pub(crate) const EDITIONS: Words = words("Utgåvor och hänvisningar", "Editions and citations");
 pub(crate) const NEWEST: Words = words("Senaste utgåvan", "Newest edition");
 pub(crate) const EARLIER: Words = words("Tidigare utgåva", "Earlier edition");
 pub(crate) const CITE: Words = words("Hänvisa till utgåvan", "Cite this edition");
 pub(crate) const CHECKSUMS: Words = words("Kontrollsummor", "Checksums");
-pub(crate) const SHEETS: Words = words("Tabeller i filen", "Tables in the file");
-pub(crate) const COLUMN: Words = words("kolumn", "column");
 pub(crate) const COLUMNS: Words = words("Vad kolumnerna betyder", "What the columns mean");
 
 // The page of a table
@@ -29,16 +24,11 @@ pub(crate) const NO_ROWS_FOUND: Words = words(
 );
 pub(crate) const NEWEST_FIRST: Words =
     words("Visa de senaste raderna först", "Show the latest rows first");
-pub(crate) const FILTER: Words = words("Filtrera", "Filter");
-pub(crate) const CONTAINS: Words = words("innehåller", "contains");
-pub(crate) const FROM: Words = words("från", "from");
 pub(crate) const TO: Words = words("till", "to");
 pub(crate) const ANY: Words = words("Alla", "All");
-pub(crate) const SHOW: Words = words("Visa", "Show");
 pub(crate) const CLEAR: Words = words("Ta bort filtren", "Clear filters");
 pub(crate) const NO_ROWS: Words =
     words("Inga rader passar. Ta bort ett filter.", "No rows match. Try removing a filter.");
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const NEXT: Words = words("Nästa", "Next");
 pub(crate) const PREVIOUS: Words = words("Föregående", "Previous");
 pub(crate) const TAKE: Words = words("Ta med raderna", "Download these rows");
@@ -51,7 +41,6 @@ pub(crate) const TOO_LONG_FOR_EXCEL: Words = words(
     "An Excel sheet holds at most 1,048,575 rows, even when it opens a CSV file. Filter or group \
      the rows to get an Excel file.",
 );
-pub(crate) const SORT_BY: Words = words("Sortera efter", "Sort by");
 pub(crate) const NUMBER: Words = words("tal", "number");
 pub(crate) const DATE: Words = words("datum", "date");
 pub(crate) const TEXT: Words = words("text", "text");
@@ -61,7 +50,6 @@ pub(crate) const GEOMETRY: Words = words("plats", "location");
 
 // The admin pages
 
-pub(crate) const FILES: Words = words("Filer", "Files");
 pub(crate) const NO_FILES: Words = words(
     "Datamängden delar inga filer än. Beskrivningen säger var data finns.",
     "This dataset has no shared files yet. Its description says where to find the data.",
@@ -82,14 +70,12 @@ pub(crate) const FILE_HINT: Words = words(
      OpenDocument, JSON, Parquet, PC-Axis, GeoJSON and GeoPackage files and zipped shapefiles are \
      shown as tables. Other files are offered as downloads. A file can be up to 1 GiB.",
 );
-pub(crate) const TOO_LARGE: Words = words("Filen är för stor", "The file is too large");
 pub(crate) const TOO_LARGE_TEXT: Words = words(
     "Filen är större än 1 GiB, som är gränsen. Dela upp den i flera filer, till exempel en per år. \
      Du kan också lägga den på en webbserver och ange adressen i datamängden.",
     "The file is larger than the limit of 1 GiB. Split it into several files, for example one for \
      each year. You can also put it on a web server and add its URL to the dataset.",
 );
-pub(crate) const GO_ON: Words = words("Fortsätt", "Continue");
 pub(crate) const IS_SENT: Words =
     words("Filen skickas och läses", "Uploading and reading the file");
 pub(crate) const CHOOSE_OTHER: Words = words("Välj en annan fil", "Choose another file");

@@ -12,9 +12,7 @@ pub(crate) const NOTHING_MORE: Words = words("Inget mer", "Nothing else");
 pub(crate) const CALCULATE: Words = words("Beräkna", "Calculate");
 pub(crate) const OF_COLUMN: Words = words("Av kolumnen", "Of the column");
 pub(crate) const SUBMIT: Words = words("Gruppera", "Group");
-pub(crate) const ROWS_ONLY: Words = words("Antal rader", "Number of rows");
 pub(crate) const COUNT: Words = words("Antal värden", "Number of values");
-pub(crate) const SUM: Words = words("Summa", "Sum");
 pub(crate) const AVERAGE: Words = words("Medelvärde", "Average");
 pub(crate) const MINIMUM: Words = words("Minsta värde", "Minimum");
 pub(crate) const MAXIMUM: Words = words("Största värde", "Maximum");
@@ -25,7 +23,6 @@ pub(crate) const DAY: Words = words("dag", "day");
 
 // The result
 
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const IN: Words = words("i", "in");
 pub(crate) const ONE_GROUP: Words = words("grupp", "group");
 pub(crate) const GROUPS: Words = words("grupper", "groups");

@@ -10,13 +10,9 @@ pub(crate) const LEDE: Words = words(
      figures from the signed descriptions it holds.",
 );
 pub(crate) const VIEWS: Words = words("Vyer", "Views");
-pub(crate) const OVERVIEW: Words = words("Översikt", "Overview");
-pub(crate) const COMPARISON: Words = words("Organisationer", "Agencies");
 pub(crate) const QUALITY: Words = words("Kvalitet", "Quality");
 pub(crate) const KEY_FIGURES: Words = words("Nyckeltal", "Key figures");
 
-pub(crate) const DATASETS: Words = words("Datamängder", "Datasets");
-pub(crate) const AGENCIES: Words = words("Organisationer", "Agencies");
 pub(crate) const DISTRIBUTION_SMALL: Words = words("fil eller tjänst", "file or service");
 pub(crate) const DISTRIBUTIONS_SMALL: Words = words("filer och tjänster", "files and services");
 pub(crate) const DATA_SERVICES: Words = words("Datatjänster", "Data services");
@@ -28,12 +24,9 @@ pub(crate) const OPEN_LICENCE_LONG: Words = words(
 pub(crate) const MACHINE_READABLE: Words = words("Maskinläsbart", "Machine-readable");
 pub(crate) const MACHINE_READABLE_LONG: Words =
     words("i ett format som program kan läsa", "in a format that software can read");
-pub(crate) const HIGH_VALUE: Words = words("Värdefulla datamängder", "High-value datasets");
 pub(crate) const HIGH_VALUE_LONG: Words =
     words("enligt EU:s förordning 2023/138", "under EU regulation 2023/138");
 pub(crate) const POINTS: Words = words("Kvalitet på beskrivningar", "Quality of descriptions");
-pub(crate) const POINTS_UNIT: Words = words("poäng", "points");
-pub(crate) const OF: Words = words("av", "out of");
 
 pub(crate) const OVER_TIME: Words = words("Över tid", "Over time");
 pub(crate) const BEGINS: Words = words(
@@ -68,7 +61,6 @@ pub(crate) const CHART_OPEN: Words = words(
 );
 pub(crate) const CHART_READABLE: Words =
     words("Datamängder i maskinläsbart format", "Datasets in a machine-readable format");
-pub(crate) const CHART_HIGH_VALUE: Words = words("Värdefulla datamängder", "High-value datasets");
 pub(crate) const CHART_POINTS: Words =
     words("Kvalitet på beskrivningar, poäng av 405", "Quality of descriptions, points out of 405");
 pub(crate) const CREATED: Words = words("Nya", "New");
@@ -78,7 +70,6 @@ pub(crate) const WITHOUT_LICENCE: Words = words("Utan angiven licens", "No licen
 pub(crate) const AS_TABLE: Words =
     words("Visa siffrorna som tabell", "Show the figures as a table");
 pub(crate) const DATE: Words = words("Från och med", "From");
-pub(crate) const RECORDS: Words = words("Poster", "Records");
 pub(crate) const NOT_COUNTED: Words = words("inte räknat", "not counted");
 
 pub(crate) const YEARS: Words =
@@ -95,14 +86,8 @@ pub(crate) const CHART_YEARS: Words =
     words("Datamängder efter år för senaste ändring", "Datasets by year of last update");
 pub(crate) const YEAR: Words = words("År", "Year");
 
-pub(crate) const LICENCES: Words = words("Licenser", "Licences");
-pub(crate) const LICENCE: Words = words("Licens", "Licence");
 pub(crate) const FORMATS: Words = words("Format", "Formats");
-pub(crate) const FORMAT: Words = words("Format", "Format");
-pub(crate) const THEMES: Words = words("Ämnen", "Themes");
-pub(crate) const THEME: Words = words("Ämne", "Theme");
 pub(crate) const CATEGORY: Words = words("Kategori", "Category");
-pub(crate) const HIGH_VALUE_DATA: Words = words("Värdefulla datamängder", "High-value datasets");
 pub(crate) const NO_HIGH_VALUE: Words = words(
     "Inga värdefulla datamängder enligt EU:s förordning 2023/138 är angivna.",
     "No high-value datasets under EU regulation 2023/138 are listed.",
@@ -131,9 +116,7 @@ pub(crate) const WITH_DOWNLOAD: Words =
     words("Har en adress för nedladdning", "Have a download link");
 pub(crate) const REQUIREMENT: Words = words("Vad lagen kräver", "What the law requires");
 
-pub(crate) const AGENCY: Words = words("Organisation", "Agency");
 pub(crate) const LATELY: Words = words("Ändringar på 30 dagar", "Changes in 30 days");
-pub(crate) const SORTED_BY: Words = words("Sortera efter", "Sort by");
 pub(crate) const BY_DATASETS: Words = words("Flest datamängder", "Most datasets");
 pub(crate) const BY_NAME: Words = words("Namn", "Name");
 pub(crate) const BY_POINTS: Words = words("Högst poäng", "Highest score");

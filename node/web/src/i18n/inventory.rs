@@ -10,6 +10,5 @@ pub(crate) const LEAD: Words = words(
     "Fill in the template with one dataset per row, or edit your published datasets. Then import \
      the file here. Details that have no column are kept.",
 );
-pub(crate) const TEMPLATE: Words = words("Tom mall (Excel)", "Empty template (Excel)");
 pub(crate) const WORKBOOK: Words = words("Era datamängder (Excel)", "Your datasets (Excel)");
 pub(crate) const CSV: Words = words("Era datamängder (CSV)", "Your datasets (CSV)");

@@ -39,7 +39,6 @@ pub(crate) const MAIN_TABLE_ONLY: Words = words(
     "Filen har flera tabeller. Här kopplas huvudtabellen.",
     "The file has several tables. This page maps the main one.",
 );
-pub(crate) const COLUMNS: Words = words("Kolumner", "Columns");
 pub(crate) const ALL_MATCHED: Words = words(
     "Filen har specifikationens alla kolumner.",
     "The file has all the columns of the specification.",
@@ -60,9 +59,7 @@ pub(crate) const NO_COLUMN: Words = words("Finns inte i filen", "Not in the file
 pub(crate) const FREE_COLUMNS: Words = words("Lediga kolumner", "Unused columns");
 pub(crate) const TAKEN_COLUMNS: Words =
     words("Redan kopplade (flyttas hit)", "Already mapped (moves here)");
-pub(crate) const REQUIRED: Words = words("obligatorisk", "required");
 pub(crate) const KIND: Words = words("Typ:", "Type:");
-pub(crate) const ALLOWED: Words = words("Tillåtna värden:", "Allowed values:");
 pub(crate) const CHOSEN_TWICE: Words = words(
     "Samma kolumn valdes i två listor, så inget ändrades. Välj varje kolumn bara en gång.",
     "The same column was chosen in two lists, so nothing was changed. Choose each column only \
@@ -95,7 +92,6 @@ pub(crate) const CHECK_FAILED: Words = words(
     "The file could not be checked against the specification. You can still publish it.",
 );
 pub(crate) const MATCHED_COLUMNS: Words = words("Kopplade kolumner:", "Mapped columns:");
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const NOT_USABLE: Words = words(
     "För få kolumner är kopplade, så filen kommer inte med i den gemensamma tabellen.",
     "Too few columns are mapped, so the file is left out of the combined table.",
@@ -121,7 +117,6 @@ pub(crate) const ROW_NUMBERS: Words = words(
 );
 pub(crate) const CELL: Words = words("cell", "cell");
 pub(crate) const CELLS: Words = words("celler", "cells");
-pub(crate) const ROW: Words = words("Rad", "Row");
 pub(crate) const EMPTY_CELL: Words = words("tom", "empty");
 pub(crate) const PLACED: Words = words("Rader som visas på kartan:", "Rows shown on the map:");
 pub(crate) const CONVERTED: Words = words(

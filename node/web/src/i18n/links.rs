@@ -27,7 +27,6 @@ pub(crate) const OFF_TEXT: Words = words(
     "This moves the files that the node has fetched to the trash. Files you uploaded yourselves are kept.",
 );
 pub(crate) const ROOM: Words = words("Plats på disken", "Disk space");
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const FULL: Words = words(
     "Utrymmet för hämtade filer är slut. Be den som sköter servern att utöka det.",
     "There is no space left for fetched files. Ask whoever runs the server to increase it.",
@@ -36,9 +35,7 @@ pub(crate) const FULL_SETTING: Words =
     words("Höj inställningen `link_bytes`.", "Increase the `link_bytes` setting.");
 pub(crate) const LOOK: Words = words("Länkar att åtgärda", "Links that need attention");
 pub(crate) const ADDRESS: Words = words("Adress", "Web address");
-pub(crate) const DATASET: Words = words("Datamängd", "Dataset");
 pub(crate) const FOUND: Words = words("Resultat", "Result");
-pub(crate) const SINCE: Words = words("sedan", "since");
 pub(crate) const MORE: Words = words(
     "till visas inte här. Den som sköter servern kan ta fram hela listan.",
     "more are not shown. Whoever runs the server can list them all.",
@@ -78,7 +75,6 @@ pub(crate) const SUGGESTED: Words = words(
 pub(crate) const READ_HERE: Words =
     words("Organisationen läste den här adressen", "The agency fetched data from this link on");
 pub(crate) const READ: Words = words("Läst", "Fetched");
-pub(crate) const FROM: Words = words("från", "from");
 pub(crate) const SHOW_TABLE: Words = words("Visa tabellen", "Show the table");
 pub(crate) const PART: Words = words("En del av tabellen", "Part of the table");
 pub(crate) const WHOLE: Words = words("Hela finns på", "The full table is at");

@@ -22,8 +22,6 @@ pub(crate) const PAN_EAST: Words = words("Flytta österut", "Move east");
 pub(crate) const RESET: Words = words("Återställ kartan", "Reset the map");
 pub(crate) const SKIP: Words = words("Hoppa över kartans platser", "Skip the places on the map");
 pub(crate) const CLUSTER: Words = words("platser, zooma in", "places, zoom in");
-pub(crate) const ROW: Words = words("Rad", "Row");
-pub(crate) const ROWS: Words = words("rader", "rows");
 pub(crate) const PLACES: [Words; 2] = [words("plats", "place"), words("platser", "places")];
 
 // Rows that are not drawn

@@ -40,7 +40,6 @@ pub(crate) const ANSWERS_REQUEST: Words = words("Svarar på", "In reply to");
 pub(crate) const ONE_FOUND: Words = words("inlägg om det här", "note about this");
 pub(crate) const FOUND: Words = words("inlägg om det här", "notes about this");
 
-pub(crate) const THROUGH: Words = words("genom", "via");
 pub(crate) const ANSWER: Words = words("svar", "answer");
 pub(crate) const ANSWERS: Words = words("svar", "answers");
 pub(crate) const ALSO_WAITS: Words = words("väntar också", "also waiting");

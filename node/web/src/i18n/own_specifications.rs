@@ -56,10 +56,8 @@ pub(crate) const TITLE_HINT: Words = words(
     "Vad tabellen innehåller, till exempel Badplatser.",
     "What the table contains, such as Bathing places.",
 );
-pub(crate) const DESCRIPTION: Words = words("Beskrivning", "Description");
 pub(crate) const DESCRIPTION_HINT: Words =
     words("Berätta vad en rad står för.", "Explain what one row stands for.");
-pub(crate) const VERSION: Words = words("Version", "Version");
 pub(crate) const VERSION_HINT: Words = words("Till exempel 1.0.", "For example 1.0.");
 pub(crate) const ADDRESSES: Words = words("Webbadresser", "Web addresses");
 pub(crate) const ADDRESSES_HINT: Words = words(
@@ -68,7 +66,6 @@ pub(crate) const ADDRESSES_HINT: Words = words(
     "If the specification is already on the web: one address on each line. Datasets that name one \
      of the addresses follow it automatically.",
 );
-pub(crate) const COLUMNS: Words = words("Kolumner", "Columns");
 pub(crate) const HAS_COLUMNS: Words = words("Kolumner just nu:", "Columns at present:");
 pub(crate) const KEEPS_COLUMNS: Words = words(
     "De behålls om du inte väljer en tabell eller en schemafil.",
@@ -140,7 +137,6 @@ pub(crate) const POSITION: Words =
     words("Läget på kartan tas från:", "The position on the map comes from:");
 pub(crate) const ALIAS_COUNT: Words =
     words("Andra namn på kolumner och värden:", "Other names for columns and values:");
-pub(crate) const ALSO_CALLED: Words = words("Kan också heta:", "May also be called:");
 pub(crate) const REPLACES: Words = words("Ersätter", "Replaces");
 pub(crate) const REPLACES_TEXT: Words = words(
     "Allas filer jämförs med den nya versionen, och den gemensamma tabellen får dess kolumner.",
@@ -148,7 +144,6 @@ pub(crate) const REPLACES_TEXT: Words = words(
      columns.",
 );
 pub(crate) const SAME_COLUMNS: Words = words("Kolumnerna är desamma.", "The columns are the same.");
-pub(crate) const ADDED_COLUMNS: Words = words("Nya kolumner:", "New columns:");
 pub(crate) const REMOVED_COLUMNS: Words =
     words("Kolumner som försvinner:", "Columns that are removed:");
 pub(crate) const CHANGED_COLUMNS: Words = words("Ändrade kolumner:", "Changed columns:");

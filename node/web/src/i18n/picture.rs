@@ -2,7 +2,6 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const CHART: Words = words("Diagram", "Chart");
 pub(crate) const MAP: Words = words("Karta", "Map");
 
 // Titles, such as “Summa av Belopp per månad”
@@ -10,14 +9,12 @@ pub(crate) const MAP: Words = words("Karta", "Map");
 pub(crate) const SUM_OF: Words = words("Summa av", "Sum of");
 pub(crate) const MEAN_OF: Words = words("Medelvärdet av", "Mean of");
 pub(crate) const MEDIAN_OF: Words = words("Median av", "Median of");
-pub(crate) const NUMBER_OF_ROWS: Words = words("Antal rader", "Number of rows");
 pub(crate) const BY: Words = words("efter", "by");
 pub(crate) const BY_HOUR: Words = words("per timme", "by hour");
 pub(crate) const BY_DAY: Words = words("per dag", "by day");
 pub(crate) const BY_MONTH: Words = words("per månad", "by month");
 pub(crate) const BY_QUARTER: Words = words("per kvartal", "by quarter");
 pub(crate) const BY_YEAR: Words = words("per år", "by year");
-pub(crate) const AND: Words = words("och", "and");
 pub(crate) const OTHERS: Words = words("Övriga", "Others");
 pub(crate) const QUARTER: Words = words("K", "Q");
 
@@ -28,11 +25,8 @@ pub(crate) const SELECTION: Words = words("Urval:", "Selection:");
 pub(crate) const UNITS_DIFFER: Words = words("Enheterna är olika:", "The units differ:");
 pub(crate) const DATES_IN: Words = words("Första och sista", "First and last");
 pub(crate) const RESTS_ON: Words = words("Räknat på", "Based on");
-pub(crate) const ROW: Words = words("rad", "row");
-pub(crate) const ROWS: Words = words("rader", "rows");
 pub(crate) const LARGEST: Words = words("Visar de största:", "Showing the largest");
 pub(crate) const LINES_SHOWN: Words = words("Linjer som visas:", "Lines shown:");
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const TOTALS_LEFT_OUT: Words = words("Utelämnade totaler:", "Totals left out:");
 pub(crate) const EARLIER_STEPS: Words =
     words("Tidigare tidpunkter som inte visas:", "Earlier periods not shown:");
@@ -55,7 +49,6 @@ pub(crate) const LATEST_LISTED: Words =
 
 // Filters in captions
 
-pub(crate) const CONTAINS: Words = words("innehåller", "contains");
 pub(crate) const LACKS: Words = words("innehåller inte", "does not contain");
 pub(crate) const STARTS_WITH: Words = words("börjar med", "starts with");
 pub(crate) const ENDS_WITH: Words = words("slutar med", "ends with");
@@ -90,6 +83,4 @@ pub(crate) const WHAT_FITS: Words = words("det som passar", "automatic");
 pub(crate) const SUM: Words = words("summa", "sum");
 pub(crate) const MEAN: Words = words("medelvärde", "mean");
 pub(crate) const MEDIAN: Words = words("median", "median");
-pub(crate) const LINES: Words = words("En linje för varje", "One line for each");
-pub(crate) const NO_LINES: Words = words("Ingen uppdelning", "No breakdown");
 pub(crate) const DRAW: Words = words("Rita", "Update chart");

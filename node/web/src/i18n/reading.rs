@@ -53,7 +53,6 @@ pub(crate) const NO_CHANGES: Words = words(
     "inga ändrade rader i de kolumner som båda utgåvorna har",
     "no rows changed in the columns that both editions have",
 );
-pub(crate) const COLUMNS_ADDED: Words = words("Nya kolumner:", "New columns:");
 pub(crate) const COLUMNS_REMOVED: Words = words("Borttagna kolumner:", "Removed columns:");
 pub(crate) const MATCHED_BY: Words = words("Raderna känns igen på:", "Rows are matched by:");
 pub(crate) const MATCHED_WHOLE: Words = words(
@@ -66,7 +65,6 @@ pub(crate) const PARTIAL: Words = words(
 );
 pub(crate) const CHANGED_ROWS: Words = words("Rader som skiljer sig", "Rows that differ");
 pub(crate) const CHANGE: Words = words("Ändring", "Change");
-pub(crate) const IS_CHANGED: Words = words("Ändrad", "Changed");
 pub(crate) const IS_ADDED: Words = words("Tillagd", "Added");
 pub(crate) const IS_REMOVED: Words = words("Borttagen", "Removed");
 pub(crate) const BEFORE: Words = words("förut", "before");

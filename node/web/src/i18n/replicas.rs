@@ -5,12 +5,8 @@ use dela_catalogue::language::{Words, words};
 // The dataset page
 
 pub(crate) const KEPT_BY: Words = words("Finns hos", "Kept by");
-pub(crate) const AT_LEAST: Words = words("minst", "at least");
 pub(crate) const OTHER_AGENCY: Words = words("annan organisation", "other agency");
-pub(crate) const OTHER_AGENCIES: Words = words("andra organisationer", "other agencies");
 pub(crate) const CHECKED: Words = words("kontrollerat", "checked");
-pub(crate) const TODAY: Words = words("i dag", "today");
-pub(crate) const YESTERDAY: Words = words("i går", "yesterday");
 pub(crate) const NOT_CHECKED: Words = words(
     "Kopior hos andra organisationer är inte kontrollerade än.",
     "Copies at other agencies have not been checked yet.",
@@ -35,7 +31,6 @@ pub(crate) const MORE: Words = words("till", "more");
 
 // The admin pages
 
-pub(crate) const NAME: Words = words("Kopior av filer", "Copies of files");
 pub(crate) const TEXT: Words = words(
     "Se om andra förvarar era filer, vilka som har raderat borttagna filer, och vad ni förvarar åt \
      andra.",
@@ -105,16 +100,12 @@ pub(crate) const ONLY_PINS: Words = words(
 );
 pub(crate) const DISK_FULL: Words =
     words("Disken är för full för fler kopior.", "The disk is too full for more copies.");
-pub(crate) const FILES: Words = words("Filer", "Files");
 pub(crate) const SPACE: Words = words("Använt utrymme", "Space used");
 pub(crate) const TO_FETCH: Words = words("Att hämta", "To fetch");
 pub(crate) const LEAVING: Words = words("Väntar på att andra tar över", "Waiting for handover");
-pub(crate) const NEXT: Words = words("Nästa sida", "Next page");
 
 pub(crate) const RULES: Words = words("Vad noden förvarar", "Pins and exclusions");
 pub(crate) const NO_RULES: Words = words("Det finns inga regler.", "There are no rules.");
-pub(crate) const AGENCY: Words = words("Organisation", "Agency");
-pub(crate) const DATASET: Words = words("Datamängd", "Dataset");
 pub(crate) const PIN: Words = words("Förvara alltid", "Pin");
 pub(crate) const PIN_TEXT: Words = words(
     "Noden hämtar alla filer, så långt utrymmet räcker. Andra noder kan se valet.",

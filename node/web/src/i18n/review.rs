@@ -48,7 +48,6 @@ pub(crate) const READ_ALL: Words = words("Läs alla rader", "Read all rows");
 pub(crate) const ALL_ROWS: Words = words("Alla rader", "All rows");
 pub(crate) const ONLY_FILLED: Words =
     words("Bara rader med värde i:", "Only rows with a value in:");
-pub(crate) const TABLES: Words = words("Tabeller i filen", "Tables in the file");
 pub(crate) const ROW_NUMBER: Words = words("Nr", "No.");
 pub(crate) const BACK_TO_REVIEW: Words = words("Tillbaka till granskningen", "Back to the review");
 pub(crate) const ROWS_UNREADABLE: Words = words(
@@ -148,7 +147,6 @@ pub(crate) const LAYOUT_HINT: Words = words(
     "Correct this first: a change here resets the columns and the chart.",
 );
 pub(crate) const FILE_BEGINS: Words = words("Så här börjar filen", "The beginning of the file");
-pub(crate) const ROW: Words = words("Rad", "Row");
 pub(crate) const HEADER_ROW: Words =
     words("På vilken rad står kolumnernas namn?", "Which row has the column names?");
 pub(crate) const NO_HEADER: Words = words("Kolumnerna har inga namn", "The columns have no names");
@@ -172,7 +170,6 @@ pub(crate) const FOOTER_HINT: Words = words(
 pub(crate) const LAST_ROW: Words =
     words("Tabellens sista rad är nu:", "The table's last row is now:");
 
-pub(crate) const COLUMNS: Words = words("Kolumner", "Columns");
 pub(crate) const MORE_COLUMNS: Words = words("Fler kolumner", "More columns");
 pub(crate) const EXAMPLES: Words = words("Exempel:", "Examples:");
 pub(crate) const NAME: Words = words("Namn", "Name");
@@ -242,7 +239,6 @@ pub(crate) const UNKNOWN_TOTAL: Words = words(
     "The value that you typed is not in the column, so it was not marked as a total.",
 );
 
-pub(crate) const CHART: Words = words("Diagram", "Chart");
 pub(crate) const ALONG: Words = words("Vad ska jämföras?", "What is compared?");
 pub(crate) const ALONG_HINT: Words = words(
     "Tid ger en linje, annat ger staplar.",
@@ -254,11 +250,8 @@ pub(crate) const OPERATION: Words =
     words("Hur ska talen räknas?", "How are the numbers calculated?");
 pub(crate) const EACH: Words =
     words("Inte alls: visa dem som de står", "Not at all: show them as written");
-pub(crate) const SUM: Words = words("Summa", "Sum");
 pub(crate) const MEAN: Words = words("Medelvärde", "Mean");
 pub(crate) const MEDIAN: Words = words("Median", "Median");
-pub(crate) const LINES: Words = words("En linje för varje", "One line for each");
-pub(crate) const ONE_LINE: Words = words("Ingen uppdelning", "No breakdown");
 pub(crate) const ONLY: Words = words("Visa bara ett värde av", "Show only one value of");
 pub(crate) const ONLY_IF_NEEDED: Words = words("Bara om det behövs", "Only if necessary");
 pub(crate) const DRAW: Words = words("Rita diagrammet", "Draw the chart");

@@ -48,7 +48,6 @@ pub(crate) const NAME_HINT: Words = words(
     "Visas på webbplatsen och vid era datamängder, till exempel Havsviks kommun.",
     "Shown on the site and with your datasets, for example Havsviks kommun.",
 );
-pub(crate) const NUMBER: Words = words("Organisationsnummer", "Organisation number");
 pub(crate) const NUMBER_HINT: Words = words(
     "Tio siffror. Sveriges dataportal använder det.",
     "Ten digits. Sweden's data portal uses it.",
@@ -63,7 +62,6 @@ pub(crate) const LOGO_HINT: Words = words(
 );
 pub(crate) const PRESENT_LOGO: Words = words("Nuvarande logotyp", "Current logo");
 pub(crate) const REMOVE_LOGO: Words = words("Ta bort logotypen", "Remove the logo");
-pub(crate) const MORE: Words = words("Fler uppgifter", "More details");
 pub(crate) const KIND: Words = words("Typ av organisation", "Type of organisation");
 pub(crate) const KIND_HINT: Words = words(
     "Anges som utgivarens typ i nya datamängder.",
@@ -76,7 +74,6 @@ pub(crate) const CONTACT_HINT: Words = words(
     "Adressen till en sida där besökare kan kontakta er.",
     "The address of a page where visitors can contact you.",
 );
-pub(crate) const DOMAIN: Words = words("Domän", "Domain");
 pub(crate) const DOMAIN_HINT: Words = words(
     "Till exempel havsvik.example. Rådet kan kontrollera den när ni ansöker till en federation.",
     "For example havsvik.example. The council can check it when you apply to a federation.",
@@ -85,7 +82,6 @@ pub(crate) const FIXED: Words = words(
     "Går inte att ändra här. Den som sköter servern har angett inställningen",
     "This cannot be changed here. Whoever runs the server has given the setting",
 );
-pub(crate) const SAVE: Words = words("Spara", "Save");
 pub(crate) const SAVED: Words =
     words("Organisationens uppgifter är sparade.", "The agency's details have been saved.");
 pub(crate) const DELAYED: Words = words(

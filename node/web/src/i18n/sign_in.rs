@@ -78,7 +78,6 @@ pub(crate) const LINK_USER: Words = words("(engångslänk)", "(one-time link)");
 pub(crate) const SIGN_ON: Words =
     words("Logga in med ditt jobbkonto", "Sign in with your work account");
 pub(crate) const SIGNED_IN: Words = words("Du är inloggad", "You are signed in");
-pub(crate) const CONTINUE: Words = words("Fortsätt", "Continue");
 pub(crate) const STILL_SIGNED_ON: Words = words(
     "Ett jobbkonto är fortfarande inloggat i webbläsaren, om du använde det. Stäng webbläsaren \
      om du delar datorn med andra.",

@@ -42,11 +42,7 @@ pub(crate) const PAGES: Words =
 pub(crate) const ROWS: Words = words("Rader", "Rows");
 pub(crate) const COMPARE: Words = words("Jämför", "Compare");
 pub(crate) const COVERAGE: Words = words("Deltagare", "Coverage");
-pub(crate) const COLUMNS: Words = words("Kolumner", "Columns");
-pub(crate) const FROM: Words = words("från", "from");
-pub(crate) const AND: Words = words("och", "and");
 pub(crate) const MORE: Words = words("till", "more");
-pub(crate) const PUBLISHER: Words = words("Utgivare", "Publisher");
 pub(crate) const MUNICIPALITY: Words = words("Kommun", "Municipality");
 pub(crate) const PUBLISHERS: Words = words("utgivare", "publishers");
 pub(crate) const MUNICIPALITIES: Words = words("kommuner", "municipalities");
@@ -69,10 +65,6 @@ pub(crate) const DOWNLOAD_RESULT: Words = words("Ladda ner resultatet:", "Downlo
 // Rows
 
 pub(crate) const SOURCE: Words = words("Källa", "Source");
-pub(crate) const ROW: Words = words("rad", "row");
-pub(crate) const AGENCY: Words = words("Organisation", "Agency");
-pub(crate) const DATASET: Words = words("Datamängd", "Dataset");
-pub(crate) const FILE: Words = words("Fil", "File");
 pub(crate) const YES: Words = words("ja", "yes");
 pub(crate) const NO: Words = words("nej", "no");
 pub(crate) const ROW_IN_FILE: Words = words("Rad i filen", "Row in the file");
@@ -133,7 +125,6 @@ pub(crate) fn deviation(code: &str) -> Words {
 
 pub(crate) const PER: Words = words("per", "by");
 pub(crate) const MEASURE: Words = words("Jämför efter", "Compare by");
-pub(crate) const SHOW: Words = words("Visa", "Show");
 pub(crate) const CHOOSE_BAR: Words =
     words("Välj ett namn för att se raderna.", "Select a name to see its rows.");
 pub(crate) const BY_NAME: Words = words("Sortera efter namn", "Sort by name");
@@ -194,8 +185,6 @@ pub(crate) const ABSENT_MUNICIPALITIES: Words =
     words("Kommuner som inte är med", "Municipalities that are not included");
 pub(crate) const ALL_MUNICIPALITIES: Words =
     words("Alla Sveriges kommuner är med.", "All Swedish municipalities are included.");
-pub(crate) const OF: Words = words("av", "of");
-pub(crate) const LICENCES: Words = words("Licenser", "Licences");
 pub(crate) const LICENCES_TEXT: Words = words(
     "Varje rad har samma licens som sin datamängd.",
     "Each row has the licence of its dataset.",
@@ -244,10 +233,7 @@ pub(crate) const WITHOUT_POSITION: Words = words("utan läge", "without a positi
 
 // Columns, and how to join
 
-pub(crate) const REQUIRED: Words = words("obligatorisk", "required");
 pub(crate) const KEY: Words = words("nyckel", "key");
-pub(crate) const ALLOWED: Words = words("Tillåtna värden:", "Allowed values:");
-pub(crate) const ALIASES: Words = words("Kan också heta:", "May also be called:");
 pub(crate) const JOIN: Words = words("Så går ni med", "How to join");
 pub(crate) const JOIN_FILE: Words = words(
     "Fyll i mallen, eller använd en fil som ni redan har. Kolumnerna får stå i valfri ordning.",
@@ -271,7 +257,6 @@ pub(crate) const JOIN_CATALOGUE: Words = words(
 );
 pub(crate) const OTHER_ADDRESSES: Words =
     words("De här adresserna fungerar också:", "These addresses also work:");
-pub(crate) const TEMPLATE: Words = words("Tom mall (Excel)", "Empty template (Excel)");
 pub(crate) const SCHEMA: Words = words("Kolumnerna som JSON", "The columns as JSON");
 pub(crate) const FOR_PROGRAMS: Words = words("För program", "For programs");
 pub(crate) const API_TEXT: Words = words(

@@ -4,10 +4,8 @@ use dela_catalogue::language::{Words, words};
 
 pub(crate) const SKIP_TO_RESULTS: Words = words("Hoppa till träffarna", "Skip to results");
 
-pub(crate) const OPEN_DATA: Words = words("Öppna data", "Open data");
 pub(crate) const OPEN_DATA_FROM: Words = words("Öppna data från", "Open data from");
 pub(crate) const AND_ONE_OTHER: Words = words("och en annan organisation", "and one other agency");
-pub(crate) const OTHER_AGENCIES: Words = words("andra organisationer", "other agencies");
 pub(crate) const LEDE: Words = words(
     "Sök, läs och ladda ner uppgifter direkt från källan.",
     "Search, view and download data straight from the source.",
@@ -28,7 +26,6 @@ pub(crate) const COMBINED_TABLES: Words = words("gemensamma tabeller", "combined
 
 pub(crate) const RECENT_TABLES: Words = words("Nyligen delade tabeller", "Recently shared tables");
 pub(crate) const FIRST_ROWS: Words = words("De första raderna", "The first rows");
-pub(crate) const OF: Words = words("av", "of");
 pub(crate) const COLUMNS: Words = words("kolumner", "columns");
 pub(crate) const WHOLE_TABLE: Words = words("Visa hela tabellen", "Show the whole table");
 pub(crate) const ALL_TABLES: Words =
@@ -38,22 +35,18 @@ pub(crate) const SEARCH_AMONG: Words = words("Sök bland", "Search");
 pub(crate) const THERE_IS: Words = words("Här finns", "There is");
 pub(crate) const DATASET: Words = words("datamängd", "dataset");
 pub(crate) const DATASETS: Words = words("datamängder", "datasets");
-pub(crate) const FROM: Words = words("från", "from");
 pub(crate) const AGENCIES: Words = words("organisationer", "agencies");
 pub(crate) const AT_SOURCE: Words = words("direkt från källan", "straight from the source");
 pub(crate) const PLACEHOLDER: Words = words("Vad letar du efter?", "What are you looking for?");
 pub(crate) const ONLY_OWN: Words = words("Bara data från", "Only data from");
 pub(crate) const EVERYTHING: Words = words("Bläddra bland allt", "Browse everything");
 
-pub(crate) const THEMES: Words = words("Ämnen", "Themes");
 pub(crate) const NEWS: Words = words("Nytt senaste veckan", "New in the last week");
 pub(crate) const LATEST: Words = words("Senast uppdaterat", "Last updated");
 pub(crate) const CHANGED: Words = words("har uppdaterat", "has updated");
 pub(crate) const NEW_EDITION: Words =
     words("har publicerat en ny utgåva av", "has published a new edition of");
 pub(crate) const AND_CHANGED: Words = words("och uppdaterat", "and updated");
-pub(crate) const AT_LEAST: Words = words("minst", "at least");
-pub(crate) const AND_OTHERS: Words = words("och", "and");
 pub(crate) const OTHER: Words = words("till", "more");
 pub(crate) const NEWS_NOTE: Words = words(
     "Datumen är de som organisationerna själva anger.",

@@ -22,7 +22,6 @@ pub(crate) const NOTHING: Words = words(
 );
 pub(crate) const CHART: Words = words("Användningar per månad", "Usage by month");
 pub(crate) const MONTH: Words = words("Månad", "Month");
-pub(crate) const DATASET: Words = words("Datamängd", "Dataset");
 pub(crate) const OPENED: Words = words("Öppnade sidor", "Page views");
 pub(crate) const FILES: Words = words("Hämtade filer", "File downloads");
 pub(crate) const TABLES: Words = words("Använda tabeller", "Tables used");

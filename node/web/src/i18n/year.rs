@@ -3,7 +3,6 @@
 use dela_catalogue::language::{Words, words};
 
 pub(crate) const TITLE: Words = words("Vårt år", "Our year");
-pub(crate) const OPEN_DATA: Words = words("Öppna data", "Open data");
 pub(crate) const LINK: Words = words("Vårt år på en sida", "Our year on one page");
 pub(crate) const PRINT: Words = words("Skriv ut eller spara som PDF", "Print or save as PDF");
 pub(crate) const HINT: Words = words(

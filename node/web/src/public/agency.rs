@@ -87,8 +87,8 @@ pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Markup 
 /// Formats a date in words: today, yesterday, 26 November 2026.
 pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
     match today.number().saturating_sub(day.number()) {
-        0 => msg::TODAY.text(language).to_owned(),
-        1 => msg::YESTERDAY.text(language).to_owned(),
+        0 => common::TODAY.text(language).to_owned(),
+        1 => common::YESTERDAY.text(language).to_owned(),
         _ => day.long(language),
     }
 }
@@ -220,8 +220,8 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
             h2 { (frame.text(msg::AT_A_GLANCE)) }
             p {
                 (frame.text(insight::QUALITY)) ": "
-                strong { (points) } " " (frame.text(insight::OF)) " " (report.points_max) " "
-                (frame.text(insight::POINTS_UNIT)) " – " (rating)
+                strong { (points) } " " (frame.text(common::OUT_OF)) " " (report.points_max) " "
+                (frame.text(common::POINTS)) " – " (rating)
             }
             p {
                 meter min="0" max=(report.points_max) value=(report.points)
@@ -231,8 +231,8 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
             div.halves {
                 @if !licences.is_empty() {
                     div {
-                        h3 { (frame.text(insight::LICENCES)) }
-                        (values(frame, insight::LICENCE, &licences, report.datasets, |key| {
+                        h3 { (frame.text(common::LICENCES)) }
+                        (values(frame, common::LICENCE, &licences, report.datasets, |key| {
                             Some(found(frame, Some(id), "licence", key))
                         }))
                     }
@@ -240,7 +240,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
                 @if !formats.is_empty() {
                     div {
                         h3 { (frame.text(insight::FORMATS)) }
-                        (values(frame, insight::FORMAT, &formats, report.datasets, |key| {
+                        (values(frame, common::FORMAT, &formats, report.datasets, |key| {
                             Some(found(frame, Some(id), "format", key))
                         }))
                     }
@@ -318,7 +318,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ma
         profile.contact_point.iter().filter(has_values).take(CONTACTS_SHOWN).collect();
     html! {
         section {
-            h2 { (frame.text(msg::CONTACT)) }
+            h2 { (frame.text(common::CONTACT)) }
             @if contacts.is_empty() { p.quiet { (frame.text(msg::NO_CONTACT)) } }
             @for contact in contacts {
                 div.contact { (super::dataset::contact(contact)) }
@@ -385,7 +385,7 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
 fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
     html! {
         details.checkers {
-            summary { (frame.text(msg::CHECKERS)) }
+            summary { (frame.text(common::TECHNICAL)) }
             dl {
                 dt { (frame.text(common::AGENCY_ID)) }
                 dd { code.id { (id) } }
@@ -398,7 +398,7 @@ fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
                 dt { (frame.text(msg::POSITION)) }
                 dd { (agency.position.epoch) ", " (frame.language.number(agency.position.seq)) }
                 (frame.fact(common::RECORDS, frame.language.number(agency.records)))
-                (frame.fact(msg::BYTES, frame.language.number(agency.bytes)))
+                (frame.fact(common::SIZE_IN_BYTES, frame.language.number(agency.bytes)))
                 dt { (frame.text(msg::AS_DATA)) }
                 dd {
                     @for (label, format) in

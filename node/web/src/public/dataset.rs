@@ -107,7 +107,7 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     let publisher = names.and_then(|names| frame.language.choose_text(names));
     html! {
         @if let Some((name, lang)) = publisher {
-            span lang=[lang] { (name) } ", " (frame.text(msg::THROUGH)) " "
+            span lang=[lang] { (name) } ", " (frame.text(common::PASSED_ON_BY)) " "
         }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
@@ -138,7 +138,7 @@ fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
 pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
     html! {
         @if vocabulary::moment(changed).is_some() {
-            (frame.text(msg::UPDATED)) " " (date(changed))
+            (frame.text(common::UPDATED)) " " (date(changed))
         } @else {
             (frame.text(msg::NO_DATE))
         }
@@ -220,7 +220,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
         section {
             h2 { (frame.text(common::ABOUT)) }
             dl {
-                (frame.fact(common::PUBLISHER, sender(frame, view)))
+                (frame.fact(common::AGENCY, sender(frame, view)))
                 (frame.fact(common::LICENCE, terms(frame, &licences)))
                 dt { (frame.text(common::CONTACT)) }
                 dd {

@@ -33,7 +33,7 @@ pub(crate) struct FederationView {
 
 /// Returns the page of the federation.
 pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
-    let title = frame.text(msg::TITLE);
+    let title = frame.text(common::FEDERATION);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
@@ -66,12 +66,12 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
                 p { a href=(frame.path("/insight")) { (frame.text(insight::TITLE)) } }
             }
             details.checkers {
-                summary { (frame.text(msg::CHECKERS)) }
+                summary { (frame.text(common::TECHNICAL)) }
                 h2 { (frame.text(msg::ROOT)) }
                 p { (frame.text(msg::ROOT_LONG)) }
                 p { (frame.text(msg::ROOT_LABEL)) ": " code.id { (shown.report.root) } }
                 p.quiet {
-                    (frame.text(msg::NAME)) ": " (shown.report.federation.name) " · "
+                    (frame.text(common::FEDERATION_NAME)) ": " (shown.report.federation.name) " · "
                     a href="/api/v1/federation" { (frame.text(insight::AS_JSON)) }
                 }
             }
@@ -91,8 +91,8 @@ fn key_figures(frame: &Frame, report: &FederationReport) -> Markup {
     html! {
         section aria-label=(frame.text(insight::KEY_FIGURES)) {
             dl.figures {
-                (figure(frame.text(insight::AGENCIES), &number(report.agencies), &html! {}))
-                (figure(frame.text(insight::DATASETS), &number(report.datasets), &html! {}))
+                (figure(frame.text(common::AGENCIES), &number(report.agencies), &html! {}))
+                (figure(frame.text(common::DATASETS), &number(report.datasets), &html! {}))
                 (figure(frame.text(msg::RECORDS), &number(report.records), &html! {}))
                 (figure(frame.text(msg::PEERS), &number(report.peers), &peers))
             }
@@ -155,7 +155,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     };
     let counts = counts(&shown.report.states);
     html! {
-        nav.options aria-label=(frame.text(msg::SHOW)) {
+        nav.options aria-label=(frame.text(common::SHOW)) {
             a href=(address(frame, None, sort, None))
                 aria-current=[request.state.is_empty().then_some("true")] {
                 (frame.text(msg::ALL)) " " (frame.language.number(shown.report.agencies))
@@ -207,10 +207,10 @@ fn member_table(
     now: Timestamp,
 ) -> Markup {
     let columns = [
-        (AgencySort::Name, insight::AGENCY, "ascending", ""),
-        (AgencySort::State, msg::STATE, "other", ""),
-        (AgencySort::Datasets, insight::DATASETS, "descending", "number"),
-        (AgencySort::Confirmed, msg::CONFIRMED, "descending", "later"),
+        (AgencySort::Name, common::AGENCY, "ascending", ""),
+        (AgencySort::State, common::STATE, "other", ""),
+        (AgencySort::Datasets, common::DATASETS, "descending", "number"),
+        (AgencySort::Confirmed, common::CONFIRMED, "descending", "later"),
     ];
     html! {
         div.scroll {
@@ -222,7 +222,7 @@ fn member_table(
                             th scope="col" class=[Some(class).filter(|class| !class.is_empty())]
                                 aria-sort=[is_current.then_some(order)] {
                                 a href=(address(frame, state, sort_key(sort), None))
-                                    title=(frame.text(msg::SORT_BY)) { (frame.text(name)) }
+                                    title=(frame.text(common::SORT_LABEL)) { (frame.text(name)) }
                                 @if is_current { span aria-hidden="true" { " ▾" } }
                             }
                         }
@@ -291,10 +291,10 @@ fn event_item(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
     let (sign, label) = match (event.event, event.created) {
         (EventKind::Withdrawn, _) => ("−", msg::WITHDRAWN),
         (EventKind::Published, true) => ("+", msg::CREATED),
-        (EventKind::Published, false) => ("±", msg::CHANGED),
+        (EventKind::Published, false) => ("±", common::CHANGED),
     };
     let title = [&event.title, &event.iri].into_iter().find(|text| !text.is_empty());
-    let title = title.map_or(frame.text(msg::UNTITLED), String::as_str);
+    let title = title.map_or(frame.text(common::UNTITLED), String::as_str);
     html! {
         li data-event=(event.number) {
             span.tag { span aria-hidden="true" { (sign) " " } (frame.text(label)) } " "

@@ -266,7 +266,7 @@ fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
 
 fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
     html! {
-        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(msg::THROUGH)) " " }
+        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(common::PASSED_ON_BY)) " " }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
 }

@@ -17,9 +17,8 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::components::text::with_code;
-use crate::i18n::insight::{
-    CHART_POINTS, DOWNLOAD_CSV, HIGH_VALUE_DATA, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE,
-};
+use crate::i18n::common;
+use crate::i18n::insight::{CHART_POINTS, DOWNLOAD_CSV, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE};
 use crate::i18n::language::{Language, Localised as _};
 
 /// How many of the most valuable improvements are listed.
@@ -171,7 +170,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
         (pick("kan laddas ner", "can be downloaded"), report.with_download),
     ];
     html! {
-        h2 { (frame.text(HIGH_VALUE_DATA)) }
+        h2 { (frame.text(common::HIGH_VALUE_DATASETS)) }
         @if report.datasets == 0 {
             p { (frame.text(NO_HIGH_VALUE)) }
         } @else {

@@ -19,7 +19,7 @@ use super::{notes, start};
 use crate::components::layout::Frame;
 use crate::components::text::one_line;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, files, notes as msg, search};
+use crate::i18n::{common, notes as msg, search};
 
 /// How much of a description a hit shows.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -438,7 +438,7 @@ fn show(
                     span.tag.keyword { mark { (keyword) } }
                 }
                 @for column in matching(hit.columns.iter().map(String::as_str), highlighter) {
-                    span.tag.keyword { (frame.text(files::COLUMN)) " " mark { (column) } }
+                    span.tag.keyword { (frame.text(common::COLUMN)) " " mark { (column) } }
                 }
                 @if !hit.columns.is_empty() { span.tag { strong { (frame.text(common::HAS_TABLE)) } } }
                 @for format in hit.formats.iter().take(FORMATS_SHOWN) { span.tag { (format) } }

@@ -80,11 +80,11 @@ fn heading(frame: &Frame, front: &StartPage) -> String {
         (true, _) => {
             format!(
                 "{name} {} {count} {}",
-                frame.text(msg::AND_OTHERS),
-                frame.text(msg::OTHER_AGENCIES)
+                frame.text(common::AND),
+                frame.text(common::OTHER_AGENCIES)
             )
         }
-        (false, 1) => frame.text(msg::OPEN_DATA).to_owned(),
+        (false, 1) => frame.text(common::OPEN_DATA).to_owned(),
         (false, _) => format!("{from} {count} {}", frame.text(msg::AGENCIES)),
     }
 }
@@ -142,7 +142,7 @@ fn description(frame: &Frame, front: &StartPage) -> String {
     let from = match front.agencies {
         0 | 1 => String::new(),
         many => {
-            let (from, agencies) = (text(msg::FROM), text(msg::AGENCIES));
+            let (from, agencies) = (text(common::FROM), text(msg::AGENCIES));
             format!(" {from} {} {agencies}", frame.language.number(many))
         }
     };
@@ -192,7 +192,7 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
     html! {
         @if !themes.is_empty() {
             section {
-                h2 { (frame.text(msg::THEMES)) }
+                h2 { (frame.text(common::THEMES)) }
                 ul.themes {
                     @for (label, theme) in themes {
                         li {
@@ -235,9 +235,9 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
             (frame.text(if is_edition { msg::NEW_EDITION } else { msg::CHANGED })) " "
             (frame.dataset_link(news.latest, &news.title))
             @if others > 0 {
-                " " (frame.text(if is_edition { msg::AND_CHANGED } else { msg::AND_OTHERS })) " "
+                " " (frame.text(if is_edition { msg::AND_CHANGED } else { common::AND })) " "
                 a href=(of_agency(frame, &news.agency.to_string())) {
-                    @if is_cut { (frame.text(msg::AT_LEAST)) " " }
+                    @if is_cut { (frame.text(common::AT_LEAST)) " " }
                     (frame.language.number(others)) " " (frame.text(msg::OTHER))
                 }
             }

@@ -10,8 +10,8 @@ use dela_tables::{
 
 use super::caption::Caption;
 use crate::components::aggregate::{self, plain_number};
+use crate::i18n::common;
 use crate::i18n::language::Language;
-use crate::i18n::picture::AND;
 use crate::i18n::reading::EMPTY;
 use crate::public::table::cut;
 use crate::public::table::sheet::TableView;
@@ -122,7 +122,8 @@ fn bars(sheet: &TableView, groups: &Table, keys: &[&Field], measure: &Field) -> 
     let mut series = ChartSeries::default();
     series.values = bars.iter().map(|(_, value)| Some(*value)).collect();
     let mut chart = Chart::default();
-    chart.along = cut(&names.collect::<Vec<_>>().join(&format!(" {} ", AND.text(language))));
+    chart.along =
+        cut(&names.collect::<Vec<_>>().join(&format!(" {} ", common::AND.text(language))));
     chart.unit = measure.column().unit().map(cut);
     chart.operation = Operation::Each;
     chart.labels = bars.iter().map(|(row, _)| label(*row)).collect();

@@ -2,7 +2,6 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const TECHNICAL: Words = words("Tekniska uppgifter", "Technical details");
 pub(crate) const ASK_IT: Words = words(
     "Det här behöver IT-avdelningen eller den som sköter servern se över. Skicka de tekniska \
      uppgifterna till dem.",
@@ -15,7 +14,6 @@ pub(crate) const NOT_A_CATALOGUE: Words = words(
     "The content is damaged, or is not a catalogue in a known format. Export the catalogue \
      again, or send the technical details to whoever maintains it.",
 );
-pub(crate) const AT_LINE: Words = words("Felet finns på rad", "The error is on line");
 pub(crate) const SOURCE_FAILED: Words = words(
     "Skicka de tekniska uppgifterna till den som sköter servern om felet kvarstår.",
     "If the problem continues, send the technical details to whoever runs the server.",
@@ -34,8 +32,6 @@ pub(crate) const MORE_CELLS: Words = words(
     "Filen har fler fel, som visas när de här är rättade.",
     "The file has more errors, which are shown once these are corrected.",
 );
-pub(crate) const ROW: Words = words("Rad", "Row");
-pub(crate) const COLUMN: Words = words("kolumn", "column");
 pub(crate) const CELL_ERROR: Words = words(
     "Värdet går inte att använda. Jämför med anvisningarna i mallen.",
     "The value cannot be used. Compare it with the instructions in the template.",

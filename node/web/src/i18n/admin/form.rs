@@ -4,7 +4,6 @@ use dela_catalogue::language::{Words, words};
 
 // The page
 
-pub(crate) const NEW_TITLE: Words = words("Ny datamängd", "New dataset");
 pub(crate) const EDIT_TITLE: Words = words("Ändra datamängden", "Edit the dataset");
 pub(crate) const LEAD: Words = words(
     "Fyll i det du vet. Fält som är märkta med * måste fyllas i. Ingenting publiceras förrän du \
@@ -53,7 +52,6 @@ pub(crate) const ISSUER_EDIT_HINT: Words = words(
 );
 pub(crate) const MORE: Words =
     words("Webbsida, standard, språk och EU-regler", "Web page, standard, language and EU rules");
-pub(crate) const FURTHER: Words = words("Fler uppgifter", "More details");
 pub(crate) const ATTACHED: Words = words("Fil:", "File:");
 pub(crate) const THE_FILE: Words = words("Den bifogade filen", "The attached file");
 pub(crate) const SHOW_FILE: Words = words("Visa filens innehåll", "Show the contents of the file");
@@ -79,7 +77,6 @@ pub(crate) const TITLE_HINT: Words = words(
     "Ange vad uppgifterna gäller, till exempel Luftkvalitet i Sjövik.",
     "Say what the data is about, for example Air quality in Sjövik.",
 );
-pub(crate) const DESCRIPTION: Words = words("Beskrivning", "Description");
 pub(crate) const DESCRIPTION_SV: Words = words("Beskrivning på svenska", "Description in Swedish");
 pub(crate) const DESCRIPTION_EN: Words = words("Beskrivning på engelska", "Description in English");
 pub(crate) const DESCRIPTION_HINT: Words = words(
@@ -88,19 +85,16 @@ pub(crate) const DESCRIPTION_HINT: Words = words(
     "What does the data contain, how was it collected, and what can it be used for? A few \
      sentences are enough.",
 );
-pub(crate) const KEYWORDS: Words = words("Nyckelord", "Keywords");
 pub(crate) const KEYWORDS_SV: Words = words("Nyckelord på svenska", "Keywords in Swedish");
 pub(crate) const KEYWORDS_EN: Words = words("Nyckelord på engelska", "Keywords in English");
 pub(crate) const KEYWORDS_HINT: Words = words(
     "Ord som någon skulle söka på. Skriv ett per rad, eller med komma emellan.",
     "Words that people would search for. Write one per line, or put commas between them.",
 );
-pub(crate) const THEMES: Words = words("Ämnen", "Themes");
 pub(crate) const THEMES_HINT: Words = words(
     "Välj ett eller några. De hjälper den som bläddrar.",
     "Select one or more. Themes help people browse.",
 );
-pub(crate) const LICENCE: Words = words("Licens", "Licence");
 pub(crate) const LICENCE_HINT: Words = words(
     "Licensen säger vad andra får göra. Utan licens vet ingen om de får använda data.",
     "The licence says what others are allowed to do. Without one, nobody knows whether they can \
@@ -198,7 +192,6 @@ pub(crate) const CONTACTS: Words = words("Kontakter", "Contacts");
 pub(crate) const CONTACT_EMAIL: Words = words("E-post", "Email");
 pub(crate) const CONTACT_TELEPHONE: Words = words("Telefon", "Phone");
 pub(crate) const PUBLISHER_NAME: Words = words("Organisationens namn", "Name of your agency");
-pub(crate) const PUBLISHER_NUMBER: Words = words("Organisationsnummer", "Organisation number");
 pub(crate) const PUBLISHER_NUMBER_HINT: Words = words(
     "Tio siffror. Den nationella portalen känner igen er på numret.",
     "This has 10 digits. The national portal uses it to identify your agency.",
@@ -247,7 +240,6 @@ pub(crate) const DOWNLOAD_URL_HINT: Words = words(
     "Om det är en fil som kan laddas ner. Får vara samma adress.",
     "Only for files that can be downloaded. This can be the same as the web address.",
 );
-pub(crate) const FORMAT: Words = words("Format", "Format");
 pub(crate) const D_TITLE_SV: Words = words("Namn på svenska", "Name in Swedish");
 pub(crate) const D_TITLE_EN: Words = words("Namn på engelska", "Name in English");
 pub(crate) const D_DESCRIPTION: Words =
@@ -326,19 +318,12 @@ pub(crate) const PREVIEW_LEAD: Words =
     words("Ingenting är publicerat än.", "Nothing has been published yet.");
 pub(crate) const PUBLISH: Words = words("Publicera", "Publish");
 pub(crate) const CHANGE: Words = words("Tillbaka och ändra", "Go back and edit");
-pub(crate) const IRI: Words = words("Identifierare", "Identifier");
-pub(crate) const PUBLISHER: Words = words("Utgivare", "Publisher");
 pub(crate) const CREATOR: Words = words("Producent", "Creator");
 pub(crate) const RIGHTS: Words = words("Rättigheter", "Rights");
-pub(crate) const BYTE_SIZE: Words = words("Storlek i byte", "Size in bytes");
 pub(crate) const MORE_DISTRIBUTIONS: Words =
     words("Fler filer och tjänster", "More files and services");
-pub(crate) const CONTACT: Words = words("Kontakt", "Contact");
-pub(crate) const PLACE: Words = words("Område", "Area");
 pub(crate) const NO_DISTRIBUTIONS: Words =
     words("Inga filer eller tjänster är angivna.", "No files or services are listed.");
 pub(crate) const ACCESS_SHORT: Words = words("Åtkomst", "Access");
 pub(crate) const FREQUENCY_SHORT: Words = words("Uppdateras", "Update frequency");
-pub(crate) const PERIOD_SHORT: Words = words("Tidsperiod", "Time period");
-pub(crate) const HIGH_VALUE_SHORT: Words = words("Värdefulla datamängder", "High-value datasets");
 pub(crate) const LANGUAGES_SHORT: Words = words("Språk", "Language");

@@ -31,7 +31,7 @@ use super::{changes, date, holders, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map, visualisation};
-use crate::i18n::links::{FROM, READ};
+use crate::i18n::links::READ;
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;
 use crate::i18n::{common, files as msg};
@@ -276,7 +276,7 @@ fn shared(
                 span.quiet {
                     (frame.text(if origin.is_some() { READ } else { msg::SHARED })) " "
                     (date(&edition.issued_at.to_string()))
-                    @if let Some(origin) = origin { " " (frame.text(FROM)) " " (external_link::address(&origin.address)) }
+                    @if let Some(origin) = origin { " " (frame.text(common::FROM)) " " (external_link::address(&origin.address)) }
                 }
             }
             div.buttons {
@@ -286,7 +286,7 @@ fn shared(
                     }
                 }
                 a.button.second[!edition.tables.is_empty()] href=(address) download=(file.name) {
-                    (frame.text(msg::DOWNLOAD)) span.hidden { ": " (file.name) }
+                    (frame.text(common::DOWNLOAD)) span.hidden { ": " (file.name) }
                 }
             }
             (news(frame, view, file, schema))
@@ -316,7 +316,7 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
     html! {
         @if edition.tables.len() > 1 {
             details {
-                summary { (frame.text(msg::SHEETS)) " (" (edition.tables.len()) ")" }
+                summary { (frame.text(common::SHEETS)) " (" (edition.tables.len()) ")" }
                 ul {
                     @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
                         li {
@@ -334,7 +334,7 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
 
 /// Formats a number of rows with its noun.
 pub(crate) fn rows(frame: &Frame, count: u64) -> String {
-    frame.counted(count, [msg::ROW, msg::ROWS])
+    frame.counted(count, [common::ROW, common::ROWS])
 }
 
 /// Returns the label of a column type.
@@ -397,7 +397,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
                 dd { (cited) }
                 dd {
                     a href=(format!("{address}?edition={}", edition.file)) {
-                        (frame.text(msg::DOWNLOAD)) span.hidden { " " (day) }
+                        (frame.text(common::DOWNLOAD)) span.hidden { " " (day) }
                     }
                     @if has_table && number + 1 < file.editions.len() {
                         " · " a href=(changes::address(frame, view, &file.name, edition.file)) {

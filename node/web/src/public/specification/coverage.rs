@@ -15,7 +15,6 @@ use maud::{Markup, html};
 
 use super::{Layout, Tab, and_more, deviating_filter, lead, publishers, rows_link};
 use crate::components::layout::Frame;
-use crate::i18n::dataset::THROUGH;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{common, specification as msg};
 use crate::public::dataset::files::rows;
@@ -159,7 +158,7 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Mar
             small {
                 @if let Some((title, lang)) = title { span lang=[lang] { (cut(title)) } }
                 @if participant.agency_name != participant.publisher {
-                    ", " (frame.text(THROUGH)) " " (cut(&participant.agency_name))
+                    ", " (frame.text(common::PASSED_ON_BY)) " " (cut(&participant.agency_name))
                 }
             }
         }
@@ -241,7 +240,7 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
             details.remarks #municipalities {
                 summary {
                     (frame.text(msg::ABSENT_MUNICIPALITIES)) " (" (absent.len()) " "
-                    (frame.text(msg::OF)) " " (municipalities::all().len()) ")"
+                    (frame.text(common::OF)) " " (municipalities::all().len()) ")"
                 }
                 dl lang="sv" {
                     @for county in municipalities::counties() {
@@ -276,7 +275,7 @@ fn licences(frame: &Frame, source: &CombinedTable) -> Markup {
     }
     html! {
         section #licences {
-            h2 { (frame.text(msg::LICENCES)) }
+            h2 { (frame.text(common::LICENCES)) }
             p { (frame.text(msg::LICENCES_TEXT)) }
             dl {
                 @for (key, publishers) in holders.iter().take(NAMED_MAX) {

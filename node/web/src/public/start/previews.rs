@@ -185,7 +185,7 @@ fn first_rows(
             caption {
                 (frame.text(msg::FIRST_ROWS))
                 @if columns.len() < outline.columns.len() {
-                    ", " (columns.len()) " " (frame.text(msg::OF)) " " (outline.columns.len()) " "
+                    ", " (columns.len()) " " (frame.text(common::OF)) " " (outline.columns.len()) " "
                     (frame.text(msg::COLUMNS))
                 }
             }

@@ -12,8 +12,8 @@ use super::{Files, View, heading, percent, tabs};
 use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
-use crate::i18n::insight as msg;
 use crate::i18n::language::Localised as _;
+use crate::i18n::{common, insight as msg};
 use crate::public::federation::paging;
 use crate::public::quality::decimal;
 
@@ -31,9 +31,9 @@ pub(crate) fn agency_comparison(
             p.lede { (frame.text(msg::COMPARISON_NOTE)) }
             (tabs(frame, View::Comparison, None))
             (sorts(frame, sort))
-            div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::COMPARISON)) {
+            div.scroll tabindex="0" role="region" aria-label=(frame.text(common::AGENCIES)) {
                 table {
-                    (headings(frame, once(Plain(msg::AGENCY)).chain(COLUMNS.map(Number))))
+                    (headings(frame, once(Plain(common::AGENCY)).chain(COLUMNS.map(Number))))
                     tbody { @for one in &list.agencies { (agency_row(frame, one)) } }
                 }
             }
@@ -52,10 +52,10 @@ pub(crate) fn agency_comparison(
 
 /// The columns of the table of agencies, beside their names.
 const COLUMNS: [Words; 6] = [
-    msg::DATASETS,
+    common::DATASETS,
     msg::OPEN_LICENCE,
     msg::MACHINE_READABLE,
-    msg::HIGH_VALUE,
+    common::HIGH_VALUE_DATASETS,
     msg::POINTS,
     msg::LATELY,
 ];
@@ -93,8 +93,8 @@ fn sorts(frame: &Frame, current: InsightSort) -> Markup {
         InsightSort::Changes => msg::BY_CHANGES,
     };
     html! {
-        nav.options aria-label=(frame.text(msg::SORTED_BY)) {
-            span { (frame.text(msg::SORTED_BY)) ":" }
+        nav.options aria-label=(frame.text(common::SORT_LABEL)) {
+            span { (frame.text(common::SORT_LABEL)) ":" }
             @for (key, sort) in INSIGHT_SORTS {
                 a href=(frame.url("/insight/agencies", [("sort", key)]))
                     aria-current=[(sort == current).then_some("true")] { (frame.text(name(sort))) }

@@ -129,11 +129,11 @@ pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<Strin
     });
     html! {
         details.filters {
-            summary { (frame.text(msg::FILTER)) }
+            summary { (frame.text(common::FILTERS)) }
             form method="get" action=(format!("{}#result", sheet.path())) {
                 (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
                 div.columns { @for fieldset in &fieldsets { (fieldset) } }
-                p.buttons { button.button type="submit" { (frame.text(msg::SHOW)) } }
+                p.buttons { button.button type="submit" { (frame.text(common::SHOW)) } }
             }
         }
     }
@@ -159,7 +159,7 @@ fn fieldset(
         markup
     };
     let controls = if is_range(field) {
-        html! { (input("greater", msg::FROM)) (input("less", msg::TO)) }
+        html! { (input("greater", common::FROM)) (input("less", msg::TO)) }
     } else if let Some(choices) = choices {
         let name = equal_to(field);
         let chosen = choices.iter().find(|choice| *choice == sheet.given(&name));
@@ -174,7 +174,7 @@ fn fieldset(
             }
         }
     } else {
-        input("contains", msg::CONTAINS)
+        input("contains", common::CONTAINS)
     };
     html! {
         fieldset.range[is_range(field)] {
