@@ -4,7 +4,7 @@
 //! Invariant: the downloads and the code examples give the result that the page shows, whole.
 
 pub(crate) mod cells;
-pub(crate) mod columns;
+pub(crate) mod column_chooser;
 pub(crate) mod combined;
 pub(crate) mod downloads;
 pub(crate) mod filters;
@@ -111,7 +111,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
     html! {
         (filters::search(frame, sheet))
         (filters::form(frame, sheet, &contents.choices))
-        @if let Ok(listing) = &contents.listing { (columns::form(frame, sheet, listing)) }
+        @if let Ok(listing) = &contents.listing { (column_chooser::form(frame, sheet, listing)) }
         (grouping::form(frame, sheet))
         div #result {
             (filters::active(frame, sheet))
@@ -182,7 +182,7 @@ fn result(
                 @let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs());
                 (visualisation::of_rows(frame, &sheet.table, picture, &sheet.chart, &action, &kept))
             }
-            (columns::shown(frame, sheet, listing))
+            (column_chooser::shown(frame, sheet, listing))
             (cells::table(frame, sheet, listing))
             (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
         }

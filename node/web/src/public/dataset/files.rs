@@ -187,7 +187,7 @@ impl Glance<'_> {
         html! {
             div.first-rows { (shown.with_caption(&outline.title).show()) }
             @if columns.len() < outline.columns.len() {
-                p.quiet.rests { (table::columns::count(frame, columns.len(), outline.columns.len())) }
+                p.quiet.rests { (table::column_chooser::count(frame, columns.len(), outline.columns.len())) }
             }
             @if has_odd { (reading::odd_legend(frame)) }
         }
