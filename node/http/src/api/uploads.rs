@@ -34,7 +34,7 @@ const METADATA_BYTES_MAX: usize = 8 * 1024;
 const MEDIA_TYPE: &str = "application/offset+octet-stream";
 
 /// Middleware that adds the tus version to every response, and rejects requests for another
-/// version.
+/// version or with a misplaced `X-HTTP-Method-Override` header.
 pub(crate) async fn require_tus_version(request: Request, next: Next) -> Response {
     let wanted = request.headers().get(TUS);
     let mut response = if wanted.is_some_and(|wanted| wanted != VERSION) {

@@ -116,7 +116,8 @@ fn kind_named(name: &str) -> NoteKind {
     KINDS.into_iter().find(|kind| kind.name() == name).unwrap_or(NoteKind::Question)
 }
 
-/// Returns the client's IP address. Requests from the agency itself count as localhost.
+/// Returns the client's IPv4 address, or the /64 network of its IPv6 address. Returns localhost if
+/// the request has a valid token or session, or if its address is unknown.
 fn client_ip() -> IpAddr {
     match RequestContext::here().map(|context| context.client) {
         Some(Client::Network(address)) => address,

@@ -83,7 +83,7 @@ pub(crate) fn page(
                 (chosen(frame, query, found))
                 (count(frame, query, found, is_blank))
                 @for value in unmatched { (suggestions(frame, query, value)) }
-                (known(frame, query, found))
+                (notes_link(frame, query, found))
                 @if found.total > 0 && !found.facets.is_empty() {
                     p.jump { a href="#filters" { (frame.text(common::FILTERS)) " ↓" } }
                 }
@@ -236,8 +236,9 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
     }
 }
 
-/// Links to the notes that match the search, if there are any.
-fn known(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
+/// Shows one link to the matching notes, with their number as its text. Shows nothing if no note
+/// matches, or if the search has neither words nor a theme.
+fn notes_link(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
     let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
     let note = kind_name(DatasetKind::Note);
     let notes = kinds.and_then(|kinds| kinds.values.iter().find(|kind| kind.value == note));

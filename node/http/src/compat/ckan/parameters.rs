@@ -26,13 +26,14 @@ const WITHOUT_EFFECT: [&str; 13] = [
     "use_default_schema",
 ];
 
-/// Flags for additions that an action lacks unless it lists them. They are accepted if false.
+/// Flags that request extra data, which only some actions can return. An action that does not
+/// support one still accepts the value false, and rejects true.
 const ONLY_FALSE: [&str; 3] = ["include_datasets", "include_fields_schema", "include_tracking"];
 
-/// The most unknown parameters that an error names.
+/// The maximum number of unknown parameters listed in an error message.
 const NAMED_MAX: usize = 10;
 
-/// Returns the parameters of an action, separated by spaces.
+/// Returns the names of the parameters that an action supports, separated by spaces.
 const fn of(action: Action) -> &'static str {
     match action {
         Action::CurrentPackages => "limit offset page",

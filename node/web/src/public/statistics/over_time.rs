@@ -17,7 +17,8 @@ use crate::i18n::language::Localised as _;
 use crate::i18n::{common, insight as msg};
 use crate::public::quality::decimal;
 
-/// Shows the history as charts and a table, once it covers at least two periods.
+/// Shows the history as charts and a table. With fewer than two periods, it shows only a sentence:
+/// that there is no history yet, or the day on which it begins.
 pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Markup {
     let trend = Trend::from_history(&report.history, today);
     let marks = chart::marks(&trend.labels(frame.language));

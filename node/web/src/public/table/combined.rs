@@ -161,7 +161,8 @@ impl Origin {
         self.deviations.iter().any(|it| is_about(it, field))
     }
 
-    /// Shows a cell of the row, with the reason if it deviates.
+    /// Shows a cell of the row, with the reasons why it deviates from the specification. If it
+    /// has none, it is shown like a cell of any table, and only then does `is_odd` mark it.
     pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Markup {
         let own = self.deviations.iter().filter(|it| is_about(it, field));
         let reasons: Vec<&str> = own.map(|it| frame.text(msg::deviation(&it.code))).collect();
