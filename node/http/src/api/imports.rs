@@ -23,9 +23,9 @@ use crate::request::{Parameters, body, media_type, run_to_completion, shown, wit
 /// updated, and missing entries are withdrawn. The agency's profile and the entries managed by a
 /// source are not touched. Importing the same file again changes nothing.
 ///
-/// A file that would remove a fifth or more of the datasets is rejected unless `allow_shrink` is
-/// set. With `strict`, validation errors reject the file, even in a dry run. Otherwise they are
-/// only reported.
+/// A file that would remove more than a fifth of the datasets, and at least five, is rejected
+/// unless `allow_shrink` is set. With `strict`, validation errors reject the file, even in a dry
+/// run. Otherwise they are only reported.
 ///
 /// A dataset that has uploaded files stays published and is listed in `kept_for_files`, unless
 /// `withdraw_files` is set. `trashed_files` lists the files that move to the trash.
