@@ -10,7 +10,7 @@ use super::package::moment;
 /// An organisation, as embedded in a package.
 ///
 /// udata's schema requires each of these fields.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct OrganizationBrief {
     pub(super) id: String,
     pub(super) name: String,
@@ -49,7 +49,7 @@ impl OrganizationBrief {
 }
 
 /// An organisation with all its fields.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct Organization {
     #[serde(flatten)]
     pub(super) brief: OrganizationBrief,
@@ -85,13 +85,9 @@ impl Organization {
         Self {
             brief: OrganizationBrief::new(agency),
             display_name: agency.profile.name.clone(),
-            image_display_url: String::new(),
             package_count,
-            num_followers: 0,
-            users: [],
-            groups: [],
-            tags: [],
             extras: extras.into_iter().flatten().collect(),
+            ..Self::default()
         }
     }
 }
@@ -110,7 +106,7 @@ pub(super) fn theme_of(group: &str) -> Option<&'static Concept> {
 }
 
 /// A group: one of the EU's data themes.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct Group {
     pub(super) id: String,
     pub(super) name: String,
@@ -135,7 +131,7 @@ impl Group {
 }
 
 /// A group with all its fields.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct GroupInFull {
     #[serde(flatten)]
     pub(super) group: Group,
@@ -159,16 +155,11 @@ impl GroupInFull {
         Self {
             group: Group::new(theme),
             package_count,
-            image_url: String::new(),
             is_organization: false,
             state: "active",
             kind: "group",
             approval_status: "approved",
-            num_followers: 0,
-            users: [],
-            groups: [],
-            tags: [],
-            extras: [],
+            ..Self::default()
         }
     }
 }

@@ -31,7 +31,7 @@ const RESOURCES_MAX: usize = 10_000;
 const SERVICES: [&str; 7] = ["API", "WMS", "WFS", "WMTS", "WCS", "SPARQL", "SOAP"];
 
 /// A package.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct Package {
     pub(super) id: String,
     pub(super) name: String,
@@ -90,7 +90,7 @@ impl Tag {
 }
 
 /// A resource, which is CKAN's name for a distribution.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct PackageResource {
     pub(super) id: String,
     package_id: String,
@@ -154,19 +154,14 @@ impl Package {
         let tags: Vec<Tag> = ckan::tags_of(resource).into_iter().map(Tag::new).collect();
         let groups = vocabulary::themes_of(resource).into_iter().filter_map(vocabulary::theme);
         let resources = resources(entry);
+        let landing_page = resource.landing_page.iter().find_map(|page| followable(page));
         Self {
             id: ckan::uuid(entry.id.as_bytes()),
             name: ckan::package_name(&entry.id, resource),
             title: text(&resource.title).unwrap_or_else(|| resource.iri.clone()),
             notes: text(&resource.description).unwrap_or_default(),
-            url: resource
-                .landing_page
-                .iter()
-                .find_map(|page| followable(page))
-                .map(Cow::into_owned),
-            version: None,
+            url: landing_page.map(Cow::into_owned),
             author: publisher(resource).or_else(|| Some(entry.agency.profile.name.clone())),
-            author_email: None,
             maintainer: contact.and_then(|contact| contact.name.first().cloned()),
             maintainer_email: contact.and_then(email),
             license_id: licence.id,
@@ -177,8 +172,6 @@ impl Package {
             metadata_modified: moment(entry.signed_at),
             owner_org: organization.id.clone(),
             organization,
-            creator_user_id: None,
-            private: false,
             state: "active",
             kind: "dataset",
             num_resources: resources.len(),
@@ -187,8 +180,7 @@ impl Package {
             groups: groups.map(Group::new).collect(),
             resources,
             extras: extras(entry, address),
-            relationships_as_subject: [],
-            relationships_as_object: [],
+            ..Self::default()
         }
     }
 }
@@ -207,24 +199,19 @@ impl PackageResource {
             name: text(&form.title).unwrap_or_else(|| format.clone()),
             description: text(&form.description).unwrap_or_default(),
             mimetype: form.media_type.iter().chain(&form.format).find_map(|raw| media_type(raw)),
-            mimetype_inner: None,
             size: form.byte_size.as_deref().and_then(size),
-            hash: String::new(),
             created: moment(
                 day(&form.issued).unwrap_or_else(|| created_at(&entry.resource, entry.signed_at)),
             ),
             last_modified: day(&form.modified).map(moment),
             metadata_modified: moment(entry.signed_at),
-            cache_url: None,
-            cache_last_updated: None,
             url: url.to_owned(),
-            url_type: None,
             resource_type: if is_service { "api" } else { "file" },
-            datastore_active: false,
             state: "active",
             uri: form.iri.clone(),
             license: form.license.first().cloned(),
             format,
+            ..Self::default()
         }
     }
 }
@@ -296,8 +283,7 @@ fn email(contact: &Contact) -> Option<String> {
                 && !host.starts_with('.')
                 && !host.ends_with('.')
                 && text.is_ascii()
-                && !text
-                    .contains(|c: char| c.is_whitespace() || "<>,;:()\"@".contains(c) && c != '@')
+                && !text.contains(|c: char| c.is_whitespace() || "<>,;:()\"".contains(c))
                 && !host.contains('@')
         })
     };
@@ -326,8 +312,8 @@ fn size(raw: &str) -> Option<u64> {
 fn extras(entry: &Entry, address: &PublicAddress) -> Vec<Extra> {
     let resource = &entry.resource;
     let mut extras = Vec::new();
-    let mut one = |key, value: Option<&str>| {
-        let value = value.map(str::trim).filter(|value| !value.is_empty());
+    let mut one = |key, value: Option<&String>| {
+        let value = value.map(|value| value.trim()).filter(|value| !value.is_empty());
         extras.extend(value.map(|value| Extra { key, value: value.to_owned() }));
     };
     let publisher = resource.publisher.first();
@@ -336,31 +322,22 @@ fn extras(entry: &Entry, address: &PublicAddress) -> Vec<Extra> {
     let is_address = |place: &&String| place.contains("://");
     one("uri", Some(&resource.iri));
     one("guid", Some(&resource.iri));
-    one("identifier", resource.identifier.first().map(String::as_str));
-    one("issued", resource.issued.as_deref());
-    one("modified", resource.modified.as_deref());
-    one("publisher_uri", publisher.and_then(|publisher| publisher.iri.as_deref()));
-    one("publisher_name", publisher.and_then(|publisher| text(&publisher.name)).as_deref());
-    one(
-        "publisher_url",
-        publisher.and_then(|publisher| publisher.homepage.first()).map(String::as_str),
-    );
-    one(
-        "publisher_type",
-        publisher.and_then(|publisher| publisher.agent_type.first()).map(String::as_str),
-    );
-    one("contact_name", contact.and_then(|contact| contact.name.first()).map(String::as_str));
-    one("contact_email", contact.and_then(|contact| contact.email.first()).map(String::as_str));
-    one("access_rights", resource.access_rights.first().map(String::as_str));
-    one("frequency", resource.accrual_periodicity.first().map(String::as_str));
-    one("spatial_uri", resource.spatial.iter().find(is_address).map(String::as_str));
-    one(
-        "spatial_text",
-        resource.spatial.iter().find(|place| !is_address(place)).map(String::as_str),
-    );
-    one("temporal_start", period.and_then(|period| period.start.as_deref()));
-    one("temporal_end", period.and_then(|period| period.end.as_deref()));
-    one("dcat_kind", Some(kind_name(entry.kind)));
+    one("identifier", resource.identifier.first());
+    one("issued", resource.issued.as_ref());
+    one("modified", resource.modified.as_ref());
+    one("publisher_uri", publisher.and_then(|publisher| publisher.iri.as_ref()));
+    one("publisher_name", publisher.and_then(|publisher| text(&publisher.name)).as_ref());
+    one("publisher_url", publisher.and_then(|publisher| publisher.homepage.first()));
+    one("publisher_type", publisher.and_then(|publisher| publisher.agent_type.first()));
+    one("contact_name", contact.and_then(|contact| contact.name.first()));
+    one("contact_email", contact.and_then(|contact| contact.email.first()));
+    one("access_rights", resource.access_rights.first());
+    one("frequency", resource.accrual_periodicity.first());
+    one("spatial_uri", resource.spatial.iter().find(is_address));
+    one("spatial_text", resource.spatial.iter().find(|place| !is_address(place)));
+    one("temporal_start", period.and_then(|period| period.start.as_ref()));
+    one("temporal_end", period.and_then(|period| period.end.as_ref()));
+    one("dcat_kind", Some(&kind_name(entry.kind).to_owned()));
     one("dela_agency", Some(&entry.agency.id.to_string()));
     one("dela_record", Some(&entry.record.to_string()));
     one("dela_signed_at", Some(&entry.signed_at.to_string()));

@@ -39,7 +39,7 @@ const VERTICES_MAX: usize = 4_000;
 const SHAPE_PIXELS_MIN: f64 = 3.0;
 
 /// The content of a map of rows.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct MapData {
     pub(super) counts: PlotCounts,
     /// The number of distinct points, and of rows with lines or polygons.
@@ -133,15 +133,10 @@ impl MapData {
         let mut data = Self {
             counts: plot.counts,
             places: spots.len() + shapes.len(),
-            outside: 0,
             view: fitted.map(|fitted| state.view.unwrap_or(fitted)),
             is_chosen: state.view.is_some(),
             whole,
-            markers: Vec::new(),
-            specks: Vec::new(),
-            polygons: Path::default(),
-            lines: Path::default(),
-            strays: Vec::new(),
+            ..Self::default()
         };
         let Some(view) = data.view else { return Ok(data) };
         let area = view.area();
