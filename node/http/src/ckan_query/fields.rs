@@ -10,7 +10,7 @@ use dela_catalogue::vocabulary::{self, ckan};
 use dela_core::query::{Agency, Index};
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
-use dela_search::{Condition, Key, Order, Refinement, SortKey, Term};
+use dela_search::{Condition, Key, Order, Refinement, Selection, SortKey, Term};
 
 use super::failure::Failure;
 use super::lucene::{Expression, RangeBound, Value};
@@ -362,6 +362,11 @@ pub(crate) fn packages() -> Condition {
     Condition::Any(
         PACKAGE_KINDS.iter().map(|kind| Condition::Is(Term::Kind, (*kind).to_owned())).collect(),
     )
+}
+
+/// Selects a page of the entries that match a condition, without a sort order or facet counts.
+pub(crate) const fn select(condition: Condition, offset: usize, limit: usize) -> Selection {
+    Selection { condition, order: Vec::new(), offset, limit, counted: Vec::new() }
 }
 
 fn is_anything(value: &Value) -> bool {

@@ -24,11 +24,11 @@ use dela_core::query::{Entry, Index, SearchRequest};
 use dela_os::clock::now;
 use dela_protocol::dcat::Text;
 use dela_protocol::time::Timestamp;
-use dela_search::{Condition, Filter, Key, Order, Selection, Term};
+use dela_search::{Condition, Filter, Key, Order, Term};
 
 use crate::app::App;
 use crate::ckan_query::failure::Failure;
-use crate::ckan_query::fields::{Fields, packages};
+use crate::ckan_query::fields::{Fields, packages, select};
 use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
 use crate::request::lists::search_request;
@@ -113,7 +113,7 @@ async fn search(request: FeedRequest) -> Answer {
         parameters.finish()?;
         let pairs = pairs(&request);
         let key = serde_json::json!(["search", pairs]).to_string();
-        let page = with_query("/search", pairs.iter().map(|(name, value)| (*name, value.as_str())));
+        let page = with_query("/search", pairs);
         let condition = index.condition(&request)?;
         Ok(Topic { title: title(index, &request)?, condition, key, page })
     })
@@ -124,8 +124,7 @@ async fn tag(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(request, move |_, _| {
         let tag = ckan::tag(&name).unwrap_or_default();
-        let topic_condition = Condition::Is(Term::Tag, tag);
-        let condition = Condition::All(vec![packages(), topic_condition]);
+        let condition = Condition::All(vec![packages(), Condition::Is(Term::Tag, tag)]);
         let page = with_query("/search", [("q", name.as_str())]);
         Ok(Topic { key: format!("tag {name}"), title: name, condition, page })
     })
@@ -137,10 +136,10 @@ async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
     feed(request, move |index, _| {
         let agency = index.agency_entry(&name)?;
         let id = agency.id.to_string();
-        let topic_condition = Condition::Is(Term::Agency, id.clone());
+
         Ok(Topic {
             title: agency.profile.name,
-            condition: Condition::All(vec![packages(), topic_condition]),
+            condition: Condition::All(vec![packages(), Condition::Is(Term::Agency, id.clone())]),
             key: format!("organization {id}"),
             page: format!("/agency/{id}"),
         })
@@ -264,13 +263,9 @@ async fn feed(
     blocking(move || {
         let page = page_number(&request.query)?;
         let topic = topic(&app.index, &request.query)?;
-        let selection = Selection {
-            condition: topic.condition.clone(),
-            order: vec![Order { key: Key::Signed, descending: true }],
-            offset: (page - 1).saturating_mul(ENTRIES),
-            limit: ENTRIES,
-            counted: Vec::new(),
-        };
+        let offset = (page - 1).saturating_mul(ENTRIES);
+        let mut selection = select(topic.condition.clone(), offset, ENTRIES);
+        selection.order = vec![Order { key: Key::Signed, descending: true }];
         let found = app.index.entries(&selection)?;
         let updates = found.entries.into_iter().map(|entry| Update::new(&app.index, entry));
         let updates = updates.collect::<Result<Vec<_>, _>>()?;
@@ -396,15 +391,10 @@ fn feed_id(app: &App, key: &str) -> String {
 }
 
 /// Returns the parameters that identify a search, without its sort order and page.
-fn pairs(request: &SearchRequest) -> Vec<(&'static str, String)> {
-    let mut pairs = Vec::new();
-    if !request.words.is_empty() {
-        pairs.push(("q", request.words.clone()));
-    }
-    pairs.extend(
-        request.filters.selected().map(|(filter, value)| (filter.name(), value.to_owned())),
-    );
-    pairs
+fn pairs(request: &SearchRequest) -> Vec<(&'static str, &str)> {
+    let words = Some(("q", request.words.as_str())).filter(|(_, words)| !words.is_empty());
+    let filters = request.filters.selected().map(|(filter, value)| (filter.name(), value));
+    words.into_iter().chain(filters).collect()
 }
 
 /// Returns the title of a search: its words, then the agencies, then the other filters.

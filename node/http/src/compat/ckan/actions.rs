@@ -18,7 +18,7 @@ use super::list::PackageList;
 use super::organization::{Group, GroupInFull, Organization, licences, theme_of};
 use super::package::{Package, PackageResource, file_resource_id, moment, package_of};
 use crate::ckan_query::failure::Failure;
-use crate::ckan_query::fields::packages;
+use crate::ckan_query::fields::{packages, select};
 use crate::public_url::PublicAddress;
 use crate::rdf::distributions;
 use crate::request::shown;
@@ -388,13 +388,8 @@ impl Context<'_> {
             Condition::Begins(Term::Package, q.to_lowercase()),
             Condition::Beginning { text: q.clone(), in_title: true },
         ]);
-        let selection = Selection {
-            condition: Condition::All(vec![packages(), begins]),
-            order: vec![Order { key: Key::Score, descending: true }],
-            offset: 0,
-            limit,
-            counted: Vec::new(),
-        };
+        let mut selection = select(Condition::All(vec![packages(), begins]), 0, limit);
+        selection.order = vec![Order { key: Key::Score, descending: true }];
         let found = self.index.entries(&selection)?.entries;
         let shown = found.iter().map(|entry| self.package(entry)).map(|package| {
             let by_name = package.name.contains(&q.to_lowercase());
@@ -440,9 +435,8 @@ impl Context<'_> {
         sort(&mut found, arguments, |one| (&one.brief.name, &one.brief.title, one.package_count))?;
         let page = found.into_iter().skip(offset).take(limit);
         if all_fields {
-            return to_json(
-                &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
-            );
+            let in_full: Result<Vec<_>, _> = page.map(|one| trimmed(&one, arguments)).collect();
+            return to_json(&in_full?);
         }
         to_json(&page.map(|one| one.brief.name).collect::<Vec<_>>())
     }
@@ -467,9 +461,7 @@ impl Context<'_> {
     /// Returns the number of packages that satisfy a condition.
     pub(super) fn count(&self, condition: Condition) -> Result<u64, Failure> {
         let condition = Condition::All(vec![packages(), condition]);
-        let selection =
-            Selection { condition, order: Vec::new(), offset: 0, limit: 0, counted: Vec::new() };
-        Ok(self.index.entries(&selection)?.total)
+        Ok(self.index.entries(&select(condition, 0, 0))?.total)
     }
 
     fn organization_autocomplete(&self, arguments: &Arguments) -> ActionResult {
@@ -499,9 +491,8 @@ impl Context<'_> {
         })?;
         let page = found.into_iter().skip(offset).take(limit);
         if arguments.flag("all_fields", false)? {
-            return to_json(
-                &page.map(|one| trimmed(&one, arguments)).collect::<Result<Vec<_>, _>>()?,
-            );
+            let in_full: Result<Vec<_>, _> = page.map(|one| trimmed(&one, arguments)).collect();
+            return to_json(&in_full?);
         }
         to_json(&page.map(|one| one.group.name).collect::<Vec<_>>())
     }

@@ -8,14 +8,14 @@ use core::time::Duration;
 use std::time::Instant;
 
 use dela_catalogue::vocabulary;
-use dela_search::{LIMIT_MAX, Selection};
+use dela_search::LIMIT_MAX;
 use serde_json::Value;
 
 use super::actions::{ActionResult, Context, to_json};
 use super::arguments::{Arguments, as_text};
 use super::package::{PackageResource, moment};
 use crate::ckan_query::failure::Failure;
-use crate::ckan_query::fields::packages;
+use crate::ckan_query::fields::{packages, select};
 use crate::request::shown;
 
 /// The maximum number of packages that are read: about twice as many as Sweden's national catalogue
@@ -193,13 +193,7 @@ impl Context<'_> {
     pub(super) fn resource_search(&self, arguments: &Arguments) -> ActionResult {
         let mut search = ResourceSearch::read(arguments)?;
         let began = Instant::now();
-        let mut selection = Selection {
-            condition: packages(),
-            order: Vec::new(),
-            offset: 0,
-            limit: LIMIT_MAX,
-            counted: Vec::new(),
-        };
+        let mut selection = select(packages(), 0, LIMIT_MAX);
         loop {
             let visited = self.index.visit_entries(&selection, |entry| {
                 if began.elapsed() > DURATION_MAX {
