@@ -42,10 +42,8 @@ impl Failure {
     pub(crate) fn respond(self, help: &str) -> Response {
         let (status, error) = match self {
             Self::BadRequest(message) => {
-                return json_response(
-                    StatusCode::BAD_REQUEST,
-                    &json!(format!("Bad request: {message}")),
-                );
+                let body = json!(format!("Bad request: {message}"));
+                return json_response(StatusCode::BAD_REQUEST, &body);
             }
             Self::Denied(message) => (
                 StatusCode::FORBIDDEN,

@@ -324,16 +324,11 @@ impl<I: Iterator<Item = Token>> Parser<I> {
     /// Parses operands that are adjacent or joined by AND.
     fn conjunction(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
         let mut all = vec![self.unary(field)?];
-        loop {
-            match self.tokens.peek() {
-                None | Some(Token::Or | Token::Close) => return Ok(combine(all, Expression::All)),
-                Some(Token::And) => {
-                    self.tokens.next();
-                    all.push(self.unary(field)?);
-                }
-                Some(_) => all.push(self.unary(field)?),
-            }
+        while !matches!(self.tokens.peek(), None | Some(Token::Or | Token::Close)) {
+            self.tokens.next_if_eq(&Token::And);
+            all.push(self.unary(field)?);
         }
+        Ok(combine(all, Expression::All))
     }
 
     /// Parses a term with its prefix operators (`+`, `-` and NOT).
@@ -380,13 +375,10 @@ impl<I: Iterator<Item = Token>> Parser<I> {
 }
 
 /// Returns a single expression unchanged, and combines several with `join`.
-fn combine(mut found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
-    match (found.pop(), found.is_empty()) {
-        (Some(only), true) => only,
-        (last, _) => {
-            found.extend(last);
-            join(found)
-        }
+fn combine(found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
+    match <[Expression; 1]>::try_from(found) {
+        Ok([only]) => only,
+        Err(several) => join(several),
     }
 }
 

@@ -40,18 +40,14 @@ impl Arguments {
         if body.is_empty() || is_form && !body.trim_ascii_start().starts_with(b"{") {
             return Self::of_pairs(body);
         }
+        let invalid = |why: &str| Err(Failure::BadRequest(format!("JSON Error: {why}")));
         if media_type(headers).is_some_and(|found| found.starts_with("multipart/")) {
-            let why = "multipart forms are not supported; send JSON";
-            return Err(Failure::BadRequest(format!("JSON Error: {why}")));
+            return invalid("multipart forms are not supported; send JSON");
         }
         match serde_json::from_slice(body) {
             Ok(Value::Object(object)) => Ok(Self(object)),
-            Ok(_) => Err(Failure::BadRequest(
-                "JSON Error: the data decoded from JSON needs to be a dictionary".to_owned(),
-            )),
-            Err(error) => Err(Failure::BadRequest(format!(
-                "JSON Error: Error decoding JSON data. Error: {error}"
-            ))),
+            Ok(_) => invalid("the data decoded from JSON needs to be a dictionary"),
+            Err(error) => invalid(&format!("Error decoding JSON data. Error: {error}")),
         }
     }
 
@@ -98,15 +94,11 @@ impl Arguments {
 
     /// Returns a string argument. An empty string counts as absent.
     pub(super) fn text(&self, name: &'static str) -> Result<Option<String>, Failure> {
-        match self.0.get(name) {
-            None | Some(Value::Null) => Ok(None),
-            Some(Value::String(text)) if text.is_empty() => Ok(None),
-            Some(Value::String(text)) => Ok(Some(text.clone())),
-            Some(Value::Number(number)) => Ok(Some(number.to_string())),
-            Some(Value::Bool(flag)) => Ok(Some(flag.to_string())),
+        match self.value(name) {
             Some(Value::Array(_) | Value::Object(_)) => {
                 Err(Failure::Validation(name, "Must be a Unicode string value".to_owned()))
             }
+            value => Ok(value.map(as_text)),
         }
     }
 

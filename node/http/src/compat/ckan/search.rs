@@ -117,11 +117,8 @@ struct Facets {
 
 impl Facets {
     fn read(arguments: &Arguments) -> Result<Self, Failure> {
-        let names = if arguments.flag("facet", true)? {
-            arguments.list("facet.field")?
-        } else {
-            Vec::new()
-        };
+        let is_enabled = arguments.flag("facet", true)?;
+        let names = if is_enabled { arguments.list("facet.field")? } else { Vec::new() };
         if names.len() > FACET_FIELDS_MAX {
             return Err(Failure::Query(format!("more than {FACET_FIELDS_MAX} facets")));
         }
