@@ -26,6 +26,7 @@ use tokio::task::JoinError;
 
 pub use self::cause::{Cause, ParameterFault, Situation};
 pub(crate) use self::tables::refused;
+use crate::response::is_html;
 
 /// The media type of a [`Problem`].
 const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
@@ -291,13 +292,13 @@ impl ApiError {
     /// operator, because they may reveal file paths.
     pub fn internal_for_operator(error: &dyn std::error::Error) -> Self {
         let mut logged = Self::internal(error);
-        logged.problem.detail = Causes(error).to_string();
+        logged.problem.detail = with_causes(error);
         logged
     }
 
     /// Logs an internal error, and returns a response without its details.
     pub fn internal(error: &dyn std::error::Error) -> Self {
-        tracing::error!(error = %Causes(error), "a request failed with an internal error");
+        tracing::error!(error = %with_causes(error), "a request failed with an internal error");
         Self::new(Kind::Internal, "an internal error occurred", HINT_LOG)
     }
 }
@@ -308,19 +309,10 @@ pub fn shown(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(80).collect()
 }
 
-/// An error with all its causes, for the log.
-struct Causes<'a>(&'a dyn std::error::Error);
-
-impl core::fmt::Display for Causes<'_> {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        write!(f, "{}", self.0)?;
-        let mut cause = self.0.source();
-        while let Some(error) = cause {
-            write!(f, ": {error}")?;
-            cause = error.source();
-        }
-        Ok(())
-    }
+/// Formats an error with all its causes, for the log.
+fn with_causes(error: &dyn std::error::Error) -> String {
+    let chain = core::iter::successors(Some(error), |&error| error.source());
+    chain.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }
 
 impl IntoResponse for ApiError {
@@ -437,19 +429,30 @@ impl From<PublishError> for ApiError {
                 let findings = findings.iter().map(|one| sensitive(one, language)).collect();
                 Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }
-            error @ (PublishError::FileName(_)
-            | PublishError::NoFile(_)
-            | PublishError::NoDataset(_)
-            | PublishError::TooManyFiles
-            | PublishError::OtherFile
-            | PublishError::Disk(_)) => no_file(&error),
+            PublishError::FileName(_) => Self::bad_request(
+                detail,
+                "rename it, for example to prover-2026.csv: use letters, digits, spaces and \
+                 punctuation, without control or text-direction characters",
+            ),
+            PublishError::NoFile(_) => Self::new(
+                Kind::NotFound,
+                detail,
+                "the dataset's `files` field lists its shared files",
+            ),
+            PublishError::TooManyFiles => Self::new(
+                Kind::BadContent,
+                detail,
+                "remove some files, combine several tables in one workbook, or split the dataset",
+            ),
+            PublishError::NoDataset(_) | PublishError::OtherFile => {
+                Self::new(Kind::BadContent, detail, "name one of your agency's datasets")
+            }
+            PublishError::Disk(_) => Self::unavailable(detail, HINT_DISK),
             PublishError::Upload(error) => error.into(),
             PublishError::Index(index) => index.into(),
             PublishError::Refused(refused) => refused.into(),
             PublishError::Reader(_) => Self::new(Kind::Unavailable, detail, NOT_STARTED_HINT),
-            PublishError::Stopped => {
-                Self::new(Kind::Unavailable, detail, "retry when the node has started")
-            }
+            PublishError::Stopped => Self::unavailable(detail, "retry when the node has started"),
         }
     }
 }
@@ -480,27 +483,6 @@ impl From<CommitError> for ApiError {
         };
         Self::new(kind, detail, hint).with_findings(findings)
     }
-}
-
-/// Converts an error in sharing or removing a file.
-fn no_file(error: &PublishError) -> ApiError {
-    let (kind, hint) = match error {
-        PublishError::FileName(_) => {
-            let hint = "rename it, for example to prover-2026.csv: use letters, digits, spaces and \
-                        punctuation, without control or text-direction characters";
-            (Kind::BadRequest, hint)
-        }
-        PublishError::NoFile(_) => {
-            (Kind::NotFound, "the dataset's `files` field lists its shared files")
-        }
-        PublishError::TooManyFiles => (
-            Kind::BadContent,
-            "remove some files, combine several tables in one workbook, or split the dataset",
-        ),
-        PublishError::Disk(_) => (Kind::Unavailable, HINT_DISK),
-        _ => (Kind::BadContent, "name one of your agency's datasets"),
-    };
-    ApiError::new(kind, error.to_string(), hint)
 }
 
 impl From<UploadError> for ApiError {
@@ -629,11 +611,7 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
 }
 
 fn is_explained(response: &Response) -> bool {
-    if response.extensions().get::<SelfExplained>().is_some() {
-        return true;
-    }
-    response
-        .headers()
-        .get(CONTENT_TYPE)
-        .is_some_and(|found| *found == PROBLEM_JSON || found.as_bytes().starts_with(b"text/html"))
+    response.extensions().get::<SelfExplained>().is_some()
+        || response.headers().get(CONTENT_TYPE).is_some_and(|found| *found == PROBLEM_JSON)
+        || is_html(response)
 }

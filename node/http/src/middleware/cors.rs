@@ -13,13 +13,13 @@ use axum::extract::Request;
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
     ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD,
-    CONTENT_TYPE,
 };
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
 use crate::paths;
+use crate::response::is_html;
 
 /// The cross-origin policy of a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,12 +62,9 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
     }
     let is_allowed = policy.allows(request.method());
     let mut response = next.run(request).await;
-    let is_page = response
-        .headers()
-        .get(CONTENT_TYPE)
-        .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
+
     // Scripts on other sites have no need for HTML pages.
-    if is_allowed && !is_page {
+    if is_allowed && !is_html(&response) {
         let headers = response.headers_mut();
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
         let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link, \

@@ -8,6 +8,7 @@ use axum::response::Response;
 
 use crate::app::App;
 use crate::paths;
+use crate::response::is_html;
 
 /// A page may load its own script, style and images, and nothing else.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
@@ -24,12 +25,10 @@ pub async fn set(State(app): State<App>, request: Request, next: Next) -> Respon
     let has_code = request.uri().path().starts_with("/share/sign-in/");
     let mut response = next.run(request).await;
     let is_shared = is_shared || response.extensions().get::<PrivatePage>().is_some();
-    let is_page = response
-        .headers()
-        .get(header::CONTENT_TYPE)
-        .is_some_and(|found| found.as_bytes().starts_with(b"text/html"));
+
     // A shared HTML file is not a page of this site, and keeps its stricter policy.
-    let is_page = is_page && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
+    let is_page =
+        is_html(&response) && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
     let headers = response.headers_mut();
     let mut set = |name: HeaderName, value: &'static str| {
         headers.insert(name, HeaderValue::from_static(value));
