@@ -21,7 +21,7 @@ use data_encoding::HEXLOWER;
 use dela_core::identity::tokens::TokenHolder;
 use dela_protocol::api::Role;
 use dela_protocol::time::Timestamp;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::limits::Client;
 
@@ -209,8 +209,7 @@ impl<Workspace: Default> Sessions<Workspace> {
         now: Timestamp,
     ) -> Result<Secret, getrandom::Error> {
         let (secret, csrf_token) = (Secret::new()?, Secret::new()?);
-        let mut state = self.state.lock();
-        state.evict_ended(now);
+        let mut state = self.lock_at(now);
         if state.open.len() >= SESSIONS_MAX {
             let idlest = state.open.iter().min_by_key(|(_, session)| {
                 let all = state.open.values();
@@ -236,8 +235,7 @@ impl<Workspace: Default> Sessions<Workspace> {
     /// CSRF token and its credential.
     pub fn find(&self, secret: &str, now: Timestamp) -> Option<(SessionKey, Secret, Credential)> {
         let key = SessionKey::of(secret);
-        let mut state = self.state.lock();
-        state.evict_ended(now);
+        let mut state = self.lock_at(now);
         let session = state.open.get_mut(&key)?;
         session.used_at = session.used_at.max(now);
         Some((key, session.csrf_token.clone(), session.credential.clone()))
@@ -245,8 +243,7 @@ impl<Workspace: Default> Sessions<Workspace> {
 
     /// Returns all sessions, oldest first. The token of one may no longer be valid.
     pub fn list(&self, now: Timestamp) -> Vec<OpenSession> {
-        let mut state = self.state.lock();
-        state.evict_ended(now);
+        let state = self.lock_at(now);
         let open = state.open.iter().map(|(key, session)| OpenSession {
             key: *key,
             credential: session.credential.clone(),
@@ -321,13 +318,14 @@ impl<Workspace: Default> Sessions<Workspace> {
         let failures = state.failures.entry(client).or_insert(Failures { since: now, tries: 0 });
         failures.tries = failures.tries.saturating_add(1);
     }
-}
 
-impl<Workspace> State<Workspace> {
-    fn evict_ended(&mut self, now: Timestamp) {
-        self.open.retain(|_, session| {
+    /// Locks the state, and removes the sessions that have expired by `now`.
+    fn lock_at(&self, now: Timestamp) -> MutexGuard<'_, State<Workspace>> {
+        let mut state = self.state.lock();
+        state.open.retain(|_, session| {
             now.since(session.used_at) < IDLE_MAX && !session.credential.has_ended(now)
         });
+        state
     }
 }
 
