@@ -199,8 +199,7 @@ impl WaitingFile {
         publisher: &Publisher,
         schemas: Vec<TableSchema>,
     ) -> Result<Self, PublishError> {
-        let read = self.read_by(publisher, Some(schemas.clone())).await?;
-        Ok(Self { is_corrected: true, ..self.reviewing(read, Some(schemas)).await? })
+        Ok(Self { is_corrected: true, ..self.reread(publisher, Some(schemas)).await? })
     }
 
     /// Reads the file again if `map` changes the mapping of its main table's columns.
@@ -215,9 +214,7 @@ impl WaitingFile {
         if main == before {
             return Ok(self);
         }
-        let schemas = self.with_main(main);
-        let read = self.read_by(publisher, Some(schemas.clone())).await?;
-        self.reviewing(read, Some(schemas)).await
+        self.reread(publisher, Some(self.with_main(main))).await
     }
 
     /// Returns whether the public already sees the file like this, apart from its mapping.
@@ -252,8 +249,7 @@ impl WaitingFile {
         placement: Placement,
     ) -> Result<Self, PublishError> {
         let file = Self { placement, ..self };
-        let read = file.read_by(publisher, file.corrections.clone()).await?;
-        file.reviewing(read, file.corrections.clone()).await
+        file.reread(publisher, file.corrections.clone()).await
     }
 
     /// Reads the file by the schema that confirms the table and the chart that were shown.
@@ -319,13 +315,15 @@ impl WaitingFile {
         EditionOptions { media_type, file, ..options }
     }
 
-    /// Reads the file for another look. Concerns have both languages.
-    async fn read_by(
+    /// Reads the file again with `schemas`, for review. The language does not matter, because
+    /// concerns have both.
+    async fn reread(
         &self,
         publisher: &Publisher,
         schemas: Option<Vec<TableSchema>>,
-    ) -> Result<EditionPlan, PublishError> {
-        self.prepare(publisher, self.options(schemas, Language::English)).await
+    ) -> Result<Self, PublishError> {
+        let options = self.options(schemas.clone(), Language::English);
+        self.reviewing(self.prepare(publisher, options).await?, schemas).await
     }
 
     async fn prepare(
