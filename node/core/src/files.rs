@@ -3,7 +3,7 @@
 pub mod availability;
 pub mod cache;
 pub mod download;
-pub(crate) mod keyed_limit;
+pub mod keyed_limit;
 pub mod tables;
 pub mod uploads;
 

@@ -14,6 +14,7 @@ use dela_core::erased::Erased;
 use dela_core::federation::council::Council;
 use dela_core::federation::own_details::OwnDetails;
 use dela_core::files::cache::FileCache;
+use dela_core::files::keyed_limit::KeyedLimit;
 use dela_core::harvest::source::Scheduler;
 use dela_core::links::Links;
 use dela_core::oidc::Provider;
@@ -37,7 +38,6 @@ use tokio_util::sync::CancellationToken;
 use crate::access::Access;
 use crate::limits::Limits;
 use crate::response::cache::ResponseCache;
-use crate::response::download::WriterLocks;
 use crate::session::{AnyWorkspace, Sessions};
 
 /// A handle to the state that all handlers share. It is a single pointer, because axum clones it
@@ -85,7 +85,8 @@ pub struct AppState {
     pub stop: CancellationToken,
     pub limits: Arc<Limits>,
     pub(crate) response_cache: ResponseCache,
-    pub(crate) export_writers: WriterLocks,
+    /// One permit for each export, so that concurrent requests write it once.
+    pub(crate) export_writers: Arc<KeyedLimit<[u8; 32]>>,
     pub sessions: Sessions<AnyWorkspace>,
     pub withdrawals: Option<Withdrawals>,
     pub council: Option<Council>,
@@ -125,7 +126,7 @@ impl App {
             stop,
             limits: Arc::default(),
             response_cache: ResponseCache::default(),
-            export_writers: WriterLocks::default(),
+            export_writers: Arc::new(KeyedLimit::new(1)),
             sessions: Sessions::default(),
             withdrawals: None,
             council: None,

@@ -191,7 +191,8 @@ impl Repeats {
     }
 }
 
-/// Returns whether a row of a request also matches `filter`, or that cannot be found out.
+/// Returns whether any row that the request selects also matches `filter`. Returns true without
+/// checking if the request selects all rows, and also if the query fails.
 fn matches_any(table: &TableFile, request: &Request, filter: (&str, &str)) -> bool {
     let asked = request.query.filters.iter();
     let asked =

@@ -8,18 +8,19 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// One semaphore for each key that is in use.
 #[derive(Debug)]
-pub(crate) struct KeyedLimit<K> {
+pub struct KeyedLimit<K> {
     permits: usize,
     semaphores: Mutex<BTreeMap<K, Arc<Semaphore>>>,
 }
 
 impl<K: Ord> KeyedLimit<K> {
-    pub(crate) const fn new(permits: usize) -> Self {
+    /// Gives each key this many permits.
+    pub const fn new(permits: usize) -> Self {
         Self { permits, semaphores: Mutex::new(BTreeMap::new()) }
     }
 
     /// Waits for one of a key's permits.
-    pub(crate) async fn acquire(&self, key: K) -> OwnedSemaphorePermit {
+    pub async fn acquire(&self, key: K) -> OwnedSemaphorePermit {
         let semaphore = self.semaphore(key);
         semaphore.acquire_owned().await.expect("the semaphore is never closed")
     }

@@ -5,11 +5,9 @@
 //!   without its last chunk, and every other body has a `Content-Length`.
 //! - No thread waits for a client. The next chunk is made only when the previous one was taken.
 
-use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Seek as _, Write};
 use std::ops::Range;
-use std::sync::{Arc, Weak};
 
 use axum::Extension;
 use axum::body::Body;
@@ -21,8 +19,6 @@ use dela_os::disk::{Disk, DiskSpace};
 use dela_tables::Storage as _;
 use futures::StreamExt as _;
 use mime_guess::mime::APPLICATION_OCTET_STREAM;
-use parking_lot::Mutex;
-use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 use tokio_util::io::ReaderStream;
 use tokio_util::sync::CancellationToken;
 
@@ -207,29 +203,11 @@ fn verified_body(file: CheckedFile, range: Range<u64>) -> Body {
     }))
 }
 
-/// One lock for each file that is being written, so that concurrent requests write it once.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct WriterLocks(Arc<Mutex<LocksByKey>>);
-
-type LocksByKey = HashMap<blake3::Hash, Weak<AsyncMutex<()>>>;
-
-impl WriterLocks {
-    /// Waits until no other request is writing the file with this key.
-    pub(crate) async fn lock(&self, key: blake3::Hash) -> OwnedMutexGuard<()> {
-        let lock = {
-            let mut locks = self.0.lock();
-            locks.retain(|_, lock| lock.strong_count() > 0);
-            let lock = locks.get(&key).and_then(Weak::upgrade).unwrap_or_default();
-            locks.insert(key, Arc::downgrade(&lock));
-            lock
-        };
-        lock.lock_owned().await
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use futures::FutureExt as _;
+    use std::sync::Arc;
+
+    use parking_lot::Mutex;
 
     use super::*;
 
@@ -249,15 +227,5 @@ mod tests {
         }
         assert!(chunks.next().await.unwrap().is_err());
         assert_eq!(Arc::strong_count(&made), 1, "the state is dropped");
-    }
-
-    #[tokio::test]
-    async fn only_writers_of_the_same_file_wait_for_each_other() {
-        let (locks, key) = (WriterLocks::default(), blake3::hash(b"a"));
-        let held = locks.lock(key).await;
-        assert!(locks.lock(key).now_or_never().is_none());
-        assert!(locks.lock(blake3::hash(b"b")).now_or_never().is_some());
-        drop(held);
-        assert!(locks.lock(key).now_or_never().is_some());
     }
 }

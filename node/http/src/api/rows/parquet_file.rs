@@ -51,7 +51,7 @@ async fn find_or_write(
     if let Some(file) = find(exports.clone()).await? {
         return Ok(file);
     }
-    let lock = download.app.export_writers.lock(key).await;
+    let lock = download.app.export_writers.acquire(key.into()).await;
     if let Some(file) = find(exports.clone()).await? {
         return Ok(file);
     }
