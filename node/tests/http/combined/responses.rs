@@ -9,13 +9,14 @@ use super::{Ledgers, ok};
 use crate::http::{Answer, get, write};
 
 /// The values that differ between runs, and their placeholders. The files have dates of 2025.
-const VARIABLE: [(&str, &str); 6] = [
+const VARIABLE: [(&str, &str); 7] = [
+    (r"request \d+<", "request [ID]<"),
     (r#""queryTime": \d+"#, r#""queryTime": [TIME]"#),
     (r"20(2[6-9]|[3-9]\d)-\d\d-\d\d(T[\d:.]+(Z|\+00:00)?)?", "[DATE]"),
     (r"\(20(2[6-9]|[3-9]\d)\)", "([YEAR])"),
     (r"[0-9a-f]{64}", "[HASH]"),
     (r#"(version"?[:=] ?"?|has version )[0-9a-f]{16,}"#, "${1}[VERSION]"),
-    (r"(?s)<!DOCTYPE.*?(<main.*</main>).*?</html>", "$1"),
+    (r"(?s)<!DOCTYPE.*?(<main.*?</main>).*?</html>", "$1"),
 ];
 
 /// The headers that describe a table or a download.
