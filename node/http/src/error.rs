@@ -26,7 +26,6 @@ use tokio::task::JoinError;
 
 pub use self::cause::{Cause, ParameterFault, Situation};
 pub(crate) use self::tables::refused;
-use crate::response::is_html;
 
 /// The media type of a [`Problem`].
 const PROBLEM_JSON: HeaderValue = HeaderValue::from_static("application/problem+json");
@@ -608,6 +607,11 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
         }
     }
     explained
+}
+
+/// Returns whether a response is a web page.
+pub(crate) fn is_html(response: &Response) -> bool {
+    response.headers().get(CONTENT_TYPE).is_some_and(|it| it.as_bytes().starts_with(b"text/html"))
 }
 
 fn is_explained(response: &Response) -> bool {

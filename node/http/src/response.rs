@@ -9,7 +9,6 @@ pub(crate) mod openapi;
 pub mod range;
 pub(crate) mod workbook;
 
-use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 
@@ -17,11 +16,6 @@ use axum::response::Response;
 /// counted in the response cache.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Accounted;
-
-/// Returns whether a response is a web page.
-pub(crate) fn is_html(response: &Response) -> bool {
-    response.headers().get(CONTENT_TYPE).is_some_and(|it| it.as_bytes().starts_with(b"text/html"))
-}
 
 /// Sets a header, unless `value` has characters that a header cannot hold.
 pub(crate) fn set_header(response: &mut Response, name: HeaderName, value: &str) {

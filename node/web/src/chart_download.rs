@@ -92,7 +92,7 @@ fn no_chart(hint: &'static str) -> ApiError {
 /// Returns the lines that name the agency, the dataset, the file and the edition.
 fn source(language: Language, dataset: &DatasetSummary, shared: &SharedEdition) -> Vec<String> {
     let title = language.choose_text(&dataset.title);
-    let title = title.map_or(crate::i18n::common::UNTITLED.text(language), |(title, _)| title);
+    let title = title.map_or(crate::i18n::general::UNTITLED.text(language), |(title, _)| title);
     let [source, file, edition] =
         [msg::SOURCE, msg::FILE, msg::EDITION].map(|words| words.text(language));
     let day = Day::of(shared.edition.issued_at).long(language);

@@ -3,12 +3,12 @@
 pub(super) mod about;
 pub(super) mod admin;
 pub(super) mod audit;
-pub(super) mod common;
 pub(super) mod council;
 pub(super) mod dataset;
 pub(super) mod errors;
 pub(super) mod federation;
 pub(super) mod files;
+pub(super) mod general;
 pub(super) mod groups;
 pub(super) mod insight;
 pub(super) mod inventory;

@@ -18,8 +18,8 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
+use crate::error::is_html;
 use crate::paths;
-use crate::response::is_html;
 
 /// The cross-origin policy of a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,8 +7,8 @@ use axum::middleware::Next;
 use axum::response::Response;
 
 use crate::app::App;
+use crate::error::is_html;
 use crate::paths;
-use crate::response::is_html;
 
 /// A page may load its own script, style and images, and nothing else.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \

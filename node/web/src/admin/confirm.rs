@@ -25,7 +25,7 @@ use super::govern::{PATH, invite, join};
 use super::layout::redirect;
 use super::{AdminUi, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin, common, council as msg};
+use crate::i18n::{admin, council as msg, general};
 use crate::page::{PageResult, PathId, Rejection, page_not_found};
 use crate::public::council as shown;
 
@@ -310,11 +310,11 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
                 (join::reach_warning(ui, invitation))
                 p { (text(msg::ELSEWHERE_TEXT)) }
                 dl {
-                    (ui.frame.fact(common::FEDERATION_NAME, &invitation.name))
+                    (ui.frame.fact(general::FEDERATION_NAME, &invitation.name))
                     (count(ui, msg::DATASETS_ALONG, *datasets))
                 }
                 details.checkers {
-                    summary { (ui.text(common::TECHNICAL)) }
+                    summary { (ui.text(general::TECHNICAL)) }
                     p { code.id { (invitation.home.federation) } }
                 }
             },
@@ -327,7 +327,7 @@ fn of_resignation(ui: &AdminUi<'_>, resigned: &Resignation) -> Markup {
     html! {
         p { (ui.text(msg::RESIGN_MEANS)) }
         dl {
-            dt { (ui.text(common::AGENCY)) }
+            dt { (ui.text(general::AGENCY)) }
             dd { strong { (resigned.name) } " " code { (resigned.agency.short()) } }
             (count(ui, msg::DATASETS_GO, resigned.datasets))
             (ui.frame.fact(msg::WHO_DECIDES, ui.text(msg::AT_ONCE)))
@@ -371,7 +371,7 @@ fn of_vote(
         p { (ui.text(means)) }
         dl {
             @if let Some(agency) = motion.agency {
-                dt { (ui.text(common::AGENCY)) }
+                dt { (ui.text(general::AGENCY)) }
                 dd { strong { (motion.name) } " " code { (agency.short()) } }
             }
             @if let Some(records) = motion.records_max {
@@ -421,7 +421,7 @@ fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Marku
     let new = |before: &str, after: &str| if before == after { "" } else { after }.to_owned();
     let thresholds = new(&of(before), &of(after));
     let rows = [
-        (common::FEDERATION_NAME, new(&before.name, &after.name)),
+        (general::FEDERATION_NAME, new(&before.name, &after.name)),
         (msg::PURPOSE, new(&before.purpose, &after.purpose)),
         (msg::SEATS_NEW, lacking(before, after)),
         (msg::SEATS_GONE, lacking(after, before)),

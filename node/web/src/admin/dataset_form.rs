@@ -22,7 +22,7 @@ use super::waiting::WaitingFile;
 use super::{AdminUi, review};
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin, common, files, review as correct};
+use crate::i18n::{admin, files, general, review as correct};
 use crate::public::dataset::files::rows;
 use crate::public::table::cut;
 
@@ -56,7 +56,7 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
     let FormView { saved, faults, .. } = shown;
     let fields = Fields { language: ui.language(), faults, kept: shown.kept };
     let (draft, file) = (&saved.draft, saved.file.as_ref());
-    let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { common::NEW_DATASET });
+    let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { general::NEW_DATASET });
     let language = saved.main_language(ui.language());
     let buttons = html! {
         p.buttons {
@@ -94,7 +94,7 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
                 (access_rule(ui, draft, file.is_some()))
                 (buttons)
             }
-            h2 { (ui.text(common::MORE_DETAILS)) }
+            h2 { (ui.text(general::MORE_DETAILS)) }
             (folded_sections(&fields, shown, language))
             (sections::unchanged(&fields))
             div #check {}
@@ -233,8 +233,8 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
             (fold("where", msg::WHERE, &places, distributions::show(fields, draft, shown.files, shown.linked)))
         }
         (fold("when", msg::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
-        (fold("who", common::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
-        (fold("issuer", common::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
+        (fold("who", general::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
+        (fold("issuer", general::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
         (fold("translation", translation, &[texts_of(draft, other)[0]], texts(fields, draft, other, false, false)))
         (fold("more", msg::MORE, &[], sections::more(fields, draft)))
     }
@@ -292,7 +292,7 @@ fn label_of(field: &str, is_of_distribution: bool) -> Words {
     match field {
         "access_url" => msg::ACCESS_URL,
         "download_url" => msg::DOWNLOAD_URL,
-        "format" => common::FORMAT,
+        "format" => general::FORMAT,
         "availability" => msg::AVAILABILITY,
         "title_sv" if is_of_distribution => msg::D_TITLE_SV,
         "title_en" if is_of_distribution => msg::D_TITLE_EN,
@@ -305,8 +305,8 @@ fn label_of(field: &str, is_of_distribution: bool) -> Words {
         "description_en" => msg::DESCRIPTION_EN,
         "keywords_sv" => msg::KEYWORDS_SV,
         "keywords_en" => msg::KEYWORDS_EN,
-        "themes" => common::THEMES,
-        "licence" => common::LICENCE,
+        "themes" => general::THEMES,
+        "licence" => general::LICENCE,
         "licence_other" => msg::LICENCE_OTHER,
         "access_rights" => msg::ACCESS,
         "frequency" => msg::FREQUENCY,
@@ -323,7 +323,7 @@ fn label_of(field: &str, is_of_distribution: bool) -> Words {
         "landing_page" => msg::LANDING_PAGE,
         "conforms_to" => msg::CONFORMS_TO,
         "publisher_name" => msg::PUBLISHER_NAME,
-        "publisher_number" => common::ORGANISATION_NUMBER,
+        "publisher_number" => general::ORGANISATION_NUMBER,
         _ => msg::PUBLISHER_TYPE,
     }
 }
@@ -375,7 +375,7 @@ fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Markup {
     let is_unanswered = saved.of.is_none() && draft.licence.is_empty();
     let chosen = if is_unanswered { "unanswered" } else { &draft.licence };
     html! {
-        (fields.radios("licence", common::LICENCE, None, chosen, &choices))
+        (fields.radios("licence", general::LICENCE, None, chosen, &choices))
         div.other-licence {
             (fields.line(Line::new("licence_other", msg::LICENCE_OTHER, &draft.licence_other).kind("url")))
         }

@@ -22,7 +22,7 @@ use super::findings::technical;
 use super::joining::combined_link;
 use super::layout::redirect;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin as msg, common, files};
+use crate::i18n::{admin as msg, files, general};
 use crate::page::PageResult;
 use crate::public::dataset::date;
 
@@ -81,7 +81,7 @@ fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
             input type="hidden" name="lang" value=(ui.language().tag());
             input type="search" name="q" value=(shown.words) aria-label=(ui.text(msg::SEARCH_OWN))
                 placeholder=(ui.text(msg::SEARCH_OWN));
-            button type="submit" { (ui.text(common::SEARCH_BUTTON)) }
+            button type="submit" { (ui.text(general::SEARCH_BUTTON)) }
         }
         @if hits.is_empty() {
             p { (ui.text(if shown.words.is_empty() { msg::NONE_OWN } else { msg::NOTHING_OWN })) }
@@ -92,7 +92,7 @@ fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
         @if let Some(next) = shown.found.as_ref().and_then(|found| found.next.as_deref()) {
             p {
                 a href=(ui.path_with("/share/datasets", [("q", shown.words.as_str()), ("after", next)])) {
-                    (ui.text(common::NEXT_PAGE))
+                    (ui.text(general::NEXT_PAGE))
                 }
             }
         }
@@ -130,13 +130,13 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup 
         div {
             a href=(ui.path(&format!("/dataset/{id}"))) lang=[lang] { (title) }
             div.quiet {
-                (language.kind(hit.kind)) " · " (ui.text(common::UPDATED)) " " (date(&hit.modified))
+                (language.kind(hit.kind)) " · " (ui.text(general::UPDATED)) " " (date(&hit.modified))
             }
         }
         div.actions {
             @if hit.kind == DatasetKind::Dataset {
                 (action("/share/dataset", "of", msg::CHANGE))
-                (action("/share/files", "dataset", common::FILES))
+                (action("/share/files", "dataset", general::FILES))
             }
             @if !waits {
                 (action("/share/withdraw", "id", msg::WITHDRAW))

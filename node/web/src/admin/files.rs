@@ -30,7 +30,7 @@ use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::{admin, common, files as msg, joining, replicas, review as correct};
+use crate::i18n::{admin, files as msg, general, joining, replicas, review as correct};
 use crate::page::{PageResult, Rejection};
 use crate::public::dataset::files::{self, rows};
 
@@ -78,7 +78,7 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
                 input #file type="file" name="file" aria-invalid=[fault.then_some("true")]
                     aria-describedby=(if fault { "file-hint file-error" } else { "file-hint" });
             }
-            p { button.button type="submit" { (frame.text(common::CONTINUE)) } }
+            p { button.button type="submit" { (frame.text(general::CONTINUE)) } }
             p role="status" hidden {
                 progress aria-label=(frame.text(msg::IS_SENT)) {} " " (frame.text(msg::IS_SENT))
             }
@@ -144,7 +144,7 @@ fn shown(
     };
     let main = html! {
         p.by { a href=(address) lang=[lang] { (title) } }
-        h1 { (ui.text(common::FILES)) }
+        h1 { (ui.text(general::FILES)) }
         @if let Some(notice) = notice {
             p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
         }
@@ -191,7 +191,7 @@ fn shown(
         }
         @if waiting.is_none() { (membership.section(ui)) (editions.guard) }
     };
-    ui.around(ui.text(common::FILES), "/share/datasets", &main)
+    ui.around(ui.text(general::FILES), "/share/datasets", &main)
 }
 
 /// The button that starts the review of a shared file, if it has a table.
@@ -317,7 +317,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
             return Err(reject_with(
                 language,
                 error.status(),
-                common::TOO_LARGE,
+                general::TOO_LARGE,
                 msg::TOO_LARGE_TEXT,
             ));
         }

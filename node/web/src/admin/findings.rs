@@ -18,7 +18,7 @@ use super::draft::ReadOnlyFields;
 use crate::components::text::capitalised;
 use crate::i18n::admin::form as field;
 use crate::i18n::language::Language;
-use crate::i18n::{admin as msg, common};
+use crate::i18n::{admin as msg, general};
 
 pub(super) mod technical;
 
@@ -152,22 +152,22 @@ fn fix_link(language: Language, form: &Form<'_>, (anchor, label): &(String, Word
 /// language of the page.
 const fn anchor(of: Field) -> (&'static str, Words) {
     match of {
-        Field::Licence => ("licence", common::LICENCE),
+        Field::Licence => ("licence", general::LICENCE),
         Field::Contact => ("contact_email", field::CONTACT_EMAIL),
         // A finding names its distribution only by an IRI, so these lead to all of them.
         Field::AccessUrl => ("where", field::ACCESS_URL),
         Field::DownloadUrl => ("where", field::DOWNLOAD_URL),
-        Field::Format => ("where", common::FORMAT),
+        Field::Format => ("where", general::FORMAT),
         Field::DistributionDescription => ("where", field::D_DESCRIPTION),
         Field::Availability => ("where", field::AVAILABILITY),
         Field::Title => ("title_", field::TITLE),
-        Field::Description => ("description_", common::DESCRIPTION),
+        Field::Description => ("description_", general::DESCRIPTION),
         Field::PublisherName => ("publisher_name", field::PUBLISHER_NAME),
         Field::PublisherType => ("publisher_type", field::PUBLISHER_TYPE),
-        Field::PublisherNumber => ("publisher_number", common::ORGANISATION_NUMBER),
+        Field::PublisherNumber => ("publisher_number", general::ORGANISATION_NUMBER),
         Field::AccessRights => ("access_rights", field::ACCESS),
-        Field::Themes => ("themes", common::THEMES),
-        Field::Keywords => ("keywords_", common::KEYWORDS),
+        Field::Themes => ("themes", general::THEMES),
+        Field::Keywords => ("keywords_", general::KEYWORDS),
         Field::Modified => ("modified", field::MODIFIED),
         Field::Issued => ("issued", field::ISSUED),
         Field::Period => ("period_start", field::PERIOD),
@@ -195,7 +195,7 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Mark
     html! {
         h2 { (text(msg::SCORE)) }
         p.score {
-            strong { (score.points) } " " (text(common::OUT_OF)) " " (POINTS_MAX) " " (text(common::POINTS))
+            strong { (score.points) } " " (text(general::OUT_OF)) " " (POINTS_MAX) " " (text(general::POINTS))
             " – " (score.rating().words().text(language))
         }
         p { meter min="0" max=(POINTS_MAX) value=(score.points) aria-label=(text(msg::SCORE)) {} }

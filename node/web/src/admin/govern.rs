@@ -18,7 +18,7 @@ use super::auth::{SignedIn, Submitted, run_blocking};
 use super::confirm::{DISPOSITIONS, named};
 use super::layout::redirect;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, council as msg};
+use crate::i18n::{council as msg, general};
 use crate::page::PageResult;
 use crate::public::council as shown;
 
@@ -62,7 +62,7 @@ fn all(
     let may_move = report.own.has_seat && report.is_founded;
     let main = html! {
         @let is_known = report.is_open || report.charter.is_some();
-        h1 { (text(common::FEDERATION)) @if is_known { ": " (report.federation.name) } }
+        h1 { (text(general::FEDERATION)) @if is_known { ": " (report.federation.name) } }
         @if !done.is_empty() { p.done role="status" { "✓ " (self::done(ui, report, done)) } }
         @if fault == "number" { div.errors role="alert" { p { (text(msg::NUMBER_NEEDED)) } } }
         @if fault == "records" { div.errors role="alert" { p { (text(msg::CHOOSE_DISPOSITION)) } } }
@@ -107,7 +107,7 @@ fn all(
             }
         }
     };
-    ui.around(text(common::FEDERATION), PATH, &main)
+    ui.around(text(general::FEDERATION), PATH, &main)
 }
 
 /// Confirms the last action: the state of the motion whose id is `done`, or else a fixed message.
@@ -359,7 +359,7 @@ fn amend(
     let members = report.members.iter().filter(may_sit);
     let inside = html! {
         p { (text(msg::AMEND_TEXT)) }
-        (ui.field("charter-name", common::FEDERATION_NAME, None, &html! {
+        (ui.field("charter-name", general::FEDERATION_NAME, None, &html! {
             input #charter-name type="text" name="name" value=(charter.name) autocomplete="off";
         }))
         (ui.field("charter-purpose", msg::PURPOSE, None, &html! {

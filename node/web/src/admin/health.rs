@@ -12,7 +12,7 @@ use super::auth::SignedIn;
 use super::findings::technical;
 use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::notes::moderation;
-use crate::i18n::{common, links, replicas};
+use crate::i18n::{general, links, replicas};
 
 pub(super) mod problems;
 
@@ -73,7 +73,7 @@ fn details(
     let is_cut = plain != message;
     // A node without any peers can join a federation on the page.
     let is_alone = check == HealthPart::Peers.name() && state == HealthState::Warning;
-    let page = page_for(check).or(is_alone.then_some(("/share/federation", common::FEDERATION)));
+    let page = page_for(check).or(is_alone.then_some(("/share/federation", general::FEDERATION)));
     html! {
         (plain) @if is_cut && !plain.is_empty() { "." }
         @if hint.is_some() {
@@ -100,11 +100,11 @@ fn page_for(check: &str) -> Option<(&'static str, Words)> {
     Some(match (part, check) {
         (Some(HealthPart::Sources), _) => ("/share/sources", msg::SOURCES),
         (Some(HealthPart::Questions), _) => (super::notes::PATH, moderation::NAME),
-        (Some(HealthPart::Council), _) => ("/share/federation", common::FEDERATION),
+        (Some(HealthPart::Council), _) => ("/share/federation", general::FEDERATION),
         (None, "files") => ("/share/datasets", msg::OWN),
         (None, "trash") => (super::trash::PATH, super::trash::NAME),
         (None, "links") => (super::links::PATH, links::LINKS),
-        (None, "replicas" | "removals") => (super::replicas::PATH, common::COPIES_OF_FILES),
+        (None, "replicas" | "removals") => (super::replicas::PATH, general::COPIES_OF_FILES),
         _ => return None,
     })
 }

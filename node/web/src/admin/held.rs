@@ -17,7 +17,7 @@ use super::auth::{SignedIn, Submitted};
 use super::files::{self, begin_review, own_dataset};
 use super::layout::redirect;
 use super::waiting::{Placement, WaitingFile};
-use crate::i18n::common;
+use crate::i18n::general;
 use crate::page::PageResult;
 use crate::public::sources::moment;
 
@@ -148,7 +148,7 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Mar
                     @if let Some(held) = held {
                         @if held.is_stored {
                             (button("review", "button", REVIEW))
-                            (link(ui.path_with("/share/held/file", [("id", id.as_str())]), common::DOWNLOAD))
+                            (link(ui.path_with("/share/held/file", [("id", id.as_str())]), general::DOWNLOAD))
                         }
                         (button("discard", "button second", DISCARD))
                     } @else {

@@ -36,7 +36,7 @@ use crate::admin::Workspaces as _;
 use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::files::{FILES_WILL_BE_TRASHED, KEPT_FOR_FILES};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{common, inventory};
+use crate::i18n::{general, inventory};
 use crate::page::{PageResult, Rejection};
 
 /// How long a staged import is kept: long enough to review the changes and consult a colleague.
@@ -128,7 +128,7 @@ fn form_page(
             h2 { (text(msg::FROM_FILE)) }
             form method="post" enctype="multipart/form-data" action=(ui.path("/share/import/file")) {
                 (ui.csrf_field())
-                (ui.field("file", common::FILE, Some(msg::FILE_HINT), &html! {
+                (ui.field("file", general::FILE, Some(msg::FILE_HINT), &html! {
                     @if fault == "file" { p.error #file-error { "⚠ " (text(msg::NO_FILE)) } }
                     input #file type="file" name="file" aria-invalid=[wrong("file")]
                         aria-describedby=(if fault == "file" { "file-hint file-error" } else { "file-hint" });
@@ -162,7 +162,7 @@ fn failure(language: Language, message: &str, hint: Option<&str>) -> Markup {
         @if cells.is_empty() {
             p {
                 (technical::explanation(message).unwrap_or(failures::NOT_A_CATALOGUE).text(language))
-                @if let Some((line, _)) = line { " " (common::ON_LINE.text(language)) " " (line) "." }
+                @if let Some((line, _)) = line { " " (general::ON_LINE.text(language)) " " (line) "." }
             }
         } @else {
             p { (failures::CORRECT_CELLS.text(language)) }
@@ -175,7 +175,7 @@ fn failure(language: Language, message: &str, hint: Option<&str>) -> Markup {
 
 fn inventory_links(ui: &AdminUi<'_>) -> Markup {
     let files =
-        [("template", common::TEMPLATE), ("xlsx", inventory::WORKBOOK), ("csv", inventory::CSV)];
+        [("template", general::TEMPLATE), ("xlsx", inventory::WORKBOOK), ("csv", inventory::CSV)];
     html! {
         section {
             h2 { (ui.text(inventory::HEADING)) }
@@ -211,7 +211,7 @@ pub(super) async fn read_file(app: App, request: Request) -> PageResult {
                     return Err(reject_with(
                         language,
                         status,
-                        common::TOO_LARGE,
+                        general::TOO_LARGE,
                         msg::TOO_LARGE_TEXT,
                     ));
                 }
@@ -465,7 +465,7 @@ fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
         @for found in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
             p.warning {
                 (found.message)
-                @if let Some(row) = found.line { " (" (ui.text(common::ROW)) " " (row) ")" }
+                @if let Some(row) = found.line { " (" (ui.text(general::ROW)) " " (row) ")" }
                 ". " (found.remedy)
             }
         }

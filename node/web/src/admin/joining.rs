@@ -22,7 +22,7 @@ use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
 use crate::admin::draft::find_draft;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, joining as msg};
+use crate::i18n::{general, joining as msg};
 use crate::page::PageResult;
 use crate::public::table::cut;
 
@@ -253,7 +253,7 @@ fn label(specification: &Specification) -> String {
 /// States how many of a specification's columns a file has.
 fn matched_columns(ui: &AdminUi<'_>, matched: usize, specification: &Specification) -> String {
     let (all, text) = (specification.definition.columns.len(), |words| ui.text(words));
-    format!("{} {matched} {} {all}.", text(msg::MATCHED_COLUMNS), text(common::OF))
+    format!("{} {matched} {} {all}.", text(msg::MATCHED_COLUMNS), text(general::OF))
 }
 
 /// Links to the combined table of a specification.

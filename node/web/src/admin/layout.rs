@@ -17,7 +17,7 @@ use crate::components::layout;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::notes::moderation;
-use crate::i18n::{admin as msg, common, links};
+use crate::i18n::{admin as msg, general, links};
 use crate::page::{PageResult, Rejection, respond};
 
 /// The context for rendering an admin page: the layout, the user and the CSRF token.
@@ -136,14 +136,14 @@ impl AdminUi<'_> {
     /// item.
     pub(super) fn around(&self, title: &str, here: &str, main: &Markup) -> Markup {
         let tasks = [
-            ("/share", common::OVERVIEW),
-            ("/share/dataset", common::NEW_DATASET),
+            ("/share", general::OVERVIEW),
+            ("/share/dataset", general::NEW_DATASET),
             ("/share/datasets", msg::OWN),
             ("/share/import", msg::IMPORT),
             ("/share/sources", msg::SOURCES),
             (super::links::PATH, links::LINKS),
             (super::notes::PATH, moderation::NAME),
-            ("/share/federation", common::FEDERATION),
+            ("/share/federation", general::FEDERATION),
         ];
         let whole = html! {
             div.wide.share {

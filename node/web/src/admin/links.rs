@@ -17,7 +17,7 @@ use crate::components::external_link;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, links as msg};
+use crate::i18n::{general, links as msg};
 use crate::page::PageResult;
 use crate::public::dataset::{date, size};
 
@@ -66,7 +66,7 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
                 }
                 div {
                     dt { (text(msg::ROOM)) }
-                    dd { (bytes(list.bytes)) " " (text(common::OF)) " " (bytes(list.bytes_max)) }
+                    dd { (bytes(list.bytes)) " " (text(general::OF)) " " (bytes(list.bytes_max)) }
                 }
             }
             @if counts.contains_key(&LinkState::NoRoom) {
@@ -102,7 +102,7 @@ fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
         h2 { (text(msg::LOOK)) }
         (scrolling_table(ui.frame, [
             Plain(msg::ADDRESS),
-            Plain(common::DATASET),
+            Plain(general::DATASET),
             Plain(msg::FOUND),
         ], &html! {
             @for (link, closed) in links.iter().take(LISTED) {
@@ -112,7 +112,7 @@ fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
                     td {
                         (text(msg::state(link.state)))
                         @if let Some(since) = link.failing_since {
-                            " " (text(common::SINCE)) " " (date(&since.to_string()))
+                            " " (text(general::SINCE)) " " (date(&since.to_string()))
                         }
                         @if let Some(reason) = &link.reason {
                             @if let Some(words) = technical::explanation(reason) { div.quiet { (text(words)) } }

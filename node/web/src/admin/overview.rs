@@ -15,7 +15,7 @@ use super::{
 };
 use crate::i18n::notes::moderation;
 use crate::i18n::{
-    admin as msg, common, council, files as words, links as linked,
+    admin as msg, council, files as words, general, links as linked,
     own_specifications as specified, replicas as copies, setup as steps, year,
 };
 use crate::page::{PageRequest, PageResult};
@@ -101,16 +101,16 @@ fn new_applications(report: &CouncilReport) -> usize {
 
 fn tasks(ui: &AdminUi<'_>) -> Markup {
     let tasks = [
-        ("/share/dataset", common::NEW_DATASET, msg::NEW_TEXT),
+        ("/share/dataset", general::NEW_DATASET, msg::NEW_TEXT),
         ("/share/datasets", msg::OWN, msg::OWN_TEXT),
         ("/share/import", msg::IMPORT, msg::IMPORT_TEXT),
         ("/share/sources", msg::SOURCES, msg::SOURCES_TEXT),
         (specifications::PATH, specified::NAME, specified::TEXT),
         (links::PATH, linked::LINKS, linked::LINKS_TEXT),
         (trash::PATH, trash::NAME, trash::TEXT),
-        (replicas::PATH, common::COPIES_OF_FILES, copies::TEXT),
+        (replicas::PATH, general::COPIES_OF_FILES, copies::TEXT),
         (notes::PATH, moderation::NAME, moderation::NAME_TEXT),
-        (govern::PATH, common::FEDERATION, council::GOVERN_TASK),
+        (govern::PATH, general::FEDERATION, council::GOVERN_TASK),
         (setup::PATH, steps::TITLE, steps::TASK),
         (health::PATH, health::NAME, health::TEXT),
         (tokens::PATH, tokens::NAME, tokens::TEXT),

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
 use super::{AdminUi, review};
-use crate::i18n::{common, review as msg};
+use crate::i18n::{general, review as msg};
 
 impl Placement {
     /// Returns the placement of an upload among `files`, or `Undecided` if the publisher must
@@ -76,7 +76,7 @@ fn choices(ui: &AdminUi<'_>, name: &str, others: &[DataFile], is_unanswered: boo
                 }
             }
         }
-        p { button.button type="submit" name="do" value="place" { (ui.text(common::CONTINUE)) } }
+        p { button.button type="submit" name="do" value="place" { (ui.text(general::CONTINUE)) } }
     }
 }
 

@@ -18,7 +18,7 @@ use super::{AdminUi, findings, review};
 use crate::components::external_link;
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
-use crate::i18n::{common, files, review as correct};
+use crate::i18n::{files, general, review as correct};
 
 /// Returns the page. `file` comes with the reason that publishing was refused, if it was, and with
 /// its specifications.
@@ -140,7 +140,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
                 }
             }
         }
-        (technical::folded(language, &html! { p { (common::IDENTIFIER.text(language)) ": " code.id { (resource.iri) } } }))
+        (technical::folded(language, &html! { p { (general::IDENTIFIER.text(language)) ": " code.id { (resource.iri) } } }))
     }
 }
 
@@ -196,21 +196,21 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
     };
     vec![
         (
-            common::LICENCE,
+            general::LICENCE,
             resource.license.iter().map(|raw| vocabulary::licence(raw).label).collect(),
         ),
-        (common::PUBLISHER, publishers.collect()),
-        (common::CONTACT, contacts.collect()),
-        (common::THEMES, each(&resource.theme, vocabulary::theme)),
-        (common::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
+        (general::PUBLISHER, publishers.collect()),
+        (general::CONTACT, contacts.collect()),
+        (general::THEMES, each(&resource.theme, vocabulary::theme)),
+        (general::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
         (msg::ACCESS_SHORT, each(&resource.access_rights, vocabulary::access_right)),
         (msg::FREQUENCY_SHORT, each(&resource.accrual_periodicity, vocabulary::frequency)),
         (msg::ISSUED, day(&resource.issued)),
         (msg::MODIFIED, day(&resource.modified)),
-        (common::PERIOD, resource.temporal.iter().map(period).collect()),
-        (common::PLACE, each(&resource.spatial, vocabulary::place)),
+        (general::PERIOD, resource.temporal.iter().map(period).collect()),
+        (general::PLACE, each(&resource.spatial, vocabulary::place)),
         (
-            common::HIGH_VALUE_DATASETS,
+            general::HIGH_VALUE_DATASETS,
             each(&resource.hvd_category, vocabulary::high_value_category),
         ),
         (

@@ -19,7 +19,7 @@ use super::AdminUi;
 use super::auth::SignedIn;
 use super::findings::technical;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, files, replicas as msg};
+use crate::i18n::{files, general, replicas as msg};
 use crate::public::dataset::{holders, size};
 use crate::public::sources::moment;
 
@@ -50,14 +50,14 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
         removed.removals.retain(|it| unconfirmed.iter().all(|other| other.edition != it.edition));
         removed.removals = unconfirmed.into_iter().chain(removed.removals).collect();
         let main = html! {
-            h1 { (ui.text(common::COPIES_OF_FILES)) }
+            h1 { (ui.text(general::COPIES_OF_FILES)) }
             (outcome.notice(ui))
             (own_files(ui, &overview, &short))
             (removals(ui, &removed))
             (held(ui, &overview))
             (rules::section(ui, &overview, &outcome))
         };
-        Ok(ui.around(ui.text(common::COPIES_OF_FILES), PATH, &main))
+        Ok(ui.around(ui.text(general::COPIES_OF_FILES), PATH, &main))
     };
     Box::pin(signed.show(app, move |_, ui| make(ui))).await
 }
@@ -214,11 +214,11 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Markup {
         section #theirs {
             h2 { (ui.text(msg::THEIRS)) }
             dl.counts {
-                (figure(ui, common::FILES, overview.files))
+                (figure(ui, general::FILES, overview.files))
                 div {
                     dt { (ui.text(msg::SPACE)) }
                     dd {
-                        (bytes(language, overview.used_bytes)) " " (ui.text(common::OF)) " "
+                        (bytes(language, overview.used_bytes)) " " (ui.text(general::OF)) " "
                         (bytes(language, overview.room_bytes))
                     }
                 }
@@ -239,7 +239,7 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Markup {
                         div {
                             a href=(ui.path_with(COPIES_PATH, [("agency", id.as_str())])) { (agency.name) }
                             div.quiet {
-                                (ui.text(common::FILES)) ": " (language.number(agency.files)) " · "
+                                (ui.text(general::FILES)) ": " (language.number(agency.files)) " · "
                                 (bytes(language, agency.bytes))
                             }
                         }
@@ -267,11 +267,11 @@ pub(super) async fn copies(app: App, signed: SignedIn) -> Response {
 
 fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Markup {
     let main = html! {
-        p.by { a href=(ui.path(PATH)) { (ui.text(common::COPIES_OF_FILES)) } }
+        p.by { a href=(ui.path(PATH)) { (ui.text(general::COPIES_OF_FILES)) } }
         h1 { (ui.text(msg::THEIRS)) }
         section {
             @if list.copies.is_empty() { p { (ui.text(msg::NO_COPIES)) } } @else {
-                dl.counts { (figure(ui, common::FILES, list.total)) }
+                dl.counts { (figure(ui, general::FILES, list.total)) }
                 ul.own {
                     @for of_dataset in list.copies.chunk_by(|a, b| (a.agency, a.dataset) == (b.agency, b.dataset)) {
                         li { (dataset_copies(ui, of_dataset)) }
@@ -280,7 +280,7 @@ fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Markup
             }
             @if let Some(next) = &list.next {
                 p { a rel="next" href=(ui.path_with(COPIES_PATH, [("agency", agency), ("after", next.as_str())])) {
-                    (ui.text(common::NEXT_PAGE))
+                    (ui.text(general::NEXT_PAGE))
                 } }
             }
         }

@@ -16,8 +16,8 @@ use super::layout::redirect;
 use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX};
 use crate::admin::Workspaces as _;
 use crate::i18n::admin::{self as msg, failures};
-use crate::i18n::common;
 use crate::i18n::files::KEPT_FOR_FILES;
+use crate::i18n::general;
 use crate::i18n::language::Localised as _;
 use crate::page::PageResult;
 use crate::public::sources as shown;
@@ -121,7 +121,7 @@ fn one(ui: &AdminUi<'_>, source: &Extended<Source, SourceFiles>, is_incomplete: 
             p { (shown::state(language, source)) }
             @if is_unfiltered_geodata(&source.address) { p.hint { (text(msg::SOURCE_ALL_OWNERS)) } }
             dl.counts {
-                div { dt { (text(common::RECORDS)) } dd { (language.number(source.records)) } }
+                div { dt { (text(general::RECORDS)) } dd { (language.number(source.records)) } }
                 div {
                     dt { (text(msg::LAST_READ)) }
                     dd { @match source.succeeded_at { Some(at) => (shown::moment(at)), None => (text(msg::NEVER)) } }
@@ -159,7 +159,7 @@ fn failure(ui: &AdminUi<'_>, error: &SourceError) -> Markup {
         div.warning {
             strong { (ui.text(msg::LAST_ERROR)) ". " }
             (ui.text(explanation))
-            @if let Some(line) = error.line { " " (ui.text(common::ON_LINE)) " " (line) "." }
+            @if let Some(line) = error.line { " " (ui.text(general::ON_LINE)) " " (line) "." }
             (technical::english(language, messages))
         }
     }
@@ -195,7 +195,7 @@ fn settings(ui: &AdminUi<'_>, source: &Source) -> Markup {
             (ui.form("/share/sources/change", &[("id", &source.id)], &html! {
                 (times(ui, &source.id, &source.every_minutes.to_string(), &source.grace_hours.to_string()))
                 (ui.checkbox(&paused, "paused", msg::PAUSED, source.paused))
-                p { button.button type="submit" { (text(common::SAVE)) } }
+                p { button.button type="submit" { (text(general::SAVE)) } }
             }))
             (ui.form("/share/sources/remove", &[("id", &source.id)], &html! {
                 p { (text(msg::REMOVE_TEXT)) }

@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
 use super::layout::redirect;
-use crate::i18n::{common, files as msg};
+use crate::i18n::{files as msg, general};
 use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
@@ -133,7 +133,7 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
                         button.button type="submit" { (ui.text(RESTORE)) span.hidden { " " (name) } } " "
                     }
                     @let href = ui.path_with("/share/trash/file", [("id", file.id.as_str())]);
-                    (ui.link_button(&href, common::DOWNLOAD, &name))
+                    (ui.link_button(&href, general::DOWNLOAD, &name))
                 }
             }))
             details {

@@ -6,12 +6,12 @@ use dela_tables::{
 };
 
 use crate::i18n::language::Language;
-use crate::i18n::{common, groups as msg};
+use crate::i18n::{general, groups as msg};
 use crate::public::table::cut;
 
 pub(crate) const fn function_name(function: Function) -> Words {
     match function {
-        Function::Sum => common::SUM,
+        Function::Sum => general::SUM,
         Function::Avg => msg::AVERAGE,
         Function::Min => msg::MINIMUM,
         Function::Max => msg::MAXIMUM,
@@ -31,12 +31,12 @@ pub(crate) const fn period_name(period: Period) -> Words {
 /// Returns the name of an aggregate for people, such as "Sum of Amount".
 pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate) -> String {
     if aggregate.column.is_empty() {
-        return common::NUMBER_OF_ROWS.text(language).to_owned();
+        return general::NUMBER_OF_ROWS.text(language).to_owned();
     }
     let title = table.field(&aggregate.column).and_then(|field| field.column().title());
     let link = match aggregate.function {
         Function::Count => msg::IN,
-        _ => common::OF,
+        _ => general::OF,
     };
     let (function, link) = (function_name(aggregate.function).text(language), link.text(language));
     format!("{function} {link} {}", cut(title.unwrap_or(&aggregate.column)))

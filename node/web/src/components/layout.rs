@@ -18,7 +18,7 @@ use maud::{DOCTYPE, Markup, Render, html};
 
 use crate::components::text::{capitalised, shorten_trimmed};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{about, admin, common, federation, insight, notes, specification, start};
+use crate::i18n::{about, admin, federation, general, insight, notes, specification, start};
 use crate::page::PageRequest;
 use crate::public::sources;
 
@@ -128,7 +128,7 @@ impl Frame {
 
     /// Returns the best translation of a title or else "Untitled", and its `lang` attribute.
     pub(crate) fn title<'a>(&self, titles: &'a [Text]) -> (&'a str, Option<&'a str>) {
-        self.language.choose_text(titles).unwrap_or((self.text(common::UNTITLED), None))
+        self.language.choose_text(titles).unwrap_or((self.text(general::UNTITLED), None))
     }
 
     /// Links to a dataset by its title.
@@ -172,9 +172,9 @@ impl Frame {
     pub(crate) fn around(&self, title: &str, head: &Markup, main: &Markup) -> Markup {
         let language = self.language;
         let state = html! {
-            @if self.overview.recovering { p.warning { (common::RECOVERING.text(language)) } }
+            @if self.overview.recovering { p.warning { (general::RECOVERING.text(language)) } }
             @if self.overview.behind > 0 {
-                p.warning { (language.number(self.overview.behind)) " " (common::CATCHING_UP.text(language)) }
+                p.warning { (language.number(self.overview.behind)) " " (general::CATCHING_UP.text(language)) }
             }
             (sources::footer(self, self.sources))
         };
@@ -218,7 +218,7 @@ impl Masthead {
             html lang=(self.language.tag()) {
                 (self.head(page))
                 body {
-                    a.skip href="#main" { (common::SKIP.text(self.language)) }
+                    a.skip href="#main" { (general::SKIP.text(self.language)) }
                     @if page.main.0.contains(RESULTS) {
                         a.skip href="#results" { (start::SKIP_TO_RESULTS.text(self.language)) }
                     }
@@ -236,7 +236,7 @@ impl Masthead {
         } else {
             format!("{} – {}", page.title, page.name)
         };
-        let tagline = common::TAGLINE.text(self.language);
+        let tagline = general::TAGLINE.text(self.language);
         let description = page.preview.description.as_deref().unwrap_or(tagline);
         let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
         // Link previews do not support SVG images.
@@ -280,10 +280,10 @@ impl Masthead {
         let language = self.language;
         // Some items have a shorter name, so that the menu is one row on a phone.
         let menu = [
-            ("/search", common::DATASETS, Some(common::DATASETS_SHORT)),
-            ("/agencies", common::AGENCIES, None),
+            ("/search", general::DATASETS, Some(general::DATASETS_SHORT)),
+            ("/agencies", general::AGENCIES, None),
             ("/insight", insight::TITLE, None),
-            ("/notes", notes::TITLE, Some(common::NOTES_SHORT)),
+            ("/notes", notes::TITLE, Some(general::NOTES_SHORT)),
             ("/share", admin::NAME, None),
         ];
         let here = self.here.as_deref().unwrap_or_default();
@@ -301,11 +301,11 @@ impl Masthead {
                     @if let Some(here) = &self.here {
                         @let other = language.other().tag();
                         a.language href=(url::in_language(here, other)) lang=(other) hreflang=(other) {
-                            (common::OTHER_LANGUAGE.text(language))
+                            (general::OTHER_LANGUAGE.text(language))
                         }
                     }
                     div.menu {
-                        nav aria-label=(common::MAIN_NAVIGATION.text(language)) {
+                        nav aria-label=(general::MAIN_NAVIGATION.text(language)) {
                             @for (path, name, short) in menu {
                                 @let name = name.text(language);
                                 a href=(self.path(path)) aria-current=[(path == here).then_some("page")] {
@@ -329,7 +329,7 @@ impl Masthead {
             ("/about", about::TITLE),
             ("/accessibility", about::ACCESSIBILITY),
             ("/privacy", about::PRIVACY),
-            ("/about#contact", common::CONTACT),
+            ("/about#contact", general::CONTACT),
             ("/about#api", about::API),
             ("/specifications", specification::TITLE),
             ("/federation", federation::MENU),
@@ -356,8 +356,8 @@ pub(crate) fn search_form(language: Language, query: &str) -> Markup {
         form.site-search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(language.tag());
             input type="search" name="q" value=[Some(query).filter(|query| !query.is_empty())]
-                aria-label=(common::SEARCH_LABEL.text(language)) placeholder=(common::SEARCH_LABEL.text(language)) autocomplete="off";
-            button { (common::SEARCH_BUTTON.text(language)) }
+                aria-label=(general::SEARCH_LABEL.text(language)) placeholder=(general::SEARCH_LABEL.text(language)) autocomplete="off";
+            button { (general::SEARCH_BUTTON.text(language)) }
         }
     }
 }

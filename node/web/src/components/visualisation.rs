@@ -18,7 +18,7 @@ use maud::{Markup, html};
 
 use super::chart::{self, Spacing, stretch};
 use super::layout::Frame;
-use crate::i18n::{common, picture as msg};
+use crate::i18n::{general, picture as msg};
 
 /// The parameters that choose a chart.
 const PARAMETERS: [&str; 4] = ["_along", "_measure", "_how", "_by"];
@@ -115,7 +115,7 @@ pub(crate) fn of_groups(
     html! {
         @if let Some(caption) = chart.caption(frame.language) {
             div.pictures #picture {
-                section aria-label=(frame.text(common::CHART)) {
+                section aria-label=(frame.text(general::CHART)) {
                     (captioned(frame, &caption, options.download(frame, action, &[]).as_deref()))
                 }
             }
@@ -148,7 +148,7 @@ pub(crate) fn of_rows(
             div.pictures #picture {
                 @if let Some(map) = &picture.map { section aria-label=(frame.text(msg::MAP)) { (map) } }
                 @match caption {
-                    Some(caption) => section aria-label=(frame.text(common::CHART)) {
+                    Some(caption) => section aria-label=(frame.text(general::CHART)) {
                         (captioned(frame, &caption, options.download(frame, action, &LAYOUT).as_deref()))
                         (controls)
                     },
@@ -325,9 +325,9 @@ fn form(
     let (along, measure, by) = chart.map_or((wish.along, wish.measure, wish.by), |chart| {
         (Some(chart.along.as_str()), chart.measure.as_deref(), chart.by.as_deref())
     });
-    let measures = [(NONE, frame.text(common::NUMBER_OF_ROWS))].into_iter();
+    let measures = [(NONE, frame.text(general::NUMBER_OF_ROWS))].into_iter();
     let measures = measures.chain(offered(table, |role| role == Role::Measure)).collect();
-    let lines = [(NONE, frame.text(common::NO_BREAKDOWN))].into_iter();
+    let lines = [(NONE, frame.text(general::NO_BREAKDOWN))].into_iter();
     let lines = lines.chain(offered(table, |role| role == Role::Category)).collect();
     let how = options.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
     let ways = [
@@ -346,7 +346,7 @@ fn form(
                 (field("_measure", msg::MEASURE, measure, measures))
                 (field("_how", msg::HOW, how, ways))
                 (field("_along", msg::ALONG, along, offered(table, is_axis).collect()))
-                @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", common::LINES, by, lines)) }
+                @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", general::LINES, by, lines)) }
                 button.button type="submit" { (frame.text(msg::DRAW)) }
             }
         }

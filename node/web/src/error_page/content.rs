@@ -15,8 +15,8 @@ use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use crate::components::layout::{search_form, sentence};
-use crate::i18n::common;
 use crate::i18n::errors::{self as msg, ErrorText};
+use crate::i18n::general;
 
 /// An error, with the request that caused it.
 #[derive(Debug, Clone)]
@@ -52,7 +52,7 @@ impl Failure {
                 @if !is_removed { p { (self.text(text.explanation)) } }
                 @if let Some(cause) = cause { (self.specifics(cause, withdrawn)) }
                 @if let Some(line) = self.error.problem.line {
-                    p { (self.text(common::ON_LINE)) " " (line) "." }
+                    p { (self.text(general::ON_LINE)) " " (line) "." }
                 }
                 h2 { (self.text(msg::WHAT_TO_DO)) }
                 p { (self.text(text.next_step)) }
@@ -237,7 +237,7 @@ impl Failure {
         };
         html! {
             details.checkers {
-                summary { (self.text(common::TECHNICAL)) }
+                summary { (self.text(general::TECHNICAL)) }
                 p lang="en" { (sentence(&problem.detail)) }
                 @if let Some(hint) = problem.hint.as_deref().filter(is_useful) {
                     p lang="en" { (sentence(hint)) }

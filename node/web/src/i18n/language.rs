@@ -8,7 +8,7 @@ use dela_protocol::api::{AgencyState, DatasetKind, Sort};
 use dela_protocol::dcat::Text;
 use dela_search::{Term, kind_words};
 
-use super::common;
+use super::general;
 
 /// Language negotiation, number formats and labels for a page's language.
 pub(crate) trait Localised: Sized + Copy {
@@ -113,7 +113,7 @@ impl Localised for Language {
         let label = match state {
             AgencyState::Complete => words("Hela katalogen finns här", "Catalogue complete"),
             AgencyState::CatchingUp => words("Uppdateras", "Updating"),
-            AgencyState::Stale => common::STALE,
+            AgencyState::Stale => general::STALE,
             AgencyState::Withheld => {
                 words("Ändringar går inte att hämta", "Changes cannot be fetched")
             }

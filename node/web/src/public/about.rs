@@ -17,7 +17,7 @@ use super::dataset::contact;
 use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::i18n::map::{TILES_FROM, TILES_PRIVACY, TILES_PRIVACY_LEDE};
-use crate::i18n::{about as msg, common, specification};
+use crate::i18n::{about as msg, general, specification};
 
 /// The date on which the built-in statement was last compared with the software and the results
 /// of its automated accessibility tests. Change it whenever that is done again.
@@ -118,11 +118,11 @@ fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     html! {
         h2 { (frame.text(msg::WHO)) }
         p { (agency_name(frame)) " " (frame.text(msg::WHO_SITE)) }
-        h2 #contact { (frame.text(common::CONTACT)) }
+        h2 #contact { (frame.text(general::CONTACT)) }
         (contacts(frame, agency))
         (part(frame, msg::HOW, msg::HOW_LONG))
         p { a href=(frame.path("/federation")) { (frame.text(msg::STATE)) } }
-        (part(frame, common::COPIES_OF_FILES, msg::COPIES_LONG))
+        (part(frame, general::COPIES_OF_FILES, msg::COPIES_LONG))
         (part(frame, specification::TITLE, msg::COMBINED_LONG))
         p { a href=(frame.path("/specifications")) { (frame.text(specification::SHOW_ALL)) } }
         h2 #api { (frame.text(msg::API)) }
@@ -234,7 +234,7 @@ fn privacy(frame: &Frame, agency: Option<&AgencySummary>, features: Features) ->
         (part(frame, msg::STAFF, msg::STAFF_LONG))
         @if features.has_sso { p { (frame.text(msg::STAFF_SSO)) } }
         (part(frame, msg::NAMES, msg::NAMES_LONG))
-        h2 { (frame.text(common::CONTACT)) }
+        h2 { (frame.text(general::CONTACT)) }
         (contacts(frame, agency))
     }
 }

@@ -25,7 +25,7 @@ use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
-use crate::i18n::{common, federation as msg, insight, uses, year};
+use crate::i18n::{federation as msg, general, insight, uses, year};
 
 /// How many licences and formats the summary shows.
 const VALUES_SHOWN: usize = 5;
@@ -38,18 +38,18 @@ pub(crate) fn list(frame: &Frame, list: &AgencyList, is_first_page: bool) -> Mar
     let page = |after: Option<&str>| frame.url("/agencies", after.map(|id| ("after", id)));
     let main = html! {
         div.wide {
-            h1 { (frame.text(common::AGENCIES)) }
+            h1 { (frame.text(general::AGENCIES)) }
             (scrolling_table(frame, [
-                Plain(common::NAME),
-                Number(common::DATASETS),
-                Plain(common::STATE),
-                Optional(common::CONFIRMED),
+                Plain(general::NAME),
+                Number(general::DATASETS),
+                Plain(general::STATE),
+                Optional(general::CONFIRMED),
             ], &html! {
                 @for agency in &list.agencies {
                     tr {
                         th scope="row" {
                             a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                            @if agency.own { " " span.tag { (frame.text(common::OWN)) } }
+                            @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
                         }
                         td.number { (frame.language.number(agency.datasets)) }
                         td { (state(frame, agency.state)) }
@@ -62,7 +62,7 @@ pub(crate) fn list(frame: &Frame, list: &AgencyList, is_first_page: bool) -> Mar
             (paging(frame, is_first_page, list.next.as_deref(), page))
         }
     };
-    frame.around(frame.text(common::AGENCIES), &html! {}, &main)
+    frame.around(frame.text(general::AGENCIES), &html! {}, &main)
 }
 
 /// Shows a catalogue's state with a symbol, so that it is not conveyed by colour alone.
@@ -87,8 +87,8 @@ pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Markup 
 /// Formats a date in words: today, yesterday, 26 November 2026.
 pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
     match today.number().saturating_sub(day.number()) {
-        0 => common::TODAY.text(language).to_owned(),
-        1 => common::YESTERDAY.text(language).to_owned(),
+        0 => general::TODAY.text(language).to_owned(),
+        1 => general::YESTERDAY.text(language).to_owned(),
         _ => day.long(language),
     }
 }
@@ -131,11 +131,11 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
     let main = html! {
         div.wide.dataset {
             article {
-                p.by { a href=(frame.path("/agencies")) { (frame.text(common::AGENCIES)) } }
+                p.by { a href=(frame.path("/agencies")) { (frame.text(general::AGENCIES)) } }
                 h1 lang=[lang] { (name) }
                 p.tags {
                     (state(frame, agency.state))
-                    @if agency.own { span.tag { (frame.text(common::OWN)) } }
+                    @if agency.own { span.tag { (frame.text(general::OWN)) } }
                 }
                 @if agency.state != AgencyState::Complete {
                     p.warning role="note" { (frame.text(meaning(agency.state))) }
@@ -145,10 +145,10 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
                 (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.requests))
                 (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.published))
                 (at_a_glance(frame, &id, &shown.insight))
-                p { a href=(feed) rel="nofollow" { (frame.text(common::FOLLOW_AGENCY)) } }
+                p { a href=(feed) rel="nofollow" { (frame.text(general::FOLLOW_AGENCY)) } }
                 (for_checkers(frame, &id, agency))
             }
-            aside aria-label=(frame.text(common::ABOUT)) {
+            aside aria-label=(frame.text(general::ABOUT)) {
                 (freshness(frame, shown, now))
                 (used(frame, &id, shown.used))
                 (contact(frame, agency, profile))
@@ -220,8 +220,8 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
             h2 { (frame.text(msg::AT_A_GLANCE)) }
             p {
                 (frame.text(insight::QUALITY)) ": "
-                strong { (points) } " " (frame.text(common::OUT_OF)) " " (report.points_max) " "
-                (frame.text(common::POINTS)) " – " (rating)
+                strong { (points) } " " (frame.text(general::OUT_OF)) " " (report.points_max) " "
+                (frame.text(general::POINTS)) " – " (rating)
             }
             p {
                 meter min="0" max=(report.points_max) value=(report.points)
@@ -231,8 +231,8 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
             div.halves {
                 @if !licences.is_empty() {
                     div {
-                        h3 { (frame.text(common::LICENCES)) }
-                        (values(frame, common::LICENCE, &licences, report.datasets, |key| {
+                        h3 { (frame.text(general::LICENCES)) }
+                        (values(frame, general::LICENCE, &licences, report.datasets, |key| {
                             Some(found(frame, Some(id), "licence", key))
                         }))
                     }
@@ -240,7 +240,7 @@ fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
                 @if !formats.is_empty() {
                     div {
                         h3 { (frame.text(insight::FORMATS)) }
-                        (values(frame, common::FORMAT, &formats, report.datasets, |key| {
+                        (values(frame, general::FORMAT, &formats, report.datasets, |key| {
                             Some(found(frame, Some(id), "format", key))
                         }))
                     }
@@ -318,7 +318,7 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ma
         profile.contact_point.iter().filter(has_values).take(CONTACTS_SHOWN).collect();
     html! {
         section {
-            h2 { (frame.text(common::CONTACT)) }
+            h2 { (frame.text(general::CONTACT)) }
             @if contacts.is_empty() { p.quiet { (frame.text(msg::NO_CONTACT)) } }
             @for contact in contacts {
                 div.contact { (super::dataset::contact(contact)) }
@@ -385,11 +385,11 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Markup {
 fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
     html! {
         details.checkers {
-            summary { (frame.text(common::TECHNICAL)) }
+            summary { (frame.text(general::TECHNICAL)) }
             dl {
-                dt { (frame.text(common::AGENCY_ID)) }
+                dt { (frame.text(general::AGENCY_ID)) }
                 dd { code.id { (id) } }
-                dt { (frame.text(common::DIGEST)) }
+                dt { (frame.text(general::DIGEST)) }
                 dd { code.id { (agency.digest) } }
                 @if let Some(head) = agency.head {
                     dt { (frame.text(msg::HEAD)) }
@@ -397,8 +397,8 @@ fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Markup {
                 }
                 dt { (frame.text(msg::POSITION)) }
                 dd { (agency.position.epoch) ", " (frame.language.number(agency.position.seq)) }
-                (frame.fact(common::RECORDS, frame.language.number(agency.records)))
-                (frame.fact(common::SIZE_IN_BYTES, frame.language.number(agency.bytes)))
+                (frame.fact(general::RECORDS, frame.language.number(agency.records)))
+                (frame.fact(general::SIZE_IN_BYTES, frame.language.number(agency.bytes)))
                 dt { (frame.text(msg::AS_DATA)) }
                 dd {
                     @for (label, format) in

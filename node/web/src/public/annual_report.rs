@@ -23,7 +23,7 @@ use crate::components::chart;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::state;
-use crate::i18n::{common, year as msg};
+use crate::i18n::{general, year as msg};
 
 /// How many years are drawn.
 const YEARS_SHOWN: usize = 10;
@@ -162,7 +162,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Markup {
     };
     html! {
         header {
-            p.quiet { (frame.text(common::OPEN_DATA)) ", " (first) " – " (last) }
+            p.quiet { (frame.text(general::OPEN_DATA)) ", " (first) " – " (last) }
             h1 { (frame.text(msg::TITLE)) }
             p.lead {
                 span lang=[lang] { (name) } " "
@@ -187,7 +187,7 @@ fn figures(frame: &Frame, year: &AnnualReport) -> Markup {
     let rating = Rating::ALL.iter().find(|rating| rating.name() == year.quality.rating);
     html! {
         dl.figures {
-            (figure(frame.text(common::DATASETS), &language.number(report.datasets), &html! {}))
+            (figure(frame.text(general::DATASETS), &language.number(report.datasets), &html! {}))
             (share(msg::FREE, report.open_licence))
             (share(msg::READABLE, report.machine_readable))
             @if report.high_value.datasets > 0 {
@@ -262,7 +262,7 @@ fn note(frame: &Frame, one: &NoteSummary, beside: &str) -> Markup {
         .language
         .choose_text(&one.note.title)
         .or_else(|| frame.language.choose_text(&one.note.text))
-        .unwrap_or((frame.text(common::UNTITLED), None));
+        .unwrap_or((frame.text(general::UNTITLED), None));
     html! {
         li {
             a href=(frame.path(&format!("/note/{}", one.id))) lang=[lang] { (title) }

@@ -17,7 +17,7 @@ use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, council as msg};
+use crate::i18n::{council as msg, general};
 
 /// Returns the page of the council.
 pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &InvitationText) -> Markup {
@@ -75,7 +75,7 @@ pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Markup {
 fn charter(frame: &Frame, charter: &CharterView) -> Markup {
     let seats = charter.seats.len();
     let unit = frame.text(if seats == 1 { msg::OF_ONE_SEAT } else { msg::OF_SEATS });
-    let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(common::OF));
+    let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(general::OF));
     let readers = if charter.guests_read { msg::ANYBODY } else { msg::MEMBERS_ONLY };
     html! {
         p { strong { (charter.name) } }
@@ -83,7 +83,7 @@ fn charter(frame: &Frame, charter: &CharterView) -> Markup {
             p { (frame.text(msg::PURPOSE)) ": " (charter.purpose) }
         }
         dl.counts {
-            (pair(frame, common::VERSION, &format!("{} {} {}", charter.number, frame.text(common::FROM), day(frame, charter.issued_at))))
+            (pair(frame, general::VERSION, &format!("{} {} {}", charter.number, frame.text(general::FROM), day(frame, charter.issued_at))))
             (pair(frame, msg::ADMITS, &of_seats(charter.admit)))
             (pair(frame, msg::REVOKES, &of_seats(charter.revoke)))
             (pair(frame, msg::AMENDS, &of_seats(charter.amend)))
@@ -116,7 +116,7 @@ fn agency(frame: &Frame, id: &str, name: &str) -> Markup {
 }
 
 fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Markup {
-    let columns = [common::AGENCY, msg::IS, common::ORGANISATION_NUMBER, common::DOMAIN];
+    let columns = [general::AGENCY, msg::IS, general::ORGANISATION_NUMBER, general::DOMAIN];
     html! {
         h2 { (frame.text(msg::MEMBERS)) }
         (scrolling_table(frame, columns.map(Plain), &html! {
@@ -199,7 +199,7 @@ pub(crate) fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
         strong { (one.name) } " "
         (number(frame, &one.organisation_number, one.organisation_number_is_sound)) " "
         (domain(frame, &one.domain, one.domain_check.as_ref()))
-        span.quiet { " " (frame.text(common::SINCE)) " " (day(frame, one.since)) }
+        span.quiet { " " (frame.text(general::SINCE)) " " (day(frame, one.since)) }
         @if let Some(reason) = &one.refused { ". " (frame.text(msg::TURNED_DOWN)) " " (reason) }
     }
 }
@@ -242,7 +242,7 @@ pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
             }
             @if !one.awaited.is_empty() { p { (awaited(frame, one)) } }
             details.checkers {
-                summary { (frame.text(common::TECHNICAL)) }
+                summary { (frame.text(general::TECHNICAL)) }
                 p {
                     (frame.text(msg::MOTION_ID)) ": " code { (one.id.short()) }
                     @if let Some(agency) = one.agency { ", " (frame.text(msg::AGENCY_ID)) ": " code { (agency.short()) } }
@@ -307,7 +307,7 @@ pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
         p { (frame.text(msg::INVITE_TEXT)) }
         pre.line #invitation-text { code { (text) } }
         p.buttons {
-            button.button #copy-invitation type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) {
+            button.button #copy-invitation type="button" hidden data-copy=(text) data-copied=(frame.text(general::COPIED)) {
                 (frame.text(msg::COPY))
             }
             (more)

@@ -17,7 +17,7 @@ use super::{quality, schema_org};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{common, dataset as msg, uses};
+use crate::i18n::{dataset as msg, general, uses};
 
 pub(crate) mod changes;
 pub(crate) mod code_samples;
@@ -59,18 +59,18 @@ pub(crate) fn page(
                 }
                 h1 lang=[lang] { (title) }
                 p.tags {
-                    span.tag.verified { "✓ " (frame.text(common::VERIFIED)) }
+                    span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
                     span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
                     (overdue(frame, view))
                 }
                 @if summary.provenance.stale {
-                    p.warning role="note" { strong { "⚠ " (frame.text(common::STALE)) } ". " (frame.text(common::STALE_LONG)) }
+                    p.warning role="note" { strong { "⚠ " (frame.text(general::STALE)) } ". " (frame.text(general::STALE_LONG)) }
                 }
                 div.description lang=[description.and_then(|(_, lang)| lang)] {
                     @match description {
                         Some((text, _)) => (prose(text)),
-                        None => p.quiet { (frame.text(common::NO_DESCRIPTION)) },
+                        None => p.quiet { (frame.text(general::NO_DESCRIPTION)) },
                     }
                 }
                 (same_data)
@@ -81,7 +81,7 @@ pub(crate) fn page(
                 (relations::related(frame, view))
                 (known)
             }
-            aside aria-label=(frame.text(common::ABOUT)) {
+            aside aria-label=(frame.text(general::ABOUT)) {
                 (facts(frame, view, used))
                 (trust(frame, view))
                 @if let Some(quality) = quality { (quality::of_dataset(frame, quality)) }
@@ -107,7 +107,7 @@ fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     let publisher = names.and_then(|names| frame.language.choose_text(names));
     html! {
         @if let Some((name, lang)) = publisher {
-            span lang=[lang] { (name) } ", " (frame.text(common::PASSED_ON_BY)) " "
+            span lang=[lang] { (name) } ", " (frame.text(general::PASSED_ON_BY)) " "
         }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
@@ -138,7 +138,7 @@ fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
 pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
     html! {
         @if vocabulary::moment(changed).is_some() {
-            (frame.text(common::UPDATED)) " " (date(changed))
+            (frame.text(general::UPDATED)) " " (date(changed))
         } @else {
             (frame.text(msg::NO_DATE))
         }
@@ -196,7 +196,7 @@ fn chip(frame: &Frame, licence: &StatedLicence) -> Markup {
 /// Lists the licences, each with its permissions and a link to its text.
 fn terms(frame: &Frame, licences: &[StatedLicence]) -> Markup {
     html! {
-        @if licences.is_empty() { (frame.text(common::NO_LICENCE)) }
+        @if licences.is_empty() { (frame.text(general::NO_LICENCE)) }
         @for licence in licences.iter().take(EACH_MAX) {
             div {
                 @match &licence.address {
@@ -218,21 +218,21 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
     let keywords = keywords(resource, preferred);
     html! {
         section {
-            h2 { (frame.text(common::ABOUT)) }
+            h2 { (frame.text(general::ABOUT)) }
             dl {
-                (frame.fact(common::AGENCY, sender(frame, view)))
-                (frame.fact(common::LICENCE, terms(frame, &licences)))
-                dt { (frame.text(common::CONTACT)) }
+                (frame.fact(general::AGENCY, sender(frame, view)))
+                (frame.fact(general::LICENCE, terms(frame, &licences)))
+                dt { (frame.text(general::CONTACT)) }
                 dd {
-                    @if resource.contact_point.is_empty() { (frame.text(common::NO_CONTACT)) }
+                    @if resource.contact_point.is_empty() { (frame.text(general::NO_CONTACT)) }
                     @for one in resource.contact_point.iter().take(EACH_MAX) { (contact(one)) }
                 }
                 @if !resource.landing_page.is_empty() {
-                    dt { (frame.text(common::MORE)) }
+                    dt { (frame.text(general::MORE)) }
                     dd { @for page in resource.landing_page.iter().take(EACH_MAX) { div { (external_link::address(page)) } } }
                 }
                 @if !view.summary.themes.is_empty() {
-                    dt { (frame.text(common::THEME)) }
+                    dt { (frame.text(general::THEME)) }
                     dd {
                         @for theme in view.summary.themes.iter().take(EACH_MAX) {
                             div {
@@ -244,7 +244,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
                     }
                 }
                 @if !keywords.is_empty() {
-                    dt { (frame.text(common::KEYWORDS)) }
+                    dt { (frame.text(general::KEYWORDS)) }
                     dd.tags {
                         @for word in keywords {
                             a.tag href=(frame.url("/search", [("q", word)])) { (word) }
@@ -252,12 +252,12 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Markup {
                     }
                 }
                 @if !resource.temporal.is_empty() {
-                    dt { (frame.text(common::PERIOD)) }
+                    dt { (frame.text(general::PERIOD)) }
                     dd { @for one in resource.temporal.iter().take(EACH_MAX) { div { (period(one)) } } }
                 }
                 @let map = map::around(frame, &resource.geometry);
                 @if !resource.spatial.is_empty() || map.is_some() {
-                    dt { (frame.text(common::PLACE)) }
+                    dt { (frame.text(general::PLACE)) }
                     dd {
                         @for place in resource.spatial.iter().take(EACH_MAX) { div { (external_link::address(place)) } }
                         @if let Some(map) = map { (map) }
@@ -359,31 +359,31 @@ fn trust(frame: &Frame, view: &DatasetView) -> Markup {
     let id = view.summary.id;
     html! {
         details.trust {
-            summary { strong { (frame.text(common::VERIFIED)) } ": " (view.summary.agency_name) }
-            p { (frame.text(common::VERIFIED_LONG)) }
+            summary { strong { (frame.text(general::VERIFIED)) } ": " (view.summary.agency_name) }
+            p { (frame.text(general::VERIFIED_LONG)) }
             dl {
-                (frame.fact(common::SIGNED_AT, date(&provenance.issued_at.to_string())))
+                (frame.fact(general::SIGNED_AT, date(&provenance.issued_at.to_string())))
                 @if let Some(at) = provenance.confirmed_at {
-                    (frame.fact(common::CONFIRMED, date(&at.to_string())))
+                    (frame.fact(general::CONFIRMED, date(&at.to_string())))
                 }
-                (frame.fact(common::IDENTIFIER, external_link::address(&view.resource.iri)))
-                dt { (frame.text(common::KEY)) }
+                (frame.fact(general::IDENTIFIER, external_link::address(&view.resource.iri)))
+                dt { (frame.text(general::KEY)) }
                 dd { code.id { (provenance.key) } }
-                dt { (frame.text(common::POSITION)) }
-                dd { (provenance.position.seq) " (" (frame.text(common::EPOCH)) " " (provenance.position.epoch) ")" }
-                dt { (frame.text(common::RECORD)) }
+                dt { (frame.text(general::POSITION)) }
+                dd { (provenance.position.seq) " (" (frame.text(general::EPOCH)) " " (provenance.position.epoch) ")" }
+                dt { (frame.text(general::RECORD)) }
                 dd { code.id { (provenance.record) } }
                 (relations::earlier(frame, view))
             }
             p {
-                button.small type="button" hidden data-copy=(provenance.record) data-copied=(frame.text(common::COPIED)) {
-                    (frame.text(common::COPY_RECORD))
+                button.small type="button" hidden data-copy=(provenance.record) data-copied=(frame.text(general::COPIED)) {
+                    (frame.text(general::COPY_RECORD))
                 }
             }
             p {
-                a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.text(common::PROOF)) } " · "
+                a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.text(general::PROOF)) } " · "
                 a href=(format!("/api/v1/datasets/{id}/record")) download=(format!("{id}.cose")) {
-                    (frame.text(common::SIGNED_BYTES))
+                    (frame.text(general::SIGNED_BYTES))
                 }
             }
         }
@@ -394,7 +394,7 @@ fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
     let id = view.summary.id;
     html! {
         section {
-            h2 { (frame.text(common::AS_DATA)) }
+            h2 { (frame.text(general::AS_DATA)) }
             p {
                 @for (label, extension) in
                     [("Turtle", "ttl"), ("RDF/XML", "rdf"), ("JSON-LD", "jsonld"), ("N-Triples", "nt")]

@@ -17,7 +17,7 @@ use super::agency::when;
 use super::statistics::{figure, records_over_time};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, council, federation as msg, insight};
+use crate::i18n::{council, federation as msg, general, insight};
 
 /// The content of the page.
 pub(crate) struct FederationView {
@@ -33,7 +33,7 @@ pub(crate) struct FederationView {
 
 /// Returns the page of the federation.
 pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
-    let title = frame.text(common::FEDERATION);
+    let title = frame.text(general::FEDERATION);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
@@ -66,12 +66,12 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
                 p { a href=(frame.path("/insight")) { (frame.text(insight::TITLE)) } }
             }
             details.checkers {
-                summary { (frame.text(common::TECHNICAL)) }
+                summary { (frame.text(general::TECHNICAL)) }
                 h2 { (frame.text(msg::ROOT)) }
                 p { (frame.text(msg::ROOT_LONG)) }
                 p { (frame.text(msg::ROOT_LABEL)) ": " code.id { (shown.report.root) } }
                 p.quiet {
-                    (frame.text(common::FEDERATION_NAME)) ": " (shown.report.federation.name) " · "
+                    (frame.text(general::FEDERATION_NAME)) ": " (shown.report.federation.name) " · "
                     a href="/api/v1/federation" { (frame.text(insight::AS_JSON)) }
                 }
             }
@@ -91,8 +91,8 @@ fn key_figures(frame: &Frame, report: &FederationReport) -> Markup {
     html! {
         section aria-label=(frame.text(insight::KEY_FIGURES)) {
             dl.figures {
-                (figure(frame.text(common::AGENCIES), &number(report.agencies), &html! {}))
-                (figure(frame.text(common::DATASETS), &number(report.datasets), &html! {}))
+                (figure(frame.text(general::AGENCIES), &number(report.agencies), &html! {}))
+                (figure(frame.text(general::DATASETS), &number(report.datasets), &html! {}))
                 (figure(frame.text(msg::RECORDS), &number(report.records), &html! {}))
                 (figure(frame.text(msg::PEERS), &number(report.peers), &peers))
             }
@@ -155,7 +155,7 @@ fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
     };
     let counts = counts(&shown.report.states);
     html! {
-        nav.options aria-label=(frame.text(common::SHOW)) {
+        nav.options aria-label=(frame.text(general::SHOW)) {
             a href=(address(frame, None, sort, None))
                 aria-current=[request.state.is_empty().then_some("true")] {
                 (frame.text(msg::ALL)) " " (frame.language.number(shown.report.agencies))
@@ -207,10 +207,10 @@ fn member_table(
     now: Timestamp,
 ) -> Markup {
     let columns = [
-        (AgencySort::Name, common::AGENCY, "ascending", ""),
-        (AgencySort::State, common::STATE, "other", ""),
-        (AgencySort::Datasets, common::DATASETS, "descending", "number"),
-        (AgencySort::Confirmed, common::CONFIRMED, "descending", "later"),
+        (AgencySort::Name, general::AGENCY, "ascending", ""),
+        (AgencySort::State, general::STATE, "other", ""),
+        (AgencySort::Datasets, general::DATASETS, "descending", "number"),
+        (AgencySort::Confirmed, general::CONFIRMED, "descending", "later"),
     ];
     html! {
         div.scroll {
@@ -222,7 +222,7 @@ fn member_table(
                             th scope="col" class=[Some(class).filter(|class| !class.is_empty())]
                                 aria-sort=[is_current.then_some(order)] {
                                 a href=(address(frame, state, sort_key(sort), None))
-                                    title=(frame.text(common::SORT_LABEL)) { (frame.text(name)) }
+                                    title=(frame.text(general::SORT_LABEL)) { (frame.text(name)) }
                                 @if is_current { span aria-hidden="true" { " ▾" } }
                             }
                         }
@@ -243,7 +243,7 @@ fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {
         tr {
             th scope="row" {
                 a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                @if agency.own { " " span.tag { (frame.text(common::OWN)) } }
+                @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
             }
             td { (agency::state(frame, agency.state)) }
             td.number { (frame.language.number(agency.datasets)) }
@@ -266,10 +266,10 @@ pub(crate) fn paging(
 ) -> Markup {
     html! {
         @if !is_first_page || next.is_some() {
-            nav.paging aria-label=(frame.text(common::PAGING)) {
-                @if !is_first_page { a rel="first" href=(address(None)) { "← " (frame.text(common::FIRST_PAGE)) } }
+            nav.paging aria-label=(frame.text(general::PAGING)) {
+                @if !is_first_page { a rel="first" href=(address(None)) { "← " (frame.text(general::FIRST_PAGE)) } }
                 @if next.is_some() {
-                    a.next rel="next" href=(address(next)) { (frame.text(common::NEXT_PAGE)) " →" }
+                    a.next rel="next" href=(address(next)) { (frame.text(general::NEXT_PAGE)) " →" }
                 }
             }
         }
@@ -291,10 +291,10 @@ fn event_item(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
     let (sign, label) = match (event.event, event.created) {
         (EventKind::Withdrawn, _) => ("−", msg::WITHDRAWN),
         (EventKind::Published, true) => ("+", msg::CREATED),
-        (EventKind::Published, false) => ("±", common::CHANGED),
+        (EventKind::Published, false) => ("±", general::CHANGED),
     };
     let title = [&event.title, &event.iri].into_iter().find(|text| !text.is_empty());
-    let title = title.map_or(frame.text(common::UNTITLED), String::as_str);
+    let title = title.map_or(frame.text(general::UNTITLED), String::as_str);
     html! {
         li data-event=(event.number) {
             span.tag { span aria-hidden="true" { (sign) " " } (frame.text(label)) } " "

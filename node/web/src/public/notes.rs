@@ -19,7 +19,7 @@ use crate::components::layout::Frame;
 use crate::components::text::{one_line, shorten_trimmed};
 use crate::i18n::language::Localised as _;
 use crate::i18n::notes::{ask, moderation};
-use crate::i18n::{common, notes as msg};
+use crate::i18n::{general, notes as msg};
 
 /// How much of a text is shown in a list.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -104,9 +104,9 @@ pub(crate) fn list(
         (head(frame, query))
         div.wide {
             @if let Some(total) = list.total.filter(|total| *total > 0) {
-                h2.count { (frame.counted(total, [common::HIT, common::HITS])) }
+                h2.count { (frame.counted(total, [general::HIT, general::HITS])) }
             } @else {
-                h2.hidden { (frame.text(common::HITS)) }
+                h2.hidden { (frame.text(general::HITS)) }
             }
             @if list.notes.is_empty() {
                 @match next {
@@ -116,7 +116,7 @@ pub(crate) fn list(
             }
             (rows(frame, list))
             @if let Some(next) = next {
-                nav.paging aria-label=(frame.text(common::PAGING)) { a.next href=(next) rel="next nofollow" { (frame.text(common::NEXT_PAGE)) " →" } }
+                nav.paging aria-label=(frame.text(general::PAGING)) { a.next href=(next) rel="next nofollow" { (frame.text(general::NEXT_PAGE)) " →" } }
             }
             (feed)
         }
@@ -154,7 +154,7 @@ fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Markup {
     html! {
         p.quiet {
             a href=(url::with_query("/feeds/search.atom", all)) rel="nofollow" {
-                (frame.text(common::FOLLOW_SEARCH))
+                (frame.text(general::FOLLOW_SEARCH))
             }
         }
     }
@@ -177,7 +177,7 @@ fn head(frame: &Frame, query: &NotesRequest) -> Markup {
                 label.hidden for="q" { (frame.text(msg::SEARCH)) }
                 input #q type="search" name="q" value=(query.search.words) autocomplete="off"
                     placeholder=(frame.text(msg::SEARCH));
-                button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
+                button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
             }
             nav.tags.kinds aria-label=(frame.language.facet(Term::Note)) {
                 (tab(msg::ALL, &[], kinds.is_empty() && !query.is_unanswered))
@@ -266,7 +266,7 @@ fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
 
 fn sender(frame: &Frame, summary: &NoteSummary) -> Markup {
     html! {
-        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(common::PASSED_ON_BY)) " " }
+        @if let Some(creator) = &summary.note.creator { (creator) ", " (frame.text(general::PASSED_ON_BY)) " " }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
 }
@@ -306,7 +306,7 @@ fn title(frame: &Frame, summary: &NoteSummary) -> (String, Option<String>) {
     };
     let note = &summary.note;
     let found = of(&note.title, usize::MAX).or_else(|| of(&note.text, TITLE_CHARS_MAX));
-    found.unwrap_or_else(|| (frame.text(common::UNTITLED).to_owned(), None))
+    found.unwrap_or_else(|| (frame.text(general::UNTITLED).to_owned(), None))
 }
 
 /// Returns the beginning of a text, on one line.
@@ -330,7 +330,7 @@ fn name(frame: &Frame, subject: &Subject) -> Markup {
     html! {
         @match frame.language.choose_text(&subject.title) {
             Some((text, lang)) => span lang=[lang] { (text) },
-            None => (frame.text(common::UNTITLED)),
+            None => (frame.text(general::UNTITLED)),
         }
     }
 }
@@ -356,7 +356,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
                 }
                 h1 lang=[lang] { (heading) }
                 p.tags {
-                    span.tag.verified { "✓ " (frame.text(common::VERIFIED)) }
+                    span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
                     (standing(frame, summary))
                 }
                 @if let Some((text, lang)) = text { div.description lang=[lang] { (prose(text)) } }
@@ -377,7 +377,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
                     }
                 }
             }
-            aside aria-label=(frame.text(common::ABOUT)) { (facts(frame, summary)) (trust(frame, summary)) }
+            aside aria-label=(frame.text(general::ABOUT)) { (facts(frame, summary)) (trust(frame, summary)) }
         }
     };
     let head = html! {
@@ -469,7 +469,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
     let code = note.code_repository.as_ref();
     html! {
         section {
-            h2 { (frame.text(common::ABOUT)) }
+            h2 { (frame.text(general::ABOUT)) }
             dl {
                 (frame.fact(msg::FROM, sender(frame, summary)))
                 @if !summary.subjects.is_empty() {
@@ -486,7 +486,7 @@ fn facts(frame: &Frame, summary: &NoteSummary) -> Markup {
                 }
                 @if let Some(code) = code { dt { (frame.text(msg::CODE)) } dd { (external_link::address(code)) } }
                 @if let Some(licence) = &note.license {
-                    (frame.fact(common::LICENCE, external_link::address(licence)))
+                    (frame.fact(general::LICENCE, external_link::address(licence)))
                 }
             }
         }
@@ -506,15 +506,15 @@ fn trust(frame: &Frame, summary: &NoteSummary) -> Markup {
     let id = summary.id;
     html! {
         section.trust {
-            h2 { (frame.text(common::TRUST)) }
+            h2 { (frame.text(general::TRUST)) }
             dl {
-                (frame.fact(common::SIGNED_BY, &summary.agency_name))
-                (frame.fact(common::SIGNED_AT, date(&summary.signed_at.to_string())))
+                (frame.fact(general::SIGNED_BY, &summary.agency_name))
+                (frame.fact(general::SIGNED_AT, date(&summary.signed_at.to_string())))
             }
             details.technical {
-                summary { (frame.text(common::TECHNICAL)) }
+                summary { (frame.text(general::TECHNICAL)) }
                 p {
-                    a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.text(common::PROOF)) } " · "
+                    a href=(format!("/api/v1/datasets/{id}/proof")) { (frame.text(general::PROOF)) } " · "
                     a href=(format!("/dataset/{id}.ttl")) { "Turtle" } " · "
                     a href=(format!("/api/v1/notes/{id}")) { "JSON" }
                 }

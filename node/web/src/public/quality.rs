@@ -17,7 +17,7 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::components::text::with_code;
-use crate::i18n::common;
+use crate::i18n::general;
 use crate::i18n::insight::{CHART_POINTS, DOWNLOAD_CSV, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE};
 use crate::i18n::language::{Language, Localised as _};
 
@@ -170,7 +170,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Markup {
         (pick("kan laddas ner", "can be downloaded"), report.with_download),
     ];
     html! {
-        h2 { (frame.text(common::HIGH_VALUE_DATASETS)) }
+        h2 { (frame.text(general::HIGH_VALUE_DATASETS)) }
         @if report.datasets == 0 {
             p { (frame.text(NO_HIGH_VALUE)) }
         } @else {

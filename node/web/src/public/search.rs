@@ -19,7 +19,7 @@ use super::{notes, start};
 use crate::components::layout::Frame;
 use crate::components::text::one_line;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, notes as msg, search};
+use crate::i18n::{general, notes as msg, search};
 
 /// How much of a description a hit shows.
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -60,15 +60,15 @@ pub(crate) fn page(
     let is_narrowed = !query.filters.is_empty();
     let is_blank = query.words.is_empty() && !is_narrowed && query.after.is_none();
     let title = if query.words.is_empty() {
-        frame.text(common::SEARCH_LABEL).to_owned()
+        frame.text(general::SEARCH_LABEL).to_owned()
     } else {
-        format!("{} – {}", query.words, frame.text(common::SEARCH_LABEL))
+        format!("{} – {}", query.words, frame.text(general::SEARCH_LABEL))
     };
     let page = |after: Option<&str>| address(frame, query, &filters(query), after);
     let main = html! {
         div.hero.compact[!is_blank] {
             div.wide {
-                h1 { @if is_blank { (frame.text(common::TAGLINE)) } @else { (frame.text(common::SEARCH_LABEL)) } }
+                h1 { @if is_blank { (frame.text(general::TAGLINE)) } @else { (frame.text(general::SEARCH_LABEL)) } }
                 (form(frame, query))
             }
         }
@@ -77,20 +77,20 @@ pub(crate) fn page(
         // The script replaces this element while the user types.
         div.wide.columns #found data-in-vain[found_nothing(query, found)] {
             @if !found.facets.is_empty() && (found.total > 0 || is_narrowed) {
-                aside.facets #filters aria-label=(frame.text(common::FILTERS)) { (facets(frame, query, &found.facets)) }
+                aside.facets #filters aria-label=(frame.text(general::FILTERS)) { (facets(frame, query, &found.facets)) }
             }
-            section.results aria-label=(frame.text(common::HITS)) {
+            section.results aria-label=(frame.text(general::HITS)) {
                 (chosen(frame, query, found))
                 (count(frame, query, found, is_blank))
                 @for value in unmatched { (suggestions(frame, query, value)) }
                 (notes_link(frame, query, found))
                 @if found.total > 0 && !found.facets.is_empty() {
-                    p.jump { a href="#filters" { (frame.text(common::FILTERS)) " ↓" } }
+                    p.jump { a href="#filters" { (frame.text(general::FILTERS)) " ↓" } }
                 }
                 @if found.total == 0 && !leads.has_specifications() { (nothing(frame, query, is_blank)) }
                 (hits(frame, query, found, leads))
                 (paging(frame, query.after.is_none(), found.next.as_deref(), page))
-                p.quiet { a href=(feed(frame, query)) rel="nofollow" { (frame.text(common::FOLLOW_SEARCH)) } }
+                p.quiet { a href=(feed(frame, query)) rel="nofollow" { (frame.text(general::FOLLOW_SEARCH)) } }
             }
         }
     };
@@ -133,7 +133,7 @@ fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> M
     html! {
         @if !suggestions.is_empty() {
             p.meant {
-                (frame.text(common::NOTHING_FOR)) " " q { (value) } ". " (frame.text(common::DID_YOU_MEAN)) " "
+                (frame.text(general::NOTHING_FOR)) " " q { (value) } ". " (frame.text(general::DID_YOU_MEAN)) " "
                 @for (place, meant) in suggestions.iter().enumerate() {
                     @if place > 0 { ", " }
                     a href=(with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
@@ -148,15 +148,15 @@ fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> M
 fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Markup {
     let everything = &SearchRequest::default();
     html! {
-        @if is_blank { (start::for_staff(frame)) } @else { p { (frame.text(common::NO_HITS_HINT)) } }
+        @if is_blank { (start::for_staff(frame)) } @else { p { (frame.text(general::NO_HITS_HINT)) } }
         @if !query.filters.is_empty() && !query.words.is_empty() {
-            p { a.button.second href=(address(frame, query, &[], None)) { (frame.text(common::WITHOUT_FILTERS)) } }
+            p { a.button.second href=(address(frame, query, &[], None)) { (frame.text(general::WITHOUT_FILTERS)) } }
         }
         @if !is_blank {
             @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &query.words)];
             p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(msg::ask::WISH)) } }
             // Browsing by theme helps a visitor who cannot think of another word.
-            p { (frame.text(common::BY_THEME)) }
+            p { (frame.text(general::BY_THEME)) }
             ul.themes {
                 @for theme in vocabulary::THEMES.iter().filter(|theme| theme.code != "OP_DATPRO") {
                     li {
@@ -166,7 +166,7 @@ fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Markup {
                     }
                 }
             }
-            p { a href=(frame.path("/search")) { (frame.text(common::SHOW_ALL)) } }
+            p { a href=(frame.path("/search")) { (frame.text(general::SHOW_ALL)) } }
         }
     }
 }
@@ -191,16 +191,16 @@ fn form(frame: &Frame, query: &SearchRequest) -> Markup {
             @for (name, value) in filters(query) {
                 input type="hidden" name=(name) value=(value);
             }
-            label.hidden for="q" { (frame.text(common::SEARCH_LABEL)) }
+            label.hidden for="q" { (frame.text(general::SEARCH_LABEL)) }
             input #q type="search" name="q" value=(query.words) autocomplete="off"
-                placeholder=(frame.text(common::SEARCH_LABEL));
-            label.hidden for="sort" { (frame.text(common::SORT_LABEL)) }
+                placeholder=(frame.text(general::SEARCH_LABEL));
+            label.hidden for="sort" { (frame.text(general::SORT_LABEL)) }
             select #sort name="sort" {
                 @for (key, sort) in SORTS {
                     option value=(key) selected[sort == query.sort] { (frame.language.sort(sort)) }
                 }
             }
-            button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
+            button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
         }
     }
 }
@@ -209,15 +209,15 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
     html! {
         @if let Some(meant) = &found.corrected {
             p.meant {
-                (frame.text(common::NOTHING_FOR)) " " q { (query.words) } ". " (frame.text(common::SHOWN_INSTEAD)) " "
+                (frame.text(general::NOTHING_FOR)) " " q { (query.words) } ". " (frame.text(general::SHOWN_INSTEAD)) " "
                 strong { (meant) } "."
             }
         }
         @if let Some(all) = found.with_all_words {
             p.meant {
-                @if all == 0 { (frame.text(common::NONE_HAS_ALL)) } @else {
+                @if all == 0 { (frame.text(general::NONE_HAS_ALL)) } @else {
                     (frame.language.number(all)) " "
-                    @if query.sort == Sort::Relevance { (frame.text(common::SO_MANY_HAVE_ALL)) } @else {
+                    @if query.sort == Sort::Relevance { (frame.text(general::SO_MANY_HAVE_ALL)) } @else {
                         (frame.text(search::HAVE_ALL))
                     }
                 }
@@ -225,12 +225,12 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
         }
         h2.count {
             @if found.total == 0 {
-                @if is_blank { (frame.text(common::EMPTY)) } @else { (frame.text(common::NO_HITS)) }
+                @if is_blank { (frame.text(general::EMPTY)) } @else { (frame.text(general::NO_HITS)) }
             } @else {
-                (frame.counted(found.total, [common::HIT, common::HITS]))
+                (frame.counted(found.total, [general::HIT, general::HITS]))
             }
             @if let Some(searched) = found.corrected.as_ref().or(Some(&query.words)) {
-                @if !searched.is_empty() { " " (frame.text(common::HITS_FOR)) " " q { (searched) } }
+                @if !searched.is_empty() { " " (frame.text(general::HITS_FOR)) " " q { (searched) } }
             }
         }
     }
@@ -314,11 +314,11 @@ fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Markup {
     let has_table = open.iter().any(|(filter, _)| *filter == Filter::HasTable);
     let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
     html! {
-        h2 { (frame.text(common::FILTERS)) }
+        h2 { (frame.text(general::FILTERS)) }
         @for (filter, values) in first { (choices(frame, query, *filter, values)) }
         @if !others.is_empty() {
             details.others {
-                summary { (frame.text(common::MORE_FILTERS)) }
+                summary { (frame.text(general::MORE_FILTERS)) }
                 @for (filter, values) in others { (choices(frame, query, *filter, values)) }
             }
         }
@@ -328,7 +328,7 @@ fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Markup {
 fn heading(frame: &Frame, filter: Filter) -> &'static str {
     match filter {
         Filter::Term(term) => frame.language.facet(term),
-        Filter::HasTable => frame.text(common::HAS_TABLE),
+        Filter::HasTable => frame.text(general::HAS_TABLE),
     }
 }
 
@@ -385,14 +385,14 @@ fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
                 @for (index, (filter, value)) in active.iter().enumerate() {
                     li {
                         a href=(address(frame, query, &without(index), None)) {
-                            span.hidden { (frame.text(common::REMOVE_FILTER)) " " }
+                            span.hidden { (frame.text(general::REMOVE_FILTER)) " " }
                             (heading(frame, *filter)) ": " strong { (name_of(*filter, value)) }
                             span aria-hidden="true" { " ×" }
                         }
                     }
                 }
                 @if active.len() > 1 {
-                    li { a.plain href=(address(frame, query, &[], None)) { (frame.text(common::REMOVE_ALL)) } }
+                    li { a.plain href=(address(frame, query, &[], None)) { (frame.text(general::REMOVE_ALL)) } }
                 }
             }
         }
@@ -426,10 +426,10 @@ fn show(
             }
             (leads.values(frame, hit))
             p.by {
-                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (frame.text(common::PASSED_ON_BY)) " " }
+                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (frame.text(general::PASSED_ON_BY)) " " }
                 a href=(frame.path(&format!("/agency/{}", hit.agency))) { (hit.agency_name) }
                 @if hit.kind != DatasetKind::Dataset { " · " (frame.language.kind(hit.kind)) }
-                @if !hit.modified.is_empty() { " · " (frame.text(common::UPDATED)) " " (date(&hit.modified)) }
+                @if !hit.modified.is_empty() { " · " (frame.text(general::UPDATED)) " " (date(&hit.modified)) }
             }
             @if let Some((text, language)) = description {
                 p lang=[language] { (excerpt(text, highlighter)) }
@@ -439,12 +439,12 @@ fn show(
                     span.tag.keyword { mark { (keyword) } }
                 }
                 @for column in matching(hit.columns.iter().map(String::as_str), highlighter) {
-                    span.tag.keyword { (frame.text(common::COLUMN)) " " mark { (column) } }
+                    span.tag.keyword { (frame.text(general::COLUMN)) " " mark { (column) } }
                 }
-                @if !hit.columns.is_empty() { span.tag { strong { (frame.text(common::HAS_TABLE)) } } }
+                @if !hit.columns.is_empty() { span.tag { strong { (frame.text(general::HAS_TABLE)) } } }
                 @for format in hit.formats.iter().take(FORMATS_SHOWN) { span.tag { (format) } }
                 @for licence in hit.licences.iter().take(2) { span.tag.licence { (vocabulary::licence(licence).label) } }
-                @if hit.provenance.stale { span.tag.stale { "⚠ " (frame.text(common::STALE)) } }
+                @if hit.provenance.stale { span.tag.stale { "⚠ " (frame.text(general::STALE)) } }
             }
         }
     }

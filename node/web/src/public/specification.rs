@@ -26,7 +26,7 @@ use super::table::combined::is_municipal;
 use super::table::sheet::TableView;
 use super::table::{self, Contents, cut, number};
 use crate::components::layout::Frame;
-use crate::i18n::{common, specification as msg};
+use crate::i18n::{general, specification as msg};
 
 /// The most publishers that a sentence names.
 const NAMED_MAX: usize = 5;
@@ -62,7 +62,7 @@ impl Tab {
             Self::Rows => msg::ROWS,
             Self::Comparison => msg::COMPARE,
             Self::Coverage => msg::COVERAGE,
-            Self::Columns => common::COLUMNS,
+            Self::Columns => general::COLUMNS,
         }
     }
 }
@@ -122,7 +122,7 @@ pub(crate) fn page(
 ) -> Markup {
     let specification = &*source.specification;
     let licences = frame.path(&format!("{}#licences", Tab::Coverage.path(specification)));
-    let terms = html! { a.rests href=(licences) { (frame.text(common::LICENCES)) } };
+    let terms = html! { a.rests href=(licences) { (frame.text(general::LICENCES)) } };
     let lead = html! {
         (lead(frame, source))
         @if let Some(downloads) = contents.downloads(sheet) { (downloads.line(frame, &terms)) }
@@ -162,7 +162,7 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
             @if included.is_empty() {
                 (frame.text(msg::NO_ROWS))
             } @else {
-                (rows(frame, source.table.rows() as u64)) " " (frame.text(common::FROM)) " "
+                (rows(frame, source.table.rows() as u64)) " " (frame.text(general::FROM)) " "
                 @if included.len() > 1 {
                     (number(frame, included.len())) " "
                     (frame.text(if is_municipal(source) { msg::MUNICIPALITIES } else { msg::PUBLISHERS })) ": "
@@ -201,7 +201,7 @@ fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
     if parts.is_empty() {
         last
     } else {
-        format!("{} {} {last}", parts.join(", "), frame.text(common::AND))
+        format!("{} {} {last}", parts.join(", "), frame.text(general::AND))
     }
 }
 
@@ -217,7 +217,7 @@ fn and_more(frame: &Frame, count: usize) -> String {
     if count == 0 {
         return String::new();
     }
-    format!(" {} {} {}", frame.text(common::AND), number(frame, count), frame.text(msg::MORE))
+    format!(" {} {} {}", frame.text(general::AND), number(frame, count), frame.text(msg::MORE))
 }
 
 /// Returns the URL of the rows that pass some filters.

@@ -17,7 +17,7 @@ use super::specification;
 use crate::components::layout::Frame;
 use crate::components::theme_icon;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{about, admin, common, start as msg};
+use crate::i18n::{about, admin, general, start as msg};
 
 /// How many agencies have a row in the news, so that it fits on a screen.
 const NEWS_SHOWN: usize = 6;
@@ -39,7 +39,7 @@ pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, I
             div.wide {
                 h1 { (heading(frame, front)) }
                 @if front.datasets == 0 {
-                    p.lede { (frame.text(common::EMPTY)) ". " (frame.text(msg::COME_BACK)) }
+                    p.lede { (frame.text(general::EMPTY)) ". " (frame.text(msg::COME_BACK)) }
                     (for_staff(frame))
                 } @else {
                     p.lede { (frame.text(msg::LEDE)) }
@@ -80,11 +80,11 @@ fn heading(frame: &Frame, front: &StartPage) -> String {
         (true, _) => {
             format!(
                 "{name} {} {count} {}",
-                frame.text(common::AND),
-                frame.text(common::OTHER_AGENCIES)
+                frame.text(general::AND),
+                frame.text(general::OTHER_AGENCIES)
             )
         }
-        (false, 1) => frame.text(common::OPEN_DATA).to_owned(),
+        (false, 1) => frame.text(general::OPEN_DATA).to_owned(),
         (false, _) => format!("{from} {count} {}", frame.text(msg::AGENCIES)),
     }
 }
@@ -142,7 +142,7 @@ fn description(frame: &Frame, front: &StartPage) -> String {
     let from = match front.agencies {
         0 | 1 => String::new(),
         many => {
-            let (from, agencies) = (text(common::FROM), text(msg::AGENCIES));
+            let (from, agencies) = (text(general::FROM), text(msg::AGENCIES));
             format!(" {from} {} {agencies}", frame.language.number(many))
         }
     };
@@ -154,9 +154,9 @@ fn form(frame: &Frame) -> Markup {
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
-            label.hidden for="q" { (frame.text(common::SEARCH_LABEL)) }
+            label.hidden for="q" { (frame.text(general::SEARCH_LABEL)) }
             input #q type="search" name="q" autocomplete="off" placeholder=(frame.text(msg::PLACEHOLDER));
-            button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
+            button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
         }
     }
 }
@@ -192,7 +192,7 @@ fn themes(frame: &Frame, themes: &[FacetValue]) -> Markup {
     html! {
         @if !themes.is_empty() {
             section {
-                h2 { (frame.text(common::THEMES)) }
+                h2 { (frame.text(general::THEMES)) }
                 ul.themes {
                     @for (label, theme) in themes {
                         li {
@@ -235,9 +235,9 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
             (frame.text(if is_edition { msg::NEW_EDITION } else { msg::CHANGED })) " "
             (frame.dataset_link(news.latest, &news.title))
             @if others > 0 {
-                " " (frame.text(if is_edition { msg::AND_CHANGED } else { common::AND })) " "
+                " " (frame.text(if is_edition { msg::AND_CHANGED } else { general::AND })) " "
                 a href=(of_agency(frame, &news.agency.to_string())) {
-                    @if is_cut { (frame.text(common::AT_LEAST)) " " }
+                    @if is_cut { (frame.text(general::AT_LEAST)) " " }
                     (frame.language.number(others)) " " (frame.text(msg::OTHER))
                 }
             }

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use super::quality::decimal;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{common, insight as msg, uses as used};
+use crate::i18n::{general, insight as msg, uses as used};
 
 mod breakdown;
 mod comparison;
@@ -38,8 +38,8 @@ pub(crate) enum View {
 /// Returns the tabs of the statistics pages, which keep the chosen agency.
 pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     let views = [
-        (View::Overview, "/insight", common::OVERVIEW),
-        (View::Comparison, "/insight/agencies", common::AGENCIES),
+        (View::Overview, "/insight", general::OVERVIEW),
+        (View::Comparison, "/insight/agencies", general::AGENCIES),
         (View::Quality, "/quality", msg::QUALITY),
         (View::Uses, "/insight/uses", used::TITLE),
         (View::FailedSearches, "/insight/sought", used::FAILED_SEARCHES),
@@ -158,20 +158,20 @@ fn key_figures(frame: &Frame, report: &InsightReport) -> Markup {
     html! {
         section aria-label=(frame.text(msg::KEY_FIGURES)) {
             dl.figures {
-                (figure(frame.text(common::DATASETS), &number(all), &html! {
+                (figure(frame.text(general::DATASETS), &number(all), &html! {
                     (number(report.distributions)) " " (frame.text(files))
                 }))
                 @if report.agency.is_none() {
-                    (figure(frame.text(common::AGENCIES), &number(report.agencies), &html! {}))
+                    (figure(frame.text(general::AGENCIES), &number(report.agencies), &html! {}))
                 }
                 (figure(frame.text(msg::DATA_SERVICES), &number(report.data_services), &html! {}))
                 (share(msg::OPEN_LICENCE, report.open_licence, msg::OPEN_LICENCE_LONG))
                 (share(msg::MACHINE_READABLE, report.machine_readable, msg::MACHINE_READABLE_LONG))
-                (figure(frame.text(common::HIGH_VALUE_DATASETS), &number(report.high_value.datasets), &html! {
+                (figure(frame.text(general::HIGH_VALUE_DATASETS), &number(report.high_value.datasets), &html! {
                     (frame.text(msg::HIGH_VALUE_LONG))
                 }))
                 (figure(frame.text(msg::POINTS), &decimal(language, report.points), &html! {
-                    (frame.text(common::OUT_OF)) " " (report.points_max) " " (frame.text(common::POINTS))
+                    (frame.text(general::OUT_OF)) " " (report.points_max) " " (frame.text(general::POINTS))
                 }))
             }
         }

@@ -28,7 +28,7 @@ use crate::components::text::shorten;
 use crate::components::visualisation::{self, Picture};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
-use crate::i18n::{common, files as msg, groups};
+use crate::i18n::{files as msg, general, groups};
 
 /// The most columns that are shown. Downloads have all of them.
 pub(crate) const COLUMNS_SHOWN: usize = 60;
@@ -225,12 +225,12 @@ pub(crate) fn pages(
 ) -> Markup {
     html! {
         @if total > 1 || after > 0 {
-            nav.pages aria-label=(frame.text(common::ROWS)) {
+            nav.pages aria-label=(frame.text(general::ROWS)) {
                 @if after > 0 {
                     a.button.second rel="prev" href=(link(after.saturating_sub(step))) { (frame.text(msg::PREVIOUS)) }
                 }
                 @if end > after {
-                    span { (number(frame, after + 1)) "–" (number(frame, end)) " " (frame.text(common::OF)) " " (number(frame, total)) }
+                    span { (number(frame, after + 1)) "–" (number(frame, end)) " " (frame.text(general::OF)) " " (number(frame, total)) }
                 }
                 @if end < total {
                     a.button.second rel="next" href=(link(end)) { (frame.text(msg::NEXT)) }

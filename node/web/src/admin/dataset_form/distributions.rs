@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use super::label_of;
 use crate::admin::field::{Fields, Line};
 use crate::i18n::admin::form as msg;
-use crate::i18n::common;
+use crate::i18n::general;
 use crate::i18n::language::Localised as _;
 
 /// The keys of the formats on offer, the most common first.
@@ -88,7 +88,7 @@ fn distribution(
                 .hint(msg::ACCESS_URL_HINT).kind("url")))
             (fields.line(Line::new(&name("download_url"), msg::DOWNLOAD_URL, &one.download_url)
                 .hint(msg::DOWNLOAD_URL_HINT).kind("url")))
-            (fields.select(Line::new(&name("format"), common::FORMAT, &one.format), &formats))
+            (fields.select(Line::new(&name("format"), general::FORMAT, &one.format), &formats))
             (fields.line(Line::new(&name(&title), label_of(&title, true), text)))
             (more_of_distribution(fields, &name, one, is_linked))
             p {

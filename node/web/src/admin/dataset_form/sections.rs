@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use crate::admin::field::{Fields, Line, values};
 use crate::admin::findings::technical;
 use crate::i18n::admin::form as msg;
-use crate::i18n::common;
+use crate::i18n::general;
 use crate::i18n::language::Localised as _;
 
 /// The choices of who can access the data.
@@ -34,7 +34,7 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Markup {
     };
     html! {
         fieldset.field aria-describedby="themes-hint" {
-            legend { (fields.text(common::THEMES)) }
+            legend { (fields.text(general::THEMES)) }
             (fields.beside("themes", Some(msg::THEMES_HINT)))
             (fields.boxes("themes", &themes, &draft.themes))
         }
@@ -118,7 +118,7 @@ pub(super) fn publisher(
 ) -> Markup {
     let kept = fields.kept.iter().find(|kept| kept.property == term::DCTERMS_PUBLISHER);
     if let Some(kept) = kept.filter(|_| is_fixed) {
-        return fields.unchanged("publisher_name", common::PUBLISHER, kept);
+        return fields.unchanged("publisher_name", general::PUBLISHER, kept);
     }
     let tag = fields.language.tag();
     let none = [("", fields.text(msg::NOT_STATED))];
@@ -129,7 +129,7 @@ pub(super) fn publisher(
         p.hint { (fields.text(if is_new { msg::ISSUER_HINT } else { msg::ISSUER_EDIT_HINT })) }
         (fields.line(Line { required: is_new, ..name.autocomplete("organization") }))
         (fields.select(Line::new("publisher_type", msg::PUBLISHER_TYPE, &draft.publisher_type), &kinds))
-        (fields.line(Line::new("publisher_number", common::ORGANISATION_NUMBER, &draft.publisher_number)
+        (fields.line(Line::new("publisher_number", general::ORGANISATION_NUMBER, &draft.publisher_number)
             .hint(msg::PUBLISHER_NUMBER_HINT)))
     }
 }
@@ -160,7 +160,7 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Markup {
             }
         }
         @if let Some(kept) = fields.kept("high_value") {
-            (fields.unchanged("high_value", common::HIGH_VALUE_DATASETS, kept))
+            (fields.unchanged("high_value", general::HIGH_VALUE_DATASETS, kept))
         } @else { div.field {
             label for="high_value" { (fields.text(msg::HIGH_VALUE)) }
             (fields.beside("high_value", Some(msg::HIGH_VALUE_HINT)))
@@ -223,25 +223,25 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Markup {
 /// Returns a plain label for a property that the form may be unable to edit.
 fn property(iri: &str) -> Option<Words> {
     Some(match iri {
-        term::DCTERMS_PUBLISHER => common::PUBLISHER,
+        term::DCTERMS_PUBLISHER => general::PUBLISHER,
         term::DCTERMS_CREATOR => msg::CREATOR,
-        term::DCAT_CONTACT_POINT => common::CONTACT,
-        term::DCTERMS_IDENTIFIER => common::IDENTIFIER,
+        term::DCAT_CONTACT_POINT => general::CONTACT,
+        term::DCTERMS_IDENTIFIER => general::IDENTIFIER,
         term::DCTERMS_TITLE => msg::TITLE,
-        term::DCTERMS_DESCRIPTION => common::DESCRIPTION,
-        term::DCAT_KEYWORD => common::KEYWORDS,
-        term::DCAT_THEME => common::THEMES,
-        term::DCTERMS_SPATIAL => common::PLACE,
+        term::DCTERMS_DESCRIPTION => general::DESCRIPTION,
+        term::DCAT_KEYWORD => general::KEYWORDS,
+        term::DCAT_THEME => general::THEMES,
+        term::DCTERMS_SPATIAL => general::PLACE,
         term::DCTERMS_LANGUAGE => msg::LANGUAGES_SHORT,
         term::DCTERMS_ISSUED => msg::ISSUED,
         term::DCTERMS_MODIFIED => msg::MODIFIED,
-        term::DCTERMS_LICENSE => common::LICENCE,
+        term::DCTERMS_LICENSE => general::LICENCE,
         term::DCTERMS_RIGHTS => msg::RIGHTS,
         term::DCTERMS_CONFORMS_TO => msg::CONFORMS_TO,
         term::DCAT_LANDING_PAGE | term::FOAF_PAGE => msg::LANDING_PAGE,
         term::DCAT_DISTRIBUTION => msg::MORE_DISTRIBUTIONS,
-        term::DCAT_BYTE_SIZE => common::SIZE_IN_BYTES,
-        term::DCAT_MEDIA_TYPE => common::FORMAT,
+        term::DCAT_BYTE_SIZE => general::SIZE_IN_BYTES,
+        term::DCAT_MEDIA_TYPE => general::FORMAT,
         _ => return None,
     })
 }

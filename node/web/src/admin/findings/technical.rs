@@ -9,7 +9,7 @@ use maud::{Markup, html};
 
 use crate::components::text;
 use crate::i18n::admin::failures as msg;
-use crate::i18n::common;
+use crate::i18n::general;
 
 /// Returns the start of a message, up to the sentence or clause with its first command.
 pub(in crate::admin) fn before_commands(text: &str) -> &str {
@@ -20,7 +20,7 @@ pub(in crate::admin) fn before_commands(text: &str) -> &str {
 
 /// Folds markup under "Technical details".
 pub(in crate::admin) fn folded(language: Language, inside: &Markup) -> Markup {
-    html! { details.technical { summary { (common::TECHNICAL.text(language)) } (inside) } }
+    html! { details.technical { summary { (general::TECHNICAL.text(language)) } (inside) } }
 }
 
 /// Shows a message in which commands and settings are between backticks.
@@ -56,8 +56,8 @@ pub(in crate::admin) fn cell_error(language: Language, line: &str) -> Option<Mar
     let (value, fault) = quoted.unwrap_or(("", message));
     Some(html! {
         strong {
-            (common::ROW_HEADING.text(language)) " " (row)
-            @if !column.is_empty() { ", " (common::COLUMN.text(language)) " " (column) }
+            (general::ROW_HEADING.text(language)) " " (row)
+            @if !column.is_empty() { ", " (general::COLUMN.text(language)) " " (column) }
         }
         @if !value.is_empty() { " (" q { (value) } ")" }
         ": " (lookup(msg::CELL_ERRORS, fault).unwrap_or(msg::CELL_ERROR).text(language))

@@ -19,7 +19,7 @@ use crate::admin::AdminUi;
 use crate::admin::auth::{SignedIn, Submitted, run_blocking};
 use crate::admin::layout::{redirect, reject_with};
 use crate::i18n::language::Language;
-use crate::i18n::{common, council as msg};
+use crate::i18n::{council as msg, general};
 use crate::page::{PageResult, Rejection, with_status};
 
 pub(in crate::admin) const PATH: &str = "/share/federation/invitation";
@@ -99,7 +99,7 @@ pub(super) fn form(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Markup
                 aria-required="true" aria-invalid=[error.map(|_| "true")]
                 aria-describedby=(described_by) { "\n" (text) }
         }))
-        p { button.button #check-invitation type="submit" { (ui.text(common::CONTINUE)) } }
+        p { button.button #check-invitation type="submit" { (ui.text(general::CONTINUE)) } }
     })
 }
 

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
-use crate::i18n::{common, joining as msg};
+use crate::i18n::{general, joining as msg};
 use crate::public::dataset::files;
 use crate::public::table::{cut, kind_name};
 
@@ -146,7 +146,7 @@ fn list(
                 @if let Some(title) = term.title.as_ref().filter(|it| it.to_lowercase() != term.name.to_lowercase()) {
                     " – " (title)
                 }
-                @if term.is_required { " " span.quiet { "(" (ui.text(common::REQUIRED)) ")" } }
+                @if term.is_required { " " span.quiet { "(" (ui.text(general::REQUIRED)) ")" } }
             }
             p.hint id={ (name) "-hint" } { (describe(ui, term)) }
             select id=(name) name=(name) aria-describedby={ (name) "-hint" } {
@@ -177,7 +177,7 @@ pub(in crate::admin) fn describe(ui: &AdminUi<'_>, term: &Term) -> Markup {
         @if let Some(unit) = &term.unit { ", " (unit) }
         "."
         @if !allowed.is_empty() {
-            " " (ui.text(common::ALLOWED_VALUES)) " " (allowed.join(", "))
+            " " (ui.text(general::ALLOWED_VALUES)) " " (allowed.join(", "))
             @if term.allowed.len() > ALLOWED_SHOWN { " …" } @else { "." }
         }
     }

@@ -23,7 +23,7 @@ use crate::admin::layout::redirect;
 use crate::admin::waiting::{Placement, WaitingFile};
 use crate::admin::{AdminUi, Workspaces as _, review};
 use crate::i18n::language::Language;
-use crate::i18n::{admin, common, joining as msg, review as correct};
+use crate::i18n::{admin, general, joining as msg, review as correct};
 use crate::page::{PageResult, Rejection};
 
 /// The page, and the target of the forms that change only the session.
@@ -95,7 +95,7 @@ fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) ->
             input type="hidden" name="specification" value=(specification.id);
             input type="hidden" name="definition" value=(blake3::Hash::from(specification.digest).to_string());
             section #columns {
-                h2 { (ui.text(common::COLUMNS)) }
+                h2 { (ui.text(general::COLUMNS)) }
                 @if let Some(table) = file.schemas.first() { (mapping::lists(ui, &specification.definition, table)) }
                 p { button.button.second type="submit" name="do" value="map" { (ui.text(correct::SHOW_RESULT)) } }
             }

@@ -9,7 +9,7 @@ use super::check::Check;
 use super::matched_columns;
 use crate::admin::AdminUi;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, joining as msg};
+use crate::i18n::{general, joining as msg};
 use crate::public::dataset::reading;
 use crate::public::table::cut;
 
@@ -54,7 +54,7 @@ fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> 
             p {
                 strong {
                     (ui.text(msg::DEVIATING_ROWS)) " " (number(report.deviating_rows)) " "
-                    (ui.text(common::OF)) " " (number(report.rows)) "."
+                    (ui.text(general::OF)) " " (number(report.rows)) "."
                 }
                 " " (ui.text(msg::DEVIATIONS_ARE_KEPT))
             }
@@ -80,7 +80,7 @@ fn list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Markup {
                 (ui.text(if deviation.cells == 1 { msg::CELL } else { msg::CELLS })) ")"
             }
             ul { @for example in &deviation.examples { li {
-                (ui.text(common::ROW_HEADING)) " " (number(example.row)) ": "
+                (ui.text(general::ROW_HEADING)) " " (number(example.row)) ": "
                 @if example.text.is_empty() { em { (ui.text(msg::EMPTY_CELL)) } }
                 @else { mark.odd { (example.text) } }
             } } }
@@ -99,7 +99,7 @@ fn coordinates(ui: &AdminUi<'_>, summary: &Summary, rows: u64) -> Markup {
     ];
     html! {
         p {
-            (ui.text(msg::PLACED)) " " (number(summary.placed)) " " (ui.text(common::OF)) " " (number(rows)) "."
+            (ui.text(msg::PLACED)) " " (number(summary.placed)) " " (ui.text(general::OF)) " " (number(rows)) "."
             @if summary.system.contains("SWEREF") { " " (ui.text(msg::CONVERTED)) }
             @for (text, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
                 " " (ui.text(text)) " " (number(count)) "."

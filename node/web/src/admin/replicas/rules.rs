@@ -15,7 +15,7 @@ use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::field::Fields;
 use crate::admin::layout::redirect;
 use crate::admin::{AdminUi, TYPED_CHARS_MAX, Workspaces as _};
-use crate::i18n::{common, replicas as msg};
+use crate::i18n::{general, replicas as msg};
 use crate::page::PageResult;
 
 pub(in crate::admin) const RULE_PATH: &str = "/share/replicas/rule";
@@ -107,7 +107,7 @@ pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Ou
                     div {
                         (name_of(subject))
                         div.quiet {
-                            (ui.text(if subject.scope == "agency" { common::AGENCY } else { common::DATASET }))
+                            (ui.text(if subject.scope == "agency" { general::AGENCY } else { general::DATASET }))
                             " · " (ui.text(state))
                         }
                     }
@@ -134,7 +134,7 @@ fn new_rule_form(ui: &AdminUi<'_>, outcome: &Outcome) -> Markup {
         Outcome::None | Outcome::Done(_) => (None, "agency", "", "pin"),
     };
     let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
-    let scopes = [("agency", common::AGENCY, None), ("dataset", common::DATASET, None)];
+    let scopes = [("agency", general::AGENCY, None), ("dataset", general::DATASET, None)];
     let rules = [
         ("pin", msg::PIN, Some(msg::PIN_TEXT)),
         ("exclude", msg::EXCLUDE, Some(msg::EXCLUDE_TEXT)),

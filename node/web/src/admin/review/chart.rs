@@ -12,7 +12,7 @@ use super::layout::select;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::admin::waiting::WaitingFile;
-use crate::i18n::{common, review as msg};
+use crate::i18n::{general, review as msg};
 use crate::public::table::cut;
 
 /// How many columns or values each list offers: more than there are municipalities.
@@ -20,7 +20,7 @@ const OFFERED_MAX: usize = 400;
 
 const OPERATIONS: [(&str, Operation, Words); 4] = [
     ("each", Operation::Each, msg::EACH),
-    ("sum", Operation::Sum, common::SUM),
+    ("sum", Operation::Sum, general::SUM),
     ("mean", Operation::Mean, msg::MEAN),
     ("median", Operation::Median, msg::MEDIAN),
 ];
@@ -47,8 +47,9 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     };
     let axes = list(None, &|role, _| !matches!(role, Some(Role::Measure | Role::Other)));
     let measures = list(Some(msg::COUNT), &|_, kind| kind == Some(Kind::Number));
-    let lines =
-        list(Some(common::NO_BREAKDOWN), &|role, _| role.is_none_or(|role| role == Role::Category));
+    let lines = list(Some(general::NO_BREAKDOWN), &|role, _| {
+        role.is_none_or(|role| role == Role::Category)
+    });
     let Some((first_axis, _)) = axes.first() else { return html! {} };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
     let mut columns = forms.table.into_iter().flat_map(TableFile::fields);
@@ -61,7 +62,7 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
         (select(forms, Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
         (select(forms, Line::new("measure", msg::MEASURE, measure), &measures))
         (forms.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
-        (select(forms, Line::new("by", common::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
+        (select(forms, Line::new("by", general::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
         @for (number, (name, value)) in spec.only.iter().enumerate() { (only(forms, number, name, value)) }
         p.buttons {
             button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
@@ -69,7 +70,7 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
             button.button.second type="submit" name="do" value="no-chart" { (forms.text(msg::HIDE_CHART)) }
         }
     };
-    forms.section("default-chart", common::CHART, &fields)
+    forms.section("default-chart", general::CHART, &fields)
 }
 
 /// The list that chooses the value at which a column is fixed.

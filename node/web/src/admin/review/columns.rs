@@ -13,7 +13,7 @@ use super::corrections::Forms;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::components::text::one_line;
-use crate::i18n::{common, review as msg};
+use crate::i18n::{general, review as msg};
 use crate::public::dataset::{files, reading};
 use crate::public::table::{cut, kind_name};
 
@@ -197,7 +197,7 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema, from: usize) -> Markup
         }
         @for shown in ColumnView::page(read, forms.table, from) { (column(forms, read, &shown)) }
     };
-    forms.section("columns", common::COLUMNS, &fields)
+    forms.section("columns", general::COLUMNS, &fields)
 }
 
 fn column(forms: &Forms<'_>, read: &TableSchema, shown: &ColumnView<'_>) -> Markup {

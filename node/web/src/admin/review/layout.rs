@@ -15,7 +15,7 @@ use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
 use crate::i18n::table::COLUMN;
-use crate::i18n::{common, review as msg};
+use crate::i18n::{general, review as msg};
 use crate::public::dataset::files;
 use crate::public::table::cut;
 
@@ -186,10 +186,10 @@ pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
     let fields = html! {
         p.hint { (forms.text(msg::LAYOUT_HINT)) }
         div.head { (beginning(forms, head)) }
-        (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, common::ROW_HEADING))
+        (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, general::ROW_HEADING))
         (list("header_end", msg::HEADER_END, chosen.header_end, msg::NO, msg::UP_TO_ROW))
-        (list("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, common::ROW_HEADING))
-        (list("first", msg::FIRST_ROW, chosen.first, msg::NEXT_ROW, common::ROW_HEADING))
+        (list("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, general::ROW_HEADING))
+        (list("first", msg::FIRST_ROW, chosen.first, msg::NEXT_ROW, general::ROW_HEADING))
         (forms.fields().line(Line::new("footer", msg::FOOTER_ROWS, &footer).hint(msg::FOOTER_HINT).kind("numeric")))
         p.hint { (forms.text(msg::LAST_ROW)) " " (last.join(" · ")) }
         (forms.button("rows"))
@@ -201,7 +201,7 @@ pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
 fn beginning(forms: &Forms<'_>, head: &[HeadRow]) -> Markup {
     let width = head.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     let names = (1..=width).map(|number| format!("{} {number}", forms.text(COLUMN)));
-    let names = [forms.text(common::ROW_HEADING).to_owned()].into_iter().chain(names);
+    let names = [forms.text(general::ROW_HEADING).to_owned()].into_iter().chain(names);
     let columns = names.map(|name| Column::new(name, Flow::Text)).collect();
     let cells = |row: &HeadRow| {
         let cells = row.cells.iter().map(|cell| Cell::plain(cut(cell)));

@@ -13,7 +13,7 @@ use crate::admin::files::Chosen;
 use crate::admin::waiting::WaitingFile;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::i18n::files::{NEXT, PREVIOUS};
-use crate::i18n::{common, review as msg};
+use crate::i18n::{general, review as msg};
 use crate::public::dataset::reading;
 use crate::public::table::{cut, kind_name, number};
 
@@ -62,7 +62,7 @@ pub(super) fn page(
         h1 { (ui.text(msg::READ_ALL)) }
         p { (file.name()) }
         @if file.schemas.len() > 1 {
-            nav aria-label=(ui.text(common::SHEETS)) { p.tags { @for table in 0..file.schemas.len() {
+            nav aria-label=(ui.text(general::SHEETS)) { p.tags { @for table in 0..file.schemas.len() {
                 @let first = RowPage { table, ..RowPage::default() };
                 (choice(&table_name(ui.frame, file, table), &path(ui, target, first), table == place.table))
             } } }
@@ -114,7 +114,7 @@ fn listing(
                 a.button.second rel="prev" href=(from(after.saturating_sub(ROWS_PER_PAGE))) { (ui.text(PREVIOUS)) }
             }
             @if end > after {
-                span { (number(frame, after + 1)) "–" (number(frame, end)) " " (ui.text(common::OF)) " " (number(frame, total)) }
+                span { (number(frame, after + 1)) "–" (number(frame, end)) " " (ui.text(general::OF)) " " (number(frame, total)) }
             }
             @if end < total { a.button.second rel="next" href=(from(end)) { (ui.text(NEXT)) } }
         }

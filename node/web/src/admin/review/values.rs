@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use super::layout::table_name;
 use crate::admin::waiting::WaitingFile;
 use crate::components::layout::Frame;
-use crate::i18n::{common, review as msg};
+use crate::i18n::{general, review as msg};
 use crate::public::table::{cut, number};
 
 /// How many columns, and how many values of each, are listed. More are better read as rows.
@@ -87,7 +87,7 @@ fn columns(frame: &Frame, file: &WaitingFile) -> Result<(Vec<Markup>, usize), Qu
                     @if column.is_new { span.tag { (frame.text(msg::NEW_COLUMN)) } " " }
                     span.quiet {
                         (frame.text(msg::ROWS_WITH_VALUE)) " " (number(frame, column.filled)) " "
-                        (frame.text(common::OF)) " " (number(frame, table.rows()))
+                        (frame.text(general::OF)) " " (number(frame, table.rows()))
                     }
                 }
                 ul { @for value in &values { li { (cut(value)) } } }

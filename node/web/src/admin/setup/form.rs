@@ -11,7 +11,7 @@ use maud::{Markup, html};
 
 use super::PATH;
 use crate::admin::AdminUi;
-use crate::i18n::{common, setup as msg};
+use crate::i18n::{general, setup as msg};
 
 pub(super) const REMOVE_LOGO: &str = "remove-logo";
 pub(super) const FROM_GUIDE: &str = "guide";
@@ -41,11 +41,11 @@ impl DetailsForm<'_> {
                 div.pair { (self.field(Field::OrganisationNumber)) (self.field(Field::Email)) }
                 (self.field(Field::Logo))
                 @if self.is_in_guide && self.faults.is_empty() {
-                    details { summary { (ui.text(common::MORE_DETAILS)) } (more) }
+                    details { summary { (ui.text(general::MORE_DETAILS)) } (more) }
                 } @else {
                     (more)
                 }
-                p { button.button #save-agency type="submit" { (ui.text(common::SAVE)) } }
+                p { button.button #save-agency type="submit" { (ui.text(general::SAVE)) } }
             }
         }
     }
@@ -126,11 +126,11 @@ pub(super) fn id(field: Field) -> String {
 pub(super) const fn label(field: Field) -> Words {
     match field {
         Field::Name => msg::NAME,
-        Field::OrganisationNumber => common::ORGANISATION_NUMBER,
+        Field::OrganisationNumber => general::ORGANISATION_NUMBER,
         Field::Email => msg::EMAIL,
         Field::Kind => msg::KIND,
         Field::Contact => msg::CONTACT,
-        Field::Domain => common::DOMAIN,
+        Field::Domain => general::DOMAIN,
         Field::Logo => msg::LOGO,
     }
 }

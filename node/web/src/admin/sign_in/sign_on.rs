@@ -22,7 +22,7 @@ use super::{ClientInfo, begin_session, destination, no_randomness, with_cookie};
 use crate::admin::auth::{Fields, param};
 use crate::admin::layout::redirect;
 use crate::i18n::language::Language;
-use crate::i18n::{common, sign_in as msg};
+use crate::i18n::{general, sign_in as msg};
 use crate::page::{PageRequest, PageResult, Rejection, respond};
 
 pub(super) const PATH: &str = "/share/sign-in/oidc";
@@ -108,7 +108,7 @@ pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest
         let main = html! {
             div.wide.narrow.share {
                 h1 { (frame.text(msg::SIGNED_IN)) }
-                p { a.button href=(to) { (frame.text(common::CONTINUE)) } }
+                p { a.button href=(to) { (frame.text(general::CONTINUE)) } }
             }
         };
         Ok(frame.around(frame.text(msg::SIGNED_IN), &head, &main))

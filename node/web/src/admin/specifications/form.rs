@@ -15,7 +15,7 @@ use crate::admin::findings::technical;
 use crate::admin::{AdminUi, Workspaces as _};
 use crate::i18n::admin::form;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, own_specifications as msg};
+use crate::i18n::{general, own_specifications as msg};
 use crate::page::PageResult;
 use crate::public::table::cut;
 
@@ -94,8 +94,8 @@ impl Form<'_> {
                 input type="hidden" name="shown" value=(staged.fingerprint());
                 @if let Some(of) = &staged.of { input type="hidden" name="of" value=(of.id); }
                 (self.text("title", (msg::TITLE, msg::TITLE_HINT), &staged.title, None))
-                (self.text("description", (common::DESCRIPTION, msg::DESCRIPTION_HINT), &staged.description, Some(4)))
-                (self.text("version", (common::VERSION, msg::VERSION_HINT), &staged.version, None))
+                (self.text("description", (general::DESCRIPTION, msg::DESCRIPTION_HINT), &staged.description, Some(4)))
+                (self.text("version", (general::VERSION, msg::VERSION_HINT), &staged.version, None))
                 (self.text("iris", (msg::ADDRESSES, msg::ADDRESSES_HINT), &staged.iris, Some(2)))
                 (self.columns(tables))
                 (ui.submit_or_cancel(form::PREVIEW, super::PATH))
@@ -107,7 +107,7 @@ impl Form<'_> {
     fn columns(&self, tables: &[(String, String)]) -> Markup {
         let Self { ui, staged } = *self;
         html! {
-            h2 { (ui.text(common::COLUMNS)) }
+            h2 { (ui.text(general::COLUMNS)) }
             @if let Some(definition) = &staged.definition {
                 p { (ui.text(msg::HAS_COLUMNS)) " " strong { (definition.columns.len()) } ". " (ui.text(msg::KEEPS_COLUMNS)) }
             }

@@ -19,7 +19,7 @@ use crate::admin::joining::mapping::describe;
 use crate::admin::layout::redirect;
 use crate::admin::{AdminUi, Workspaces as _, findings};
 use crate::i18n::admin::form;
-use crate::i18n::{common, own_specifications as msg};
+use crate::i18n::{general, own_specifications as msg};
 use crate::page::PageResult;
 use crate::public::dataset::reading;
 
@@ -94,7 +94,7 @@ fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Markup {
             @if !staged.description.is_empty() { div.description { (staged.description) } }
             @for iri in staged.typed_iris() { p.quiet { (address_meant(iri)) } }
             @if let Some(definition) = &staged.definition {
-                h3 { (ui.text(common::COLUMNS)) " (" (definition.columns.len()) ")" }
+                h3 { (ui.text(general::COLUMNS)) " (" (definition.columns.len()) ")" }
                 @if !definition.key.is_empty() { p { (ui.text(msg::KEY)) " " (definition.key.join(", ")) "." } }
                 @if let Some((north, east)) = definition.coordinates() {
                     p { (ui.text(msg::POSITION)) " " (north) @if east != north { ", " (east) } "." }
@@ -112,11 +112,11 @@ fn column(ui: &AdminUi<'_>, term: &Term) -> Markup {
         div {
             strong { (term.name) }
             @if let Some(title) = term.title.as_ref().filter(|title| **title != term.name) { " – " (title) }
-            @if term.is_required { " " span.tag { (ui.text(common::REQUIRED)) } }
+            @if term.is_required { " " span.tag { (ui.text(general::REQUIRED)) } }
             div { (describe(ui, term)) }
             @if !aliases.is_empty() {
                 div.quiet {
-                    (ui.text(common::ALIASES)) " " (aliases.join(", "))
+                    (ui.text(general::ALIASES)) " " (aliases.join(", "))
                     @if term.aliases.len() > ALIASES_SHOWN { " …" }
                 }
             }
@@ -141,7 +141,7 @@ fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecificati
     let kept: Vec<String> = staged.typed_iris().map(|iri| iri_key(&address_meant(iri))).collect();
     let lost = old.iris.iter().filter(|iri| *iri != old.entity_iri());
     let lists: [(Words, Vec<String>); 4] = [
-        (common::NEW_COLUMNS, names(new, &|term| before(term).is_none())),
+        (general::NEW_COLUMNS, names(new, &|term| before(term).is_none())),
         (msg::REMOVED_COLUMNS, names(&old.definition, &|term| new.term(&term.name).is_none())),
         (msg::CHANGED_COLUMNS, names(new, &|term| before(term).is_some_and(|it| it != term))),
         (msg::LOST_ADDRESSES, lost.filter(|iri| !kept.contains(&iri_key(iri))).cloned().collect()),

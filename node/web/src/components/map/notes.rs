@@ -11,7 +11,7 @@ use super::links::Links;
 use super::view::View;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, map as msg};
+use crate::i18n::{general, map as msg};
 
 /// The zoom level from which the nearest town is named, and its greatest distance in kilometres.
 const NEAR_ZOOM_MIN: f64 = 10.0;
@@ -29,16 +29,16 @@ pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
         Target::Rows { name, first, rows: 1, .. } if name.is_empty() => {
             format!(
                 "{} {}",
-                frame.text(common::ROW_HEADING),
+                frame.text(general::ROW_HEADING),
                 frame.language.number(u64::from(*first) + 1)
             )
         }
         Target::Rows { name, rows: 1, .. } => name.clone(),
         Target::Rows { name, rows, .. } if name.is_empty() => {
-            counted(frame, *rows, [common::ROWS; 2])
+            counted(frame, *rows, [general::ROWS; 2])
         }
         Target::Rows { name, rows, .. } => {
-            format!("{name} ({})", counted(frame, *rows, [common::ROWS; 2]))
+            format!("{name} ({})", counted(frame, *rows, [general::ROWS; 2]))
         }
     }
 }

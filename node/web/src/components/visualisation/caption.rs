@@ -11,7 +11,7 @@ use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
 use crate::components::chart::{Mark, amount, thinned};
 use crate::components::text::shorten_trimmed;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{common, groups, picture as msg};
+use crate::i18n::{general, groups, picture as msg};
 
 /// The most characters of a name or value in a caption.
 const NAME_CHARS_MAX: usize = 160;
@@ -76,14 +76,14 @@ impl<'a> Caption<'a> {
             || format!("{} {}", self.text(msg::BY), name(&chart.along)),
             |period| self.text(period).to_owned(),
         );
-        let by = chart.by.as_ref().map(|by| format!(" {} {}", self.text(common::AND), name(by)));
+        let by = chart.by.as_ref().map(|by| format!(" {} {}", self.text(general::AND), name(by)));
         format!("{} {along}{}", self.measured(), by.unwrap_or_default())
     }
 
     /// Names the operation, the measure and its unit.
     pub(super) fn measured(&self) -> String {
         let Some(measure) = &self.chart.measure else {
-            return self.text(common::NUMBER_OF_ROWS).to_owned();
+            return self.text(general::NUMBER_OF_ROWS).to_owned();
         };
         let unit = self.chart.unit.as_ref().map(|unit| format!("({})", name(unit)));
         let unit = unit.filter(|unit| !measure.contains(unit));
@@ -122,7 +122,7 @@ impl<'a> Caption<'a> {
             sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
         }
         let count = self.grouped_rows.unwrap_or(chart.rows);
-        let rows = self.text(if count == 1 { common::ROW } else { common::ROWS });
+        let rows = self.text(if count == 1 { general::ROW } else { general::ROWS });
         sentences.push(format!("{} {} {rows}.", self.text(msg::RESTS_ON), self.count(count)));
         sentences.extend(self.omissions());
         sentences.join(" ")
@@ -162,7 +162,7 @@ impl<'a> Caption<'a> {
             sentences.push(format!(
                 "{} {shown} {} {found}.",
                 self.text(label),
-                self.text(common::OF)
+                self.text(general::OF)
             ));
         }
         if chart.totals_left_out > 0 {
@@ -260,7 +260,7 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
         Comparison::Less => "≤",
         Comparison::StrictlyGreater => ">",
         Comparison::StrictlyLess => "<",
-        Comparison::Contains => common::CONTAINS.text(language),
+        Comparison::Contains => general::CONTAINS.text(language),
         Comparison::NotContains => msg::LACKS.text(language),
         Comparison::StartsWith => msg::STARTS_WITH.text(language),
         Comparison::EndsWith => msg::ENDS_WITH.text(language),

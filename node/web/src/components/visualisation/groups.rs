@@ -10,7 +10,7 @@ use dela_tables::{
 
 use super::caption::Caption;
 use crate::components::aggregate::{self, plain_number};
-use crate::i18n::common;
+use crate::i18n::general;
 use crate::i18n::language::Language;
 use crate::i18n::reading::EMPTY;
 use crate::public::table::cut;
@@ -123,7 +123,7 @@ fn bars(sheet: &TableView, groups: &Table, keys: &[&Field], measure: &Field) -> 
     series.values = bars.iter().map(|(_, value)| Some(*value)).collect();
     let mut chart = Chart::default();
     chart.along =
-        cut(&names.collect::<Vec<_>>().join(&format!(" {} ", common::AND.text(language))));
+        cut(&names.collect::<Vec<_>>().join(&format!(" {} ", general::AND.text(language))));
     chart.unit = measure.column().unit().map(cut);
     chart.operation = Operation::Each;
     chart.labels = bars.iter().map(|(row, _)| label(*row)).collect();

@@ -13,7 +13,7 @@ use maud::{Markup, html};
 use super::date;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
-use crate::i18n::{common, reading as msg};
+use crate::i18n::{general, reading as msg};
 use crate::public::table::{cut, number};
 
 /// How many columns are listed. Those that identify a row or have changed are chosen first.
@@ -76,7 +76,7 @@ pub(crate) fn counts(frame: &Frame, counts: Counts) -> String {
 /// States the limits of the counts: added and removed columns, and rows that were not read.
 pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Markup {
     let columns = [
-        (common::NEW_COLUMNS, &difference.columns_added),
+        (general::NEW_COLUMNS, &difference.columns_added),
         (msg::COLUMNS_REMOVED, &difference.columns_removed),
     ];
     html! {
@@ -108,7 +108,7 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Mark
     );
     let counts = difference.counts;
     let part = |label, shown: usize, all: usize| {
-        let (label, of) = (frame.text(label), frame.text(common::OF));
+        let (label, of) = (frame.text(label), frame.text(general::OF));
         html! { @if shown < all { " " (label) " " (shown) " " (of) " " (number(frame, all)) "." } }
     };
     html! {
@@ -154,7 +154,7 @@ fn changed_cell(change: &RowChange, place: usize) -> Option<(&String, &String)> 
 
 fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell> {
     let (label, values) = match (change.old_row, change.new_row) {
-        (Some(_), Some(_)) => (common::CHANGED, &change.new),
+        (Some(_), Some(_)) => (general::CHANGED, &change.new),
         (None, _) => (msg::IS_ADDED, &change.new),
         (Some(_), None) => (msg::IS_REMOVED, &change.old),
     };

@@ -13,7 +13,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::components::text::with_code;
-use crate::i18n::common;
+use crate::i18n::general;
 
 /// Code samples by tool, with an optional note. `URL` is the placeholder for the URL.
 struct Samples {
@@ -308,7 +308,7 @@ fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Mark
             @for (name, code) in tools {
                 h4 { (name) }
                 pre.line { code { (code) } }
-                button.small type="button" hidden data-copy=(code) data-copied=(frame.text(common::COPIED)) {
+                button.small type="button" hidden data-copy=(code) data-copied=(frame.text(general::COPIED)) {
                     (frame.text(words("Kopiera", "Copy"))) span.hidden { " " (name) }
                 }
             }

@@ -13,7 +13,7 @@ use super::origin::{Origins, read_here};
 use super::{chip, msg, prose, stated, url};
 use crate::components::external_link;
 use crate::components::layout::Frame;
-use crate::i18n::common;
+use crate::i18n::general;
 use crate::i18n::language::{Language, Localised as _};
 
 /// How many are shown before the rest are folded.
@@ -54,11 +54,11 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
     };
     html! {
         section aria-labelledby="data" {
-            h2 #data { (frame.text(common::DISTRIBUTIONS)) }
+            h2 #data { (frame.text(general::DISTRIBUTIONS)) }
             @if let Some(button) = &landing_page { p { (button) } }
             (endpoints(frame, view))
             @if all.is_empty() && resource.endpoint_url.is_empty() && landing_page.is_none() {
-                p { (frame.text(common::NO_DISTRIBUTIONS)) }
+                p { (frame.text(general::NO_DISTRIBUTIONS)) }
             }
             ul.distributions { @for form in shown { li { (one(form, true)) } } }
             @if !more.is_empty() {
@@ -70,7 +70,7 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
             @if !unlisted.is_empty() {
                 p.quiet {
                     (frame.language.number(u64::try_from(unlisted.len()).unwrap_or(u64::MAX))) " "
-                    a href=(format!("/dataset/{}.ttl", view.summary.id)) { (frame.text(common::UNLISTED)) }
+                    a href=(format!("/dataset/{}.ttl", view.summary.id)) { (frame.text(general::UNLISTED)) }
                 }
             }
         }
@@ -112,7 +112,7 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
             }
         }
         @if !resource.endpoint_url.is_empty() {
-            p { (frame.text(common::SERVICE_ADDRESS)) }
+            p { (frame.text(general::SERVICE_ADDRESS)) }
             ul.plain {
                 @for url in &resource.endpoint_url {
                     li {
@@ -202,7 +202,7 @@ fn distribution(
         .or_else(|| title.map(str::to_owned))
         .or_else(|| formats.first().map(|format| format.label.clone()))
         .or_else(|| address.map(|address| last_segment(address).to_owned()))
-        .unwrap_or_else(|| frame.text(common::UNTITLED).to_owned());
+        .unwrap_or_else(|| frame.text(general::UNTITLED).to_owned());
     let format = formats.first().map_or("", |format| &format.key);
     let readable = address.filter(|to| !one.download_url.is_empty() || !leads_to_page(to, format));
     html! {
@@ -242,7 +242,7 @@ fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {
     html! {
         @for url in &downloads {
             a.button.second[is_metadata(one)] href=(url) rel="external noopener" {
-                (frame.text(common::DOWNLOAD)) span.hidden { ": " (name) }
+                (frame.text(general::DOWNLOAD)) span.hidden { ": " (name) }
             }
         }
         @for url in others.filter_map(|url| url::followable(url)) {
@@ -263,7 +263,7 @@ fn opening(frame: &Frame, one: &Distribution, url: &str) -> (String, bool) {
     } else if vocabulary::service(url).is_some() {
         (frame.text(msg::OPEN_API).to_owned(), true)
     } else if ends_in_file(url) {
-        (frame.text(common::DOWNLOAD).to_owned(), false)
+        (frame.text(general::DOWNLOAD).to_owned(), false)
     } else {
         (format!("{} {}", frame.text(msg::OPEN_PAGE), host(url)), false)
     }

@@ -34,7 +34,7 @@ use crate::components::{external_link, map, visualisation};
 use crate::i18n::links::READ;
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;
-use crate::i18n::{common, files as msg};
+use crate::i18n::{files as msg, general};
 use crate::public::table::{self, cut};
 
 /// How many tables are shown with their rows: the page stays below 100 kB.
@@ -276,7 +276,7 @@ fn shared(
                 span.quiet {
                     (frame.text(if origin.is_some() { READ } else { msg::SHARED })) " "
                     (date(&edition.issued_at.to_string()))
-                    @if let Some(origin) = origin { " " (frame.text(common::FROM)) " " (external_link::address(&origin.address)) }
+                    @if let Some(origin) = origin { " " (frame.text(general::FROM)) " " (external_link::address(&origin.address)) }
                 }
             }
             div.buttons {
@@ -286,7 +286,7 @@ fn shared(
                     }
                 }
                 a.button.second[!edition.tables.is_empty()] href=(address) download=(file.name) {
-                    (frame.text(common::DOWNLOAD)) span.hidden { ": " (file.name) }
+                    (frame.text(general::DOWNLOAD)) span.hidden { ": " (file.name) }
                 }
             }
             (news(frame, view, file, schema))
@@ -316,7 +316,7 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
     html! {
         @if edition.tables.len() > 1 {
             details {
-                summary { (frame.text(common::SHEETS)) " (" (edition.tables.len()) ")" }
+                summary { (frame.text(general::SHEETS)) " (" (edition.tables.len()) ")" }
                 ul {
                     @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
                         li {
@@ -334,7 +334,7 @@ fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> M
 
 /// Formats a number of rows with its noun.
 pub(crate) fn rows(frame: &Frame, count: u64) -> String {
-    frame.counted(count, [common::ROW, common::ROWS])
+    frame.counted(count, [general::ROW, general::ROWS])
 }
 
 /// Returns the label of a column type.
@@ -397,7 +397,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
                 dd { (cited) }
                 dd {
                     a href=(format!("{address}?edition={}", edition.file)) {
-                        (frame.text(common::DOWNLOAD)) span.hidden { " " (day) }
+                        (frame.text(general::DOWNLOAD)) span.hidden { " " (day) }
                     }
                     @if has_table && number + 1 < file.editions.len() {
                         " · " a href=(changes::address(frame, view, &file.name, edition.file)) {
@@ -405,7 +405,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
                         }
                     }
                     @if number == 0 {
-                        " " button.small type="button" hidden data-copy=(cited) data-copied=(frame.text(common::COPIED)) {
+                        " " button.small type="button" hidden data-copy=(cited) data-copied=(frame.text(general::COPIED)) {
                             (frame.text(COPY_CITATION))
                         }
                     }

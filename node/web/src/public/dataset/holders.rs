@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 use super::date;
 use crate::i18n::language::Language;
-use crate::i18n::{common, replicas as msg};
+use crate::i18n::{general, replicas as msg};
 
 /// How many holders are named for one file, to keep a page with many files small. The API has
 /// them all.
@@ -33,13 +33,13 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
     if file.replicas == 0 && has_no_offers {
         return html! { (msg::NOBODY.text(language)) };
     }
-    let agencies = if file.replicas == 1 { msg::OTHER_AGENCY } else { common::OTHER_AGENCIES };
+    let agencies = if file.replicas == 1 { msg::OTHER_AGENCY } else { general::OTHER_AGENCIES };
     html! {
         @if file.replicas == 0 {
             (msg::NONE_CONFIRMED.text(language)) " (" (checked(today, language, checked_at)) ")."
         } @else {
             (msg::KEPT_BY.text(language)) " "
-            @if !file.is_exhaustive { (common::AT_LEAST.text(language)) " " }
+            @if !file.is_exhaustive { (general::AT_LEAST.text(language)) " " }
             (file.replicas) " " (agencies.text(language)) ", " (checked(today, language, checked_at)) "."
         }
         @if let Some(reason) = &file.reason {
@@ -51,7 +51,7 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Markup {
 
 fn checked(today: Day, language: Language, at: Timestamp) -> Markup {
     let day = Day::of(at);
-    let recent = [(today, common::TODAY), (today.before(1), common::YESTERDAY)];
+    let recent = [(today, general::TODAY), (today.before(1), general::YESTERDAY)];
     html! {
         (msg::CHECKED.text(language)) " "
         @match recent.iter().find(|(known, _)| *known == day) {

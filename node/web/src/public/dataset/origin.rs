@@ -16,7 +16,7 @@ use super::files::table_page;
 use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::{common, links as msg};
+use crate::i18n::{general, links as msg};
 
 /// The files of a dataset that were fetched from its distributions.
 pub(super) struct Origins<'a>(Vec<(Link<'a>, &'a DataFile)>);
@@ -76,7 +76,7 @@ pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: 
         @if let Some(edition) = newest {
             p.quiet {
                 (frame.text(msg::READ)) " " (date(&edition.issued_at.to_string())) " "
-                (frame.text(common::FROM)) " " (external_link::address(&origin.address))
+                (frame.text(general::FROM)) " " (external_link::address(&origin.address))
             }
             @if let Some(table) = edition.tables.get(table) { (lacking(frame, origin, table)) }
         }

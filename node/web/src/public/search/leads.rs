@@ -11,7 +11,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, search as msg};
+use crate::i18n::{general, search as msg};
 use crate::public::specification;
 
 /// How many of the best hits contribute the specifications that they follow.
@@ -81,7 +81,7 @@ impl Leads {
                             a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(found)) "&lang=" (lang) } rel="nofollow" {
                                 mark { (found.value) } " " (frame.text(msg::IN_COLUMN)) " "
                                 (found.column) ": " (frame.language.number(found.rows.into())) " "
-                                (frame.text(if found.rows == 1 { common::ROW } else { common::ROWS }))
+                                (frame.text(if found.rows == 1 { general::ROW } else { general::ROWS }))
                                 @if has_many_files { " (" (found.file) ")" }
                             }
                             @for filter in combined {

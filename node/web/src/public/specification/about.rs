@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 use super::{Layout, Tab, and_more, listed};
 use crate::components::layout::Frame;
-use crate::i18n::{common, specification as msg};
+use crate::i18n::{general, specification as msg};
 use crate::public::dataset::code_samples::{is_text, row_examples};
 use crate::public::dataset::files::kind;
 use crate::public::dataset::prose;
@@ -31,7 +31,7 @@ pub(crate) fn page(frame: &Frame, specification: &Specification) -> Markup {
     let content = html! {
         div.aside {
             section {
-                h2 { (frame.text(common::COLUMNS)) }
+                h2 { (frame.text(general::COLUMNS)) }
                 dl.terms {
                     @for term in definition.columns.iter().take(COLUMNS_MAX) {
                         (column(frame, term, definition.key.contains(&term.name)))
@@ -63,13 +63,13 @@ fn column(frame: &Frame, term: &Term, is_key: bool) -> Markup {
                 (frame.text(kind(kind_name(term.kind))))
                 @if let Some(unit) = &term.unit { ", " (cut(unit)) }
             }
-            @if term.is_required { " " span.tag { (frame.text(common::REQUIRED)) } }
+            @if term.is_required { " " span.tag { (frame.text(general::REQUIRED)) } }
             @if is_key { " " span.tag { (frame.text(msg::KEY)) } }
         }
         dd {
             @if let Some(text) = &term.description { p { (text) } }
-            (list(common::ALLOWED_VALUES, &term.allowed, VALUES_MAX))
-            (list(common::ALIASES, &term.aliases, ALIASES_MAX))
+            (list(general::ALLOWED_VALUES, &term.allowed, VALUES_MAX))
+            (list(general::ALIASES, &term.aliases, ALIASES_MAX))
         }
     }
 }
@@ -82,7 +82,7 @@ fn joining(frame: &Frame, specification: &Specification, api: &str) -> Markup {
                 @for step in [msg::JOIN_FILE, msg::JOIN_SHARE, msg::JOIN_RESULT] { li { (frame.text(step)) } }
             }
             p.buttons {
-                a.button href=(format!("{api}/template.xlsx?language={}", frame.language.tag())) { (frame.text(common::TEMPLATE)) }
+                a.button href=(format!("{api}/template.xlsx?language={}", frame.language.tag())) { (frame.text(general::TEMPLATE)) }
                 a.button.second href=(format!("{api}/schema.json")) download { (frame.text(msg::SCHEMA)) }
             }
             details {

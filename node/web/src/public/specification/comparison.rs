@@ -19,7 +19,7 @@ use super::{Layout, Tab, invitation, lead, listed, publishers};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::stretch;
 use crate::components::layout::Frame;
-use crate::i18n::{common, files, groups, picture, specification as msg};
+use crate::i18n::{files, general, groups, picture, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::cells::aggregate_text;
@@ -225,7 +225,7 @@ fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>) -> Markup 
                 form method="get" action=(format!("{}#result", sheet.path())) {
                     (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
                     (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
-                    button.button.second type="submit" { (frame.text(common::SHOW)) }
+                    button.button.second type="submit" { (frame.text(general::SHOW)) }
                 }
             }
         }

@@ -16,7 +16,7 @@ use maud::{Markup, html};
 use super::{Layout, Tab, and_more, deviating_filter, lead, publishers, rows_link};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, specification as msg};
+use crate::i18n::{general, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::{date, reading};
 use crate::public::table::combined::page_warnings;
@@ -158,7 +158,7 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Mar
             small {
                 @if let Some((title, lang)) = title { span lang=[lang] { (cut(title)) } }
                 @if participant.agency_name != participant.publisher {
-                    ", " (frame.text(common::PASSED_ON_BY)) " " (cut(&participant.agency_name))
+                    ", " (frame.text(general::PASSED_ON_BY)) " " (cut(&participant.agency_name))
                 }
             }
         }
@@ -240,7 +240,7 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
             details.remarks #municipalities {
                 summary {
                     (frame.text(msg::ABSENT_MUNICIPALITIES)) " (" (absent.len()) " "
-                    (frame.text(common::OF)) " " (municipalities::all().len()) ")"
+                    (frame.text(general::OF)) " " (municipalities::all().len()) ")"
                 }
                 dl lang="sv" {
                     @for county in municipalities::counties() {
@@ -275,7 +275,7 @@ fn licences(frame: &Frame, source: &CombinedTable) -> Markup {
     }
     html! {
         section #licences {
-            h2 { (frame.text(common::LICENCES)) }
+            h2 { (frame.text(general::LICENCES)) }
             p { (frame.text(msg::LICENCES_TEXT)) }
             dl {
                 @for (key, publishers) in holders.iter().take(NAMED_MAX) {
@@ -318,7 +318,7 @@ fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Markup {
             details {
                 summary { (frame.text(msg::CITATION)) }
                 p { (text) }
-                button.small type="button" hidden data-copy=(text) data-copied=(frame.text(common::COPIED)) { (frame.text(msg::COPY)) }
+                button.small type="button" hidden data-copy=(text) data-copied=(frame.text(general::COPIED)) { (frame.text(msg::COPY)) }
             }
         }
     }

@@ -14,7 +14,7 @@ use crate::components::layout::Frame;
 use crate::i18n::files::CHECKSUMS;
 use crate::i18n::language::Localised as _;
 use crate::i18n::reading::EMPTY;
-use crate::i18n::{common, specification as msg};
+use crate::i18n::{general, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::combined::source_link;
@@ -80,7 +80,7 @@ fn heading(frame: &Frame, participant: &Participant) -> Markup {
         p {
             a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[lang] { (cut(title)) } }
             @if participant.agency_name != participant.publisher {
-                ", " (frame.text(common::PASSED_ON_BY)) " " (cut(&participant.agency_name))
+                ", " (frame.text(general::PASSED_ON_BY)) " " (cut(&participant.agency_name))
             }
             @for key in participant.licences.iter().take(EXAMPLES_MAX) { " · " (licence(frame, key)) }
         }
@@ -160,7 +160,7 @@ fn deviation(
                 @for (number, example) in deviation.examples.iter().take(EXAMPLES_MAX).enumerate() {
                     @if number > 0 { ", " } @else { " " }
                     @if example.text.is_empty() { (frame.text(EMPTY)) } @else { q { (cut(&example.text)) } }
-                    " (" a href=(source_link(frame, file, example.row)) rel="nofollow" { (frame.text(common::ROW)) " " (example.row) } ")"
+                    " (" a href=(source_link(frame, file, example.row)) rel="nofollow" { (frame.text(general::ROW)) " " (example.row) } ")"
                 }
             }
         }

@@ -23,7 +23,7 @@ use maud::{Markup, html};
 
 use crate::components::layout::Frame;
 use crate::components::visualisation;
-use crate::i18n::{common, start as msg};
+use crate::i18n::{general, start as msg};
 use crate::public::agency::in_words;
 use crate::public::dataset::decimals::Decimals;
 use crate::public::dataset::files::{column_title, rows};
@@ -125,7 +125,7 @@ impl Candidate<'_> {
             h3 { a href=(frame.path(&page)) lang=[lang] { (cut(title)) } }
             p.by {
                 @if let Some(publisher) = dataset.publisher.first() {
-                    (cut(publisher)) ", " (frame.text(common::PASSED_ON_BY)) " "
+                    (cut(publisher)) ", " (frame.text(general::PASSED_ON_BY)) " "
                 }
                 (cut(&dataset.agency_name)) " · "
                 time datetime=(day) { (in_words(frame.language, day, today)) }
@@ -185,7 +185,7 @@ fn first_rows(
             caption {
                 (frame.text(msg::FIRST_ROWS))
                 @if columns.len() < outline.columns.len() {
-                    ", " (columns.len()) " " (frame.text(common::OF)) " " (outline.columns.len()) " "
+                    ", " (columns.len()) " " (frame.text(general::OF)) " " (outline.columns.len()) " "
                     (frame.text(msg::COLUMNS))
                 }
             }

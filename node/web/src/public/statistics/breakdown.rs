@@ -12,7 +12,7 @@ use crate::components::headings::Heading::{Number, Plain, Share};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, insight as msg};
+use crate::i18n::{general, insight as msg};
 
 /// How many values of a property are shown, and how many more are folded.
 const VALUES_SHOWN: usize = 8;
@@ -29,7 +29,7 @@ pub(crate) fn values<'a>(
     let language = frame.language;
     html! {
         table.values {
-            (headings(frame, [Plain(name), Number(common::DATASETS), Share(msg::SHARE)]))
+            (headings(frame, [Plain(name), Number(general::DATASETS), Share(msg::SHARE)]))
             tbody {
                 @for one in values {
                     tr {
@@ -89,9 +89,9 @@ pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -
     let no_licence = Some((msg::NO_LICENCE, report.without_licence));
     let no_format = Some((msg::NO_FORMAT, report.without_format));
     let facets = [
-        ("licence", common::LICENCES, common::LICENCE, &report.licences, no_licence),
-        ("format", msg::FORMATS, common::FORMAT, &report.formats, no_format),
-        ("theme", common::THEMES, common::THEME, &report.themes, None),
+        ("licence", general::LICENCES, general::LICENCE, &report.licences, no_licence),
+        ("format", msg::FORMATS, general::FORMAT, &report.formats, no_format),
+        ("theme", general::THEMES, general::THEME, &report.themes, None),
     ];
     html! {
         @for (facet, title, name, counts, unstated) in facets {
@@ -131,7 +131,7 @@ pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<
         .collect();
     html! {
         section {
-            h2 { (frame.text(common::HIGH_VALUE_DATASETS)) }
+            h2 { (frame.text(general::HIGH_VALUE_DATASETS)) }
             @if report.datasets == 0 {
                 p { (frame.text(msg::NO_HIGH_VALUE)) }
             } @else {

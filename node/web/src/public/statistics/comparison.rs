@@ -13,7 +13,7 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, insight as msg};
+use crate::i18n::{general, insight as msg};
 use crate::public::federation::paging;
 use crate::public::quality::decimal;
 
@@ -31,9 +31,9 @@ pub(crate) fn agency_comparison(
             p.lede { (frame.text(msg::COMPARISON_NOTE)) }
             (tabs(frame, View::Comparison, None))
             (sorts(frame, sort))
-            div.scroll tabindex="0" role="region" aria-label=(frame.text(common::AGENCIES)) {
+            div.scroll tabindex="0" role="region" aria-label=(frame.text(general::AGENCIES)) {
                 table {
-                    (headings(frame, once(Plain(common::AGENCY)).chain(COLUMNS.map(Number))))
+                    (headings(frame, once(Plain(general::AGENCY)).chain(COLUMNS.map(Number))))
                     tbody { @for one in &list.agencies { (agency_row(frame, one)) } }
                 }
             }
@@ -52,10 +52,10 @@ pub(crate) fn agency_comparison(
 
 /// The columns of the table of agencies, beside their names.
 const COLUMNS: [Words; 6] = [
-    common::DATASETS,
+    general::DATASETS,
     msg::OPEN_LICENCE,
     msg::MACHINE_READABLE,
-    common::HIGH_VALUE_DATASETS,
+    general::HIGH_VALUE_DATASETS,
     msg::POINTS,
     msg::LATELY,
 ];
@@ -93,8 +93,8 @@ fn sorts(frame: &Frame, current: InsightSort) -> Markup {
         InsightSort::Changes => msg::BY_CHANGES,
     };
     html! {
-        nav.options aria-label=(frame.text(common::SORT_LABEL)) {
-            span { (frame.text(common::SORT_LABEL)) ":" }
+        nav.options aria-label=(frame.text(general::SORT_LABEL)) {
+            span { (frame.text(general::SORT_LABEL)) ":" }
             @for (key, sort) in INSIGHT_SORTS {
                 a href=(frame.url("/insight/agencies", [("sort", key)]))
                     aria-current=[(sort == current).then_some("true")] { (frame.text(name(sort))) }

@@ -14,7 +14,7 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, insight as msg};
+use crate::i18n::{general, insight as msg};
 use crate::public::quality::decimal;
 
 /// Shows the history as charts and a table. With fewer than two periods, it shows only a sentence:
@@ -29,7 +29,7 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ma
         return html! { p { (frame.text(msg::BEGINS)) " " (first.begin.long(frame.language)) "." } };
     }
     let line = |id, title: Words, value: fn(&Row) -> Option<f64>| {
-        let series = vec![one(common::DATASETS.text(frame.language), &trend, value)];
+        let series = vec![one(general::DATASETS.text(frame.language), &trend, value)];
         over(frame, &trend, &marks, id, title, series).lines()
     };
     html! {
@@ -38,7 +38,7 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ma
             (churn(frame, &trend, &marks))
             (open(frame, &trend, &marks))
             (line("readable", msg::CHART_READABLE, |row| row.state.machine_readable.map(drawn)))
-            (line("high-value", common::HIGH_VALUE_DATASETS, |row| Some(drawn(row.state.high_value))))
+            (line("high-value", general::HIGH_VALUE_DATASETS, |row| Some(drawn(row.state.high_value))))
             (line("points", msg::CHART_POINTS, |row| Some(row.state.points)))
         }
         p.quiet { (frame.text(msg::CHURN_NOTE)) }
@@ -54,7 +54,7 @@ pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Da
         return over_time(frame, report, today);
     }
     let records =
-        one(common::RECORDS.text(frame.language), &trend, |row| row.state.records.map(drawn));
+        one(general::RECORDS.text(frame.language), &trend, |row| row.state.records.map(drawn));
     html! {
         div.charts {
             (over(frame, &trend, &marks, "records", msg::CHART_RECORDS, vec![records]).lines())
@@ -139,15 +139,15 @@ fn trend_table(frame: &Frame, trend: &Trend) -> Markup {
         Period::Month => msg::PER_MONTH,
     };
     let columns = [
-        common::DATASETS,
-        common::RECORDS,
+        general::DATASETS,
+        general::RECORDS,
         msg::CREATED,
         msg::CHANGED,
         msg::WITHDRAWN,
         msg::OPEN_LICENCE,
         msg::WITHOUT_LICENCE,
         msg::MACHINE_READABLE,
-        common::HIGH_VALUE_DATASETS,
+        general::HIGH_VALUE_DATASETS,
         msg::POINTS,
     ];
     let cells = |row: &Row| {

@@ -14,7 +14,7 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{common, insight, uses as msg};
+use crate::i18n::{general, insight, uses as msg};
 
 /// Formats a usage count as a lower bound: "Minst 12 gånger på tolv månader".
 pub(crate) fn at_least(frame: &Frame, uses: Uses) -> String {
@@ -137,7 +137,7 @@ fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Markup {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::MOST_USED)) {
             table {
-                (usage_headings(frame, &[common::DATASET]))
+                (usage_headings(frame, &[general::DATASET]))
                 tbody {
                     @for one in datasets {
                         tr {

@@ -10,7 +10,7 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, insight as msg};
+use crate::i18n::{general, insight as msg};
 
 /// How many years are shown. The CSV file also has the older ones.
 const YEARS_SHOWN: usize = 20;
@@ -37,7 +37,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
         description: description.collect::<Vec<_>>().join(" "),
         marks: chart::marks(&labels),
         language,
-        series: vec![Series { label: frame.text(common::DATASETS), values }],
+        series: vec![Series { label: frame.text(general::DATASETS), values }],
     };
     html! {
         @if report.datasets > 0 {
@@ -67,7 +67,7 @@ fn year_table(frame: &Frame, years: &[YearCount], unknown: u64) -> Markup {
         details {
             summary { (frame.text(msg::AS_TABLE)) }
             table.dense {
-                (headings(frame, [Plain(msg::YEAR), Number(common::DATASETS)]))
+                (headings(frame, [Plain(msg::YEAR), Number(general::DATASETS)]))
                 tbody {
                     @for year in years.iter().rev() {
                         tr {

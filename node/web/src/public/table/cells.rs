@@ -16,7 +16,7 @@ use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::reading::EMPTY;
-use crate::i18n::{common, groups, table as words};
+use crate::i18n::{general, groups, table as words};
 use crate::public::dataset::decimals::localised;
 use crate::public::dataset::reading;
 
@@ -110,7 +110,7 @@ fn card_tools(frame: &Frame, sheet: &TableView, listing: &Listing, columns: &[Co
             }
             form method="get" action=(format!("{}#rows", sheet.path())) {
                 (sheet.hidden_fields(frame, kept))
-                (grouping::select(frame, ("_sort", common::SORT_LABEL), &keys, chosen))
+                (grouping::select(frame, ("_sort", general::SORT_LABEL), &keys, chosen))
                 (grouping::select(frame, (ORDER, words::ORDER), &orders, order))
                 button.button type="submit" { (frame.text(words::SORT)) }
             }
@@ -163,7 +163,7 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
     let note = period.map(|it| frame.text(aggregate::period_name(it))).or(field.column().unit());
     let link = html! {
         a href=(format!("{link}#rows")) {
-            span.hidden { (frame.text(common::SORT_LABEL)) " " } (name)
+            span.hidden { (frame.text(general::SORT_LABEL)) " " } (name)
             @if let Some(descends) = descends {
                 span aria-hidden="true" { (if descends { " ▼" } else { " ▲" }) }
             }

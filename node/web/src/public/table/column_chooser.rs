@@ -9,7 +9,7 @@ use super::listing::Listing;
 use super::sheet::{TableView, is_column_choice};
 use super::{COLUMNS_SHOWN, number};
 use crate::components::layout::Frame;
-use crate::i18n::{common, table as msg};
+use crate::i18n::{general, table as msg};
 
 /// A table with at most this many columns needs no choice.
 const FEW: usize = 4;
@@ -44,7 +44,7 @@ pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Marku
                         }
                     }
                 }
-                p.buttons { button.button type="submit" { (frame.text(common::SHOW)) } }
+                p.buttons { button.button type="submit" { (frame.text(general::SHOW)) } }
             }
         }
     }
@@ -75,5 +75,5 @@ pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Mark
 /// Returns the sentence that counts the columns.
 pub(crate) fn count(frame: &Frame, shown: usize, all: usize) -> String {
     let (shown, all) = (number(frame, shown), number(frame, all));
-    format!("{} {shown} {} {all}.", frame.text(msg::COLUMNS_SHOWN), frame.text(common::OF))
+    format!("{} {shown} {} {all}.", frame.text(msg::COLUMNS_SHOWN), frame.text(general::OF))
 }

@@ -17,7 +17,7 @@ use super::sheet::TableView;
 use super::{COLUMNS_SHOWN, cut};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{common, specification as msg};
+use crate::i18n::{general, specification as msg};
 use crate::public::dataset::reading;
 
 /// The most kinds of deviation that are explained below a page of rows.
@@ -51,10 +51,10 @@ pub(crate) fn is_municipal(source: &CombinedTable) -> bool {
 pub(super) fn column_title(source: &CombinedTable, key: &str) -> Option<Words> {
     Some(match key {
         columns::PUBLISHER if is_municipal(source) => msg::MUNICIPALITY,
-        columns::PUBLISHER => common::PUBLISHER,
-        columns::AGENCY => common::AGENCY,
-        columns::DATASET => common::DATASET,
-        columns::FILE => common::FILE,
+        columns::PUBLISHER => general::PUBLISHER,
+        columns::AGENCY => general::AGENCY,
+        columns::DATASET => general::DATASET,
+        columns::FILE => general::FILE,
         columns::ROW => msg::ROW_IN_FILE,
         columns::LATITUDE => msg::LATITUDE,
         columns::LONGITUDE => msg::LONGITUDE,
@@ -80,7 +80,7 @@ pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) 
             let mut participants = source.sources.iter().map(|file| &file.participant);
             let found = participants.find(|it| it.named.dataset.to_string() == filter.value)?;
             let (title, _) = frame.language.choose_text(&found.title)?;
-            Some(format!("{} = {}", frame.text(common::DATASET), cut(title)))
+            Some(format!("{} = {}", frame.text(general::DATASET), cut(title)))
         }
         _ => None,
     }
@@ -185,7 +185,7 @@ impl Origin {
                 " "
                 a.origin href=(source_link(frame, file, self.row)) rel="nofollow" {
                     (frame.text(msg::SOURCE))
-                    span.hidden { ": " (cut(&file.file)) ", " (frame.text(common::ROW)) " " (self.row) }
+                    span.hidden { ": " (cut(&file.file)) ", " (frame.text(general::ROW)) " " (self.row) }
                 }
             }
             @if self.is_duplicate {

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::sheet::TableView;
 use crate::components::layout::Frame;
 use crate::i18n::specification::{DOWNLOAD_RESULT, FOR_PROGRAMS};
-use crate::i18n::{common, files as msg, groups};
+use crate::i18n::{files as msg, general, groups};
 use crate::public::dataset::code_samples::{is_text, row_examples};
 use crate::public::dataset::files::rows;
 
@@ -48,7 +48,7 @@ impl Downloads<'_> {
         let label = if self.is_grouped {
             frame.text(DOWNLOAD_RESULT).to_owned()
         } else {
-            format!("{} {}:", frame.text(common::DOWNLOAD), rows(frame, self.rows as u64))
+            format!("{} {}:", frame.text(general::DOWNLOAD), rows(frame, self.rows as u64))
         };
         html! { p.buttons.takeaway { span { (label) } (self.files(frame)) (terms) } }
     }

@@ -11,7 +11,7 @@ use super::sheet::TableView;
 use super::{CELL_CHARS_MAX, combined, cut, kind_name};
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
-use crate::i18n::{common, files as msg, groups};
+use crate::i18n::{files as msg, general, groups};
 use crate::public::dataset::files::kind;
 
 /// The most columns that the form can filter. The URL can filter all of them.
@@ -53,7 +53,7 @@ pub(crate) fn search(frame: &Frame, sheet: &TableView) -> Markup {
             label.hidden for="row-search" { (frame.text(msg::SEARCH_ROWS)) }
             input #row-search type="search" name="_search" value=(sheet.given("_search"))
                 placeholder=(frame.text(msg::SEARCH_ROWS)) autocomplete="off";
-            button type="submit" { (frame.text(common::SEARCH_BUTTON)) }
+            button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
         }
     }
 }
@@ -63,7 +63,7 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
     let request = sheet.request().unwrap_or_default();
     let conditions = sheet.non_empty_pairs().filter_map(|(name, value)| {
         if name == "_search" {
-            let text = format!("{}: {}", frame.text(common::SEARCH_BUTTON), cut(value));
+            let text = format!("{}: {}", frame.text(general::SEARCH_BUTTON), cut(value));
             return Some((name, value, text));
         }
         let is_filter = name != "_edition" && !sheet.is_grouping(name);
@@ -81,7 +81,7 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
                 @for (name, value, text) in &conditions {
                     @let link = sheet.link(frame, |one, its| (one, its) != (*name, *value), None);
                     li { a href=(format!("{link}#result")) {
-                        span.hidden { (frame.text(common::REMOVE_FILTER)) " " } (text) span aria-hidden="true" { "\u{a0}×" }
+                        span.hidden { (frame.text(general::REMOVE_FILTER)) " " } (text) span aria-hidden="true" { "\u{a0}×" }
                     } }
                 }
                 @if conditions.len() > 1 {
@@ -129,11 +129,11 @@ pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<Strin
     });
     html! {
         details.filters {
-            summary { (frame.text(common::FILTERS)) }
+            summary { (frame.text(general::FILTERS)) }
             form method="get" action=(format!("{}#result", sheet.path())) {
                 (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
                 div.columns { @for fieldset in &fieldsets { (fieldset) } }
-                p.buttons { button.button type="submit" { (frame.text(common::SHOW)) } }
+                p.buttons { button.button type="submit" { (frame.text(general::SHOW)) } }
             }
         }
     }
@@ -159,7 +159,7 @@ fn fieldset(
         markup
     };
     let controls = if is_range(field) {
-        html! { (input("greater", common::FROM)) (input("less", msg::TO)) }
+        html! { (input("greater", general::FROM)) (input("less", msg::TO)) }
     } else if let Some(choices) = choices {
         let name = equal_to(field);
         let chosen = choices.iter().find(|choice| *choice == sheet.given(&name));
@@ -174,7 +174,7 @@ fn fieldset(
             }
         }
     } else {
-        input("contains", common::CONTAINS)
+        input("contains", general::CONTAINS)
     };
     html! {
         fieldset.range[is_range(field)] {

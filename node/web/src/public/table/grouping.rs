@@ -15,7 +15,7 @@ use super::listing::{Cell, Listing};
 use super::sheet::TableView;
 use crate::components::aggregate::{function_name, group_of, period_name};
 use crate::components::layout::Frame;
-use crate::i18n::{common, groups as msg};
+use crate::i18n::{general, groups as msg};
 
 /// The form's parameters. A group is written `PERIOD:COLUMN`, with an empty period for plain values.
 const GROUPS: [&str; 2] = ["_group", "_then_group"];
@@ -151,7 +151,7 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
     let function = |function: Function| option(function.word(), function_name(function));
     let functions = [Function::Sum, Function::Avg, Function::Min, Function::Max, Function::Count];
     let functions =
-        [option(ROWS_ONLY, common::NUMBER_OF_ROWS)].into_iter().chain(functions.map(function));
+        [option(ROWS_ONLY, general::NUMBER_OF_ROWS)].into_iter().chain(functions.map(function));
     let column = |field: &Field| (field.key().to_owned(), sheet.title(field));
     let columns: Vec<_> = operands(sheet).into_iter().map(column).collect();
     let mut aggregates = request.aggregates.iter().filter(|one| !one.column.is_empty());
