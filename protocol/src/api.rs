@@ -5,6 +5,7 @@
 //! meaning. Times are RFC 3339 in UTC, identifiers are lower-case hexadecimal, and an error is
 //! always a [`Problem`].
 
+mod admissions;
 mod agencies;
 mod check;
 mod combined;
@@ -36,6 +37,7 @@ mod status;
 mod token;
 mod trash;
 
+pub use admissions::{Admissions, ExpectedMember, ExpectedMembers, NewAdmissions};
 pub use agencies::{
     AgencyKeys, AgencyList, AgencyProfile, AgencySort, AgencyState, AgencySummary, AgencyThrottled,
     ForkSummary,
@@ -44,9 +46,9 @@ pub use check::{CheckReport, Finding, Severity};
 pub use combined::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
 pub use council::{
     ActKind, ActList, ApplicationView, AwaitedView, CardText, CharterView, CouncilReport,
-    EndedView, Foresight, KeyChange, MemberView, MotionKind, MotionProgress, MotionView, NewKey,
-    NewMotion, NewResignation, NewVote, OwnSeat, Resignation, SeatView, SignedAct, StandingView,
-    VoteView, Voted, is_typed,
+    EndedView, Foresight, KeyChange, MemberView, MotionKind, MotionOutcomes, MotionProgress,
+    MotionView, NewKey, NewMotion, NewResignation, NewVote, OwnSeat, Resignation, SeatView,
+    SignedAct, StandingView, VoteView, Voted, is_typed,
 };
 pub use counts::{
     CountReport, CountedUses, DatasetUses, DayList, DayUses, MonthUses, Sought, SoughtList,
@@ -75,7 +77,7 @@ pub use nodes::{KnownNode, NodeList};
 pub use notes::{
     NewNote, NoteList, NoteReport, NoteSummary, NoteView, NoteWarnings, Subject, SubjectKind,
 };
-pub use peers::{CutOff, Peer, PeerList, Strike, Throttled};
+pub use peers::{CutOff, HubView, NetworkRoles, Peer, PeerList, Strike, Throttled};
 pub use policy::NodePolicy;
 pub use problem::Problem;
 pub use quality::{

@@ -37,6 +37,7 @@ pub(crate) enum Domain {
     Vote,
     Certificate,
     Removal,
+    Closing,
 }
 
 impl Domain {
@@ -53,6 +54,7 @@ impl Domain {
             Self::Vote => b"dela/vote/1",
             Self::Certificate => b"dela/certificate/1",
             Self::Removal => b"dela/removal/1",
+            Self::Closing => b"dela/closing/1",
         }
     }
 

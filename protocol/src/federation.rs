@@ -10,11 +10,11 @@
 //!   depend on clocks, ordering or a majority of nodes.
 //! - The chain of charters starts with the charter whose hash is the federation id. Each charter
 //!   takes effect with enough votes from both the previous council and its own. A charter in effect
-//!   is never replaced by a rival with the same number. Creating a rival requires more than a third
+//!   is never replaced by a rival with the same number. Creating a rival requires at least a third
 //!   of the seats to vote twice, or the keys of a replaced council.
-//! - A decision is in force if enough seats of its council voted for it and, if that council has
-//!   been replaced, the next charter carries it over. The keys of a former council therefore cannot
-//!   decide anything.
+//! - A decision is in force if enough seats of its council voted for it, unless it lapsed when that
+//!   council was replaced (`succession`). Before a federation adopts the lasting rules, every
+//!   decision lapses that the next charter does not list.
 //! - Among the decisions about a member, the highest generation wins. Within a generation,
 //!   revocation beats suspension, which beats admission.
 //! - An agency resigns with a single vote, its own, to retract the card under which it is a member.
@@ -22,18 +22,22 @@
 //!   can sign, makes it a member again. Its council seat, with that seat's motions and votes, is
 //!   governed by the charter and is not affected.
 
-mod act;
+pub(crate) mod act;
 pub mod card;
 pub mod certificate;
 pub mod charter;
 pub mod decision;
 mod flaw;
 mod listing;
+mod outcome;
 mod prevailing;
+mod seat_keys;
+pub(crate) mod succession;
 mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use act::AnyAct;
 pub use act::{Act, ActKey};
 use card::Card;
 use charter::{Charter, CharterError, Guests};
@@ -42,13 +46,20 @@ use decision::{Decision, DecisionError, Disposition, Motion, Vote};
 pub use flaw::Flaw;
 #[cfg(not(feature = "sim"))]
 use flaw::Flaw;
+#[cfg(feature = "sim")]
+pub use flaw::RuleFlaw;
+#[cfg(not(feature = "sim"))]
+use flaw::RuleFlaw;
+#[doc(hidden)]
+pub use outcome::Outcome;
 use prevailing::{Prevailing, prevailing};
+use succession::Closing;
 pub use tally::{MotionState, Progress};
 
 use crate::codec::CodecError;
 use crate::head::Head;
 use crate::id::{AgencyId, CharterId, Digest, FederationId, MotionId};
-use crate::limits::{CHARTERS_MAX, MOTIONS_PER_SEAT_MAX};
+use crate::limits::CHARTERS_MAX;
 use crate::time::Timestamp;
 
 /// Why an act is invalid in this federation.
@@ -163,12 +174,24 @@ pub struct Federation {
     chain: Vec<Charter>,
     /// The motions that adopted the charters after the first.
     amendments: Vec<MotionId>,
+    /// The number of the charter that adopted the lasting rules.
+    lasting_from: Option<u32>,
+    /// The decisions that any charter in the chain lists.
+    carried: BTreeSet<MotionId>,
+    /// The closings, by the new charter and their signer.
+    closings: BTreeMap<(CharterId, [u8; 32]), Vec<Closing>>,
+    /// The cards with which recovered agencies have reclaimed their seats, oldest first.
+    recovered: Vec<Card>,
+    outcomes: outcome::Outcomes,
     members: BTreeMap<AgencyId, Member>,
     /// Passed motions for rival successors of one charter, which show that seats have voted twice.
     rivals: BTreeSet<MotionId>,
     digest: Digest,
+    /// The digest of the charter, the motions and the votes alone, as release 0.2.0 computes it.
+    pub(crate) plain_digest: Digest,
     #[cfg(feature = "sim")]
     flaw: Option<Flaw>,
+    rule_flaw: Option<RuleFlaw>,
 }
 
 /// The votes on one motion, keyed by the voter and whether the vote is in favour.
@@ -195,13 +218,20 @@ impl Federation {
             votes: BTreeMap::new(),
             chain: Vec::new(),
             amendments: Vec::new(),
+            lasting_from: None,
+            carried: BTreeSet::new(),
+            closings: BTreeMap::new(),
+            recovered: Vec::new(),
+            outcomes: BTreeMap::new(),
             members: BTreeMap::new(),
             rivals: BTreeSet::new(),
             digest: Digest::from_bytes([0; 32]),
+            plain_digest: Digest::from_bytes([0; 32]),
             #[cfg(feature = "sim")]
             flaw: None,
+            rule_flaw: None,
         };
-        federation.digest = federation.compute_digest();
+        federation.update_digests();
         federation
     }
 
@@ -307,8 +337,26 @@ impl Federation {
     /// Fails if an act is provably invalid, which is the sender's fault. The acts before it are
     /// kept.
     pub fn take(&mut self, acts: &[Vec<u8>]) -> Result<Vec<Act>, (Vec<Act>, FederationError)> {
+        let (new, refused) = self.take_any(acts);
+        let new = new.into_iter().filter_map(AnyAct::into_plain).collect();
+        match refused {
+            Some(error) => Err((new, error)),
+            None => Ok(new),
+        }
+    }
+
+    /// Like [`Self::take`], but returns the new acts of all kinds, encoded for peers and the store.
+    pub(crate) fn take_encoded(
+        &mut self,
+        acts: &[Vec<u8>],
+    ) -> (Vec<Vec<u8>>, Option<FederationError>) {
+        let (new, refused) = self.take_any(acts);
+        (new.iter().map(|act| self.encode(act)).collect(), refused)
+    }
+
+    fn take_any(&mut self, acts: &[Vec<u8>]) -> (Vec<AnyAct>, Option<FederationError>) {
         let (mut new, mut deferred) = (Vec::new(), Vec::new());
-        let mut take = |bytes: &Vec<u8>| match Act::decode(bytes, &self.id) {
+        let mut take = |bytes: &Vec<u8>| match AnyAct::decode(bytes, &self.id) {
             Err(error) if error.is_from_later_version() => Ok(()),
             act => self.take_or_defer(act?, &mut new, &mut deferred),
         };
@@ -324,18 +372,14 @@ impl Federation {
                 break;
             }
         }
-        let new = if new.is_empty() { new } else { self.evaluate(new) };
-        match refused {
-            Some(error) => Err((new, error)),
-            None => Ok(new),
-        }
+        (if new.is_empty() { new } else { self.evaluate(new) }, refused)
     }
 
     fn take_or_defer(
         &mut self,
-        act: Act,
-        new: &mut Vec<Act>,
-        deferred: &mut Vec<Act>,
+        act: AnyAct,
+        new: &mut Vec<AnyAct>,
+        deferred: &mut Vec<AnyAct>,
     ) -> Result<(), FederationError> {
         match self.take_one(act.clone())? {
             ActOutcome::New => new.push(act),
@@ -349,16 +393,28 @@ impl Federation {
     /// a later version are skipped, because peers will send them again.
     pub fn take_kept(&mut self, acts: &[Vec<u8>]) {
         let federation = self.id;
-        for act in acts.iter().filter_map(|bytes| Act::decode(bytes, &federation).ok()) {
+        for act in acts.iter().filter_map(|bytes| AnyAct::decode(bytes, &federation).ok()) {
             drop(self.take_one(act));
         }
         self.evaluate(Vec::new());
     }
 
-    fn take_one(&mut self, act: Act) -> Result<ActOutcome, FederationError> {
+    fn take_one(&mut self, act: AnyAct) -> Result<ActOutcome, FederationError> {
         if self.is_open {
             return Err(FederationError::Open);
         }
+        match act {
+            AnyAct::Plain(act) => self.take_plain(act),
+            AnyAct::ByRecoveredKey(act) => match self.take_plain(act) {
+                Err(FederationError::NoSeat) => Ok(ActOutcome::Deferred),
+                taken => taken,
+            },
+            AnyAct::Closing(closing) => Ok(self.take_closing(closing)),
+            AnyAct::RecoveredSeat(card) => Ok(self.take_recovered_seat(card)),
+        }
+    }
+
+    fn take_plain(&mut self, act: Act) -> Result<ActOutcome, FederationError> {
         let (taken, bears_on_charters) = match act {
             Act::Charter(charter) => (self.take_charter(charter)?, true),
             Act::Motion(motion) => {
@@ -398,17 +454,17 @@ impl Federation {
         let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
             return Ok(ActOutcome::Deferred);
         };
-        if council.seat(motion.mover()).is_none() && !self.has(Flaw::CountAnyone) {
+        if self.seat_of(council, motion.mover()).is_none() && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
-        let successor = self.chain.get(at + 1).map(Charter::statement);
+        let successor = self.chain.get(at + 1).filter(|next| !self.has_lasting_rules(next));
         if let Some(charter) = proposed(&motion) {
             let (now, next) = (council.statement(), charter.statement());
             let follows = next.previous == Some(council.id()) && now.number + 1 == next.number;
             if !follows {
                 return Err(FederationError::OutOfPlace);
             }
-        } else if successor.is_some_and(|next| !next.carried.contains(&motion.id()))
+        } else if successor.is_some_and(|next| !next.statement().carried.contains(&motion.id()))
             && !self.has(Flaw::CarryAll)
         {
             return Ok(ActOutcome::Obsolete);
@@ -422,7 +478,7 @@ impl Federation {
         let has_seat = match (founding, self.motions.get(&vote.motion())) {
             (Some(first), _) => first.seat(vote.voter()).is_some(),
             (None, Some(motion)) => {
-                let of = |council: &Charter| council.seat(vote.voter()).is_some();
+                let of = |council: &Charter| self.seat_of(council, vote.voter()).is_some();
                 let council = self.council_of(motion);
                 let next = proposed(motion);
                 council.is_some_and(of) || next.is_some_and(of)
@@ -464,38 +520,24 @@ impl Federation {
         ballot.values().next().map(Vote::issued_at)
     }
 
-    /// Drops new pending motions beyond each seat's limit, newest first.
-    fn drop_surplus(&mut self, new: &[Act]) {
-        let mut waiting: BTreeMap<[u8; 32], usize> = BTreeMap::new();
-        for motion in self.motions.values().filter(|motion| !self.has_passed(motion)) {
-            *waiting.entry(*motion.mover().as_bytes()).or_default() += 1;
-        }
-        let mut dropped = BTreeSet::new();
-        for act in new.iter().rev() {
-            let Act::Motion(motion) = act else { continue };
-            let Some(count) = waiting.get_mut(motion.mover().as_bytes()) else { continue };
-            if *count > MOTIONS_PER_SEAT_MAX && !self.has_passed(motion) {
-                *count -= 1;
-                dropped.insert(motion.id());
-            }
-        }
-        self.motions.retain(|id, _| !dropped.contains(id));
-        self.votes.retain(|id, _| !dropped.contains(id));
-    }
-
     /// Recounts all votes, and returns the new acts that are kept.
-    fn evaluate(&mut self, mut new: Vec<Act>) -> Vec<Act> {
+    fn evaluate(&mut self, mut new: Vec<AnyAct>) -> Vec<AnyAct> {
         // Drop lapsed motions first, so that they do not count against the limit on pending ones.
         self.drop_lapsed_motions();
+        self.outcomes = self.compute_outcomes();
         self.drop_surplus(&new);
         self.rivals = self.find_rivals();
         self.members = self.compute_members();
-        self.digest = self.compute_digest();
+        self.update_digests();
         // A later act may have made an earlier one lapse.
-        new.retain(|act| match act {
+        let is_kept = |act: &Act| match act {
             Act::Charter(_) => true,
             Act::Motion(motion) => self.motions.contains_key(&motion.id()),
             Act::Vote(vote) => self.votes.contains_key(&vote.motion()),
+        };
+        new.retain(|act| match act {
+            AnyAct::Plain(act) | AnyAct::ByRecoveredKey(act) => is_kept(act),
+            AnyAct::Closing(_) | AnyAct::RecoveredSeat(_) => true,
         });
         new
     }
@@ -513,8 +555,11 @@ impl Federation {
             let Some(chosen) = passed.max_by_key(|motion| motion.id()) else { break };
             let (by, Some(next)) = (chosen.id(), proposed(chosen).cloned()) else { break };
             self.amendments.push(by);
+            self.carried.extend(&next.statement().carried);
             self.chain.push(next);
         }
+        let adopting = self.chain.iter().find(|charter| charter.adopts_lasting_rules());
+        self.lasting_from = adopting.map(|charter| charter.statement().number);
     }
 
     fn is_founded(&self, first: &Charter) -> bool {
@@ -541,14 +586,19 @@ impl Federation {
         passed.into_values().filter(|motions| motions.len() > 1).flatten().collect()
     }
 
-    /// Drops the motions of replaced councils that were not carried over. No vote can give them any
-    /// effect.
+    /// Drops the motions that a charter from before the lasting rules did not carry over. No vote
+    /// can give them any effect.
     fn drop_lapsed_motions(&mut self) {
         let Some(first) = &self.first else { return };
         // The founding votes arrive one by one, before anything else.
         let mut kept: BTreeSet<MotionId> = BTreeSet::from([founding(first)]);
         let carried_by = |next: &Charter| next.statement().carried.iter().copied().collect();
-        let carried = self.chain.iter().skip(1).map(|next| Some(carried_by(next))).chain([None]);
+        let carried = self
+            .chain
+            .iter()
+            .skip(1)
+            .map(|next| (!self.has_lasting_rules(next)).then(|| carried_by(next)))
+            .chain([None]);
         let successors: BTreeMap<CharterId, Option<BTreeSet<MotionId>>> =
             self.chain.iter().map(Charter::id).zip(carried).collect();
         for motion in self.motions.values() {
@@ -590,8 +640,7 @@ impl Federation {
 
     /// Returns whether a decision about a member is in force.
     fn is_in_force(&self, motion: &Motion) -> bool {
-        proposed(motion).is_none()
-            && self.council_of(motion).is_some_and(|council| self.is_approved_by(motion, council))
+        proposed(motion).is_none() && self.has_passed(motion)
     }
 
     /// Returns the decisions in force that the council of `charter` made, including superseded
@@ -613,8 +662,8 @@ impl Federation {
         ids
     }
 
-    /// Returns the [effective](Self::effective) decisions that would lapse if `next` took effect
-    /// now, because it does not carry them over. They may have passed after it was drafted.
+    /// Returns the [effective](Self::effective) decisions that `next` does not list, because they
+    /// passed after it was drafted. Without the lasting rules, they lapse if it takes effect.
     pub fn ended_by(&self, effective: &[MotionId], next: &Charter) -> Vec<&Motion> {
         let carried: BTreeSet<&MotionId> = next.statement().carried.iter().collect();
         let ends = effective.iter().filter(|id| !carried.contains(id));

@@ -200,8 +200,11 @@ pub fn file_replicas(data: &[u8]) {
     }
 }
 
-/// Checks that a presence message has one encoding.
+/// Checks that presence messages and role messages have one encoding.
 pub fn presence(data: &[u8]) {
+    if let Ok(role) = crate::hubs::RoleMessage::decode(data) {
+        assert_canonical(data, &role.encode(), crate::limits::ROLE_MESSAGE_BYTES_MAX);
+    }
     if let Ok(presence) = Presence::decode(data) {
         assert_canonical(data, &presence.encode(), PRESENCE_BYTES_MAX);
     }

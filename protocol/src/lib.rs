@@ -41,6 +41,8 @@ pub mod fork;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
 pub mod head;
+#[doc(hidden)]
+pub mod hubs;
 pub mod id;
 pub mod key;
 pub mod limits;

@@ -398,17 +398,27 @@ pub const HIDDEN_MAX: usize = 1_000;
 /// The maximum size of a vote. Three identifiers and a signature take 220 bytes.
 pub const VOTE_BYTES_MAX: usize = 512;
 
-/// The maximum number of open motions per seat. A council that meets monthly proposes fewer, and a
-/// seat that proposes more only blocks itself.
+/// The maximum number of open motions per seat, apart from admissions. A council that meets monthly
+/// proposes fewer, and a seat that proposes more only blocks itself.
 pub const MOTIONS_PER_SEAT_MAX: usize = 64;
+
+/// The maximum number of open admissions per seat: one for every application that a node keeps.
+pub const ADMISSIONS_PER_SEAT_MAX: usize = APPLICATIONS_MAX;
+
+/// The size of one seat's failed motions that are kept for the record, newest first. That is about
+/// a thousand admissions, or four of the largest amendments.
+pub const FAILED_MOTION_BYTES_MAX: usize = 4 * MOTION_BYTES_MAX;
+
+/// The maximum number of closings that one key signs for one charter, and of recovered keys for one
+/// seat. A second is needed only after a restore or another loss.
+pub const RESTATEMENTS_MAX: usize = 4;
 
 /// The maximum number of charter amendments. This allows one a month for twenty years.
 pub const CHARTERS_MAX: usize = 256;
 
-/// The maximum number of applications that a node remembers, keeping the newest. A federation gains
-/// fewer members in a year, and a forgotten applicant applies again the next time the nodes
-/// connect.
-pub const APPLICATIONS_MAX: usize = 256;
+/// The maximum number of applications that a node keeps, the newest first: more than all Swedish
+/// public bodies at once. A forgotten applicant applies again the next time that it connects.
+pub const APPLICATIONS_MAX: usize = 1_024;
 
 /// The maximum number of council acts contained or listed in one message. This covers 2,000 members
 /// admitted by a council of seven.
@@ -539,3 +549,10 @@ pub const REMOVALS_MAX: usize = 200_000;
 
 /// The maximum size of a message about removals: all removals and key statements of one agency.
 pub const REMOVAL_MESSAGE_BYTES_MAX: usize = 512 * 1024;
+
+/// The maximum size of a message about roles, which has the addresses of one node record.
+pub const ROLE_MESSAGE_BYTES_MAX: usize = 2 * NODE_RECORD_BYTES_MAX;
+
+/// How often a leaf replaces its second hub with the next one. Each withholding hub can delay it
+/// for this long, and each change costs about 20 kB.
+pub const HUB_ROTATION: Duration = Duration::from_secs(15 * 60);

@@ -30,6 +30,7 @@
 
 mod agency_slots;
 mod announce;
+mod applications;
 mod catalogues;
 mod chance;
 mod fetch;
@@ -52,12 +53,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use agency_slots::AgencySlots;
 pub use agency_slots::TurnedAway;
+use applications::Applicants;
 use catalogues::Catalogues;
 use chance::Chance;
 use fetch::{Fetch, Fetches};
 use gate::Gate;
 pub use gate::{GateState, Recovery};
-use membership::Applicants;
 pub use membership::{ChangeKeyError, TakenHere};
 use peer_budget::PeerBudgets;
 pub use peer_budget::{Account, Budget, CutOff, Strike, Totals};
@@ -385,6 +386,8 @@ struct Peer {
     agency: Option<AgencyId>,
     /// Whether it has applied for membership on this connection.
     has_applied: bool,
+    /// Whether it knows the kinds of act that came after release 0.2.0.
+    knows_later_acts: bool,
     /// Its digest of acts, as of the last comparison that its request triggered.
     acts_compared: Option<Digest>,
     /// The network that it connects from, or `None` for a configured peer.
@@ -576,6 +579,13 @@ impl<S: Store> Replica<S> {
 
     fn is_withheld(&self, agency: &AgencyId) -> bool {
         self.fetches.get(agency).is_some_and(Fetch::is_withheld)
+    }
+
+    /// Returns the time since the newest known head of an agency was signed.
+    #[doc(hidden)]
+    pub fn head_age(&self, agency: &AgencyId, now: Timestamp) -> Option<core::time::Duration> {
+        let held = self.catalogues.get(agency)?;
+        Some(now.since(held.claimed.as_ref().or(held.head.as_ref())?.commitment().issued_at))
     }
 
     /// Returns the agency this replica publishes for.

@@ -22,6 +22,7 @@ mod disk;
 mod driver;
 mod faults;
 pub mod file_replicas;
+mod hubs;
 mod liar;
 mod loot;
 mod network;
@@ -120,6 +121,8 @@ pub struct Simulation {
     /// The council's scenario, in a federation with a charter.
     charter: Option<Chartered>,
     network: Network,
+    /// The leaves' choices, in a run with hubs.
+    hubs: Option<hubs::Hubs>,
     queue: BTreeMap<(Timestamp, u64), Happening>,
     scheduled: u64,
     serving: BTreeMap<u64, Serving>,
@@ -168,6 +171,7 @@ impl Simulation {
             honest,
             liars,
             charter: None,
+            hubs: None,
             network,
             queue: BTreeMap::new(),
             scheduled: 0,
@@ -326,8 +330,8 @@ impl Simulation {
             self.now = at;
             self.happen(happening)?;
             steps += 1;
-            if steps > 5_000_000 {
-                return Err(self.broken(Violation::Livelock, "five million steps"));
+            if steps > 5_000_000 * (1 + self.nodes.len() as u64 / 100) {
+                return Err(self.broken(Violation::Livelock, "too many steps"));
             }
         }
         self.now = end;

@@ -105,3 +105,12 @@ planted! {
     skipping_the_flush_is_caught: SkipFlush breaks Omission,
     skipping_the_gate_is_caught: SkipGate breaks SignedTwice,
 }
+
+/// `scripts/pre-release` runs 300 and 1,000 agencies.
+#[test]
+fn leaves_with_two_withholding_hubs_find_another() {
+    let (cut_off, rotations) = Simulation::with_hubs(1, 60).run_with_hubs(6).unwrap();
+    assert!(cut_off > 0 && rotations > 0, "{cut_off} leaves, {rotations} rotations");
+    let stuck = Simulation::with_hubs(1, 60).run_with_hubs(0).unwrap_err();
+    assert!(stuck.what.starts_with("not the same after healing"), "{stuck}");
+}

@@ -1,7 +1,7 @@
 //! Seeded council simulations. Regardless of how a minority of seats behaves, all honest nodes
 //! agree on the members and charters, each backed by enough votes.
 
-use dela_protocol::federation::Flaw;
+use dela_protocol::federation::{Flaw, RuleFlaw};
 use dela_protocol::sim::council::{Deed, Failure, Simulation, Tally, Violation};
 
 /// Runs seeds and returns the counts of their events.
@@ -77,4 +77,31 @@ fn resigning_for_another_agency_is_caught() {
 #[test]
 fn counting_keys_without_a_seat_is_caught() {
     is_found(Flaw::CountAnyone, Violation::TooFewVotes);
+}
+
+#[test]
+fn a_council_stays_right_under_old_and_concurrent_motions() {
+    for seed in 0..16 {
+        Simulation::lasting(seed, None).run().unwrap_or_else(|failure| panic!("{failure}"));
+    }
+}
+
+#[test]
+fn each_bug_in_the_lasting_rules_breaks_its_invariant() {
+    for (flaw, invariant) in [
+        (RuleFlaw::EndsUnlisted, "a decision lasts"),
+        (RuleFlaw::IgnoresClosings, "a closed council decides nothing"),
+        (RuleFlaw::ShowsVoteCount, "the effect is shown"),
+        (RuleFlaw::NeverExpires, "motions close"),
+        (RuleFlaw::IgnoresWithdrawals, "a motion can be withdrawn"),
+        (RuleFlaw::CountsClosed, "no motion is dropped"),
+        (RuleFlaw::WeakThreshold, " seats of "),
+        (RuleFlaw::IgnoresCompetitors, "a seat supports one successor"),
+        (RuleFlaw::SkipsRecovery, "only a recovery replaces a key"),
+        (RuleFlaw::IgnoresUnanimity, "a fragile council is reported"),
+    ] {
+        let mut runs =
+            (0..SEEDS_TO_FIND_IT).map(|seed| Simulation::lasting(seed, Some(flaw)).run());
+        assert!(runs.any(|run| run.is_err_and(|it| it.what.contains(invariant))), "{flaw:?}");
+    }
 }

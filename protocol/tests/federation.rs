@@ -21,6 +21,8 @@ use dela_protocol::time::Timestamp;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
+mod succession;
+
 const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);
 
 /// An agency with its two keys.
@@ -746,7 +748,7 @@ fn acts_of_a_later_version_are_skipped_and_the_rest_are_added() {
     let mut federation = hall.founded();
     let applicant = Party::new(40);
     let admitted = hall.decided(&hall.first, hall.admit(&applicant, 1), 3);
-    let acts = [vec![vec![4, 1, 2, 3], vec![255]], admitted.clone()].concat();
+    let acts = [vec![vec![200, 1, 2, 3], vec![255]], admitted.clone()].concat();
     assert_eq!(federation.take(&acts).unwrap().len(), admitted.len());
     assert!(federation.member(&applicant.id()).is_some());
 }

@@ -1,5 +1,7 @@
 //! API types for federation membership and the council's motions and votes.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::domain::DomainCheck;
@@ -27,7 +29,7 @@ pub struct CouncilReport {
     pub own: OwnSeat,
     /// The current and former members.
     pub members: Vec<MemberView>,
-    /// The motions that can still have an effect, in the order they were proposed.
+    /// The open and closed motions, in the order they were proposed.
     pub motions: Vec<MotionView>,
     /// The sequence of charters, up to the one in force.
     #[serde(default)]
@@ -38,6 +40,18 @@ pub struct CouncilReport {
     /// enough votes. This means that some seats voted for both.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub rivals: Vec<MotionId>,
+}
+
+impl CouncilReport {
+    /// Returns whether the other members could not amend the charter without this agency's seat.
+    pub fn needs_own_seat(&self) -> bool {
+        let is_other =
+            |it: &MemberView| it.agency != self.own.agency && it.standing == StandingView::Member;
+        self.own.has_seat
+            && self.own.is_member
+            && self.members.iter().any(is_other)
+            && self.charter.as_ref().is_some_and(|it| usize::from(it.amend) == it.seats.len())
+    }
 }
 
 /// A charter.
@@ -221,7 +235,7 @@ pub enum MotionProgress {
     Open,
     /// The motion has enough votes.
     Passed,
-    /// The motion has too many votes against it to pass.
+    /// The motion has closed without an effect. `outcomes` in the council's report has the reason.
     Refused,
 }
 
@@ -250,8 +264,8 @@ pub struct MotionView {
     /// For an amendment, the proposed charter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub charter: Option<CharterView>,
-    /// For an amendment that can still pass, the decisions in force that would end because it does
-    /// not carry them over.
+    /// For an open amendment by an earlier release, the decisions in force that would end because
+    /// it does not carry them over.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub ends: Vec<EndedView>,
     /// The proposer's reason. May be empty.
@@ -573,6 +587,24 @@ pub struct KeyChange {
     pub recovery_threshold: u8,
     /// The keys that can recover the agency, in hexadecimal.
     pub recovery_keys: Vec<String>,
+}
+
+/// The field of [`CouncilReport`] and [`Voted`] with the exact state of their motions.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+#[serde(default)]
+pub struct MotionOutcomes {
+    /// For each motion id: `open`, `passed`, `rejected`, `superseded` by another decision,
+    /// `withdrawn` by its proposer, or `expired` with its council.
+    pub outcomes: BTreeMap<String, String>,
+}
+
+impl MotionOutcomes {
+    /// Returns the outcome of a motion.
+    pub fn of(&self, motion: &MotionView) -> Option<&str> {
+        self.outcomes.get(&motion.id.to_string()).map(String::as_str)
+    }
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! API types for connected and banned peers.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::id::NodeId;
@@ -97,4 +99,52 @@ pub struct CutOff {
     pub at: Timestamp,
     /// The node's violations, newest last.
     pub strikes: Vec<Strike>,
+}
+
+/// The fields of [`PeerList`] about hubs and leaves, as far as this node knows them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+#[serde(default)]
+pub struct NetworkRoles {
+    /// `hub` if other nodes can dial this one, or else `leaf`. Absent until a peer has tried.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// The role of each connected peer, by node id.
+    pub peer_roles: BTreeMap<String, String>,
+    /// The members' hubs, including this node if it is not a leaf.
+    pub hubs: Vec<HubView>,
+    /// The number of hosts with a hub that is not known to be down.
+    pub hub_hosts: usize,
+    /// The number of such hosts that the leaves need.
+    pub hub_hosts_wanted: usize,
+    /// The number of members with a leaf.
+    pub leaves: usize,
+}
+
+impl NetworkRoles {
+    /// Returns whether the federation has too few hubs.
+    pub const fn lacks_hubs(&self) -> bool {
+        self.hub_hosts < self.hub_hosts_wanted
+    }
+}
+
+/// A node that others can dial.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct HubView {
+    /// The node.
+    pub node: NodeId,
+    /// The name of the member that it claims to belong to.
+    pub name: String,
+    /// Whether this node's last attempt to dial it failed.
+    pub is_down: bool,
+}
+
+impl HubView {
+    /// Creates the view of a hub.
+    pub const fn new(node: NodeId, name: String, is_down: bool) -> Self {
+        Self { node, name, is_down }
+    }
 }

@@ -4,8 +4,10 @@
 //! appear under two keys.
 
 use super::FederationError;
+use super::card::Card;
 use super::charter::Charter;
-use super::decision::{Motion, Vote};
+use super::decision::{DecisionError, Motion, Vote};
+use super::succession::Closing;
 use crate::codec::CodecError;
 use crate::id::{FederationId, MotionId, hash};
 
@@ -62,6 +64,60 @@ impl Act {
             Self::Vote(vote) => vote_key(&vote.motion(), vote.voter().as_bytes(), vote.is_for()),
         }
     }
+}
+
+/// The kinds of act that release 0.2.0 lacks. [`Act`] cannot grow, because programs match on it.
+pub(crate) mod kind {
+    /// A seat's closing of a replaced council.
+    pub(crate) const CLOSING: u8 = 4;
+    /// The card of a recovered agency, with its new council key.
+    pub(crate) const RECOVERED_SEAT: u8 = 5;
+    /// A prefix for a motion or vote by such a key, for which 0.2.0 would blame the sender.
+    pub(crate) const BY_RECOVERED_KEY: u8 = 6;
+    /// An applicant's card. It is reconciled with the acts, but is not one.
+    pub(crate) const APPLICATION: u8 = 7;
+}
+
+/// Returns whether every release knows an encoded act's kind. The first blames a sender of others.
+pub(crate) fn is_plain(act: &[u8]) -> bool {
+    act.first().is_some_and(|it| *it < kind::CLOSING)
+}
+
+/// An act of any kind that this version knows.
+#[derive(Debug, Clone)]
+pub(super) enum AnyAct {
+    Plain(Act),
+    ByRecoveredKey(Act),
+    Closing(Closing),
+    RecoveredSeat(Card),
+}
+
+impl AnyAct {
+    pub(super) fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, FederationError> {
+        Ok(match bytes.split_first() {
+            Some((&kind::CLOSING, rest)) => Self::Closing(Closing::decode(rest, federation)?),
+            Some((&kind::RECOVERED_SEAT, rest)) => {
+                Self::RecoveredSeat(Card::decode(rest.to_vec()).map_err(DecisionError::from)?)
+            }
+            Some((&kind::BY_RECOVERED_KEY, rest)) => {
+                Self::ByRecoveredKey(Act::decode(rest, federation)?)
+            }
+            _ => Self::Plain(Act::decode(bytes, federation)?),
+        })
+    }
+
+    /// Returns the act, if it is a charter, a motion or a vote.
+    pub(super) fn into_plain(self) -> Option<Act> {
+        match self {
+            Self::Plain(act) | Self::ByRecoveredKey(act) => Some(act),
+            Self::Closing(_) | Self::RecoveredSeat(_) => None,
+        }
+    }
+}
+
+/// Returns the key of an act or an application that is identified by these bytes.
+pub(crate) fn key_of(kind: u8, bytes: &[u8]) -> ActKey {
+    shortened(&hash("dela 1 act", &[&[kind], bytes]))
 }
 
 pub(super) fn vote_key(motion: &MotionId, voter: &[u8; 32], is_for: bool) -> ActKey {

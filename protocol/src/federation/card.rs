@@ -158,6 +158,15 @@ impl Card {
         &self.statement
     }
 
+    /// Returns whether two cards differ at most in their time. An applicant signs a new one at
+    /// every start.
+    #[doc(hidden)]
+    pub fn has_same_details(&self, other: &Self) -> bool {
+        let issued_at = self.statement.issued_at;
+        self.id() == other.id()
+            && self.statement == CardStatement { issued_at, ..other.statement.clone() }
+    }
+
     /// Returns the id that the agency votes for to retract this card.
     pub fn resignation(&self) -> MotionId {
         self.resignation

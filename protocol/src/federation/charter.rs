@@ -5,9 +5,10 @@
 //! both councils agree, like a root update in The Update Framework (TUF specification, section
 //! 5.3).
 //!
-//! Invariants: a charter only takes effect through votes. It lists the previous council's decisions
-//! that stay in force, and all others end. A replaced council therefore cannot change anything,
-//! even if its keys are compromised.
+//! Invariants: a charter only takes effect through votes. It lists the earlier decisions that stay
+//! in force; `succession` has the rule for those that pass after it was written.
+
+use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -142,6 +143,11 @@ struct Payload(
 
 const VERSION: u8 = 1;
 
+/// A charter adopts the lasting rules by a review period of whole days plus this. The format has no
+/// spare field, and earlier releases must still decode it. They always write whole days.
+#[doc(hidden)]
+pub const LASTING_RULES_MARK: Duration = Duration::from_millis(2);
+
 impl Charter {
     /// Encodes a charter.
     ///
@@ -242,6 +248,12 @@ impl Charter {
     /// Returns the charter's content.
     pub fn statement(&self) -> &CharterStatement {
         &self.statement
+    }
+
+    /// Returns whether it has the [mark](LASTING_RULES_MARK) of the lasting rules.
+    pub(super) fn adopts_lasting_rules(&self) -> bool {
+        let period = self.statement.review_by.since(self.statement.issued_at);
+        period.as_millis() % (24 * 60 * 60 * 1_000) == LASTING_RULES_MARK.as_millis()
     }
 
     /// Returns the seat that votes with this key.

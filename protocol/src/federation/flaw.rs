@@ -25,7 +25,45 @@ pub enum Flaw {
     ResignAnyone,
 }
 
+/// A bug that can be planted in the rules for old and concurrent motions.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+#[cfg_attr(not(feature = "sim"), expect(unreachable_pub, reason = "only the simulator plants one"))]
+pub enum RuleFlaw {
+    /// Ends a decision that passed after the next charter was written.
+    EndsUnlisted,
+    /// Lets a replaced council decide after its closing.
+    IgnoresClosings,
+    /// Shows a motion as passed although another decision outranks it.
+    ShowsVoteCount,
+    /// Leaves the motions of a replaced council open.
+    NeverExpires,
+    /// Leaves a withdrawn motion open.
+    IgnoresWithdrawals,
+    /// Counts closed motions against a seat's limit.
+    CountsClosed,
+    /// Lets the admission threshold undo a revocation or lower a quota.
+    WeakThreshold,
+    /// Lets a seat support two successors of one charter.
+    IgnoresCompetitors,
+    /// Accepts a new council key without a recovery.
+    SkipsRecovery,
+    /// Calls a council safe that needs every seat.
+    IgnoresUnanimity,
+}
+
 impl Federation {
+    /// Plants a bug.
+    #[cfg(feature = "sim")]
+    pub(crate) fn plant_in_rules(&mut self, flaw: Option<RuleFlaw>) {
+        self.rule_flaw = flaw;
+    }
+
+    pub(super) fn breaks(&self, flaw: RuleFlaw) -> bool {
+        cfg!(feature = "sim") && self.rule_flaw == Some(flaw)
+    }
+
     /// Plants a bug.
     #[cfg(feature = "sim")]
     pub fn plant(&mut self, flaw: Flaw) {

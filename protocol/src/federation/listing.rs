@@ -3,9 +3,9 @@
 //! Invariant: each act comes after the act that it refers to, and acts in force come before those
 //! that await votes. A truncated list therefore contains the passed motions first.
 
-use super::act::{ActKey, shortened, vote_key};
+use super::act::{ActKey, AnyAct, kind, shortened, vote_key};
 use super::decision::Motion;
-use super::{Act, Federation, founding};
+use super::{Act, Federation, founding, seat_keys};
 use crate::id::{Digest, MotionId, hash};
 
 impl Federation {
@@ -34,6 +34,35 @@ impl Federation {
             acts.extend(named.map(|(_, vote)| Act::Vote(vote.clone())));
         }
         acts
+    }
+
+    /// Like [`Self::acts_named`], with the acts of all kinds, encoded for peers.
+    #[doc(hidden)]
+    pub fn encoded_acts(&self, wanted: impl Fn(&ActKey) -> bool) -> Vec<Vec<u8>> {
+        let seats = self.recovered.iter().filter(|card| wanted(&seat_keys::act_key(card)));
+        let closings = self.closings.values().flatten().filter(|closing| wanted(&closing.key));
+        let mut acts = self.acts_named(&wanted);
+        // A page must not end between a lapsed decision and the closings that end it.
+        let is_decision =
+            |act: &Act| matches!(act, Act::Motion(it) if !self.amendments.contains(&it.id()));
+        let decisions = acts.split_off(acts.iter().position(is_decision).unwrap_or(acts.len()));
+        (seats.cloned().map(AnyAct::RecoveredSeat))
+            .chain(acts.into_iter().map(AnyAct::Plain))
+            .chain(closings.cloned().map(AnyAct::Closing))
+            .chain(decisions.into_iter().map(AnyAct::Plain))
+            .map(|act| self.encode(&act))
+            .collect()
+    }
+
+    pub(super) fn encode(&self, act: &AnyAct) -> Vec<u8> {
+        match act {
+            AnyAct::Plain(act) | AnyAct::ByRecoveredKey(act) => {
+                let prefix = self.is_by_recovered_key(act).then_some(kind::BY_RECOVERED_KEY);
+                prefix.into_iter().chain(act.encode()).collect()
+            }
+            AnyAct::Closing(closing) => [&[kind::CLOSING], &*closing.bytes].concat(),
+            AnyAct::RecoveredSeat(card) => [&[kind::RECOVERED_SEAT], card.bytes()].concat(),
+        }
     }
 
     /// Returns every subject of a vote, with its motion if it has one: the first charter, then
@@ -65,8 +94,18 @@ impl Federation {
         keys
     }
 
-    pub(super) fn compute_digest(&self) -> Digest {
-        let mut keys = self.keys();
+    /// Returns the keys of the acts of all kinds.
+    pub(crate) fn all_keys(&self) -> Vec<ActKey> {
+        let closings = self.closings.values().flatten().map(|closing| closing.key);
+        self.recovered.iter().map(seat_keys::act_key).chain(closings).chain(self.keys()).collect()
+    }
+
+    pub(super) fn update_digests(&mut self) {
+        (self.digest, self.plain_digest) =
+            (self.digest_of(self.all_keys()), self.digest_of(self.keys()));
+    }
+
+    fn digest_of(&self, mut keys: Vec<ActKey>) -> Digest {
         keys.sort_unstable();
         let id = self.id.as_bytes().as_slice();
         Digest::from_bytes(hash("dela 1 acts", &[id, keys.as_flattened()]))

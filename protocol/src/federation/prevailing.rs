@@ -4,6 +4,7 @@
 //! Invariant: these rules exist only here. Both membership and the decisions that the next charter
 //! must carry over to preserve it are derived from the same result, so they cannot disagree.
 
+use core::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use super::card::Card;
@@ -94,12 +95,7 @@ impl<'a> Prevailing<'a> {
                 self.end(*generation, Severity::Suspended, motion);
             }
             Decision::Revoke { generation, disposition, .. } => {
-                let severity = match disposition {
-                    Disposition::Keep => Severity::RecordsKept,
-                    Disposition::Hide => Severity::RecordsHidden,
-                    Disposition::Purge => Severity::RecordsDeleted,
-                };
-                self.end(*generation, severity, motion);
+                self.end(*generation, severity(*disposition), motion);
             }
             Decision::Quota { generation, serial, records_max, .. } => {
                 let (serial, records_max) = (*serial, *records_max);
@@ -157,4 +153,44 @@ fn standing(ending: &Motion) -> Standing {
         return Standing::Suspended;
     };
     Standing::Revoked { disposition, last_head, successor }
+}
+
+const fn severity(disposition: Disposition) -> Severity {
+    match disposition {
+        Disposition::Keep => Severity::RecordsKept,
+        Disposition::Hide => Severity::RecordsHidden,
+        Disposition::Purge => Severity::RecordsDeleted,
+    }
+}
+
+/// Compares two decisions about one agency. The result is `Greater` if `one` takes away the effect
+/// of `other`, and `Equal` if they have the same effect.
+pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
+    use Decision::{Admit, Amend, Quota, Revoke, Suspend};
+    let ending = |decision: &Decision| match decision {
+        Suspend { generation, .. } => Some((*generation, Severity::Suspended)),
+        Revoke { generation, disposition, .. } => Some((*generation, severity(*disposition))),
+        Admit { .. } | Quota { .. } | Amend(_) => None,
+    };
+    match (&one.statement().decision, &other.statement().decision) {
+        (Admit { generation, card }, Admit { generation: of, card: theirs }) => {
+            let tie = if card.has_same_details(theirs) {
+                Ordering::Equal
+            } else {
+                one.id().cmp(&other.id())
+            };
+            generation.cmp(of).then(tie)
+        }
+        (
+            Admit { generation, .. },
+            Suspend { generation: of, .. }
+            | Revoke { generation: of, .. }
+            | Quota { generation: of, .. },
+        ) => generation.cmp(of).then(Ordering::Less),
+        (
+            Quota { generation, serial, records_max, .. },
+            Quota { generation: of, serial: number, records_max: max, .. },
+        ) if generation == of => (serial, records_max).cmp(&(number, max)),
+        (one, other) => ending(one).zip(ending(other)).map_or(Ordering::Less, |(a, b)| a.cmp(&b)),
+    }
 }

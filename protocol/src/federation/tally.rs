@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::charter::{Charter, Seat};
-use super::decision::{Motion, Vote};
-use super::flaw::Flaw;
+use super::decision::{Decision, Motion, Vote};
+use super::flaw::{Flaw, RuleFlaw};
 use super::{Federation, Standing, founding, proposed};
 use crate::id::MotionId;
 use crate::key::PublicKey;
@@ -17,7 +17,7 @@ pub enum Progress {
     Open,
     /// It has the votes it needs, and is in force.
     Passed,
-    /// So many seats are against it that it cannot pass, unless they vote again in favour.
+    /// It has closed without an effect.
     Refused,
 }
 
@@ -46,10 +46,52 @@ pub struct MotionState<'a> {
 }
 
 impl Federation {
-    /// Returns whether a motion has all the votes it needs.
+    /// Returns whether a motion has all the votes it needs, and has not lapsed.
     pub(super) fn has_passed(&self, motion: &Motion) -> bool {
-        self.council_of(motion).is_some_and(|council| self.is_approved_by(motion, council))
-            && proposed(motion).is_none_or(|next| self.is_approved_by_next(motion, next))
+        self.council_of(motion).is_some_and(|council| {
+            self.is_approved_by(motion, council)
+                && match proposed(motion) {
+                    Some(next) => self.is_approved_by_next(motion, next),
+                    None => !self.has_lapsed(motion, council),
+                }
+        })
+    }
+
+    /// Returns the number of seats of `council` that a motion needs. Under the lasting rules, a
+    /// decision that could silence a member or undo a revocation needs as many as a revocation.
+    fn needed(&self, motion: &Motion, council: &Charter) -> usize {
+        let (decision, terms) = (&motion.statement().decision, council.statement());
+        let is_grave = match decision {
+            Decision::Admit { card, generation } => {
+                *generation > 1 || self.founders().iter().any(|it| it.id() == card.id())
+            }
+            // Nodes cannot agree on a member's current use, so any possible reduction counts.
+            Decision::Quota { serial, records_max, .. } => {
+                *serial > 1 || *records_max < terms.records_max
+            }
+            Decision::Suspend { .. } | Decision::Revoke { .. } | Decision::Amend(_) => false,
+        };
+        let applies = self.has_lasting_rules(council) && !self.breaks(RuleFlaw::WeakThreshold);
+        let least = if is_grave && applies { terms.thresholds.revoke } else { 0 };
+        decision.threshold(council).max(least.into())
+    }
+
+    /// Returns whether too few seats are left to pass a motion.
+    pub(super) fn is_voted_down(&self, motion: &Motion) -> bool {
+        self.council_of(motion).into_iter().chain(proposed(motion)).any(|council| {
+            let against = self.seats_voting(motion, council, false).len();
+            council.statement().seats.len() - against < self.needed(motion, council)
+        })
+    }
+
+    /// Returns the time that the deciding vote on a passed motion states.
+    pub(super) fn passed_at(&self, motion: &Motion) -> Timestamp {
+        let deciding = self.council_of(motion).and_then(|council| {
+            let mut votes = self.seats_voting(motion, council, true);
+            votes.sort_by_key(|(_, at)| *at);
+            votes.get(self.needed(motion, council) - 1).map(|(_, at)| *at)
+        });
+        deciding.unwrap_or_default().max(motion.statement().issued_at)
     }
 
     pub(super) fn council_of(&self, motion: &Motion) -> Option<&Charter> {
@@ -58,7 +100,7 @@ impl Federation {
 
     /// Returns whether enough seats of `council` are in favour of a motion.
     pub(super) fn is_approved_by(&self, motion: &Motion, council: &Charter) -> bool {
-        let needed = motion.statement().decision.threshold(council);
+        let needed = self.needed(motion, council);
         let needed = needed - usize::from(self.has(Flaw::OneFewer) && needed > 1);
         self.seats_for(motion, council) >= needed
     }
@@ -72,21 +114,28 @@ impl Federation {
         if self.has(Flaw::CountAnyone) {
             return self.votes.get(&motion.id()).map_or(0, BTreeMap::len) + 1;
         }
-        let votes_for = |key: &PublicKey| self.is_for(motion, key);
-        council.statement().seats.iter().filter(|seat| votes_for(&seat.key)).count()
+        council.statement().seats.iter().filter(|seat| self.is_for(motion, seat)).count()
     }
 
-    fn is_for(&self, motion: &Motion, key: &PublicKey) -> bool {
-        let has_voted = |is_for| {
-            let ballot = self.votes.get(&motion.id());
-            ballot.is_some_and(|ballot| ballot.contains_key(&(*key.as_bytes(), is_for)))
-        };
-        motion.mover() == key
-            || has_voted(true)
-            || (self.has(Flaw::CountAgainst) && has_voted(false))
+    pub(super) fn is_for(&self, motion: &Motion, seat: &Seat) -> bool {
+        self.voted_at(motion, seat, true).is_some()
+            || (self.has(Flaw::CountAgainst) && self.voted_at(motion, seat, false).is_some())
     }
 
-    /// Returns all known motions that can still have an effect, ordered by their stated time.
+    fn voted_at(&self, motion: &Motion, seat: &Seat, is_for: bool) -> Option<Timestamp> {
+        self.keys_of(seat).find_map(|key| self.signed_at(motion, key, is_for))
+    }
+
+    /// Returns when a key voted for or against a motion. The motion is its mover's vote in favour.
+    #[doc(hidden)]
+    pub fn signed_at(&self, motion: &Motion, key: &PublicKey, is_for: bool) -> Option<Timestamp> {
+        if is_for && motion.mover() == key {
+            return Some(motion.statement().issued_at);
+        }
+        self.votes.get(&motion.id())?.get(&(*key.as_bytes(), is_for)).map(Vote::issued_at)
+    }
+
+    /// Returns all known motions, ordered by their stated time.
     pub fn motions(&self) -> Vec<MotionState<'_>> {
         let mut motions: Vec<&Motion> = self.motions.values().collect();
         motions.sort_by_key(|motion| (motion.statement().issued_at, motion.id()));
@@ -114,20 +163,10 @@ impl Federation {
         let council = self.council_of(motion)?;
         let next = proposed(motion);
         let decision = &motion.statement().decision;
-        let needed = decision.threshold(council);
+        let needed = self.needed(motion, council);
         let seats_for = self.seats_voting(motion, council, true);
         let seats_against = self.seats_voting(motion, council, false);
-        let is_lost = |council: &Charter| {
-            let firm = self.seats_voting(motion, council, false).len();
-            council.statement().seats.len() - firm < decision.threshold(council)
-        };
-        let progress = if self.has_passed(motion) {
-            Progress::Passed
-        } else if is_lost(council) || next.is_some_and(is_lost) {
-            Progress::Refused
-        } else {
-            Progress::Open
-        };
+        let (_, progress) = *self.outcomes.get(&motion.id())?;
         let awaited = match progress {
             Progress::Open => self.awaited(motion, core::iter::once(council).chain(next)),
             Progress::Passed | Progress::Refused => Vec::new(),
@@ -176,16 +215,11 @@ impl Federation {
         council: &'a Charter,
         in_favour: bool,
     ) -> Vec<(&'a Seat, Timestamp)> {
-        let ballot = self.votes.get(&motion.id());
-        let cast = |seat: &Seat, is_for| {
-            let vote = ballot.and_then(|ballot| ballot.get(&(*seat.key.as_bytes(), is_for)));
-            vote.map(Vote::issued_at)
-        };
+        let cast = |seat: &Seat, is_for| self.voted_at(motion, seat, is_for);
         let seats = council.statement().seats.iter();
         seats
             .filter_map(|seat| {
-                let moved = (*motion.mover() == seat.key).then(|| motion.statement().issued_at);
-                let is_for = moved.or_else(|| cast(seat, true));
+                let is_for = cast(seat, true);
                 let when =
                     if in_favour { is_for } else { cast(seat, false).filter(|_| is_for.is_none()) };
                 when.map(|when| (seat, when))

@@ -4,42 +4,83 @@
 //! different offers therefore agree on the rest, and a join or a departure moves only the files
 //! that the agency itself gains or loses. The ranking is not weighted by the offered room, since
 //! that is only a claim.
+//!
+//! Agencies whose copies would not count come last: those on a host that is already used, and then
+//! leaves. They hold a file only if too few others can, so that it still survives a lost disk.
 
 use core::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{FileKey, Offer, Scope};
 use crate::id::{AgencyId, EntityId, FileId, NodeId};
 
 /// The offers of the agencies in good standing, including this node's own.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Offers(BTreeMap<AgencyId, Offer>);
+pub struct Offers {
+    by_agency: BTreeMap<AgencyId, Offer>,
+    /// The agencies whose nodes cannot be dialled.
+    leaves: BTreeSet<AgencyId>,
+    /// The agencies that share a host, each with the first agency on it.
+    shared_hosts: BTreeMap<AgencyId, AgencyId>,
+}
 
 impl FromIterator<(AgencyId, Offer)> for Offers {
     fn from_iter<I: IntoIterator<Item = (AgencyId, Offer)>>(offers: I) -> Self {
-        Self(offers.into_iter().collect())
+        Self { by_agency: offers.into_iter().collect(), ..Self::default() }
     }
 }
 
 impl Offers {
+    /// Sets where the nodes are. `host_of` returns `None` for a node that cannot be dialled.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn located<H: Ord>(mut self, host_of: impl Fn(&NodeId) -> Option<H>) -> Self {
+        let mut hosts = BTreeMap::new();
+        (self.leaves, self.shared_hosts) = Default::default();
+        for (agency, offer) in &self.by_agency {
+            match host_of(&offer.node).map(|host| *hosts.entry(host).or_insert(*agency)) {
+                None => self.leaves.extend([agency]),
+                Some(first) if first == *agency => {}
+                Some(first) => self.shared_hosts.extend([(first, first), (*agency, first)]),
+            }
+        }
+        self
+    }
+
+    /// Returns whether an agency's node cannot be dialled.
+    #[doc(hidden)]
+    pub fn is_leaf(&self, agency: &AgencyId) -> bool {
+        self.leaves.contains(agency)
+    }
+
+    /// Returns a filter for the holders of a publisher's file that count as replicas: the first on
+    /// each host that can be dialled, except the publisher's.
+    pub(super) fn counting(&self, publisher: &AgencyId) -> impl FnMut(&AgencyId) -> bool + use<'_> {
+        let mut used = BTreeSet::from_iter(self.shared_hosts.get(publisher));
+        move |agency| {
+            !self.is_leaf(agency)
+                && self.shared_hosts.get(agency).is_none_or(|host| used.insert(host))
+        }
+    }
+
     /// Returns an agency's offer.
     pub fn get(&self, agency: &AgencyId) -> Option<&Offer> {
-        self.0.get(agency)
+        self.by_agency.get(agency)
     }
 
     /// Returns all offers, by agency.
     pub fn iter(&self) -> impl Iterator<Item = (&AgencyId, &Offer)> {
-        self.0.iter()
+        self.by_agency.iter()
     }
 
     /// Returns the number of offers.
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.by_agency.len()
     }
 
     /// Returns whether there is no offer.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.by_agency.is_empty()
     }
 
     /// Returns the first agency whose offer names a node. Any agency can name any node, so this
@@ -56,7 +97,11 @@ impl Offers {
     pub fn order(&self, key: &FileKey) -> Vec<AgencyId> {
         let mut ranked: Vec<_> = self.candidates(key).map(|it| rank(&key.file, it)).collect();
         ranked.sort_unstable();
-        ranked.into_iter().map(|(_, agency)| *agency).collect()
+        let ranked = ranked.into_iter().map(|(_, agency)| *agency);
+        let (mut order, mut rest): (Vec<_>, Vec<_>) = ranked.partition(self.counting(&key.agency));
+        rest.sort_by_key(|agency| self.is_leaf(agency));
+        order.append(&mut rest);
+        order
     }
 
     /// Returns every node that may have a file, the likeliest first.
@@ -64,22 +109,36 @@ impl Offers {
         let others = self.iter().filter(|(agency, _)| **agency != key.agency);
         let mut ranked: Vec<_> = others
             .map(|(agency, offer)| {
-                (!offer.accepts(&key.agency), rank(&key.file, agency), offer.node)
+                (
+                    self.is_leaf(agency),
+                    !offer.accepts(&key.agency),
+                    rank(&key.file, agency),
+                    offer.node,
+                )
             })
             .collect();
         ranked.sort_unstable();
         let publisher = self.get(&key.agency).map(|offer| offer.node);
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = BTreeSet::new();
         let nodes = publisher.into_iter().chain(ranked.into_iter().map(|(.., node)| node));
         nodes.filter(|node| seen.insert(*node)).collect()
     }
 
     /// Returns whether an agency is among the first `count` in the order, without sorting it.
     pub(super) fn is_among_first(&self, count: usize, key: &FileKey, agency: &AgencyId) -> bool {
-        let own = rank(&key.file, agency);
-        let ahead = self.candidates(key).filter(|other| rank(&key.file, other) < own);
-        self.get(agency).is_some_and(|offer| offer.accepts(&key.agency))
+        if !self.shared_hosts.is_empty() {
+            return self.order(key).iter().take(count).any(|other| other == agency);
+        }
+        let place = |agency| (self.is_leaf(agency), rank(&key.file, agency));
+        let own = place(agency);
+        let ahead = self.candidates(key).filter(|other| place(other) < own);
+        self.get(agency).is_some_and(|offer| self.is_candidate(agency, offer, &key.agency))
             && ahead.take(count).count() < count
+    }
+
+    /// Returns whether an agency accepts a publisher's files, and the publisher could audit it.
+    fn is_candidate(&self, agency: &AgencyId, offer: &Offer, publisher: &AgencyId) -> bool {
+        offer.accepts(publisher) && !(self.is_leaf(publisher) && self.is_leaf(agency))
     }
 
     /// Returns the agencies that have pinned a file.
@@ -102,7 +161,8 @@ impl Offers {
 
     fn candidates(&self, key: &FileKey) -> impl Iterator<Item = &AgencyId> {
         let publisher = key.agency;
-        let accepting = self.iter().filter(move |(_, offer)| offer.accepts(&publisher));
+        let accepting =
+            self.iter().filter(move |(it, offer)| self.is_candidate(it, offer, &publisher));
         accepting.map(|(agency, _)| agency).filter(move |agency| **agency != publisher)
     }
 }
@@ -180,9 +240,28 @@ mod tests {
     #[test]
     fn a_node_without_room_is_no_candidate_but_the_last_source() {
         let mut offers = offers(0..5);
-        offers.0.get_mut(&agency(3)).unwrap().room_bytes = 0;
+        offers.by_agency.get_mut(&agency(3)).unwrap().room_bytes = 0;
         assert!(!offers.order(&key(1)).contains(&agency(3)));
         let (sources, node) = (offers.sources(&key(1)), |it| NodeId::from_bytes(hash("node", it)));
         assert_eq!((sources.len(), sources[0], sources[4]), (5, node(0), node(3)));
+    }
+
+    #[test]
+    fn each_host_comes_once_before_spare_nodes_and_leaves() {
+        let id = |number: u8| AgencyId::from_bytes([number; 32]);
+        let offer = |number| (id(number), Offer::new(NodeId::from_bytes([number; 32]), 1, true));
+        // Nodes 0 to 5 are on three hosts, and the others are leaves.
+        let host = |bytes: &[u8; 32]| bytes.first().filter(|it| **it < 6).map(|it| it / 2);
+        let offers = (0..9).map(offer).collect::<Offers>().located(|node| host(node.as_bytes()));
+        for number in 0..20 {
+            let key = FileKey { file: FileId::from_bytes([number; 32]), agency: id(0) };
+            let order = offers.order(&key);
+            let counted: Vec<_> = order.iter().copied().filter(offers.counting(&id(0))).collect();
+            let hosts: BTreeSet<_> = counted.iter().map(|it| host(it.as_bytes())).collect();
+            assert_eq!((counted.len(), hosts), (2, [Some(1), Some(2)].into()));
+            assert!(order.starts_with(&counted));
+            assert_eq!(order.iter().position(|it| offers.is_leaf(it)), Some(5));
+            assert_eq!(offers.order(&FileKey { agency: id(8), ..key }).len(), 6);
+        }
     }
 }

@@ -25,6 +25,8 @@ pub(super) struct Digests {
     pub(super) held: OnceCell<Digest>,
     /// The digest of all known heads.
     pub(super) known: OnceCell<Digest>,
+    /// The digests of the buckets of known heads, which a hub needs for each of its leaves.
+    pub(super) buckets: OnceCell<Vec<[u8; 8]>>,
 }
 
 impl Catalogues {

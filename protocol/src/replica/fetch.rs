@@ -59,8 +59,10 @@ pub(super) struct Fetch {
     retry_at: Timestamp,
     /// Whether the agency's head exceeds its quota, so that waiting alone will not help.
     is_parked: bool,
-    /// The number of consecutive times that a source had nothing.
+    /// The number of consecutive times that the sources had nothing.
     waits: u32,
+    /// The sources that have had nothing since `waits` last grew.
+    tried: u32,
     /// Whether reconciliation found this change, which suggests that gossip has missed others too.
     found_by_round: bool,
 }
@@ -90,8 +92,12 @@ impl Fetch {
             None => doubled(WAIT_MIN, self.waits, WAIT_MAX),
             Some(more) => doubled(WAIT_MAX, more + 1, WITHHELD_WAIT_MAX),
         };
-        self.retry_at = now.after(wait);
-        self.waits = (self.waits + 1).min(2 * WAITS_UNTIL_WITHHELD);
+        // Most of a hub's sources are leaves that know only the head, so all are tried in one backoff.
+        let sources = if self.is_withheld() { 1 } else { self.sources.len().max(1) };
+        let sources = u32::try_from(sources).unwrap_or(u32::MAX);
+        self.retry_at = now.after(wait / sources);
+        self.tried = (self.tried + 1) % sources;
+        self.waits = (self.waits + u32::from(self.tried == 0)).min(2 * WAITS_UNTIL_WITHHELD);
     }
 
     /// Returns whether no source has delivered anything for minutes.
@@ -257,6 +263,11 @@ impl<S: Store> Replica<S> {
             if fetch.sources.contains(&peer) || fetch.sources.len() >= SOURCES_PER_AGENCY_MAX {
                 // The peer may have obtained the withheld records since.
                 fetch.retry_at = fetch.retry_at.min(soon);
+                if fetch.waits > 0 && !fetch.sources.contains(&peer) {
+                    // It takes the place of the source that failed last.
+                    fetch.sources.pop();
+                    fetch.sources.push(peer);
+                }
             } else {
                 fetch.sources.push(peer);
                 fetch.progressed();

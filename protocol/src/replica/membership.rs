@@ -7,39 +7,28 @@
 //! is applied to the stored data before anything else is accepted. None of this applies in an open
 //! federation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::gate::{Gate, GateState};
 use super::reconcile::Purpose;
 use super::{Event, Output, Peer, Replica, Verdict};
 use crate::agency::{Agency, AgencyError, Signer};
 use crate::catalogue::Catalogue;
-use crate::federation::card::Card;
+use crate::federation::act::is_plain;
 use crate::federation::certificate::{self, CertificateError};
-use crate::federation::{Act, ActKey, Admittance, Federation, FederationError};
+use crate::federation::{ActKey, Admittance, Federation, FederationError};
 use crate::head::Head;
 use crate::id::{AgencyId, NodeId};
 use crate::key::SecretKey;
 use crate::limits::{
-    ACTS_PER_MESSAGE_MAX, ANNOUNCEMENT_BYTES_MAX, APPLICATIONS_MAX, GREETED_AGAIN_AFTER,
-    PAGE_BYTES, PURGED_AT_ONCE_MAX, REQUESTS_PER_PEER_MAX,
+    ACTS_PER_MESSAGE_MAX, ANNOUNCEMENT_BYTES_MAX, GREETED_AGAIN_AFTER, PAGE_BYTES,
+    PURGED_AT_ONCE_MAX, REQUESTS_PER_PEER_MAX,
 };
 use crate::record::Position;
 use crate::store::{Batch, Standing, Store};
 use crate::time::Timestamp;
 use crate::wire::membership::{Answer, Introduction, Question};
 use crate::wire::{Request, Response, encode_acts, encode_application};
-
-/// This node's identity and application, and the applications of other agencies.
-#[derive(Debug, Default)]
-pub(super) struct Applicants {
-    /// This node's id, which its agency certifies.
-    node: Option<NodeId>,
-    /// The card with which our agency applies, until it is a member.
-    card: Option<Card>,
-    /// Pending applications, each with the time it was first received.
-    applications: BTreeMap<AgencyId, (Card, Timestamp)>,
-}
 
 /// The number of new acts, or the reason why one was invalid.
 pub type TakenHere = Result<usize, FederationError>;
@@ -72,19 +61,6 @@ pub enum ChangeKeyError<E> {
 }
 
 impl<S: Store> Replica<S> {
-    /// Sets this node's id, which the replica certifies in its hellos.
-    pub fn introduce_as(&mut self, node: NodeId) {
-        self.applicants.node = Some(node);
-    }
-
-    /// Submits this card as an application to every peer, until our agency is a member.
-    pub fn apply_with(&mut self, card: Card) {
-        self.applicants.card = Some(card);
-        for peer in self.peer_ids() {
-            self.send_application(peer);
-        }
-    }
-
     /// Returns the federation, according to the acts known here.
     pub fn federation(&self) -> &Federation {
         &self.council
@@ -95,11 +71,6 @@ impl<S: Store> Replica<S> {
     pub fn belongs(&self) -> bool {
         let own = self.own_agency();
         own.is_some_and(|own| self.council.admittance(&own) == Admittance::Full)
-    }
-
-    /// Returns the pending applications, each with the time it was first received.
-    pub fn applications(&self) -> impl Iterator<Item = (&Card, Timestamp)> {
-        self.applicants.applications.values().map(|(card, since)| (card, *since))
     }
 
     /// Returns how an agency's data is treated here. Our own agency is always fully admitted
@@ -117,7 +88,8 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns whether a peer belongs to a member. In an open federation, every peer does.
-    pub(super) fn is_member(&self, peer: &NodeId) -> bool {
+    #[doc(hidden)]
+    pub fn is_member(&self, peer: &NodeId) -> bool {
         let of = self.peers.get(peer).and_then(|peer| peer.agency);
         let is_full = |agency| {
             self.council.admittance(&agency) == Admittance::Full && !self.is_blocked(&agency)
@@ -151,11 +123,7 @@ impl<S: Store> Replica<S> {
 
     /// Stores council acts, and applies their decisions to the stored data.
     fn store_acts(&mut self, acts: &[Vec<u8>]) -> Result<StoredActs, S::Error> {
-        let (new, refused) = match self.council.take(acts) {
-            Ok(new) => (new, None),
-            Err((new, error)) => (new, Some(error)),
-        };
-        let new: Vec<Vec<u8>> = new.iter().map(Act::encode).collect();
+        let (new, refused) = self.council.take_encoded(acts);
         if !new.is_empty() {
             self.store.add_acts(&new)?;
             self.enforce()?;
@@ -164,19 +132,17 @@ impl<S: Store> Replica<S> {
         Ok((new, refused))
     }
 
-    /// Distributes new acts by gossip if they fit. Otherwise compares acts with each peer, so that
-    /// it requests them.
+    /// Distributes new acts by gossip if they fit, and all releases know them. Otherwise compares
+    /// acts with each peer, so that it requests them.
     fn distribute_acts(&mut self, new: &[Vec<u8>]) {
         if new.is_empty() {
             return;
         }
         let message = encode_acts(new);
-        if message.len() <= ANNOUNCEMENT_BYTES_MAX {
+        if message.len() <= ANNOUNCEMENT_BYTES_MAX && new.iter().all(|act| is_plain(act)) {
             self.outputs.push(Output::Announce(message));
         } else {
-            for peer in self.peer_ids() {
-                self.compare_acts(peer);
-            }
+            self.compare_with_all();
         }
     }
 
@@ -200,12 +166,7 @@ impl<S: Store> Replica<S> {
                 Admittance::None => self.purge(agency)?,
             }
         }
-        let own = self.own_agency();
-        let council = &self.council;
-        self.applicants.applications.retain(|agency, _| council.member(agency).is_none());
-        if own.is_some_and(|own| council.admittance(&own) == Admittance::Full) {
-            self.applicants.card = None;
-        }
+        self.drop_admitted_applications();
         self.fetches.unpark();
         self.catalogues.clear_digests();
         Ok(())
@@ -517,7 +478,7 @@ impl<S: Store> Replica<S> {
                 }
                 Answer::Hello(self.introduction())
             }
-            Question::Acts { digest } if *digest == self.council.digest() => Answer::Noted,
+            Question::Acts { digest } if *digest == self.shared_digest(&from) => Answer::Noted,
             Question::Acts { digest } => {
                 let state = self.peers.get_mut(&from);
                 let is_changed =
@@ -525,11 +486,11 @@ impl<S: Store> Replica<S> {
                 if is_changed {
                     self.compare_acts(from);
                 }
-                let mut keys = self.council.keys();
+                let mut keys = self.shared_keys(&from);
                 keys.truncate(ACTS_PER_MESSAGE_MAX);
                 Answer::Keys(keys)
             }
-            Question::Give { keys } => Answer::Acts(self.acts_of(keys)),
+            Question::Give { keys } => Answer::Acts(self.acts_of(&from, keys)),
             Question::Apply { card } => {
                 match self.on_peer_application(from, card.clone()) {
                     Ok(true) => self.outputs.push(Output::Announce(encode_application(card))),
@@ -541,12 +502,13 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    fn acts_of(&self, keys: &[ActKey]) -> Vec<Vec<u8>> {
+    fn acts_of(&self, peer: &NodeId, keys: &[ActKey]) -> Vec<Vec<u8>> {
         let wanted: BTreeSet<&ActKey> = keys.iter().collect();
         let mut bytes = 0;
-        let acts = self.council.acts_named(|key| wanted.contains(key));
-        acts.iter()
-            .map(Act::encode)
+        let acts = self.council.encoded_acts(|key| wanted.contains(key));
+        acts.into_iter()
+            .filter(|act| is_plain(act) || self.knows_later_acts(peer))
+            .chain(self.encoded_applications(peer, &wanted))
             .take_while(|act| {
                 bytes += act.len() + 8;
                 bytes <= PAGE_BYTES
@@ -562,7 +524,7 @@ impl<S: Store> Replica<S> {
         if self.council.is_open() || !self.peers.get(&peer).is_some_and(has_room) {
             return;
         }
-        let digest = self.council.digest();
+        let digest = self.shared_digest(&peer);
         let question = Question::Acts { digest };
         self.send_request(peer, Purpose::Membership, Request::Membership(question));
     }
@@ -576,7 +538,7 @@ impl<S: Store> Replica<S> {
             },
             Answer::Noted | Answer::Denied => {}
             Answer::Keys(theirs) => {
-                let ours: BTreeSet<ActKey> = self.council.keys().into_iter().collect();
+                let ours: BTreeSet<ActKey> = self.shared_keys(&peer).into_iter().collect();
                 let keys: Vec<ActKey> =
                     theirs.into_iter().filter(|key| !ours.contains(key)).collect();
                 if !keys.is_empty() {
@@ -595,15 +557,23 @@ impl<S: Store> Replica<S> {
             self.blame(peer, error.to_string());
             return Ok(());
         }
+        if self.take_applications(peer, acts) {
+            self.begin_rounds();
+        }
         if new.is_empty() {
             return Ok(());
         }
         // There may be more acts than fit in one response, and other peers may lack them too.
+        self.compare_with_all();
+        Ok(())
+    }
+
+    /// Compares acts with every peer, now and in a round that follows in case the peer is busy.
+    fn compare_with_all(&mut self) {
         for peer in self.peer_ids() {
             self.compare_acts(peer);
             self.begin_round(peer);
         }
-        Ok(())
     }
 
     /// Validates council acts that arrived by gossip.
@@ -626,66 +596,6 @@ impl<S: Store> Replica<S> {
         self.accounts.note_news();
         self.begin_rounds();
         Ok(Verdict::Accept)
-    }
-
-    /// Validates an application that arrived by gossip.
-    pub(super) fn validate_application(&mut self, from: NodeId, card: Vec<u8>) -> Verdict {
-        match self.record_application(card) {
-            Ok(true) => Verdict::Accept,
-            Ok(false) => Verdict::Ignore,
-            Err(reason) => {
-                self.blame(from, reason);
-                Verdict::Reject
-            }
-        }
-    }
-
-    /// Records a peer's application, and returns whether it is new. Each connection may submit one,
-    /// and only for the peer's own agency, so that a stranger cannot fill every node's list.
-    fn on_peer_application(&mut self, from: NodeId, card: Vec<u8>) -> Result<bool, String> {
-        let applicant = Card::decode(card.clone()).map_err(|error| error.to_string())?.id();
-        let Some(state) = self.peers.get_mut(&from) else { return Ok(false) };
-        if state.agency != Some(applicant) || state.has_applied {
-            return Ok(false);
-        }
-        state.has_applied = true;
-        self.record_application(card)
-    }
-
-    /// Records an application, and returns whether it is new.
-    fn record_application(&mut self, card: Vec<u8>) -> Result<bool, String> {
-        let card = Card::decode(card).map_err(|error| error.to_string())?;
-        if card.statement().federation != self.federation {
-            return Err("an application to another federation".to_owned());
-        }
-        let agency = card.id();
-        let known = self.applicants.applications.get(&agency);
-        let is_known = known
-            .is_some_and(|(known, _)| known.statement().issued_at >= card.statement().issued_at);
-        if self.council.is_open() || is_known || self.council.member(&agency).is_some() {
-            return Ok(false);
-        }
-        if self.applicants.applications.len() >= APPLICATIONS_MAX {
-            let oldest = self.applicants.applications.iter().min_by_key(|(_, (_, since))| *since);
-            if let Some(oldest) = oldest.map(|(agency, _)| *agency) {
-                self.applicants.applications.remove(&oldest);
-            }
-        }
-        self.applicants.applications.insert(agency, (card, self.now));
-        self.accounts.note_news();
-        self.outputs.push(Output::Event(Event::Applied { agency }));
-        Ok(true)
-    }
-
-    /// Sends our application to a peer, if our agency is not yet a member.
-    fn send_application(&mut self, peer: NodeId) {
-        let Some(card) = &self.applicants.card else { return };
-        if self.council.is_open() || self.peers.get(&peer).is_none_or(|peer| peer.greeted.is_none())
-        {
-            return;
-        }
-        let question = Question::Apply { card: card.bytes().to_vec() };
-        self.send_request(peer, Purpose::Membership, Request::Membership(question));
     }
 
     /// Starts all other exchanges with a peer, once it has answered our hello.

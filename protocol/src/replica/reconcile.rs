@@ -224,11 +224,12 @@ impl<S: Store> Replica<S> {
     fn compare_buckets(&mut self, peer: NodeId, theirs: &[[u8; 8]]) {
         let own = self.own_agency().map(|own| *own.as_bytes());
         let (mut buckets, mut knows_own, mut same) = (Vec::new(), own.is_some(), true);
-        for ((bucket, held), theirs) in (0..=u8::MAX).zip(self.by_bucket()).zip(theirs) {
-            let heads: Vec<_> = held.iter().map(|held| self.digest_input(held)).collect();
-            if digest(&heads) == *theirs {
+        let digests = self.buckets().into_iter().zip(theirs);
+        for ((bucket, held), (ours, theirs)) in (0..=u8::MAX).zip(self.by_bucket()).zip(digests) {
+            if ours == *theirs {
                 continue;
             }
+            let heads: Vec<_> = held.iter().map(|held| self.digest_input(held)).collect();
             // A peer's heads for our own agency matter even if they are old.
             let is_own = own.is_some_and(|[first, ..]| first == bucket);
             (knows_own, same) = (knows_own && !is_own, false);
@@ -290,7 +291,11 @@ impl<S: Store> Replica<S> {
         let of = |held: &Vec<&Catalogue>| {
             digest(&held.iter().map(|held| self.digest_input(held)).collect::<Vec<_>>())
         };
-        self.by_bucket().iter().map(of).collect()
+        self.catalogues
+            .digests()
+            .buckets
+            .get_or_init(|| self.by_bucket().iter().map(of).collect())
+            .clone()
     }
 
     fn by_bucket(&self) -> Vec<Vec<&Catalogue>> {

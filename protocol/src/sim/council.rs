@@ -13,6 +13,7 @@
 //! ledger records every signature and counts votes independently of [`Federation`]. Every
 //! resignation was signed by the agency itself.
 
+mod lasting;
 mod ledger;
 mod people;
 mod plot;
@@ -22,13 +23,14 @@ mod tally;
 use core::fmt;
 use std::collections::{BTreeMap, BTreeSet};
 
+use lasting::Lasting;
 use ledger::{Broken, Ledger};
 use oorandom::Rand64;
 use people::{Person, people};
 pub use tally::{Deed, Tally};
 
 use crate::federation::charter::{Charter, CharterStatement, Guests, Seat, Thresholds};
-use crate::federation::{Act, Federation, Flaw, Member};
+use crate::federation::{Act, Federation, Flaw, Member, RuleFlaw};
 use crate::id::{AgencyId, CharterId, FederationId};
 use crate::time::Timestamp;
 
@@ -116,6 +118,9 @@ pub struct Simulation {
     seed: u64,
     chance: Rand64,
     flaw: Option<Flaw>,
+    rule_flaw: Option<RuleFlaw>,
+    /// The further state of a run under the lasting rules.
+    lasting: Option<Lasting>,
     id: FederationId,
     first: Charter,
     people: Vec<Person>,
@@ -142,10 +147,6 @@ fn evaluation(federation: &Federation) -> Evaluation {
     (members, federation.charters().map(|(charter, _)| charter.id()).collect())
 }
 
-fn encoded(acts: &[Act]) -> Vec<Vec<u8>> {
-    acts.iter().map(Act::encode).collect()
-}
-
 impl Simulation {
     /// Prepares a run.
     pub fn new(seed: u64) -> Self {
@@ -167,6 +168,8 @@ impl Simulation {
             seed,
             chance,
             flaw: None,
+            rule_flaw: None,
+            lasting: None,
             id,
             first,
             people: everybody,
@@ -207,6 +210,7 @@ impl Simulation {
             self.network_changes();
             self.honest_turn()?;
             self.honest_turn()?;
+            self.lasting_turn()?;
             if self.per_mille(300) {
                 self.plot();
             }
@@ -275,10 +279,7 @@ impl Simulation {
     fn give(&mut self, from: Sender, to: usize, acts: &[Vec<u8>]) -> Run {
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
         let was_in = node.digest();
-        let (new, error) = match node.take(acts) {
-            Ok(new) => (new, None),
-            Err((new, error)) => (new, Some(error)),
-        };
+        let (new, error) = node.take_encoded(acts);
         if node.digest() != was_in {
             self.changed.insert(to);
         }
@@ -290,7 +291,7 @@ impl Simulation {
             self.tally.did(Deed::Refused);
         }
         if !new.is_empty() {
-            self.spread(to, &encoded(&new));
+            self.spread(to, &new);
         }
         Ok(())
     }
@@ -349,7 +350,7 @@ impl Simulation {
 
     fn restart(&mut self, index: usize) -> Run {
         let node = self.node(index);
-        let again = self.rebuilt(&encoded(&node.acts()))?;
+        let again = self.rebuilt(&node.encoded_acts(|_| true))?;
         let is_same = evaluation(&again) == evaluation(node) && again.digest() == node.digest();
         if !is_same {
             let what = format!("node {index} evaluates otherwise after a restart");
@@ -367,6 +368,7 @@ impl Simulation {
         if let Some(flaw) = self.flaw {
             again.plant(flaw);
         }
+        again.plant_in_rules(self.rule_flaw);
         let refused = again.take(acts).err();
         refused.map_or(Ok(again), |(_, error)| {
             let what = format!("a node refused its own acts: {error}");
@@ -376,6 +378,7 @@ impl Simulation {
 
     fn check(&mut self) -> Run {
         for index in core::mem::take(&mut self.changed) {
+            self.check_lasting(index)?;
             let node = self.node(index);
             if let Err(Broken(violation, what)) = self.ledger.check(node) {
                 return Err(self.broken(violation, format!("node {index}: {what}")));
@@ -422,7 +425,7 @@ impl Simulation {
                 let what = format!("nodes 0 and {index} differ after healing");
                 return Err(self.broken(Violation::Diverged, what));
             }
-            if let Err(Broken(violation, what)) = ledger::recount(node) {
+            if let Err(Broken(violation, what)) = ledger::recount(node, &self.ledger) {
                 return Err(self.broken(violation, format!("node {index}: {what}")));
             }
         }
@@ -431,25 +434,22 @@ impl Simulation {
 
     /// Sends all acts to a new node in reverse order until nothing changes, and checks its result.
     fn join(&mut self) -> Run {
-        let mut newcomer = Federation::chartered(self.id);
-        if let Some(flaw) = self.flaw {
-            newcomer.plant(flaw);
-        }
+        let mut newcomer = self.rebuilt(&[])?;
         for _ in 0..DELIVERIES_MAX {
             let mut acts = lacking(self.node(0), &newcomer);
             acts.reverse();
-            match newcomer.take(&acts) {
-                Err((_, error)) => {
+            match newcomer.take_encoded(&acts) {
+                (_, Some(error)) => {
                     let what = format!("a newcomer refused what node 0 has: {error}");
                     return Err(self.broken(Violation::HonestRefused, what));
                 }
-                Ok(new) if new.is_empty() => {
+                (new, None) if new.is_empty() => {
                     let is_same = evaluation(&newcomer) == evaluation(self.node(0))
                         && (self.floods || newcomer.digest() == self.node(0).digest());
                     let differs = || self.broken(Violation::Diverged, "a newcomer differs");
                     return if is_same { Ok(()) } else { Err(differs()) };
                 }
-                Ok(_) => {}
+                (_, None) => {}
             }
         }
         Err(self.broken(Violation::Livelock, "a newcomer never has everything"))
@@ -458,8 +458,8 @@ impl Simulation {
 
 /// Returns the acts of one node that another does not have.
 fn lacking(from: &Federation, to: &Federation) -> Vec<Vec<u8>> {
-    let has: BTreeSet<_> = to.keys().into_iter().collect();
-    from.acts().iter().filter(|act| !has.contains(&act.key())).map(Act::encode).collect()
+    let has: BTreeSet<_> = to.all_keys().into_iter().collect();
+    from.encoded_acts(|key| !has.contains(key))
 }
 
 /// Returns the first charter, whose founders are the first honest agencies and all dishonest ones.

@@ -74,8 +74,7 @@ impl Simulation {
         let now = self.now;
         let sender = self.node_id(from);
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
-        node.seen.retain(|_, at| now.since(*at) < SEEN);
-        if node.seen.insert(hash("gossip", &[bytes]), now).is_some() {
+        if node.seen.insert(hash("gossip", &[bytes]), now).is_some_and(|at| now.since(at) < SEEN) {
             return Ok(());
         }
         node.next_token += 1;
@@ -86,7 +85,8 @@ impl Simulation {
 
     /// Passes an input to a replica that is up, and performs its outputs.
     pub(super) fn handle_input(&mut self, index: usize, input: Input) -> Run {
-        let flushes = self.below(10) == 0;
+        // A flush copies the store, which is slow with hundreds of agencies.
+        let flushes = self.below(if self.hubs.is_some() { 2_000 } else { 10 }) == 0;
         let now = self.local(index);
         let Some(input) = self.intercept(index, input) else { return Ok(()) };
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
@@ -144,6 +144,10 @@ impl Simulation {
             Event::Forked { agency, .. } => self.on_fork_reported(index, agency),
             Event::Decided { .. } => {
                 self.forget_ended(index);
+                Ok(())
+            }
+            Event::Changed { agency, from: Some(peer), .. } => {
+                self.note_delivery(index, agency, peer);
                 Ok(())
             }
             Event::Changed { .. }
@@ -218,7 +222,7 @@ impl Simulation {
         let start = self.nodes.get(from).map_or(0, |node| node.starts);
         self.schedule(TIMEOUT, Happening::Timeout { node: from, start, id });
         let Some(to) = self.index_of(to) else { return };
-        if self.are_linked(from, to) {
+        if self.are_linked(from, to) && !self.is_withholding_hub(from) {
             let message = Message::Request { start, id, bytes: request.encode().into() };
             self.send(from, to, &message);
         }

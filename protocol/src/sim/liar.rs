@@ -127,8 +127,8 @@ impl Simulation {
     /// Draws whether a node withholds gossip that it should forward.
     pub(super) fn withholds_gossip(&mut self, from: usize, to: usize) -> bool {
         let Some(node) = self.nodes.get(from) else { return false };
-        let withholds =
-            node.lies.contains(&Lie::WithholdHeads) && below(&mut self.liars.chance, 2) == 0;
+        let withholds = self.is_withholding_hub(from)
+            || (node.lies.contains(&Lie::WithholdHeads) && below(&mut self.liars.chance, 2) == 0);
         if withholds {
             self.count_lie(from, to, Lie::WithholdHeads);
         }
@@ -143,6 +143,13 @@ impl Simulation {
         question: &Request,
         response: &Response,
     ) -> Option<(Vec<u8>, Duration)> {
+        if self.is_withholding_hub(from) {
+            let is_status = matches!(question, Request::Status { .. });
+            return Some((
+                if is_status { Response::Same } else { Response::NotReady }.encode(),
+                Duration::ZERO,
+            ));
+        }
         let truth = (response.encode(), Duration::ZERO);
         let Some(node) = self.nodes.get(from) else { return Some(truth) };
         if below(&mut self.liars.chance, 2) == 0 {
@@ -169,7 +176,8 @@ impl Simulation {
 
     /// Makes a dishonest node send an unsolicited lie, and schedules the next.
     pub(super) fn lie(&mut self, index: usize) -> Run {
-        let wait = 1000 + self.liars.chance.rand_range(0..3000);
+        let pace = if self.hubs.is_some() { 30 } else { 1 };
+        let wait = pace * (1000 + self.liars.chance.rand_range(0..3000));
         self.schedule(Duration::from_millis(wait), Happening::Lie { node: index });
         self.restart_with_new_id(index)?;
         if self.uses_stolen_key()

@@ -18,7 +18,7 @@ const DIALS: usize = 3;
 /// The links between nodes, and their faults.
 #[derive(Debug)]
 pub(super) struct Network {
-    /// The links, by lower and higher index.
+    /// The links, in both directions.
     links: BTreeSet<(usize, usize)>,
     /// Which side of a split each node is on.
     side: Option<Vec<bool>>,
@@ -62,7 +62,7 @@ impl Network {
                 others.push(usize::try_from(chance.rand_range(0..bound)).unwrap_or(0));
             }
             for other in others.into_iter().filter(|other| *other != index) {
-                links.insert((index.min(other), index.max(other)));
+                links.extend([(index, other), (other, index)]);
             }
         }
         Self { links, side: None, deaf: BTreeSet::new(), sent: 0, arrived: BTreeMap::new() }
@@ -79,7 +79,7 @@ impl Network {
     }
 
     fn open_links(&self) -> BTreeSet<(usize, usize)> {
-        self.links.iter().filter(|link| self.is_open(**link)).copied().collect()
+        self.links.iter().filter(|link| link.0 < link.1 && self.is_open(**link)).copied().collect()
     }
 
     pub(super) fn deafen(&mut self, node: usize, others: impl Iterator<Item = usize>) {
@@ -148,7 +148,23 @@ impl Simulation {
             self.tally.fault(Fault::Partition);
         }
         self.note(|| format!("network: {} of {} links open", after.len(), before.len()));
-        for (a, b) in before.symmetric_difference(&after).copied().collect::<Vec<_>>() {
+        self.report_links(&before, &after)
+    }
+
+    /// Replaces all links.
+    pub(super) fn relink(&mut self, links: &[(usize, usize)]) -> Run {
+        let before = self.network.open_links();
+        self.network.links = links.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).collect();
+        self.report_links(&before, &self.network.open_links())
+    }
+
+    /// Connects and disconnects the replicas whose links have changed.
+    fn report_links(
+        &mut self,
+        before: &BTreeSet<(usize, usize)>,
+        after: &BTreeSet<(usize, usize)>,
+    ) -> Run {
+        for (a, b) in before.symmetric_difference(after).copied().collect::<Vec<_>>() {
             let opened = after.contains(&(a, b));
             for (here, there) in [(a, b), (b, a)] {
                 let peer = self.node_id(there);
@@ -176,11 +192,12 @@ impl Simulation {
     }
 
     pub(super) fn linked(&self, index: usize) -> Vec<usize> {
-        (0..self.nodes.len()).filter(|other| self.network.has(index, *other)).collect()
+        let links = self.network.links.range((index, 0)..(index + 1, 0));
+        links.filter(|link| self.network.is_open(**link)).map(|(_, other)| *other).collect()
     }
 
     pub(super) fn neighbours(&self, index: usize) -> Vec<usize> {
-        (0..self.nodes.len()).filter(|other| self.are_linked(index, *other)).collect()
+        self.linked(index).into_iter().filter(|other| self.are_linked(index, *other)).collect()
     }
 
     pub(super) fn node_id(&self, index: usize) -> NodeId {

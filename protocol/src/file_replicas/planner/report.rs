@@ -27,6 +27,12 @@ impl Planner {
         self.listings.get(key).map(|listing| (listing.dataset, listing.bytes))
     }
 
+    /// Returns the agencies' listings of a file.
+    #[doc(hidden)]
+    pub fn keys_of(&self, file: FileId) -> impl Iterator<Item = FileKey> {
+        self.listings.keys_of(file)
+    }
+
     /// Returns whether some agency shares a file that the operator has not excluded.
     pub fn may_serve(&self, file: &FileId) -> bool {
         self.listings.keys_of(*file).any(|key| {
@@ -81,8 +87,11 @@ impl Planner {
         let others = others.filter(|(agency, _)| self.offers.get(agency).is_some());
         let states =
             others.map(|(agency, it)| (*agency, self.holder_state(agency, *it, listing.bytes)));
+        let mut counts = self.offers.counting(&key.agency);
         for (agency, state) in states.chain(self.own_state(key).map(|state| (self.own, state))) {
             match state {
+                Ok(_) if !counts(&agency) => {}
+                Err(_) if self.offers.is_leaf(&agency) => {}
                 Ok(checked_at) => status.holders.push((agency, checked_at)),
                 Err(state) => {
                     status.is_checking |= state == HolderState::Unchecked && agency != self.own;

@@ -124,7 +124,8 @@ impl Planner {
         let Walk { mut watch, mut visited, wake, verified, is_needed_here, .. } = walk;
         let asked = |agency: &AgencyId| visited.iter().any(|(other, _)| other == agency);
         let mut all = order.iter().copied().chain(self.offers.pinning(key, &walk.listing.datasets));
-        watch.is_exhaustive = all.all(|agency| agency == self.own || asked(&agency));
+        watch.is_exhaustive =
+            all.all(|agency| agency == self.own || self.offers.is_leaf(&agency) || asked(&agency));
         watch.is_covered = verified >= REPLICAS_TARGET && !is_needed_here;
         visited.shrink_to_fit();
         (watch.checks, watch.reviewed_at) = (visited, Some(now));
@@ -195,6 +196,7 @@ impl Planner {
                 && self.offers.get(agency).is_some_and(|offer| offer.room_bytes > 0)
         });
         let others: Vec<AgencyId> = (order.iter().copied().take(first))
+            .filter(|agency| !self.offers.is_leaf(agency))
             .chain(self.offers.pinning(&walk.key, &walk.listing.datasets).take(COUNTED_MAX))
             .chain(known.map(|(agency, _)| *agency))
             .collect();

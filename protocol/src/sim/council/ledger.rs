@@ -4,9 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Violation;
+use crate::federation::act::kind;
 use crate::federation::card::Card;
 use crate::federation::charter::Charter;
 use crate::federation::decision::{Decision, Disposition, Motion, Vote};
+use crate::federation::succession::Closing;
 use crate::federation::{Act, Federation, Member, Standing};
 use crate::id::{AgencyId, CharterId, MotionId};
 
@@ -24,18 +26,47 @@ type Supporters = BTreeMap<MotionId, BTreeSet<[u8; 32]>>;
 pub(super) struct Ledger {
     motions: BTreeMap<MotionId, Motion>,
     supporters: Supporters,
+    /// The founders, in a run under the lasting rules.
+    pub(super) lasting: Option<Vec<AgencyId>>,
+    /// The key that each recovered key replaces.
+    pub(super) replaced: BTreeMap<[u8; 32], [u8; 32]>,
 }
 
 impl Ledger {
+    pub(super) fn seat_key(&self, key: &[u8; 32]) -> [u8; 32] {
+        *self.replaced.get(key).unwrap_or(key)
+    }
+
+    fn needed(&self, decision: &Decision, council: &Charter) -> usize {
+        let terms = council.statement();
+        let is_mild = self.lasting.as_ref().is_none_or(|founders| match decision {
+            Decision::Admit { card, generation } => {
+                *generation <= 1 && !founders.contains(&card.id())
+            }
+            Decision::Quota { serial, records_max, .. } => {
+                *serial <= 1 && *records_max >= terms.records_max
+            }
+            Decision::Suspend { .. } | Decision::Revoke { .. } | Decision::Amend(_) => false,
+        });
+        usize::from(match decision {
+            Decision::Amend(_) => terms.thresholds.amend,
+            Decision::Admit { .. } | Decision::Quota { .. } if is_mild => terms.thresholds.admit,
+            Decision::Admit { .. }
+            | Decision::Quota { .. }
+            | Decision::Suspend { .. }
+            | Decision::Revoke { .. } => terms.thresholds.revoke,
+        })
+    }
+
     pub(super) fn moved(&mut self, motion: &Motion) {
-        let by = *motion.mover().as_bytes();
+        let by = self.seat_key(motion.mover().as_bytes());
         self.supporters.entry(motion.id()).or_default().insert(by);
         self.motions.insert(motion.id(), motion.clone());
     }
 
     pub(super) fn voted(&mut self, vote: &Vote) {
         if vote.is_for() {
-            let by = *vote.voter().as_bytes();
+            let by = self.seat_key(vote.voter().as_bytes());
             self.supporters.entry(vote.motion()).or_default().insert(by);
         }
     }
@@ -109,10 +140,10 @@ impl Ledger {
         let stray = || Broken(Violation::Forged, format!("{by} was put to no council in force"));
         let at = at.ok_or_else(stray)?;
         let council = chain.get(at).ok_or_else(stray)?;
-        let needed = needed(&motion.statement().decision, council);
+        let needed = self.needed(&motion.statement().decision, council);
         enough(count(&self.supporters, by, council), needed, &format!("decision {by}"))?;
         match chain.get(at + 1) {
-            Some(next) if !next.statement().carried.contains(&by) => {
+            Some(next) if self.lasting.is_none() && !next.statement().carried.contains(&by) => {
                 Err(Broken(Violation::NotCarried, format!("{by} ended with its council")))
             }
             _ => Ok(motion),
@@ -121,15 +152,17 @@ impl Ledger {
 }
 
 /// A node's acts, as the ledger counts them.
-struct NodeActs<'a> {
+pub(super) struct NodeActs<'a> {
+    ledger: &'a Ledger,
+    closings: Vec<Closing>,
     chain: Vec<&'a Charter>,
     motions: Vec<Motion>,
     supporters: Supporters,
 }
 
 /// Recounts the acts that a node holds, and compares the result with the node's.
-pub(super) fn recount(node: &Federation) -> Checked {
-    let held = NodeActs::of(node);
+pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
+    let held = NodeActs::of(node, ledger);
     let Some((first, last)) = held.chain.first().zip(held.chain.last()) else { return Ok(()) };
     let wrong = |what: String| Err(Broken(Violation::Miscounted, what));
     if let Some(next) = held.motions.iter().find_map(|motion| held.succeeds(motion, last)) {
@@ -155,7 +188,7 @@ pub(super) fn recount(node: &Federation) -> Checked {
 }
 
 impl<'a> NodeActs<'a> {
-    fn of(node: &'a Federation) -> Self {
+    pub(super) fn of(node: &'a Federation, ledger: &'a Ledger) -> Self {
         let chain = node.charters().map(|(charter, _)| charter).collect();
         let (mut motions, mut supporters) = (Vec::new(), Supporters::new());
         for act in node.acts() {
@@ -164,12 +197,15 @@ impl<'a> NodeActs<'a> {
                 Act::Vote(vote) if vote.is_for() => (vote.motion(), *vote.voter().as_bytes()),
                 Act::Vote(_) | Act::Charter(_) => continue,
             };
-            supporters.entry(motion).or_default().insert(by);
+            supporters.entry(motion).or_default().insert(ledger.seat_key(&by));
             if let Act::Motion(motion) = act {
                 motions.push(motion);
             }
         }
-        Self { chain, motions, supporters }
+        let acts = node.encoded_acts(|_| true);
+        let closings = acts.iter().filter_map(|act| act.strip_prefix(&[kind::CLOSING]));
+        let closings = closings.filter_map(|it| Closing::decode(it, &node.id()).ok()).collect();
+        Self { ledger, closings, chain, motions, supporters }
     }
 
     /// Returns the charter that a motion proposes, if it has the votes to succeed `last`.
@@ -183,15 +219,33 @@ impl<'a> NodeActs<'a> {
         (follows && agreed(last) && agreed(next)).then_some(next)
     }
 
-    fn is_in_force(&self, motion: &Motion) -> bool {
+    pub(super) fn is_in_force(&self, motion: &Motion) -> bool {
         let at = self.chain.iter().position(|one| one.id() == motion.statement().charter);
         let Some((at, council)) = at.and_then(|at| Some((at, self.chain.get(at)?))) else {
             return false;
         };
-        let next = self.chain.get(at + 1);
-        let is_carried = next.is_none_or(|next| next.statement().carried.contains(&motion.id()));
-        let needed = needed(&motion.statement().decision, council);
-        is_carried && count(&self.supporters, motion.id(), council) >= needed
+        let id = motion.id();
+        let passes = |it: &Charter| {
+            count(&self.supporters, id, it) >= self.ledger.needed(&motion.statement().decision, it)
+        };
+        let lists = |it: &&Charter| it.statement().carried.contains(&id);
+        if self.ledger.lasting.is_none() {
+            return passes(council) && self.chain.get(at + 1).is_none_or(lists);
+        }
+        let ends = |(old, new): (&&Charter, &&Charter)| {
+            let omitting =
+                self.closings.iter().filter(|it| it.charter == new.id() && !it.kept.contains(&id));
+            let by = Supporters::from([(
+                id,
+                omitting.map(|it| self.ledger.seat_key(it.signer.as_bytes())).collect(),
+            )]);
+            !passes(new)
+                && [old, new]
+                    .iter()
+                    .all(|it| count(&by, id, it) >= it.statement().thresholds.amend.into())
+        };
+        let mut successions = self.chain.iter().zip(self.chain.iter().skip(1)).skip(at);
+        passes(council) && (self.chain.iter().any(lists) || !successions.any(ends))
     }
 }
 
@@ -261,15 +315,6 @@ fn expected(
     let has_left = last.is_some_and(|(.., card)| has_resigned(supporters, card));
     let harshness = if has_left { ending.1.max(2) } else { ending.1 };
     (generation, harshness, quota.map_or(usual, |(_, max)| max))
-}
-
-fn needed(decision: &Decision, council: &Charter) -> usize {
-    let thresholds = council.statement().thresholds;
-    usize::from(match decision {
-        Decision::Admit { .. } | Decision::Quota { .. } => thresholds.admit,
-        Decision::Suspend { .. } | Decision::Revoke { .. } => thresholds.revoke,
-        Decision::Amend(_) => thresholds.amend,
-    })
 }
 
 /// Returns the number of agencies with a seat that are in favour of a motion.

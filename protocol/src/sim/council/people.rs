@@ -15,12 +15,17 @@ const APPLICANTS: usize = 4;
 /// The number of successive council keys that each agency has.
 const SEAT_KEYS: u8 = 3;
 
+/// The number of an agency's recovery key among its secrets. Its recovered keys follow.
+const RECOVERY_KEY: u8 = 100;
+
 /// An agency.
 #[derive(Debug)]
 pub(super) struct Person {
     pub(super) agency: Agency,
     key: SecretKey,
     seat_keys: Vec<SecretKey>,
+    /// The council key with which it has replaced its first.
+    pub(super) recovered: Option<SecretKey>,
     /// Its card for this federation.
     pub(super) application: Option<Card>,
     /// The motions it has voted on.
@@ -61,8 +66,8 @@ impl Person {
         let keys = Keys {
             key: key.public(),
             next_key_commitment: secret(seed, index, 1).public().commitment(),
-            recovery_threshold: 0,
-            recovery_keys: Vec::new(),
+            recovery_threshold: 1,
+            recovery_keys: vec![secret(seed, index, RECOVERY_KEY).public()],
             issued_at: Timestamp::from_millis(1),
         };
         let agency = Agency::open(vec![keys.sign_inception(&key)]).expect("an inception we signed");
@@ -72,6 +77,7 @@ impl Person {
             key,
             seat_keys,
             application: None,
+            recovered: None,
             voted: BTreeSet::new(),
             chosen: BTreeMap::new(),
         }
@@ -96,23 +102,46 @@ impl Person {
 
     /// Returns the key with which it sits on a council.
     pub(super) fn key_on(&self, council: &Charter) -> Option<&SecretKey> {
-        self.seat_keys.iter().find(|key| council.seat(&key.public()).is_some())
+        let at = self.seat_keys.iter().position(|key| council.seat(&key.public()).is_some())?;
+        self.recovered.as_ref().filter(|_| at == 0).or(self.seat_keys.get(at))
     }
 
     pub(super) fn owns(&self, key: &PublicKey) -> bool {
-        self.seat_keys.iter().any(|one| one.public() == *key)
+        self.seat_keys.iter().chain(&self.recovered).any(|one| one.public() == *key)
     }
 
     pub(super) fn card(&self, federation: FederationId, issued_at: Timestamp) -> Card {
         let statement = CardStatement {
             federation,
-            name: "Exempelby".to_owned(),
+            name: format!("Exempelby {}", issued_at.as_millis()),
             organisation_number: String::new(),
             domain: String::new(),
             council_key: self.seat(0).key,
             issued_at,
         };
         Card::sign(&self.agency, &self.key, statement).expect("a card with a name")
+    }
+
+    /// Returns a new council key and the card with it, after a recovery or without one.
+    pub(super) fn new_council_key(
+        &self,
+        (seed, index): (u64, usize),
+        recovers: bool,
+        now: Timestamp,
+    ) -> Option<(SecretKey, Card)> {
+        let [recovery, mut key, council] =
+            [0, 1, 2].map(|it| secret(seed, index, RECOVERY_KEY + it));
+        let mut agency = self.agency.clone();
+        if recovers {
+            let keys = Keys { key: key.public(), issued_at: now, ..agency.current().clone() };
+            agency.follow(agency.sign_recovery(&keys, &[recovery])).ok()?;
+        } else {
+            key = self.key.clone();
+        }
+        let statement = self.application.as_ref()?.statement().clone();
+        let card =
+            Card::sign(&agency, &key, CardStatement { council_key: council.public(), ..statement });
+        Some((council, card.ok()?))
     }
 
     pub(super) fn apply(&mut self, federation: &FederationId, now: Timestamp) {

@@ -150,7 +150,10 @@ impl Simulation {
         if let Decision::Amend(next) = &motion.statement().decision {
             let charter = motion.statement().charter;
             let chosen = self.people.get(index).and_then(|person| person.chosen.get(&charter));
-            let may = chosen.is_none_or(|chosen| *chosen == motion.id());
+            let may = match self.lasting {
+                Some(_) => self.has_no_competitor(index, Some(motion)),
+                None => chosen.is_none_or(|chosen| *chosen == motion.id()),
+            };
             let (seats, thresholds) = (&next.statement().seats, next.statement().thresholds);
             // Honest seats sometimes support a dishonest seat's motion too.
             return may
@@ -175,7 +178,11 @@ impl Simulation {
         let decision = if is_amendment {
             let chosen = self.people.get(index).map(|person| &person.chosen);
             let has_chosen = chosen.is_none_or(|chosen| chosen.contains_key(&council.id()));
-            if has_chosen || self.awaits_amendment(index, &council) {
+            let waits = match self.lasting {
+                Some(_) => !self.has_no_competitor(index, None),
+                None => has_chosen || self.awaits_amendment(index, &council),
+            };
+            if waits {
                 return Ok(());
             }
             self.amendment(index, &council)

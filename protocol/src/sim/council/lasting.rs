@@ -1,0 +1,297 @@
+//! A council under the lasting rules, with further faults: old and concurrent motions, withdrawals,
+//! renamed members, restored seats, lost keys, and the stolen keys of a replaced council.
+//!
+//! Each invariant has a name, with which its failures begin, and a planted bug in [`RuleFlaw`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::ledger::NodeActs;
+use super::{NODES, Run, Sender, Simulation, Violation, lacking};
+use crate::federation::act::kind;
+use crate::federation::card::Card;
+use crate::federation::charter::{Charter, CharterStatement, LASTING_RULES_MARK};
+use crate::federation::decision::{Decision, Motion};
+use crate::federation::succession::Closing;
+use crate::federation::{Act, Federation, MotionState, Outcome, Progress, RuleFlaw, Standing};
+use crate::id::MotionId;
+use crate::key::SecretKey;
+use crate::limits::MOTIONS_PER_SEAT_MAX;
+
+/// The further state of such a run.
+#[derive(Debug, Default)]
+pub(super) struct Lasting {
+    /// The decisions in force at each node when it was last checked.
+    in_force: BTreeMap<usize, BTreeSet<MotionId>>,
+    backups: BTreeMap<usize, Federation>,
+    has_old_motions: bool,
+}
+
+fn in_force(node: &Federation) -> BTreeSet<MotionId> {
+    node.charters().flat_map(|(charter, _)| node.in_force(charter)).collect()
+}
+
+impl Simulation {
+    /// Prepares a run under the lasting rules, with or without a planted bug.
+    #[doc(hidden)]
+    pub fn lasting(seed: u64, flaw: Option<RuleFlaw>) -> Self {
+        let mut run = Self::new(seed);
+        let terms = run.first.statement().clone();
+        run.ledger.lasting = Some(terms.founders.iter().map(Card::id).collect());
+        let mut terms =
+            CharterStatement { review_by: terms.issued_at.after(LASTING_RULES_MARK), ..terms };
+        if seed.is_multiple_of(8) {
+            terms.thresholds.amend = u16::try_from(terms.seats.len()).unwrap_or(u16::MAX);
+        }
+        run.first = Charter::write(&terms).expect("the charter is valid");
+        (run.id, run.rule_flaw, run.lasting) =
+            (run.first.federation(), flaw, Some(Lasting::default()));
+        run.nodes.fill(Federation::chartered(run.id));
+        run.nodes.iter_mut().for_each(|node| node.plant_in_rules(flaw));
+        run
+    }
+
+    fn require(&self, holds: bool, invariant: &str, index: usize) -> Run {
+        if holds {
+            Ok(())
+        } else {
+            Err(self.broken(Violation::Miscounted, format!("{invariant}, at node {index}")))
+        }
+    }
+
+    /// Returns the charter in force at a node, with its agency's key on that council.
+    fn seat_at(&self, index: usize) -> Option<(Charter, SecretKey)> {
+        let council = self.node(index).charter()?;
+        Some((council.clone(), self.people.get(index)?.key_on(council)?.clone()))
+    }
+
+    /// Returns whether a node lets its seat support an amendment, by its acts alone.
+    pub(super) fn has_no_competitor(&self, index: usize, meant: Option<&Motion>) -> bool {
+        self.seat_at(index).is_none_or(|(_, key)| {
+            self.node(index).competing_amendment(&key.public(), meant.map(Motion::id)).is_none()
+        })
+    }
+
+    /// Lets a random node sign its routine acts, and injects a fault there.
+    pub(super) fn lasting_turn(&mut self) -> Run {
+        if self.lasting.is_none() {
+            return Ok(());
+        }
+        let index = self.index(NODES);
+        self.close(index)?;
+        let Some((council, key)) = self.seat_at(index) else { return Ok(()) };
+        match self.below(20) {
+            0 | 1 => self.withdraw(index, &key),
+            2..=5 => self.rename(index, &council, &key),
+            6 | 7 => self.restore(index),
+            8 => self.lose_key(index, &key),
+            9 if self.seed.is_multiple_of(4) => self.leave_old_motions(index, &council, &key),
+            10..=13 => self.use_replaced_keys(index),
+            _ => Ok(()),
+        }
+    }
+
+    fn close(&mut self, index: usize) -> Run {
+        let node = self.node(index);
+        let keys = node.charters().filter_map(|(it, _)| self.people.get(index)?.key_on(it));
+        let closings: Vec<Vec<u8>> = keys.filter_map(|key| node.sign_due_closing(key)).collect();
+        let listed = node.charters().flat_map(|(it, _)| it.statement().carried.clone());
+        let mut owed = &in_force(node) - &listed.collect();
+        owed.retain(|id| node.motion(id).is_some_and(|it| Some(it.council) != node.charter()));
+        for act in &closings {
+            let closing = act.get(1..).and_then(|bytes| Closing::decode(bytes, &self.id).ok());
+            self.require(
+                closing.is_some_and(|it| it.kept.is_superset(&owed)),
+                "a decision lasts",
+                index,
+            )?;
+        }
+        self.submit_acts(index, &closings)
+    }
+
+    fn withdraw(&mut self, index: usize, key: &SecretKey) -> Run {
+        let motions = self.node(index).motions();
+        let own = motions
+            .iter()
+            .find(|it| it.progress == Progress::Open && *it.motion.mover() == key.public());
+        let Some(id) = own.map(|it| it.motion.id()) else { return Ok(()) };
+        let vote = self.voted(key, id, false);
+        self.submit_acts(index, &[vote])?;
+        self.require(
+            self.node(index).outcome(&id) == Some(Outcome::Withdrawn),
+            "a motion can be withdrawn",
+            index,
+        )
+    }
+
+    /// Proposes a member's new card, whatever else is open about that member.
+    fn rename(&mut self, index: usize, council: &Charter, key: &SecretKey) -> Run {
+        let about = self.index(self.people.len());
+        let decision = self.people.get(about).and_then(|person| {
+            let generation = self.node(index).member(&person.id())?.generation.checked_add(1)?;
+            Some(Decision::Admit { card: person.card(self.id, self.now()), generation })
+        });
+        let Some(decision) = decision else { return Ok(()) };
+        let motion = self.moved(key, council, decision);
+        self.submit_acts(index, &[Act::Motion(motion).encode()])
+    }
+
+    /// Takes a backup, or restores it. The seat signs nothing until it has synchronised with a peer,
+    /// which has its later acts.
+    fn restore(&mut self, index: usize) -> Run {
+        let (peer, present) = ((index + 1) % NODES, self.node(index).clone());
+        let backup = self.lasting.as_mut().and_then(|it| it.backups.insert(index, present));
+        let Some(backup) = backup.filter(|_| !self.floods) else { return Ok(()) };
+        self.exchange(index, peer)?;
+        let missed = lacking(self.node(peer), &backup);
+        if let Some(node) = self.nodes.get_mut(index) {
+            *node = backup;
+        }
+        self.give(Sender::Node(peer), index, &missed)
+    }
+
+    fn lose_key(&mut self, index: usize, lost: &SecretKey) -> Run {
+        for recovers in [false, true] {
+            let person = self
+                .people
+                .get(index)
+                .filter(|it| it.seat(0).key == lost.public() && it.key_on(&self.first).is_some());
+            let new =
+                person.and_then(|it| it.new_council_key((self.seed, index), recovers, self.now()));
+            let Some((key, card)) = new else { return Ok(()) };
+            self.submit_acts(index, &[[&[kind::RECOVERED_SEAT], card.bytes()].concat()])?;
+            let has_seat = self.node(index).seat_of(&self.first, &key.public()).is_some();
+            self.require(has_seat == recovers, "only a recovery replaces a key", index)?;
+            self.ledger.replaced.insert(*key.public().as_bytes(), *lost.public().as_bytes());
+            if let Some(person) = self.people.get_mut(index) {
+                person.recovered = recovers.then_some(key);
+            }
+        }
+        Ok(())
+    }
+
+    /// Proposes and withdraws more motions than a seat may have open.
+    fn leave_old_motions(&mut self, index: usize, council: &Charter, key: &SecretKey) -> Run {
+        let is_repeated = self
+            .lasting
+            .as_mut()
+            .is_none_or(|it| core::mem::replace(&mut it.has_old_motions, true));
+        let Some(agency) = self.people.first().map(|it| it.agency.id()).filter(|_| !is_repeated)
+        else {
+            return Ok(());
+        };
+        for generation in (100..).take(MOTIONS_PER_SEAT_MAX + 1) {
+            let motion = self.moved(key, council, Decision::Suspend { agency, generation });
+            let id = motion.id();
+            let acts = [Act::Motion(motion).encode(), self.voted(key, id, false)];
+            self.submit_acts(index, &acts)?;
+            self.require(self.node(index).motion(&id).is_some(), "no motion is dropped", index)?;
+        }
+        Ok(())
+    }
+
+    /// Hands the council's seats to others on a copy of a node, and then signs with the old keys.
+    fn use_replaced_keys(&mut self, index: usize) -> Run {
+        let mut node = self.node(index).clone();
+        let Some((old, heir)) = node.charter().cloned().zip(self.people.last()) else {
+            return Ok(());
+        };
+        let Some(new) = self.successor(&old, vec![heir.seat(0)], node.to_carry(), "") else {
+            return Ok(());
+        };
+        let seat_keys = |it: &Charter| -> Vec<SecretKey> {
+            let seats = it.statement().seats.iter();
+            seats
+                .filter_map(|seat| self.people.iter().find_map(|it| it.key(&seat.key)))
+                .cloned()
+                .collect()
+        };
+        let (agency, old_keys) = (heir.id(), seat_keys(&old));
+        let all_keys = [old_keys.clone(), seat_keys(&new)].concat();
+        // These acts never reach the federation, so the ledger must not offer them to plotters.
+        let ledger = core::mem::take(&mut self.ledger);
+        let mut decide = |keys: &[SecretKey], decision| {
+            let motion = self.moved(keys.first()?, &old, decision);
+            let id = motion.id();
+            let mut acts = vec![Act::Motion(motion).encode()];
+            acts.extend(keys.iter().map(|key| self.voted(key, id, true)));
+            node.take(&acts).ok()?;
+            node.take(
+                &keys.iter().filter_map(|key| node.sign_due_closing(key)).collect::<Vec<_>>(),
+            )
+            .ok()?;
+            Some(id)
+        };
+        let late = decide(&all_keys, Decision::Amend(new))
+            .and_then(|_| decide(&old_keys, Decision::Suspend { agency, generation: 1 }));
+        self.ledger = ledger;
+        self.require(
+            late.is_some_and(|id| !in_force(&node).contains(&id)),
+            "a closed council decides nothing",
+            index,
+        )
+    }
+
+    /// Checks the invariants at a node whose acts have changed.
+    pub(super) fn check_lasting(&mut self, index: usize) -> Run {
+        let Some((lasting, node)) = self.lasting.as_mut().zip(self.nodes.get(index)) else {
+            return Ok(());
+        };
+        let (now, Some(council)) = (in_force(node), node.charter()) else { return Ok(()) };
+        let before = lasting.in_force.insert(index, now.clone()).unwrap_or_default();
+        for ended in before.difference(&now).filter_map(|id| self.ledger.motions().get(id)) {
+            self.require(
+                !NodeActs::of(node, &self.ledger).is_in_force(ended),
+                "a decision lasts",
+                index,
+            )?;
+        }
+        let (terms, motions) = (council.statement(), node.motions());
+        let can_amend = terms.seats.iter().skip(1).count() >= terms.thresholds.amend.into();
+        self.require(
+            node.survives_a_lost_seat() == can_amend,
+            "a fragile council is reported",
+            index,
+        )?;
+        for state in &motions {
+            let outcome = node.outcome(&state.motion.id());
+            self.require(
+                outcome != Some(Outcome::Open) || state.council.id() == council.id(),
+                "motions close",
+                index,
+            )?;
+            self.require(
+                outcome != Some(Outcome::Passed) || has_effect(node, state),
+                "the effect is shown",
+                index,
+            )?;
+        }
+        let own = self.people.get(index).map(|person| person.agency.id());
+        let supported = motions.iter().filter(|it| {
+            it.progress == Progress::Open
+                && it.needed_of_next.is_some()
+                && it.seats_for.iter().any(|(seat, _)| Some(seat.agency) == own)
+        });
+        // A dishonest seat can reopen a rejected amendment by changing its vote.
+        let uncontested = supported.filter(|it| {
+            terms.seats.iter().all(|seat| node.signed_at(it.motion, &seat.key, false).is_none())
+        });
+        self.require(uncontested.count() <= 1, "a seat supports one successor", index)
+    }
+}
+
+fn has_effect(node: &Federation, state: &MotionState<'_>) -> bool {
+    let decision = &state.motion.statement().decision;
+    let member = decision.agency().and_then(|agency| node.member(&agency));
+    match decision {
+        Decision::Amend(next) => node.charters().any(|(it, _)| it.id() == next.id()),
+        Decision::Admit { card, .. } => member.is_some_and(|it| it.card.has_same_details(card)),
+        // The admission that these refer to may not have arrived yet.
+        Decision::Suspend { .. } => member.is_none_or(|it| it.standing != Standing::Member),
+        Decision::Revoke { .. } => {
+            member.is_none_or(|it| matches!(it.standing, Standing::Revoked { .. }))
+        }
+        Decision::Quota { generation, records_max, .. } => {
+            member.is_none_or(|it| it.generation < *generation || it.records_max == *records_max)
+        }
+    }
+}

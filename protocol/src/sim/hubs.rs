@@ -1,0 +1,141 @@
+//! A run with hubs and leaves: the hubs form a mesh, and each leaf has the two links that its
+//! [`HubChoice`] gives it. A third of the hubs are dishonest. Two of those withhold everything while
+//! they claim to be in step, and the others lie like any dishonest node.
+//!
+//! Every agency publishes. Beside the usual invariants, a leaf with one honest hub must miss
+//! nothing before any rotation, and all honest nodes must agree after a bounded number of them.
+
+use core::time::Duration;
+use std::collections::BTreeMap;
+
+use super::node::Node;
+use super::{Agencies, Failure, Faults, Happening, Run, Simulation, Violation, millis};
+use crate::hubs::{HubChoice, OVERDUE_AFTER};
+use crate::id::{AgencyId, HeadId, NodeId};
+use crate::replica::Replica;
+
+/// The hubs, and each leaf's choice among them.
+#[derive(Debug)]
+pub(super) struct Hubs {
+    hubs: Vec<usize>,
+    leaves: BTreeMap<usize, HubChoice>,
+}
+
+impl Simulation {
+    /// Prepares a run with hubs and at least twelve agencies. Messages are lost, nodes crash and the
+    /// network splits, but no disk is lost.
+    #[doc(hidden)]
+    pub fn with_hubs(seed: u64, agencies: usize) -> Self {
+        let faults = Faults {
+            replicas: agencies.max(12),
+            loss_per_mille: 20,
+            delay_per_mille: 1,
+            partitions: 1,
+            disk_losses: 0,
+            total_losses: 0,
+            old_copies: 0,
+            full_disks: 0,
+            skew_max: Duration::from_secs(5),
+            ages_per_mille: 0,
+            chaos: Duration::from_secs(30),
+            ..Faults::default()
+        };
+        let mut run = Self::new(seed, faults);
+        let dishonest = if agencies > 500 { 3 } else { 2 };
+        let hubs: Vec<usize> =
+            (0..2 * dishonest).chain(run.honest..run.honest + dishonest).collect();
+        let leaves = (0..run.nodes.len()).filter(|index| !hubs.contains(index));
+        let choice = |index| {
+            HubChoice::new(&[&seed.to_be_bytes()[..], run.node_id(index).as_bytes()].concat())
+        };
+        let leaves = leaves.map(|index| (index, choice(index))).collect();
+        run.hubs = Some(Hubs { hubs, leaves });
+        for node in 0..run.nodes.len() {
+            let at = Duration::from_millis(run.below(millis(run.faults.chaos)));
+            run.schedule(at, Happening::Publish { node, then_crash: false });
+        }
+        run
+    }
+
+    /// Runs with at most this many rotations. Returns the number of honest leaves that began
+    /// without an honest hub, and the number of rotations until all agreed.
+    ///
+    /// # Errors
+    ///
+    /// The first violated invariant.
+    #[doc(hidden)]
+    pub fn run_with_hubs(&mut self, rotations_max: usize) -> Result<(usize, usize), Failure> {
+        self.link_hubs(false)?;
+        (0..self.nodes.len()).try_for_each(|node| self.start(node))?;
+        self.run_until(self.now.after(self.faults.chaos), None)?;
+        self.heal()?;
+        self.run_until(self.now.after(self.faults.healing), None)?;
+        let has_honest_hub =
+            |index: &usize| self.linked(*index).iter().any(|it| self.is_honest(*it));
+        let served: Vec<usize> = (0..self.honest).filter(has_honest_hub).collect();
+        self.check_served(&served)?;
+        let mut rotations = 0;
+        while rotations < rotations_max && self.common_root().is_none() {
+            // Nothing happens in the rest of a rotation's period, so it is skipped.
+            self.link_hubs(true)?;
+            self.run_until(self.now.after(self.faults.healing), None)?;
+            rotations += 1;
+        }
+        self.check_agreement(Agencies::Honest)?;
+        self.check_offers()?;
+        Ok((self.honest - served.len(), rotations))
+    }
+
+    fn link_hubs(&mut self, rotates: bool) -> Run {
+        let Some(Hubs { hubs, leaves }) = &mut self.hubs else { return Ok(()) };
+        let ids: BTreeMap<NodeId, usize> =
+            hubs.iter().filter_map(|hub| Some((self.nodes.get(*hub)?.id, *hub))).collect();
+        let available: Vec<NodeId> = ids.keys().copied().collect();
+        let mut links: Vec<_> = hubs.iter().flat_map(|a| hubs.iter().map(|b| (*a, *b))).collect();
+        links.retain(|(a, b)| a < b);
+        for (leaf, choice) in leaves {
+            if rotates {
+                choice.rotate(&available);
+            }
+            links.extend(
+                choice.choose(&available).iter().filter_map(|hub| Some((*leaf, *ids.get(hub)?))),
+            );
+        }
+        self.relink(&links)
+    }
+
+    /// Fails unless these nodes hold the same heads of each other's agencies.
+    fn check_served(&self, served: &[usize]) -> Run {
+        let nodes = || served.iter().filter_map(|index| self.nodes.get(*index));
+        let heads = |node: &Node| -> BTreeMap<AgencyId, HeadId> {
+            let held = node.replica().into_iter().flat_map(Replica::catalogues);
+            held.filter_map(|it| Some((it.id(), it.head.as_ref()?.id()))).collect()
+        };
+        let signed: Vec<_> =
+            nodes().filter_map(|it| heads(it).remove_entry(&it.agency.id())).collect();
+        for (index, held) in served.iter().zip(nodes().map(heads)) {
+            if let Some((agency, _)) = signed.iter().find(|(of, head)| held.get(of) != Some(head)) {
+                let what =
+                    format!("{index} has an honest hub, but lacks the head of {}", agency.short());
+                return Err(self.broken(Violation::Diverged, &what));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn is_withholding_hub(&self, index: usize) -> bool {
+        self.hubs.is_some() && (self.honest..self.honest + 2).contains(&index)
+    }
+
+    /// Lets a leaf prefer a hub that has delivered an overdue head, as the real driver does.
+    pub(super) fn note_delivery(&mut self, index: usize, agency: AgencyId, peer: NodeId) {
+        let now = self.local(index);
+        if let Some(choice) =
+            self.hubs.as_mut().filter(|_| !self.chaotic).and_then(|it| it.leaves.get_mut(&index))
+            && let Some(replica) = self.nodes.get(index).and_then(|node| node.replica())
+            && replica.head_age(&agency, now).is_some_and(|age| age >= OVERDUE_AFTER)
+        {
+            choice.prefer(peer);
+        }
+    }
+}
