@@ -132,7 +132,7 @@ pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
 }
 
 /// Returns whether this is a WebSocket address.
-fn is_web(address: &Multiaddr) -> bool {
+pub(crate) fn is_web(address: &Multiaddr) -> bool {
     address.iter().any(|part| matches!(part, Protocol::Ws(_) | Protocol::Wss(_)))
 }
 

@@ -25,7 +25,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use dela_protocol::api::KnownNode;
-use dela_protocol::id::NodeId;
+use dela_protocol::hubs::RoleMessage;
+use dela_protocol::id::{AgencyId, NodeId};
 use dela_protocol::limits::{NODE_ADDRESSES_MAX, NODES_MAX};
 use dela_protocol::node_record::NodeRecord;
 use dela_protocol::time::Timestamp;
@@ -115,6 +116,10 @@ pub(crate) struct BookEntry {
     failures: u32,
     not_before: Option<Instant>,
     foreign_until: Option<Instant>,
+    /// The machine that it last reported.
+    pub(crate) machine: Option<u64>,
+    /// Whether it lacked the role protocol when it last connected.
+    pub(crate) is_old: bool,
 }
 
 impl BookEntry {
@@ -123,12 +128,24 @@ impl BookEntry {
     }
 
     /// Returns the addresses to dial: the observed ones first, then those in its record.
-    fn addresses(&self) -> Vec<Multiaddr> {
+    pub(crate) fn addresses(&self) -> Vec<Multiaddr> {
         let claimed = self.claimed.iter().filter(|place| !self.places.contains(place));
         self.places.iter().chain(claimed).cloned().collect()
     }
 
-    fn is_due(&self, now: Instant) -> bool {
+    pub(crate) fn agency(&self) -> Option<AgencyId> {
+        self.record()?.agency()
+    }
+
+    pub(crate) const fn was_reached(&self) -> bool {
+        self.reached_at.is_some()
+    }
+
+    pub(crate) fn is_failing(&self) -> bool {
+        self.failures > 0 && self.failed_at > self.reached_at && self.not_before.is_some()
+    }
+
+    pub(crate) fn is_due(&self, now: Instant) -> bool {
         let at = self.not_before.max(self.foreign_until);
         at.is_none_or(|at| at <= now) && !(self.places.is_empty() && self.claimed.is_empty())
     }
@@ -157,7 +174,7 @@ impl BookEntry {
 /// The result of adding a received node record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LearnOutcome {
-    /// The node is new, or its addresses have changed.
+    /// The node is new, is back after a failure, or has other addresses.
     News,
     /// The record is newer, with the same addresses.
     Renewed,
@@ -240,7 +257,8 @@ impl AddressBook {
         if held.is_some_and(|held| held.rank() >= record.rank()) {
             return LearnOutcome::Nothing;
         }
-        let same = held.is_some_and(|held| held.addresses() == record.addresses());
+        let is_back = self.entries.get(&peer).is_some_and(|it| it.was_reached() && it.is_failing());
+        let same = !is_back && held.is_some_and(|held| held.addresses() == record.addresses());
         self.revision += 1;
         self.set_record(peer, record, &addresses);
         if same { LearnOutcome::Renewed } else { LearnOutcome::News }
@@ -256,7 +274,15 @@ impl AddressBook {
             .map(|learnt| address::split(learnt.clone()).0)
             .filter(usable)
             .collect();
+        if entry.was_reached() {
+            // A node signs a new record at every start.
+            entry.not_before = None;
+        }
         if claimed != entry.claimed {
+            if addresses.is_empty() {
+                // It has become a leaf.
+                entry.places.clear();
+            }
             // Earlier failures were at the old addresses, so end the backoff.
             entry.not_before = None;
             entry.claimed = claimed;
@@ -392,6 +418,15 @@ impl AddressBook {
         let wait_max = if unreached { RETRY_UNREACHED_AFTER_MAX } else { RETRY_AFTER_MAX };
         let wait = RETRY_AFTER_MIN.saturating_mul(1 << entry.failures.min(16)).min(wait_max);
         entry.not_before = entry.not_before.max(Some(now.instant + rng.jittered(wait)));
+    }
+
+    /// Records a node's report of its role, or that it lacks the protocol.
+    pub(crate) fn note_role(&mut self, peer: &PeerId, report: Option<&RoleMessage>) {
+        let Some(entry) = self.entries.get_mut(peer) else { return };
+        (entry.is_old, entry.machine) = (report.is_none(), report.and_then(|it| it.machine));
+        if report.is_some_and(|report| report.is_hub == Some(false)) {
+            entry.places.clear();
+        }
     }
 
     /// Records that a node does not belong to this federation.

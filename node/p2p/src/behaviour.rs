@@ -12,14 +12,14 @@ use dela_protocol::id::FederationId;
 use dela_protocol::limits::{ANNOUNCEMENT_BYTES_MAX, REQUEST_TIMEOUT};
 use dela_protocol::removal::wire::PROTOCOL as REMOVALS;
 use dela_protocol::wire::{PROTOCOL, TOPIC};
-use dela_protocol::{node_wire, pieces, presence};
+use dela_protocol::{hubs, node_wire, pieces, presence};
 use libp2p::gossipsub::{self, IdentTopic, MessageId, TopicHash, WhitelistSubscriptionFilter};
 use libp2p::request_response::{self, ProtocolSupport};
 use libp2p::swarm::NetworkBehaviour;
 use libp2p::swarm::behaviour::toggle::Toggle;
 use libp2p::{StreamProtocol, allow_block_list, connection_limits, identify, identity, mdns, ping};
 
-use crate::codec::{Body, PeersCodec, PresenceCodec, StreamCodec, SyncCodec};
+use crate::codec::{Body, PeersCodec, PresenceCodec, RolesCodec, StreamCodec, SyncCodec};
 use crate::files::{self, FilesCodec};
 use crate::removals::{self, RemovalsCodec};
 use crate::replicas::{self, ReplicasCodec};
@@ -41,6 +41,7 @@ pub(crate) struct Behaviour {
     pub(crate) sync: request_response::Behaviour<SyncCodec>,
     pub(crate) peers: request_response::Behaviour<PeersCodec>,
     pub(crate) presence: request_response::Behaviour<PresenceCodec>,
+    pub(crate) roles: request_response::Behaviour<RolesCodec>,
     pub(crate) files: request_response::Behaviour<FilesCodec>,
     pub(crate) replicas: request_response::Behaviour<ReplicasCodec>,
     pub(crate) removals: request_response::Behaviour<RemovalsCodec>,
@@ -85,9 +86,13 @@ impl Behaviour {
         let identify = identify::Config::new("/dela/1".to_owned(), key.public())
             .with_agent_version(format!("dela/{}", dela_os::VERSION))
             .with_hide_listen_addrs(true)
+            .with_interval(Duration::from_secs(60 * 60))
             .with_cache_size(0);
-        // On a slow link pings queue behind pages.
-        let ping = ping::Config::new().with_timeout(Duration::from_secs(30));
+        // Proxies close a connection after a minute of silence. On a slow link, pings queue behind
+        // pages.
+        let ping = ping::Config::new()
+            .with_interval(Duration::from_secs(30))
+            .with_timeout(Duration::from_secs(30));
         Ok(Self {
             limits: connection_limits::Behaviour::new(connection_limits(&config.limits)),
             blocked: allow_block_list::Behaviour::default(),
@@ -98,6 +103,7 @@ impl Behaviour {
             // Each side runs one round at a time, with sequential requests.
             peers: requests(federation, node_wire::PROTOCOL, 4, Duration::from_secs(30))?,
             presence: requests(federation, presence::PROTOCOL, 2, REQUEST_TIMEOUT)?,
+            roles: requests(federation, hubs::PROTOCOL, 8, REQUEST_TIMEOUT)?,
             files: requests(federation, pieces::PROTOCOL, files::STREAMS_MAX, REQUEST_TIMEOUT)?,
             replicas: requests(federation, REPLICAS, replicas::STREAMS_MAX, REQUEST_TIMEOUT)?,
             removals: requests(federation, REMOVALS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
@@ -166,7 +172,8 @@ fn gossip(federation: &FederationId) -> Result<Gossip, NetworkError> {
         .flood_publish(false)
         .mesh_n(6)
         .mesh_n_low(5)
-        .mesh_n_high(12)
+        // A hub must not prune its leaves, which have no other source. The connection limits apply.
+        .mesh_n_high(1_024)
         .heartbeat_interval(Duration::from_secs(1))
         // An announcement can wait this many heartbeats for validation.
         .history_length(12)

@@ -13,10 +13,11 @@ use core::fmt::Display;
 use core::marker::PhantomData;
 use std::io;
 
+use dela_protocol::hubs::RoleMessage;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{
     MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, NODES_REQUEST_BYTES_MAX, PRESENCE_BYTES_MAX,
-    REMOVAL_MESSAGE_BYTES_MAX,
+    REMOVAL_MESSAGE_BYTES_MAX, ROLE_MESSAGE_BYTES_MAX,
 };
 use dela_protocol::node_record::NodeRecord;
 use dela_protocol::node_wire::{NodesRequest, NodesResponse};
@@ -249,6 +250,7 @@ macro_rules! framed {
 }
 
 framed! {
+    RoleMessage: ROLE_MESSAGE_BYTES_MAX;
     Request: REQUEST_BYTES_MAX;
     Response: MESSAGE_BYTES_MAX;
     NodesRequest: NODES_REQUEST_BYTES_MAX;
@@ -329,6 +331,8 @@ pub(crate) struct StreamCodec<Q, A> {
 pub(crate) type SyncCodec = StreamCodec<Result<Request, Malformed>, Response>;
 /// The codec of the node record exchange.
 pub(crate) type PeersCodec = StreamCodec<Result<NodesRequest, Malformed>, NodesResponse>;
+/// The codec of the role protocol.
+pub(crate) type RolesCodec = StreamCodec<RoleMessage, RoleMessage>;
 /// The codec of the presence protocol.
 pub(crate) type PresenceCodec = StreamCodec<Result<Presence, Malformed>, Presence>;
 

@@ -27,7 +27,7 @@ pub enum TransportKind {
 pub struct Limits {
     /// Connections to one peer: two, because both sides may dial at once.
     pub per_peer: u32,
-    /// Inbound connections. Each takes up to 250 KB of memory.
+    /// Inbound connections. Each takes up to 250 KB of memory, and one hub may have all the leaves.
     pub inbound: u32,
     /// Outbound connections.
     pub outbound: u32,
@@ -37,7 +37,7 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { per_peer: 2, inbound: 200, outbound: 100, pending: 50 }
+        Self { per_peer: 2, inbound: 600, outbound: 100, pending: 50 }
     }
 }
 
@@ -90,7 +90,7 @@ pub struct NetworkConfig {
     pub listen: Vec<String>,
     /// The multiaddrs of the peers to stay connected to, preferably with `/p2p/<id>`.
     pub peers: Vec<String>,
-    /// The host and port of the HTTP proxy for reaching peers over WebSocket.
+    /// The host and port of the HTTP proxy for reaching peers.
     pub proxy: Option<String>,
     /// The multiaddrs at which others can reach this node, if they differ from `listen`.
     pub external: Vec<String>,

@@ -7,14 +7,16 @@
 //! - A working connection is closed only once it has a replacement, or to leave room for new peers.
 //!   Connections to seed peers are never closed.
 //! - The counts here leave out the connections of [`crate::on_demand`].
+//! - A leaf follows [`crate::leaf`], and dials at random only while it lacks hubs.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use dela_os::{atomic_file, clock};
+use dela_protocol::hubs::HUBS_PER_LEAF;
 use dela_protocol::id::FederationId;
-use libp2p::PeerId;
 use libp2p::swarm::dial_opts::DialOpts;
+use libp2p::{Multiaddr, PeerId};
 use tokio::task::JoinHandle;
 
 use crate::Network;
@@ -42,7 +44,7 @@ const KEPT_FOR_MIN: Duration = Duration::from_secs(30);
 /// earlier failures no longer apply.
 const SUSPEND_GAP: Duration = Duration::from_secs(30);
 
-/// After a gap this long, peers have closed their connections: they ping every 15 seconds, and give
+/// After a gap this long, peers have closed their connections: they ping every 30 seconds, and give
 /// up after two missed pings.
 const DISCONNECT_GAP: Duration = Duration::from_secs(2 * 60);
 
@@ -135,6 +137,9 @@ impl Network {
 
     /// Returns whether the node has all the connections that it wants.
     pub(crate) fn has_enough_peers(&self) -> bool {
+        if self.role.is_leaf() {
+            return self.links.values().filter(|link| link.is_to_hub()).count() >= HUBS_PER_LEAF;
+        }
         self.ordinary() >= CONNECTIONS_WANTED && self.chosen() >= OUTBOUND_WANTED
     }
 
@@ -156,6 +161,8 @@ impl Network {
         if gap >= SUSPEND_GAP {
             self.wake(gap, now.instant);
         }
+        self.dial_back_due();
+        self.observe_role();
         let was_known = self.book.own_record().is_some_and(|own| !own.addresses().is_empty());
         if self.renew_own_record() {
             if was_known {
@@ -163,12 +170,17 @@ impl Network {
                 self.reset_backoff(now.instant);
             }
             self.compare_nodes_with_all();
+            self.send_role_to_all();
+        }
+        if self.role.is_leaf() && self.discover {
+            self.keep_hubs(now.instant);
+        } else {
+            self.rotate(now.instant);
         }
         self.dial_due();
         self.dial_from_book();
-        self.rotate(now.instant);
         self.make_room(now.instant);
-        if self.ordinary() >= CONNECTIONS_WANTED {
+        if self.role.is_leaf() || self.ordinary() >= CONNECTIONS_WANTED {
             self.close_idle_on_demand(now.instant);
         }
         self.compare_nodes_due();
@@ -216,9 +228,8 @@ impl Network {
         {
             let dials = self.book_dials.len();
             let lacks_choice = self.chosen() + dials < OUTBOUND_WANTED;
-            if !(lacks_choice || self.ordinary() + dials < CONNECTIONS_ENOUGH)
-                || !self.dial_known(None)
-            {
+            let lacks_peers = !self.role.is_leaf() && self.ordinary() + dials < CONNECTIONS_ENOUGH;
+            if !(lacks_choice || lacks_peers) || !self.dial_known(None) {
                 return;
             }
         }
@@ -244,6 +255,17 @@ impl Network {
             }
             return true;
         }
+        self.dial_entry(peer, places, replaces);
+        true
+    }
+
+    pub(crate) fn dial_entry(
+        &mut self,
+        peer: PeerId,
+        places: Vec<Multiaddr>,
+        replaces: Option<PeerId>,
+    ) {
+        let now = self.now();
         // Reusing the listening port fails for a minute after each closed connection.
         let opts: DialOpts = DialOpts::peer_id(peer).addresses(places).allocate_new_port().build();
         let connection = opts.connection_id();
@@ -254,7 +276,6 @@ impl Network {
             }
             Err(_) => self.book.failed(&peer, &mut self.rng, now),
         }
-        true
     }
 
     /// Periodically replaces one chosen peer with another node.

@@ -1,6 +1,7 @@
 //! Dials the configured peers, and retries with backoff when a connection fails or closes.
 //!
-//! Invariant: retries never stop, unless the peer turns out to be this node.
+//! Invariant: retries never stop, unless the peer turns out to be this node, or came from an
+//! invitation and this node is a leaf with hubs of its own.
 
 use std::time::{Duration, Instant};
 
@@ -41,12 +42,16 @@ struct Target {
     known: Option<PeerId>,
     state: State,
     failures: u32,
+    /// Whether it came from an invitation.
+    is_bootstrap: bool,
 }
 
 /// All peers to stay connected to.
 #[derive(Debug, Default)]
 pub(crate) struct Dialler {
     targets: Vec<Target>,
+    /// Whether the peers from an invitation are not needed at the moment.
+    pub(crate) is_bootstrapped: bool,
 }
 
 impl Dialler {
@@ -54,7 +59,20 @@ impl Dialler {
     pub(crate) fn add(&mut self, place: Multiaddr, expected: Option<PeerId>, now: Instant) {
         if !self.targets.iter().any(|target| target.place == place) {
             let state = State::Waiting(now);
-            self.targets.push(Target { place, expected, known: expected, state, failures: 0 });
+            self.targets.push(Target {
+                place,
+                expected,
+                known: expected,
+                state,
+                failures: 0,
+                is_bootstrap: false,
+            });
+        }
+    }
+
+    pub(crate) fn mark_bootstrap(&mut self, place: &Multiaddr) {
+        for target in &mut self.targets {
+            target.is_bootstrap |= target.place == *place;
         }
     }
 
@@ -66,7 +84,9 @@ impl Dialler {
         now: Instant,
     ) -> Option<(DialOpts, Multiaddr)> {
         for target in &mut self.targets {
-            if !matches!(target.state, State::Waiting(at) if at <= now) {
+            if !matches!(target.state, State::Waiting(at) if at <= now)
+                || (target.is_bootstrap && self.is_bootstrapped)
+            {
                 continue;
             }
             if let Some(peer) = target.known.filter(&connected) {
@@ -176,7 +196,9 @@ impl Dialler {
 
     /// Returns whether this peer is configured.
     pub(crate) fn wants(&self, peer: &PeerId) -> bool {
-        self.targets.iter().any(|target| target.known.as_ref() == Some(peer))
+        let mut needed =
+            self.targets.iter().filter(|it| !(it.is_bootstrap && self.is_bootstrapped));
+        needed.any(|target| target.known.as_ref() == Some(peer))
     }
 }
 

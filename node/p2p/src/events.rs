@@ -21,6 +21,7 @@ use crate::codec::{Malformed, SyncCodec};
 use crate::connection_manager::BookDial;
 use crate::outbox::{Lane, Outgoing};
 use crate::pending::{PendingAnnouncement, PushOutcome};
+use crate::roles::PeerRole;
 use crate::serving::Incoming;
 use crate::{Link, Network, NetworkEvent, address, codec};
 
@@ -68,6 +69,7 @@ impl Network {
             BehaviourEvent::Sync(event) => self.on_sync(event),
             BehaviourEvent::Peers(event) => self.on_peers(event),
             BehaviourEvent::Presence(event) => self.on_presence(event),
+            BehaviourEvent::Roles(event) => self.on_roles(event),
             BehaviourEvent::Files(event) => self.on_files(event),
             BehaviourEvent::Replicas(event) => self.on_replicas(event),
             BehaviourEvent::Removals(event) => self.on_removals(event),
@@ -139,11 +141,14 @@ impl Network {
             greeting: None,
             slots: self.serving.slots_for_peer(),
             software: None,
+            connection,
+            role: PeerRole::default(),
         };
         self.links.insert(peer, link);
         if self.mutes.is_muted(&peer) {
             self.swarm.behaviour_mut().gossip.set_application_score(&peer, crate::mute::SCORE);
         }
+        self.send_role(peer);
         self.send_presence_to(peer);
         self.compare_nodes(peer);
     }

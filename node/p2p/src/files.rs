@@ -11,6 +11,7 @@ use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::pieces::{PIECE_BYTES, PieceQuestion};
 use futures::{AsyncRead, AsyncWrite};
 use tokio::sync::oneshot;
+use tokio::task::spawn_blocking;
 
 use crate::Network;
 use crate::answer_slots::PeerSlots;
@@ -80,7 +81,7 @@ impl Compression {
 #[derive(Debug)]
 pub(crate) enum PieceAnswer {
     /// The piece is looked up when the response is written.
-    Deferred { question: PieceQuestion, source: PieceSource, slots: PeerSlots },
+    Deferred { from: NodeId, question: PieceQuestion, source: PieceSource, slots: PeerSlots },
     /// The data, or `None` for a missing file.
     Ready(Option<Vec<u8>>),
 }
@@ -94,8 +95,8 @@ impl Body for PieceAnswer {
     }
 
     async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
-        let (question, source, slots) = match self {
-            Self::Deferred { question, source, slots } => (question, source, slots),
+        let (from, question, source, slots) = match self {
+            Self::Deferred { from, question, source, slots } => (from, question, source, slots),
             Self::Ready(data) => {
                 let frame = OptionalFrame::new(data, false, ANSWER_BYTES_MAX)?;
                 return frame.write(io).await;
@@ -104,13 +105,22 @@ impl Body for PieceAnswer {
         // The thread holds the slot, because it keeps running if the stream times out.
         let slot = slots.for_piece().await?;
         let compression = slots.compression();
-        let (frame, is_timed, _slot) = tokio::task::spawn_blocking(move || {
-            let data = source.piece(&question);
+        let encode = move |data: Option<Vec<u8>>| {
             let compress = compression.applies_to(data.as_ref().map_or(0, Vec::len));
-            (OptionalFrame::new(data, compress, ANSWER_BYTES_MAX), !compress, slot)
+            (OptionalFrame::new(data, compress, ANSWER_BYTES_MAX), !compress)
+        };
+        let encode_relayed = encode.clone();
+        let (mut encoded, relayed, _slot) = spawn_blocking(move || {
+            let data = source.piece(&question);
+            let relayed = if data.is_none() { source.relay(from, question) } else { None };
+            (encode(data), relayed, slot)
         })
-        .await
-        .map_err(io::Error::other)?;
+        .await?;
+        if let Some(relayed) = relayed {
+            let data = relayed.await;
+            encoded = spawn_blocking(move || encode_relayed(data)).await?;
+        }
+        let (frame, is_timed) = encoded;
         let (frame, begun) = (frame?, Instant::now());
         frame.write(io).await?;
         if is_timed {

@@ -7,6 +7,7 @@
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use dela_outbound::Proxy;
 use futures::FutureExt as _;
@@ -21,15 +22,26 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt as _};
 /// The size limit for the proxy's response, which is a status line and a few headers.
 const ANSWER_BYTES_MAX: usize = 16 * 1024;
 
+/// How long a direct connection may take before the proxy is tried too. Firewalls drop packets
+/// silently.
+const DIRECT_WITHIN: Duration = Duration::from_secs(1);
+
 /// A dial-only transport that tunnels through an HTTP proxy.
 #[derive(Debug, Clone)]
 pub(crate) struct Tunnel {
     proxy: Proxy,
+    is_fallback: bool,
 }
 
 impl Tunnel {
     pub(crate) fn through(proxy: &Proxy) -> Self {
-        Self { proxy: proxy.clone() }
+        Self { proxy: proxy.clone(), is_fallback: false }
+    }
+
+    /// Uses the proxy only if a direct connection fails. Many proxies allow only port 443, while
+    /// the firewall has an opening for the peer port.
+    pub(crate) fn as_fallback(proxy: &Proxy) -> Self {
+        Self { is_fallback: true, ..Self::through(proxy) }
     }
 }
 
@@ -46,12 +58,31 @@ fn place(address: &Multiaddr) -> Option<String> {
     Some(format!("{host}:{port}"))
 }
 
+async fn connect_directly(place: String) -> io::Result<Compat<TcpStream>> {
+    let stream = TcpStream::connect(place).await?;
+    stream.set_nodelay(true)?;
+    Ok(stream.compat())
+}
+
+async fn connect_either_way(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
+    let mut direct = connect_directly(place.clone()).fuse().boxed();
+    if let Ok(Ok(stream)) = tokio::time::timeout(DIRECT_WITHIN, &mut direct).await {
+        return Ok(stream);
+    }
+    // The proxy's refusal is the error that an operator can act on.
+    tokio::select! {
+        Ok(stream) = &mut direct => Ok(stream),
+        tunnelled = connect(proxy, place) => match tunnelled {
+            Err(error) => tokio::time::timeout(3 * DIRECT_WITHIN, direct).await.unwrap_or(Err(error)),
+            stream => stream,
+        },
+    }
+}
+
 async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
     let (host, port) = place.rsplit_once(':').unwrap_or_default();
     if proxy.is_bypassed(host, port.parse().unwrap_or_default()) {
-        let stream = TcpStream::connect(&place).await?;
-        stream.set_nodelay(true)?;
-        return Ok(stream.compat());
+        return connect_directly(place).await;
     }
     let authority = proxy.authority();
     let failed = |error: &dyn core::fmt::Display| {
@@ -102,7 +133,12 @@ impl Transport for Tunnel {
         let Some(place) = place(&address) else {
             return Err(TransportError::MultiaddrNotSupported(address));
         };
-        Ok(connect(self.proxy.clone(), place).boxed())
+        let proxy = self.proxy.clone();
+        Ok(if self.is_fallback {
+            connect_either_way(proxy, place).boxed()
+        } else {
+            connect(proxy, place).boxed()
+        })
     }
 
     fn poll(

@@ -19,6 +19,13 @@ pub(crate) struct KnownNodesPublisher {
     seen: Option<(u64, BTreeSet<PeerId>)>,
 }
 
+impl KnownNodesPublisher {
+    /// Has the views rebuilt at the next tick.
+    pub(crate) fn invalidate(&mut self) {
+        self.seen = None;
+    }
+}
+
 impl Network {
     /// Returns a watch channel with the known nodes, sorted by id.
     pub fn known(&self) -> watch::Receiver<Arc<Vec<KnownNode>>> {
@@ -37,6 +44,7 @@ impl Network {
         if self.known_nodes.seen.as_ref() == Some(&seen) {
             return;
         }
+        self.publish_topology();
         let now = self.now();
         let nodes = self.book.nodes().map(|(peer, entry)| {
             entry.to_known_node(peer, self.dialler.wants(peer), seen.1.contains(peer), now)

@@ -23,6 +23,7 @@ mod buffered;
 mod codec;
 mod config;
 mod connection_manager;
+mod dial_back;
 mod dialler;
 mod events;
 mod files;
@@ -31,6 +32,7 @@ pub mod fuzz;
 mod handshakes;
 mod http_proxy;
 mod known_nodes;
+mod leaf;
 mod listeners;
 mod mute;
 mod on_demand;
@@ -41,8 +43,10 @@ mod presence;
 mod removals;
 mod replicas;
 mod rng;
+mod roles;
 mod serving;
 mod tls;
+mod topology;
 mod traffic;
 mod transport;
 pub mod ws_inbound;
@@ -50,6 +54,7 @@ mod ws_transport;
 
 use core::fmt;
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use address::Purpose;
@@ -81,10 +86,12 @@ pub use presence::Reflection;
 pub use removals::{RemovalRequest, RemovalService};
 pub use replicas::ReplicaRequest;
 use rng::Rng;
-pub use serving::FileService;
 use serving::Serving;
-use tokio::sync::mpsc;
+pub use serving::{FileService, RelayedPiece};
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
+#[doc(hidden)]
+pub use topology::{NodeView, Topology};
 pub use traffic::Bytes;
 use traffic::Traffic;
 
@@ -247,6 +254,9 @@ struct Link {
     /// proofs of membership.
     greeting: Option<u64>,
     slots: PeerSlots,
+    /// The first connection.
+    connection: ConnectionId,
+    role: roles::PeerRole,
     software: Option<String>,
 }
 
@@ -281,6 +291,10 @@ pub struct Network {
     requests: HashMap<libp2p::request_response::OutboundRequestId, u64>,
     blocked: BlockList,
     dialler: Dialler,
+    role: roles::OwnRole,
+    leaf: leaf::Leaf,
+    dial_backs: dial_back::DialBacks,
+    topology: watch::Sender<Arc<Topology>>,
     book: AddressBook,
     book_dials: HashMap<ConnectionId, BookDial>,
     dials_in_tick: usize,
@@ -414,6 +428,10 @@ impl Network {
             requests: HashMap::new(),
             blocked: BlockList::default(),
             dialler: Dialler::default(),
+            role: roles::OwnRole::open(&config, !book.is_empty()),
+            leaf: leaf::Leaf::new(&config.secret),
+            dial_backs: dial_back::DialBacks::new(kind, policy)?,
+            topology: watch::Sender::default(),
             book,
             book_dials: HashMap::new(),
             dials_in_tick: 0,
@@ -459,6 +477,9 @@ impl Network {
                 event = self.swarm.select_next_some() => self.on_swarm(event),
                 Some(request) = self.replica_requests.1.recv() => self.ask_replicas(request),
                 Some(request) = self.removal_requests.1.recv() => self.ask_removals(request),
+                Some((peer, has_reached)) = self.dial_backs.running.next() => {
+                    self.on_dialled_back(peer, has_reached);
+                }
                 _ = self.tick.tick() => self.on_tick(),
             }
         }

@@ -27,6 +27,9 @@ pub(crate) const RETRY_AFTER: Duration = Duration::from_secs(2);
 /// download from a publisher that accepts no connections.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(2 * 60);
 
+/// The same for a leaf, whose files a holder can also get through the leaf's hubs.
+const LEAF_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// When all connections are taken, the least recently used one is closed once it has been unused,
 /// or a request has waited, for this long. It is longer than the gaps in a transfer.
 pub(crate) const EVICT_AFTER: Duration = Duration::from_secs(3);
@@ -87,13 +90,27 @@ impl OnDemand {
 }
 
 impl Network {
+    /// Returns whether a dial to a peer that is not connected is in progress.
+    pub(crate) fn is_dialling(&self, peer: &PeerId) -> bool {
+        self.on_demand.has(peer)
+            || self.dialler.is_dialling(peer)
+            || self.book_dials.values().any(|dial| dial.peer == *peer)
+    }
+
+    /// Makes an ordinary connection an on-demand one, which closes when it is unused.
+    pub(crate) fn make_on_demand(&mut self, peer: PeerId) {
+        if let Some(link) = self.links.get_mut(&peer) {
+            link.on_demand = Some(link.connection);
+            self.on_demand
+                .dials
+                .insert(peer, Dial { connection: link.connection, is_established: true });
+        }
+    }
+
     /// Dials a peer for a request that has `waited` for it, unless a dial is in progress or there
     /// is no room yet. Returns false if the peer cannot be reached.
     pub(crate) fn dial_on_demand(&mut self, peer: PeerId, waited: Duration, now: Instant) -> bool {
-        if self.on_demand.has(&peer)
-            || self.dialler.is_dialling(&peer)
-            || self.book_dials.values().any(|dial| dial.peer == peer)
-        {
+        if self.is_dialling(&peer) {
             return true;
         }
         let failed_at = self.on_demand.failed_at.get(&peer);
@@ -162,8 +179,9 @@ impl Network {
 
     /// Closes the on-demand connections that neither side has used for [`IDLE_TIMEOUT`].
     pub(crate) fn close_idle_on_demand(&mut self, now: Instant) {
+        let timeout = if self.role.is_leaf() { LEAF_IDLE_TIMEOUT } else { IDLE_TIMEOUT };
         let idle: Vec<(Duration, PeerId)> =
-            self.unused_on_demand(now).filter(|(unused, _)| *unused >= IDLE_TIMEOUT).collect();
+            self.unused_on_demand(now).filter(|(unused, _)| *unused >= timeout).collect();
         for (_, peer) in idle {
             self.close_on_demand(&peer);
         }

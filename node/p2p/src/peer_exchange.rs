@@ -228,6 +228,12 @@ impl Network {
                 LearnOutcome::Nothing => {}
             }
         }
+        for (peer, link) in
+            self.links.iter().filter(|(_, link)| link.role.is_old || link.role.report.is_some())
+        {
+            // A report can arrive before the record that creates its entry.
+            self.book.note_role(peer, link.role.report.as_ref());
+        }
         self.dial_from_book();
         new
     }
@@ -236,7 +242,7 @@ impl Network {
     /// whether they have changed.
     pub(crate) fn renew_own_record(&mut self) -> bool {
         let now = self.now().wall;
-        let addresses = address::widest(self.own_addresses());
+        let addresses = address::widest(self.own_addresses().filter(|_| !self.role.is_leaf()));
         let held = self.book.own_record();
         let moved = held.is_none_or(|held| held.addresses() != addresses);
         let late = held.is_none_or(|held| {

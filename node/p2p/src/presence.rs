@@ -32,6 +32,10 @@ const CONNECTIONS: usize = 2;
 /// notification on each connection.
 const OPEN_MAX: usize = 1 + 2 * CONNECTIONS;
 
+/// How many times longer the interval is between a leaf and its hub while nothing is wrong. A copy
+/// of a node is noticed when it connects, so the later exchanges only follow the clock.
+const LEAF_INTERVAL_FACTOR: u32 = 15;
+
 /// How peers see this node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reflection {
@@ -165,7 +169,14 @@ impl Network {
         let (now, every) = (Instant::now(), self.pace.presence);
         let is_due = |peer: &&PeerId| {
             let last = self.presences.last.get(peer);
-            last.is_none_or(|last| now.duration_since(last.sent_at) >= every)
+            let has_leaf =
+                self.role.is_leaf() || self.links.get(peer).is_some_and(|it| it.role.is_leaf());
+            last.is_none_or(|LastPresence { sent_at, reflection, .. }| {
+                let is_well =
+                    !reflection.is_double && reflection.clock.is_some_and(|it| it.off() < every);
+                let factor = if has_leaf && is_well { LEAF_INTERVAL_FACTOR } else { 1 };
+                now.duration_since(*sent_at) >= every * factor
+            })
         };
         let due: Vec<PeerId> = self.links.keys().filter(is_due).copied().collect();
         for peer in due {

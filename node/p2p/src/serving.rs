@@ -17,6 +17,7 @@ use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::pieces::PieceQuestion;
 use dela_protocol::removal::wire::Message;
+use futures::future::BoxFuture;
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 use libp2p::request_response::ResponseChannel;
@@ -57,7 +58,17 @@ pub trait FileService: Debug + Send + Sync + 'static {
 
     /// Answers a node's question about replicas.
     fn answer(&self, from: NodeId, question: Question) -> Answer;
+
+    /// Returns the work of fetching from another node a piece that this one lacks, if it may.
+    #[doc(hidden)]
+    fn relay(&self, _from: NodeId, _question: PieceQuestion) -> Option<RelayedPiece> {
+        None
+    }
 }
+
+/// A piece that is being fetched for a peer.
+#[doc(hidden)]
+pub type RelayedPiece = BoxFuture<'static, Option<Vec<u8>>>;
 
 /// The origin of the pieces that this node serves.
 #[derive(Debug, Clone)]
@@ -67,6 +78,11 @@ pub(crate) enum PieceSource {
 }
 
 impl PieceSource {
+    pub(crate) fn relay(&self, from: NodeId, question: PieceQuestion) -> Option<RelayedPiece> {
+        let Self::Service(service) = self else { return None };
+        service.relay(from, question)
+    }
+
     /// Reads a piece or the piece hashes. It blocks.
     pub(crate) fn piece(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
         match self {
@@ -234,7 +250,7 @@ impl Network {
         let behaviour = self.swarm.behaviour_mut();
         match (request, self.serving.source.clone()) {
             (Incoming::Piece(question, channel), source) => {
-                let answer = PieceAnswer::Deferred { question, source, slots };
+                let answer = PieceAnswer::Deferred { from, question, source, slots };
                 behaviour.files.send_response(channel, answer).ok();
             }
             (Incoming::Replicas(question, channel), PieceSource::Service(service)) => {

@@ -40,21 +40,35 @@ pub(crate) fn swarm(
     traffic: &Traffic,
 ) -> Result<(Swarm<Behaviour>, mpsc::Sender<Call>), NetworkError> {
     let (caller, calls) = ws_inbound::channel();
-    let transport = match config.transport {
-        TransportKind::Tcp => {
-            let called = secured(InboundWsTransport::by(calls), key, traffic)?;
-            // WebSocket comes first, because plain TCP would also accept its addresses.
-            either(either(over_websocket(policy, key, traffic)?, over_tcp(key, traffic)?), called)
-        }
-        TransportKind::Memory => secured(MemoryTransport::new(), key, traffic)?,
-    };
+    let called = secured(InboundWsTransport::by(calls), key, traffic)?;
+    let transport = either(dialling(config.transport, policy, key, traffic)?, called);
     let pending_max = usize::try_from(config.limits.pending).unwrap_or(usize::MAX);
     let transport = Handshakes::bounded(transport, pending_max).boxed();
     let config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIMEOUT);
     Ok((Swarm::new(transport, behaviour, key.public().to_peer_id(), config), caller))
 }
 
-type Connections = Boxed<(PeerId, StreamMuxerBox)>;
+pub(crate) type Connections = Boxed<(PeerId, StreamMuxerBox)>;
+
+/// Builds the transports that can dial.
+pub(crate) fn dialling(
+    kind: TransportKind,
+    policy: &Policy,
+    key: &identity::Keypair,
+    traffic: &Traffic,
+) -> Result<Connections, NetworkError> {
+    if kind == TransportKind::Memory {
+        return secured(MemoryTransport::new(), key, traffic);
+    }
+    let mut tcp = over_tcp(key, traffic)?;
+    if let Some(proxy) = &policy.proxy {
+        // The tunnel takes every dial, and leaves listening to the other transport.
+        let tunnel = Tunnel::as_fallback(proxy).map(|socket, _| BufferedSocket::new(socket));
+        tcp = either(secured(tunnel, key, traffic)?, tcp);
+    }
+    // WebSocket comes first, because plain TCP would also accept its addresses.
+    Ok(either(over_websocket(policy, key, traffic)?, tcp))
+}
 
 /// Combines two transports, of which `one` is tried first.
 fn either(one: Connections, other: Connections) -> Connections {

@@ -1,0 +1,125 @@
+//! Tests whether a peer that has dialled this node can be dialled itself.
+//!
+//! The test has its own transport and key, and ends as soon as the peer has proved its identity.
+//! It therefore disturbs no connection, and also works with earlier releases.
+//!
+//! Invariants: only addresses within the peer's own scope are dialled, as for node records. The
+//! tests are limited in number and rate.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use dela_outbound::Policy;
+use dela_protocol::limits::NODES_MAX;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use libp2p::core::Endpoint;
+use libp2p::core::transport::{DialOpts, PortUse};
+use libp2p::{Multiaddr, PeerId, Transport as _, identity};
+
+use crate::traffic::Traffic;
+use crate::transport::{self, Connections};
+use crate::{Link, Network, NetworkError, TransportKind, address};
+
+/// The most tests at once. One that meets a firewall takes ten seconds.
+const RUNNING_MAX: usize = 32;
+
+/// The most addresses that one test dials.
+const PLACES_MAX: usize = 4;
+
+/// How long a result is valid.
+const VALID_FOR: Duration = Duration::from_secs(60 * 60);
+
+/// The shortest time between two tests of one peer, if it reconnects or has new addresses.
+const REPEAT_AFTER: Duration = Duration::from_secs(10);
+
+#[derive(Debug)]
+struct Test {
+    at: Instant,
+    places: Vec<Multiaddr>,
+    /// The newest result, which stays while the test is repeated.
+    has_reached: Option<bool>,
+}
+
+/// The running and recent tests.
+pub(crate) struct DialBacks {
+    transport: Connections,
+    tests: BTreeMap<PeerId, Test>,
+    pub(crate) running: FuturesUnordered<BoxFuture<'static, (PeerId, bool)>>,
+}
+
+impl DialBacks {
+    pub(crate) fn new(kind: TransportKind, policy: &Policy) -> Result<Self, NetworkError> {
+        let key = identity::Keypair::generate_ed25519();
+        let transport = transport::dialling(kind, policy, &key, &Traffic::default())?;
+        Ok(Self { transport, tests: BTreeMap::new(), running: FuturesUnordered::new() })
+    }
+
+    /// Returns whether the last test of a peer reached it.
+    pub(crate) fn has_reached(&self, peer: &PeerId) -> Option<bool> {
+        self.tests.get(peer)?.has_reached
+    }
+
+    fn start(&mut self, peer: PeerId, places: Vec<Multiaddr>) {
+        let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
+        let dials = places.iter().filter_map(|it| self.transport.dial(it.clone(), options).ok());
+        let dials: FuturesUnordered<_> = dials.collect();
+        let reached = dials.any(move |dial| core::future::ready(dial.is_ok_and(|it| it.0 == peer)));
+        self.running.push(reached.map(move |has_reached| (peer, has_reached)).boxed());
+        let has_reached = self.has_reached(&peer);
+        self.tests.insert(peer, Test { at: Instant::now(), places, has_reached });
+    }
+}
+
+impl Network {
+    /// Returns the addresses at which to test a peer, once they are known.
+    fn places_to_test(&self, peer: &PeerId, link: &Link) -> Option<Vec<Multiaddr>> {
+        let mut places = match &link.role.report {
+            Some(report) => address::read(&report.addresses),
+            // An earlier release has only its node record, which needs time to arrive.
+            None if link.role.is_old && self.discover && link.since.elapsed() >= REPEAT_AFTER => {
+                self.book.places_of(peer)
+            }
+            None => return None,
+        };
+        places.retain(|place| {
+            address::has_form(place, self.transport)
+                && address::is_specific(place)
+                && address::reach(place) >= address::reach(&link.place)
+        });
+        places.truncate(PLACES_MAX);
+        // Without `discover`, only configured peers are dialled.
+        (self.discover || places.is_empty()).then_some(places)
+    }
+
+    /// Starts the tests that are due.
+    pub(crate) fn dial_back_due(&mut self) {
+        self.dial_backs.tests.retain(|peer, test| {
+            test.at.elapsed() < 2 * VALID_FOR || self.links.contains_key(peer)
+        });
+        for (peer, link) in self.links.iter().filter(|(_, link)| !link.outbound) {
+            let Some(places) = self.places_to_test(peer, link) else { continue };
+            let DialBacks { tests, running, .. } = &self.dial_backs;
+            let is_due = tests.get(peer).map_or(tests.len() < NODES_MAX, |test| {
+                let has_changed = test.at < link.since || test.places != places;
+                test.at.elapsed() >= if has_changed { REPEAT_AFTER } else { VALID_FOR }
+            });
+            if is_due && running.len() < RUNNING_MAX {
+                self.dial_backs.start(*peer, places);
+            }
+        }
+    }
+
+    pub(crate) fn on_dialled_back(&mut self, peer: PeerId, has_reached: bool) {
+        if !self.links.contains_key(&peer) {
+            // The peer may simply have stopped.
+            return;
+        }
+        let test = self.dial_backs.tests.get_mut(&peer);
+        if test.is_some_and(|test| test.has_reached.replace(has_reached) != Some(has_reached)) {
+            self.known_nodes.invalidate();
+            self.send_role(peer);
+        }
+    }
+}

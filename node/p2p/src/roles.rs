@@ -1,0 +1,189 @@
+//! Finds out whether this node is a hub or a leaf. See [`dela_protocol::hubs`].
+//!
+//! The node is a hub if a peer has dialled it from as far away as it dials itself, so neighbours
+//! behind the same firewall prove nothing. It is a leaf if peers have tried and failed. Without
+//! evidence it keeps its role, and without a role it connects like a hub.
+//!
+//! Invariant: a leaf's node record has no addresses, so no release tries to dial it.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use dela_protocol::federation::Federation;
+use dela_protocol::hubs::RoleMessage;
+use dela_protocol::id::NodeId;
+use libp2p::PeerId;
+use libp2p::request_response::{Event, Message, OutboundFailure};
+
+use crate::address::{self, Reach};
+use crate::codec::RolesCodec;
+use crate::events::EventOf;
+use crate::serving::RequestCounts;
+use crate::{Link, Network, NetworkConfig};
+
+/// The empty file beside the address book that makes a leaf start as one. Otherwise each restart
+/// would announce it as a hub.
+const LEAF_FILE: &str = "leaf";
+
+/// The most messages from one peer in a minute. It sends one when it connects or something changes.
+const MESSAGES_MAX: u32 = 30;
+
+/// The role of this node.
+#[derive(Debug)]
+pub(crate) struct OwnRole {
+    pub(crate) is_hub: Option<bool>,
+    is_declined: bool,
+    pub(crate) council: Option<Arc<Federation>>,
+    file: Option<PathBuf>,
+    /// A hash of the kernel's boot id, which containers share.
+    boot: Option<blake3::Hash>,
+    served: RequestCounts,
+}
+
+/// The role of a connected peer.
+#[derive(Debug, Default)]
+pub(crate) struct PeerRole {
+    pub(crate) report: Option<RoleMessage>,
+    /// Whether it lacks the protocol, as release 0.2.0 does.
+    pub(crate) is_old: bool,
+    pub(crate) is_member: bool,
+}
+
+impl PeerRole {
+    pub(crate) fn is_leaf(&self) -> bool {
+        self.report.as_ref().is_some_and(|report| report.is_hub == Some(false))
+    }
+}
+
+impl OwnRole {
+    pub(crate) fn open(config: &NetworkConfig, knows_others: bool) -> Self {
+        let file = config.book.as_ref().map(|book| book.with_file_name(LEAF_FILE));
+        let was_leaf = knows_others && file.as_ref().is_some_and(|file| file.exists());
+        let boot = std::fs::read("/proc/sys/kernel/random/boot_id").ok();
+        Self {
+            is_hub: was_leaf.then_some(false),
+            is_declined: false,
+            council: None,
+            file,
+            boot: boot.map(|id| blake3::keyed_hash(config.federation.as_bytes(), &id)),
+            served: RequestCounts::default(),
+        }
+    }
+
+    pub(crate) fn is_leaf(&self) -> bool {
+        self.is_hub == Some(false)
+    }
+
+    pub(crate) fn machine(&self) -> Option<u64> {
+        self.boot?.as_bytes().first_chunk().copied().map(u64::from_be_bytes)
+    }
+}
+
+impl Network {
+    /// Makes this node a leaf even if others can dial it.
+    #[doc(hidden)]
+    pub fn decline_hub_role(&mut self) {
+        (self.role.is_declined, self.role.is_hub) = (true, Some(false));
+    }
+
+    /// Sets the council, and the peers that have proved their membership. Only those are hubs.
+    #[doc(hidden)]
+    pub fn set_members(&mut self, council: &Arc<Federation>, is_member: impl Fn(&NodeId) -> bool) {
+        self.role.council = Some(Arc::clone(council));
+        for link in self.links.values_mut() {
+            link.role.is_member = is_member(&link.node);
+        }
+    }
+
+    /// Returns the peers that have the role protocol, and so are newer than release 0.2.0.
+    #[doc(hidden)]
+    pub fn current_peers(&self) -> impl Iterator<Item = NodeId> {
+        self.links.values().filter(|link| link.role.report.is_some()).map(|link| link.node)
+    }
+
+    fn role_message(&self, peer: &PeerId) -> Option<RoleMessage> {
+        let link = self.links.get(peer).filter(|link| !link.role.is_old)?;
+        let is_shared = |place: &_| {
+            !self.role.is_declined && address::reach(place) >= address::reach(&link.place)
+        };
+        Some(RoleMessage {
+            is_hub: self.role.is_hub,
+            addresses: address::widest(self.own_addresses().filter(is_shared)),
+            has_reached: self.dial_backs.has_reached(peer).filter(|_| !link.outbound),
+            machine: self.role.machine(),
+        })
+    }
+
+    pub(crate) fn send_role(&mut self, peer: PeerId) {
+        if let Some(message) = self.role_message(&peer) {
+            self.swarm.behaviour_mut().roles.send_request(&peer, message);
+        }
+    }
+
+    pub(crate) fn send_role_to_all(&mut self) {
+        for peer in self.links.keys().copied().collect::<Vec<_>>() {
+            self.send_role(peer);
+        }
+    }
+
+    pub(crate) fn on_roles(&mut self, event: EventOf<RolesCodec>) {
+        let (peer, report) = match event {
+            Event::Message { peer, message: Message::Request { request, channel, .. }, .. } => {
+                if self.role.served.add(peer, self.now().instant) > MESSAGES_MAX {
+                    return;
+                }
+                if let Some(own) = self.role_message(&peer) {
+                    // This fails if the peer has already disconnected.
+                    self.swarm.behaviour_mut().roles.send_response(channel, own).ok();
+                }
+                (peer, Some(request))
+            }
+            Event::Message { peer, message: Message::Response { response, .. }, .. } => {
+                // Every change comes in a request, which may have overtaken this response.
+                let held = self.links.get(&peer).and_then(|link| link.role.report.clone());
+                (peer, held.or(Some(response)))
+            }
+            Event::OutboundFailure {
+                peer, error: OutboundFailure::UnsupportedProtocols, ..
+            } => (peer, None),
+            _ => return,
+        };
+        let Some(link) = self.links.get_mut(&peer) else { return };
+        self.book.note_role(&peer, report.as_ref());
+        (link.role.is_old, link.role.report) = (report.is_none(), report);
+        self.known_nodes.invalidate();
+    }
+
+    /// Returns how far away a peer is. One that uses this machine's own public address is local.
+    fn distance(&self, link: &Link) -> Reach {
+        let is_local =
+            self.swarm.listeners().any(|own| own.iter().next() == link.place.iter().next());
+        if is_local { Reach::Machine } else { address::reach(&link.place) }
+    }
+
+    /// Updates this node's role from its connections.
+    pub(crate) fn observe_role(&mut self) {
+        let outbound = self.links.values().filter(|link| link.outbound);
+        let horizon = outbound.map(|link| self.distance(link)).max().unwrap_or(Reach::Machine);
+        let far = self.links.values().filter(|link| self.distance(link) >= horizon);
+        let evidence = far.filter_map(|link| match &link.role.report {
+            _ if !link.outbound => Some(true),
+            Some(report) => report.has_reached,
+            None => None,
+        });
+        // Without a council, as in a program that uses only this crate, a leaf would find no hubs.
+        let is_observed = self.role.council.is_some() && !self.role.is_declined;
+        let Some(is_hub) = evidence.max().filter(|_| is_observed) else { return };
+        if self.role.is_hub.replace(is_hub) == Some(is_hub) {
+            return;
+        }
+        tracing::info!(role = if is_hub { "hub" } else { "leaf" }, "this node's role has changed");
+        if let Some(file) = &self.role.file {
+            // Without the file, the next start observes the role again.
+            if is_hub { std::fs::remove_file(file) } else { std::fs::write(file, "") }.ok();
+        }
+        self.dialler.is_bootstrapped = false;
+        self.known_nodes.invalidate();
+        self.send_role_to_all();
+    }
+}

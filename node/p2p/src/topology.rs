@@ -1,0 +1,125 @@
+//! This node's view of which nodes are hubs, and on which hosts they run.
+//!
+//! Invariant: this node's own observation of a peer overrides the addresses that the peer claims.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use dela_protocol::id::{AgencyId, NodeId};
+use libp2p::multiaddr::Protocol;
+use libp2p::{Multiaddr, PeerId};
+use tokio::sync::watch;
+
+use crate::address_book::BookEntry;
+use crate::{Network, address};
+
+/// The roles of all known nodes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Topology {
+    /// Whether this node is a hub, if it knows.
+    pub is_hub: Option<bool>,
+    /// The nodes, including this one.
+    pub nodes: BTreeMap<NodeId, NodeView>,
+    /// Whether this node learns of all others that it could dial.
+    is_complete: bool,
+}
+
+/// One node's place in the network.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct NodeView {
+    /// The agency that it claims.
+    pub agency: Option<AgencyId>,
+    /// An identifier of its host, or `None` for a leaf.
+    pub host: Option<String>,
+    /// Its best address with its peer id, unless it is a leaf.
+    pub address: Option<String>,
+    /// Whether this node has ever dialled it successfully.
+    pub is_proven: bool,
+    /// Whether the last attempt to dial it failed.
+    pub is_down: bool,
+    /// Whether it lacked the role protocol when it last connected, as release 0.2.0 does.
+    pub is_old: bool,
+}
+
+impl Topology {
+    /// Returns an identifier of a node's host, or `None` if others cannot dial the node.
+    pub fn host_of(&self, node: &NodeId) -> Option<String> {
+        let unknown = || (!self.is_complete).then(|| node.to_string());
+        self.nodes.get(node).map_or_else(unknown, |view| view.host.clone())
+    }
+}
+
+/// Returns the view of a node with these addresses. Nodes share a host if they share an IP address,
+/// or if they have host names and report the same machine.
+fn located(peer: PeerId, places: &[Multiaddr], machine: Option<u64>) -> NodeView {
+    // A WebSocket address passes more proxies.
+    let best = places.iter().max_by_key(|it| {
+        (address::reach(it), address::is_web(it), core::cmp::Reverse(it.to_vec()))
+    });
+    let host = best.and_then(|place| place.iter().next()).map(|host| match (host, machine) {
+        (Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_), Some(id)) => format!("{id:x}"),
+        (host, _) => host.to_string(),
+    });
+    let address = best.map(|place| format!("{place}/p2p/{peer}"));
+    NodeView { host, address, ..NodeView::default() }
+}
+
+impl Network {
+    /// Returns a watch channel with the roles of all known nodes.
+    #[doc(hidden)]
+    pub fn topology(&self) -> watch::Receiver<Arc<Topology>> {
+        self.topology.subscribe()
+    }
+
+    fn view_of(&self, peer: &PeerId, entry: &BookEntry) -> NodeView {
+        let link = self.links.get(peer);
+        let is_dialled = link.is_some_and(|link| link.outbound);
+        let has_reached = is_dialled.then_some(true).or(self.dial_backs.has_reached(peer));
+        let mut view = NodeView::default();
+        if has_reached != Some(false) && !link.is_some_and(|link| link.role.is_leaf()) {
+            let mut places = entry.addresses();
+            let report = link.and_then(|link| link.role.report.as_ref());
+            places.extend(report.iter().flat_map(|report| address::read(&report.addresses)));
+            places.retain(|it| {
+                address::has_form(it, self.transport) && address::split(it.clone()).1.is_none()
+            });
+            view = located(*peer, &places, entry.machine);
+            if view.host.is_none() && link.is_some() && !self.discover {
+                view.host = Some(peer.to_string());
+            }
+        }
+        NodeView {
+            agency: entry.agency(),
+            is_proven: has_reached.unwrap_or(entry.was_reached()),
+            is_down: link.is_none() && entry.is_failing(),
+            is_old: link.map_or(entry.is_old, |link| link.role.is_old),
+            ..view
+        }
+    }
+
+    pub(crate) fn publish_topology(&self) {
+        let unknown = BookEntry::default();
+        let mut entries: BTreeMap<_, _> = self.links.keys().map(|peer| (peer, &unknown)).collect();
+        entries.extend(self.book.nodes());
+        let view = |(peer, entry)| Some((address::node_of(peer)?, self.view_of(peer, entry)));
+        let mut nodes: BTreeMap<NodeId, NodeView> = entries.into_iter().filter_map(view).collect();
+        let places = self.book.own_record().map(|own| address::read(own.addresses()));
+        let mut own =
+            located(*self.swarm.local_peer_id(), &places.unwrap_or_default(), self.role.machine());
+        own.host = own.host.or(Some(self.own.to_string())).filter(|_| !self.role.is_leaf());
+        nodes.insert(self.own, NodeView { agency: self.agency, ..own });
+        // A federation on one loopback address is a trial, whose nodes stand for separate hosts.
+        let hubs = || nodes.values().filter_map(|it| it.address.as_deref().zip(it.host.as_ref()));
+        let first = hubs().next().map(|(_, host)| host);
+        if hubs().all(|(place, host)| address::stays_on_this_machine(place) && Some(host) == first)
+        {
+            for (node, view) in &mut nodes {
+                view.host = view.host.as_ref().map(|_| node.to_string());
+            }
+        }
+        let topology = Topology { is_hub: self.role.is_hub, nodes, is_complete: self.discover };
+        if **self.topology.borrow() != topology {
+            self.topology.send_replace(Arc::new(topology));
+        }
+    }
+}
