@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 
-use dela_core::config::{Config, ConfigError, FullConfig, LogFormat};
+use dela_core::config::{Config, ConfigError, FullConfig, HubSettings, LogFormat};
 use dela_core::control::command::Command;
 use dela_core::control::status::DriverStatus;
 use dela_core::driver::startup_publish::StartupPublication;
@@ -14,6 +14,7 @@ use dela_core::driver::{Driver, DriverParts, ExitReason};
 use dela_core::federation::council;
 use dela_core::federation::council::{Council, SwitchSettings};
 use dela_core::federation::own_details::OwnDetails;
+use dela_core::fetch::Outbound;
 use dela_core::identity::audit_log::AuditLog;
 use dela_core::identity::key_file::Passphrase;
 use dela_core::identity::tokens::Tokens;
@@ -34,6 +35,7 @@ use dela_os::clock::now;
 use dela_os::disk::Disk;
 use dela_os::subprocess::Program;
 use dela_os::{atomic_file, data_folder};
+use dela_p2p::ws_inbound::Call;
 use dela_p2p::{Network, NetworkConfig, Places, TransportKind};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, FederationId};
@@ -121,7 +123,7 @@ impl Node {
     ) -> Result<Self, StartError> {
         let (outbound, room) = (config.outbound()?, (config.replicas()?, config.search));
         let (site, oidc) = (config.site()?, config.oidc()?);
-        let (combined, config) = (config.combined, config.base);
+        let (combined, hub, config) = (config.combined, config.hub, config.base);
         // Bind first: this fails most often, and a failed start should not create an agency.
         let (listener, address) = before.map_or_else(|| listen(config.http), Handover::resume)?;
         let starting = begin(&config)?;
@@ -135,7 +137,7 @@ impl Node {
         let (agency, StartupIdentity { identity, home, .. }) =
             (starting.identity.agency.id(), starting);
         opening.publish(&mut replica, &reader, now())?;
-        let (mut network, caller) = Network::start_with_policy(settings, outbound.peers())?;
+        let (mut network, caller) = start_network(settings, &config, hub, &outbound)?;
         replica.introduce_as(network.node_id());
         let keys = apply_for_membership(&mut replica, council_keys(&config, &identity), &reader)?;
         let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
@@ -415,6 +417,7 @@ impl ReadSide {
             links: links.clone(),
             started_at: now(),
         });
+        index.follow_topology(network.topology());
         Ok(Self { index, indexer, history, links })
     }
 }
@@ -438,6 +441,22 @@ fn open_store(
         );
     }
     Ok(opened.store)
+}
+
+fn start_network(
+    settings: NetworkConfig,
+    config: &Config,
+    hub: HubSettings,
+    outbound: &Outbound,
+) -> Result<(Network, mpsc::Sender<Call>), StartError> {
+    let mut invited = settings.peers.clone();
+    invited.retain(|peer| !config.peers.contains(peer));
+    let (mut network, caller) = Network::start_with_policy(settings, outbound.peers())?;
+    network.use_for_bootstrap(&invited);
+    if hub.decline {
+        network.decline_hub_role();
+    }
+    Ok((network, caller))
 }
 
 fn network_config(

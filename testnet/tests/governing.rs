@@ -35,7 +35,11 @@ const SEVENTH: usize = 6;
 
 /// Runs `dela` against one node as its operator. Returns whether it succeeded, its stdout and its
 /// stderr.
-fn run_dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> (bool, String, String) {
+pub(crate) fn run_dela(
+    cluster: &Cluster,
+    index: usize,
+    arguments: &[&str],
+) -> (bool, String, String) {
     let member = &cluster.members[index];
     // Detach from the test runner's terminal, where `dela` would prompt for confirmation.
     let detach: &[&str] = if cfg!(target_os = "linux") { &["setsid", "-w"] } else { &[] };

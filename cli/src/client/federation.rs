@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use dela_protocol::api::{
-    ActList, CardText, CouncilReport, DomainCheck, DomainProof, HiddenEntry, HiddenList,
-    InvitationText, Join, KeyChange, Moving, NewFederation, NewHidden, NewKey, NewMotion,
-    NewResignation, NewVote, NodePolicy, Resignation, Voted, WhoseDomain,
+    ActList, Admissions, CardText, CouncilReport, DomainCheck, DomainProof, ExpectedMembers,
+    HiddenEntry, HiddenList, InvitationText, Join, KeyChange, Moving, NewAdmissions, NewFederation,
+    NewHidden, NewKey, NewMotion, NewResignation, NewVote, NodePolicy, Resignation, Voted,
+    WhoseDomain,
 };
 use serde_json::value::{RawValue, to_raw_value};
 use ureq::http::Method;
@@ -111,6 +112,31 @@ impl Client {
     /// `POST /api/v1/federation/votes`: votes on a motion, or signs the first charter.
     pub fn vote(&self, new: &NewVote) -> ApiResult<Voted> {
         self.call_with(Method::POST, &["federation", "votes"], &[], new)
+    }
+
+    /// `DELETE /api/v1/federation/motions/{id}`: withdraws an open motion of the node's seat.
+    pub fn withdraw_motion(&self, motion: &str) -> ApiResult<Voted> {
+        self.call(Method::DELETE, &["federation", "motions", motion], &[])
+    }
+
+    /// `POST /api/v1/federation/admissions`: proposes or votes for many applicants.
+    pub fn admit(&self, new: &NewAdmissions, dry_run: bool) -> ApiResult<Admissions> {
+        self.call_with(
+            Method::POST,
+            &["federation", "admissions"],
+            flag("dry_run", dry_run).as_slice(),
+            new,
+        )
+    }
+
+    /// `GET /api/v1/federation/expected`: returns the seat's list of expected members.
+    pub fn expected_members(&self) -> ApiResult<ExpectedMembers> {
+        self.call(Method::GET, &["federation", "expected"], &[])
+    }
+
+    /// `PUT /api/v1/federation/expected`: replaces that list.
+    pub fn set_expected_members(&self, list: &ExpectedMembers) -> ApiResult<ExpectedMembers> {
+        self.call_with(Method::PUT, &["federation", "expected"], &[], list)
     }
 
     /// `POST /api/v1/federation/resignation?dry_run`: previews the effect of resigning.

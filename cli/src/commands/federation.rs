@@ -1,22 +1,24 @@
 //! `dela federation`: membership, council motions and votes, and key rotation.
 
+mod admit;
 pub(super) mod confirm;
 mod domain;
+mod expect;
 mod membership;
 mod policy;
 pub(super) mod show;
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use clap::{Args, Subcommand, ValueEnum};
 use confirm::ConfirmArgs;
-use dela_protocol::api::{NewKey, NewMotion, NewResignation, NewVote, Voted};
+use dela_protocol::api::{CouncilReport, NewKey, NewMotion, NewResignation, NewVote, Voted};
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::id::AgencyId;
 
 use crate::args::{Global, TokenArgs};
-use crate::client::Client;
+use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::lookup;
 use crate::output::{Output, clean};
@@ -48,7 +50,9 @@ enum FederationSubcommand {
     Unblock(policy::UnblockArgs),
     Allow(policy::AllowArgs),
     Vote(VoteArgs),
-    Admit(AdmitArgs),
+    Withdraw(WithdrawArgs),
+    Admit(admit::AdmitArgs),
+    Expect(expect::ExpectArgs),
     Refuse(RefuseArgs),
     Suspend(SuspendArgs),
     Revoke(RevokeArgs),
@@ -68,7 +72,7 @@ struct MotionsArgs {
     /// Show this motion in detail: its id or an id prefix
     #[arg(value_name = "MOTION", conflicts_with = "all")]
     motion: Option<String>,
-    /// Also list motions that have passed or were refused
+    /// Also list motions that have closed
     #[arg(long)]
     all: bool,
 }
@@ -114,20 +118,14 @@ struct VoteArgs {
     token: TokenArgs,
 }
 
-/// Propose admitting an agency as a member
-///
-/// The agency can be an applicant, a former member, or one whose card you pass with --card. Verify
-/// its identity first.
+/// Withdraw an open motion that your agency proposed
 #[derive(Debug, Args)]
-struct AdmitArgs {
-    /// The agency: its name, id or id prefix
-    #[arg(value_name = "AGENCY", required_unless_present = "card", conflicts_with = "card")]
-    agency: Option<String>,
-    /// Read the agency's card from this file (see `dela federation card`)
-    #[arg(long, value_name = "FILE")]
-    card: Option<PathBuf>,
+struct WithdrawArgs {
+    /// The motion's id or an id prefix
+    #[arg(value_name = "MOTION")]
+    motion: String,
     #[command(flatten)]
-    why: MotionOptions,
+    token: TokenArgs,
 }
 
 /// Propose refusing an agency's application
@@ -289,14 +287,11 @@ impl FederationArgs {
         let council = || global.client().council();
         let (motion, why) = match subcommand {
             FederationSubcommand::Show(_) => return output.json_or(&council()?, show::overview),
-            FederationSubcommand::Motions(args) => {
-                return output.json_or(&council()?, |report, output| match &args.motion {
-                    Some(text) => show::details(report, text, output),
-                    None => show::motions(report, args.all, output),
-                });
-            }
+            FederationSubcommand::Motions(args) => return motions(&args, &council()?, output),
             FederationSubcommand::Audit(AuditArgs { signed: false }) => {
-                return output.json_or(&council()?, show::audit);
+                let answer = council()?;
+                return output
+                    .json_or(&answer, |it, out| show::audit(it, &answer.extension(), out));
             }
             FederationSubcommand::Audit(AuditArgs { signed: true }) => {
                 return Ok(output.json(&global.client().acts()?.json)?);
@@ -315,12 +310,14 @@ impl FederationArgs {
             FederationSubcommand::Rotate(args) => return rotate(&args, global, output),
             FederationSubcommand::Resign(args) => return resign(&args, global, output),
             FederationSubcommand::Vote(args) => return vote(args, global, output),
-            FederationSubcommand::Admit(AdmitArgs { agency, card, why }) => {
-                let card = card.as_deref().map(read).transpose()?;
-                let agency =
-                    agency.map(|text| resolve_agency(&global.client(), &text)).transpose()?;
-                (NewMotion::Admit { agency, card, reason: why.reason.clone() }, why)
+            FederationSubcommand::Withdraw(WithdrawArgs { motion, token }) => {
+                return show_voted(
+                    &global.writing_client(&token, output).withdraw_motion(&motion)?,
+                    output,
+                );
             }
+            FederationSubcommand::Admit(args) => return args.run(global, output),
+            FederationSubcommand::Expect(args) => return args.run(global, output),
             FederationSubcommand::Refuse(RefuseArgs { agency, why }) => {
                 let agency = resolve_agency(&global.client(), &agency)?;
                 (NewMotion::Refuse { agency, reason: why.reason.clone() }, why)
@@ -349,9 +346,20 @@ impl FederationArgs {
             }
             FederationSubcommand::Amend(args) => args.motion(&global.client())?,
         };
-        let client = global.writing_client(&why.token, output);
-        why.confirm.before_motion(&client, &motion, output)?;
-        output.json_or(&client.move_motion(&motion)?, show_voted)
+        why.propose(&motion, global, output)
+    }
+}
+
+impl MotionOptions {
+    fn propose(
+        &self,
+        motion: &NewMotion,
+        global: &Global,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let client = global.writing_client(&self.token, output);
+        self.confirm.before_motion(&client, motion, output)?;
+        show_voted(&client.move_motion(motion)?, output)
     }
 }
 
@@ -431,11 +439,24 @@ fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Erro
         let some = "signed: the federation will be founded once all founders have signed";
         return Ok(output.done(if voted.value.is_founded { all } else { some })?);
     }
-    output.json_or(&voted, show_voted)
+    show_voted(&voted, output)
 }
 
-fn show_voted(voted: &Voted, output: &mut Output) -> Result<(), Error> {
-    voted.motion.as_ref().map_or(Ok(()), |motion| show::motion(motion, output))
+fn show_voted(answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
+    output.json_or(answer, |voted, output| {
+        voted.motion.iter().try_for_each(|it| show::motion(it, &answer.extension(), output))
+    })
+}
+
+fn motions(
+    args: &MotionsArgs,
+    answer: &Answer<CouncilReport>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    output.json_or(answer, |report, output| match &args.motion {
+        Some(text) => show::details(report, text, &answer.extension(), output),
+        None => show::motions(report, args.all, &answer.extension(), output),
+    })
 }
 
 fn read(path: &Path) -> Result<String, Error> {
@@ -444,7 +465,11 @@ fn read(path: &Path) -> Result<String, Error> {
 
 /// Resolves an id, an id prefix, a name or part of a name to the id of one member or applicant.
 fn resolve_agency(client: &Client, text: &str) -> Result<String, Error> {
-    match matching_agencies(client, text)?.as_slice() {
+    resolve_among(known_agencies(client)?, text)
+}
+
+fn resolve_among(known: Vec<(AgencyId, String)>, text: &str) -> Result<String, Error> {
+    match lookup::named(text, known).as_slice() {
         [(id, _)] => Ok(id.to_string()),
         [] => Err(Error::refused(format!("no member or applicant matches \"{text}\""))
             .hint("`dela federation` lists them with their ids")),
@@ -454,11 +479,15 @@ fn resolve_agency(client: &Client, text: &str) -> Result<String, Error> {
 
 /// Returns the members and applicants that match an id, an id prefix, a name or part of a name.
 fn matching_agencies(client: &Client, text: &str) -> Result<Vec<(AgencyId, String)>, Error> {
+    Ok(lookup::named(text, known_agencies(client)?))
+}
+
+fn known_agencies(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {
     let report = client.council()?.value;
     let members = report.members.into_iter().map(|member| (member.agency, member.name));
     let applying = report.applications.into_iter().map(|one| (one.agency, one.name));
     let mut all: Vec<(AgencyId, String)> = members.chain(applying).collect();
     all.sort();
     all.dedup_by_key(|(agency, _)| *agency);
-    Ok(lookup::named(text, all))
+    Ok(all)
 }

@@ -3,11 +3,11 @@
 use std::io;
 
 use clap::Args;
-use dela_protocol::api::{CutOff, NodeList, PeerList, Strike};
+use dela_protocol::api::{CutOff, NetworkRoles, NodeList, PeerList, Strike};
 
 use crate::args::Global;
 use crate::error::Error;
-use crate::output::{Cut, Left, Output, Right, Table, bytes, moment, number};
+use crate::output::{Cut, Left, Output, Right, Table, bytes, clean, moment, number};
 
 const CONNECT_HINT: &str =
     "start `delad` with `--peer ADDRESS`; `dela status` on the other node shows its address";
@@ -25,11 +25,35 @@ impl PeersArgs {
         if self.all {
             return output.json_or(&global.client().nodes()?, show_known);
         }
-        output.json_or(&global.client().peers()?, show_connected)
+        let answer = global.client().peers()?;
+        output.json_or(&answer, |list, output| show_connected(list, &answer.extension(), output))
     }
 }
 
-fn show_connected(list: &PeerList, output: &mut Output) -> Result<(), Error> {
+fn show_roles(roles: &NetworkRoles, output: &mut Output) {
+    if let Some(role) = &roles.role {
+        output.say(&format!("this node is a {}", clean(role)));
+    }
+    if roles.leaves > 0 {
+        let hubs = roles
+            .hubs
+            .iter()
+            .map(|hub| format!("{}{}", clean(&hub.name), if hub.is_down { " (down)" } else { "" }));
+        output.say(&format!(
+            "leaves: {}; hubs: {}",
+            roles.leaves,
+            hubs.collect::<Vec<_>>().join(", ")
+        ));
+    }
+    if roles.lacks_hubs() {
+        let (has, wanted) = (roles.hub_hosts, roles.hub_hosts_wanted);
+        output.warning(&format!(
+            "the federation has too few hubs: {has} of the {wanted} hosts needed"
+        ));
+    }
+}
+
+fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) -> Result<(), Error> {
     let PeerList { peers, cut_off } = list;
     if peers.is_empty() {
         output.say("no peer is connected");
@@ -49,6 +73,7 @@ fn show_connected(list: &PeerList, output: &mut Output) -> Result<(), Error> {
         Right("THROTTLED"),
         Right("STRIKES"),
         Cut("SOFTWARE"),
+        Left("ROLE"),
     ]);
     for peer in peers {
         let same = match peer.same_root {
@@ -69,9 +94,11 @@ fn show_connected(list: &PeerList, output: &mut Output) -> Result<(), Error> {
             number(peer.throttled.map_or(0, |throttled| throttled.count)),
             number(u64::from(peer.strikes)),
             peer.software.clone().unwrap_or_default(),
+            roles.peer_roles.get(&peer.node.to_string()).cloned().unwrap_or_default(),
         ]);
     }
     output.table(&table)?;
+    show_roles(roles, output);
     for peer in peers {
         let node = peer.node.short();
         if let Some(since) = peer.throttled.and_then(|throttled| throttled.since) {

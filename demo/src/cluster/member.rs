@@ -44,6 +44,7 @@ pub struct Member {
     /// The base URL of its HTTP server.
     pub http: String,
     /// The multiaddress at which it listens for peers.
+    /// If it is empty, the node accepts no connections.
     pub p2p: String,
     /// A client with the node's write token.
     pub client: Client,
@@ -145,13 +146,13 @@ impl Member {
         let tables: Vec<String> =
             tables.map(|(name, lines)| format!("\n[{name}]\n{}\n", lines.join("\n"))).collect();
         format!(
-            "# Written by dela-testnet.\n{}{}agency = \"{}\"\nhttp = \"{}\"\nlisten = [\"{}\"]\n\
+            "# Written by dela-testnet.\n{}{}agency = \"{}\"\nhttp = \"{}\"\nlisten = [{}]\n\
              peers = [{}]\ndiscover = {}\n{}",
             federation.unwrap_or_default(),
             proxy.unwrap_or_default(),
             self.sample.name,
             self.http_at,
-            self.p2p,
+            if self.p2p.is_empty() { String::new() } else { format!("\"{}\"", self.p2p) },
             peers.join(", "),
             self.discover,
             tables.concat()

@@ -106,8 +106,8 @@ pub struct Config {
 }
 
 /// The keys of the tables that [`Config`] does not have.
-const LATER_TABLES: [&str; 7] =
-    ["outbound", "replicas", "search", "combined", "map", "oidc", "accessibility"];
+const LATER_TABLES: [&str; 8] =
+    ["outbound", "replicas", "search", "combined", "map", "oidc", "accessibility", "hub"];
 
 /// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -130,6 +130,17 @@ pub struct FullConfig {
     pub oidc: OidcSettings,
     /// The supervising authority that the accessibility statement names.
     pub accessibility: AccessibilitySettings,
+    /// The node's role in the network.
+    pub hub: HubSettings,
+}
+
+/// The `[hub]` settings.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct HubSettings {
+    /// Whether the node stays a leaf even if others can dial it.
+    pub decline: bool,
 }
 
 impl From<Config> for FullConfig {
@@ -148,6 +159,7 @@ impl FullConfig {
             outbound: table(&sources, "outbound")?,
             replicas: table(&sources, "replicas")?,
             search: table(&sources, "search")?,
+            hub: table(&sources, "hub")?,
             combined: table(&sources, "combined")?,
             map: table(&sources, "map")?,
             oidc: table(&sources, "oidc")?,

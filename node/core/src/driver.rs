@@ -39,6 +39,7 @@ use crate::ops::alerts;
 use crate::ops::alerts::{Alerts, Findings};
 use crate::telemetry::Counts;
 
+mod applications;
 mod erasure;
 pub mod startup_publish;
 
@@ -130,6 +131,7 @@ pub struct Driver {
     /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
     policy: Arc<Policy>,
+    applications: Arc<Vec<(Card, Timestamp)>>,
     /// Whether [`DriverStatus`] has changed since the last snapshot.
     is_status_stale: bool,
     /// The last time given to the replica, and the instant at which it was taken.
@@ -155,6 +157,7 @@ impl Driver {
             search,
             stop,
             peers: BTreeMap::new(),
+            applications: Arc::default(),
             verified: mpsc::channel(CHECKS_MAX),
             opening,
             introductions: watch::channel(None).1,
@@ -182,7 +185,9 @@ impl Driver {
     /// examines the store.
     pub async fn run(mut self) -> Result<ExitReason, StoreError> {
         self.disk.keep_reserve();
+        self.load_applications();
         let ended = self.run_loop().await;
+        self.update_applications();
         self.network.shutdown().await;
         let mut store = self.replica.into_store();
         let flushed = dela_protocol::store::Store::flush(&mut store);
@@ -541,7 +546,10 @@ impl Driver {
     fn note(&mut self, event: Event) {
         self.is_status_stale = true;
         match event {
-            Event::Changed { agency, records, from: _ } => {
+            Event::Changed { agency, records, from } => {
+                if let Some((peer, age)) = from.zip(self.replica.head_age(&agency, self.clock.0)) {
+                    self.network.note_delivery(peer, age);
+                }
                 tracing::debug!(agency.id = %agency.short(), records, "catalogue changed");
                 self.search.notify();
             }
@@ -684,10 +692,6 @@ impl Driver {
         throttled.collect()
     }
 
-    fn applications(&self) -> Vec<(Card, Timestamp)> {
-        self.replica.applications().map(|(card, since)| (card.clone(), since)).collect()
-    }
-
     /// Updates the alerts, and sends a new status snapshot.
     fn send_status(&mut self) -> Result<(), StoreError> {
         self.is_status_stale = false;
@@ -697,6 +701,9 @@ impl Driver {
         if self.council.digest() != self.replica.federation().digest() {
             self.council = Arc::new(self.replica.federation().clone());
         }
+        self.update_applications();
+        self.network.current_peers().for_each(|peer| self.replica.offer_later_acts(peer));
+        self.network.set_members(&self.council, |peer| self.replica.is_member(peer));
         let reflection = self.network.reflection();
         let (room, turned_away) = (self.disk.room(), self.replica.turned_away());
         self.troubles.update(&Findings { reflection, room, turned_away }, self.clock.0);
@@ -720,7 +727,7 @@ impl Driver {
             arrival: self.opening.arrival(),
             is_member: self.replica.belongs(),
             council: Arc::clone(&self.council),
-            applications: Arc::new(self.applications()),
+            applications: Arc::clone(&self.applications),
             policy: Arc::clone(&self.policy),
             catalogues: self.replica.catalogues().count() as u64,
             last_change,

@@ -9,7 +9,7 @@
 //! - This module uses no types from the HTTP server, the storage engine or the search engine.
 
 use core::time::Duration;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use dela_catalogue::calendar::Day;
 use dela_protocol::CodecError;
@@ -53,6 +53,7 @@ mod notes;
 mod quality;
 mod relations;
 mod released;
+mod roles;
 mod search_source;
 pub mod specifications;
 mod start_page;
@@ -112,6 +113,7 @@ pub struct Index {
 /// The state that an [`Index`] derives from its parts, and keeps between queries.
 #[derive(Debug, Default)]
 struct Caches {
+    topology: OnceLock<watch::Receiver<Arc<dela_p2p::Topology>>>,
     progress: Mutex<IndexingProgress>,
     latest_changes: Mutex<feed::LatestChanges>,
     news: VersionedCache<State, Day, Arc<News>>,

@@ -46,6 +46,7 @@ pub mod exchange;
 mod ledger;
 mod listings;
 mod offer;
+mod relay;
 mod rules;
 mod runner;
 mod scrub;
@@ -143,6 +144,7 @@ struct Shared {
     state: Mutex<State>,
     followers: Followers,
     ledger: Mutex<Ledger>,
+    relay: relay::Relay,
     budgets: AuditBudgets,
     /// Held while the rules change.
     rules_lock: Mutex<()>,
@@ -268,6 +270,7 @@ impl Replicas {
             }),
             followers: Followers::new(),
             ledger: Mutex::new(ledger),
+            relay: relay::Relay::new(),
             budgets: AuditBudgets::default(),
             rules_lock: Mutex::default(),
             visitor_refresh: Arc::default(),

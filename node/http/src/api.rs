@@ -1,6 +1,7 @@
 //! The native HTTP API, with one module for each resource. Each handler carries its own OpenAPI
 //! description.
 
+pub(crate) mod admissions;
 pub(crate) mod agencies;
 pub(crate) mod check;
 pub(crate) mod combined;

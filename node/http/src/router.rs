@@ -17,10 +17,10 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::api::{
-    agencies, check, council, dataset_table, datasets, editions, events, federation, files, health,
-    hidden, imports, inventory, links, nodes, notes, openapi, operations, own_records, peers,
-    publish, quality, rdf, removals, replicas, rows, schemas, sources, statistics, status, tokens,
-    trash, uploads, usage,
+    admissions, agencies, check, council, dataset_table, datasets, editions, events, federation,
+    files, health, hidden, imports, inventory, links, nodes, notes, openapi, operations,
+    own_records, peers, publish, quality, rdf, removals, replicas, rows, schemas, sources,
+    statistics, status, tokens, trash, uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -93,6 +93,9 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(council::card))
         .routes(routes!(council::motion))
         .routes(routes!(council::vote))
+        .routes(routes!(council::withdraw))
+        .routes(routes!(admissions::admit))
+        .routes(routes!(admissions::expected, admissions::set_expected))
         .routes(routes!(council::resignation))
         .routes(routes!(council::key))
         .routes(routes!(council::invitation))

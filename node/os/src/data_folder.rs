@@ -73,3 +73,7 @@ pub const AGENCY_DETAILS: &str = "agency-details";
 pub const AGENCY_LOGO: &str = "agency-logo";
 /// Whether the web UI still shows the first steps.
 pub const FIRST_STEPS: &str = "first-steps";
+/// The applications for membership that the node has received.
+pub const APPLICATIONS: &str = "applications";
+/// The agencies that the council seat votes for automatically.
+pub const EXPECTED_MEMBERS: &str = "expected-members";

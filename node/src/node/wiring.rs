@@ -90,6 +90,7 @@ impl Wiring<'_> {
         let app = app.with_inbox(inbox).with_data_folder(DataFolder::new(&config.data));
         let app = app.with_own_details(details.clone());
         tasks.spawn("federation renaming", details.clone().replace_placeholder(now()));
+        app.council().iter().for_each(|council| council.start_in(tasks));
         app.combiner().start_in(tasks);
         self.start_notifications(app.clone())?;
         Ok(app)

@@ -177,8 +177,16 @@ fn deliver_act(node: &Node, act: &Act) {
 
 #[tokio::test]
 async fn a_doubtful_vote_needs_confirmation() {
-    let (node, id, other) = governed_by_two();
-    let first = node.index.live().borrow().council.charter().unwrap().clone();
+    // An amendment ends decisions only under a charter that an earlier release wrote.
+    let (node, _, other) = governed_by_two();
+    let terms = node.index.live().borrow().council.charter().unwrap().statement().clone();
+    let first = Charter::write(&CharterStatement { review_by: NOW, ..terms }).unwrap();
+    let (id, founding) = (first.federation(), MotionId::founding(&first.id()));
+    node.govern(Federation::chartered(id));
+    deliver_act(&node, &Act::Charter(first.clone()));
+    for key in [&council_key(), &other] {
+        deliver_act(&node, &Act::Vote(Vote::sign(key, &id, founding, true, NOW)));
+    }
     let said = CharterStatement {
         name: "Provet två".to_owned(),
         number: 2,

@@ -184,6 +184,9 @@ pub(crate) fn routes() -> Router<App> {
         .route(govern::invite::PATH, get(govern::invite::page))
         .route(govern::join::PATH, get(govern::join::page).post(govern::join::check))
         .route("/share/federation/show", post(govern::unhide))
+        .route("/share/federation/withdraw", post(govern::withdraw))
+        .route("/share/federation/admit-review", post(govern::applicants::review))
+        .route("/share/federation/admit-selected", post(govern::applicants::admit))
         .route("/share/federation/domain", post(govern::domain))
         .route("/share/federation/{deed}", get(confirm::ask).post(confirm::execute))
 }

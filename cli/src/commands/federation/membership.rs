@@ -133,6 +133,12 @@ impl JoinArgs {
                 .map_err(|error| Error::usage(format!("cannot read stdin: {error}")))?,
             text => text.to_owned(),
         };
+        if global.client().council().is_ok_and(|report| report.value.needs_own_seat()) {
+            output.warning(
+                "the present council cannot amend its charter without your seat: hand it over with \
+                 `dela federation resign` before you move",
+            );
+        }
         self.confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
         let before = started_at(&global.client());
         let moving = global.writing_client(&self.token, output).join(&invitation)?;

@@ -2,7 +2,7 @@
 
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, DomainCheck, EndedView, MemberView, MotionKind,
-    MotionProgress, MotionView, Resignation, StandingView, VoteView,
+    MotionOutcomes, MotionProgress, MotionView, Resignation, StandingView, VoteView,
 };
 use dela_protocol::time::Timestamp;
 
@@ -163,7 +163,7 @@ fn applicants(applications: &[ApplicationView], output: &mut Output) -> Result<(
     }
     output.table(&table)?;
     output.suggest(
-        "`dela federation admit NAME` proposes admitting an applicant; verify its identity first",
+        "verify their identities, then run `dela federation admit NAME...` or `admit --all`",
     );
     Ok(())
 }
@@ -214,7 +214,12 @@ fn org_number(text: &str, is_sound: bool) -> String {
 }
 
 /// Lists the open motions, or all motions.
-pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) -> Result<(), Error> {
+pub(super) fn motions(
+    report: &CouncilReport,
+    all: bool,
+    outcomes: &MotionOutcomes,
+    output: &mut Output,
+) -> Result<(), Error> {
     let is_shown = |one: &&MotionView| all || one.progress == MotionProgress::Open;
     let shown: Vec<&MotionView> = report.motions.iter().filter(is_shown).collect();
     if shown.is_empty() {
@@ -235,7 +240,7 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
         table.row([
             one.id.short(),
             proposal(one, output),
-            progress(one, output),
+            progress(one, outcomes, output),
             votes(one),
             number(one.votes_against.len() as u64),
             awaited(one),
@@ -252,13 +257,14 @@ pub(super) fn motions(report: &CouncilReport, all: bool, output: &mut Output) ->
 pub(super) fn details(
     report: &CouncilReport,
     text: &str,
+    outcomes: &MotionOutcomes,
     output: &mut Output,
 ) -> Result<(), Error> {
     let wanted = text.to_lowercase();
     let begins = |one: &&MotionView| one.id.to_string().starts_with(&wanted);
     let found: Vec<&MotionView> = report.motions.iter().filter(begins).collect();
     match found.as_slice() {
-        [one] => motion(one, output),
+        [one] => motion(one, outcomes, output),
         [] => Err(Error::refused(format!("no motion id starts with {}", clean(text)))
             .hint("`dela federation motions --all` lists them")),
         several => {
@@ -268,7 +274,11 @@ pub(super) fn details(
 }
 
 /// Prints every charter and motion with its signers.
-pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), Error> {
+pub(super) fn audit(
+    report: &CouncilReport,
+    outcomes: &MotionOutcomes,
+    output: &mut Output,
+) -> Result<(), Error> {
     if report.is_open {
         return overview(report, output);
     }
@@ -282,7 +292,7 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
         }
     }
     for one in &report.motions {
-        motion(one, output)?;
+        motion(one, outcomes, output)?;
     }
     if report.motions.is_empty() {
         output.say("no motions have been proposed yet");
@@ -291,8 +301,12 @@ pub(super) fn audit(report: &CouncilReport, output: &mut Output) -> Result<(), E
 }
 
 /// Prints one motion with its votes.
-pub(super) fn motion(one: &MotionView, output: &mut Output) -> Result<(), Error> {
-    output.heading(&format!("{}: {}", proposal(one, output), progress(one, output)))?;
+pub(super) fn motion(
+    one: &MotionView,
+    outcomes: &MotionOutcomes,
+    output: &mut Output,
+) -> Result<(), Error> {
+    output.heading(&format!("{}: {}", proposal(one, output), progress(one, outcomes, output)))?;
     output.field("motion", &one.id.to_string())?;
     output.field("votes", &votes(one))?;
     output.field("waiting for", &awaited(one))?;
@@ -393,13 +407,16 @@ pub(super) fn proposal(one: &MotionView, output: &Output) -> String {
     }
 }
 
-fn progress(one: &MotionView, output: &Output) -> String {
+fn progress(one: &MotionView, outcomes: &MotionOutcomes, output: &Output) -> String {
     let known = match one.progress {
         MotionProgress::Open => "waiting for votes",
+        MotionProgress::Passed if outcomes.of(one) == Some("superseded") => {
+            "passed, since superseded"
+        }
         MotionProgress::Passed => "passed",
-        MotionProgress::Refused => "refused",
+        MotionProgress::Refused => outcomes.of(one).unwrap_or("refused"),
     };
-    output.label(one, "progress", known)
+    output.label(one, "progress", &clean(known))
 }
 
 fn votes(one: &MotionView) -> String {

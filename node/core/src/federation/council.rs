@@ -10,16 +10,14 @@ use std::sync::Arc;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use dela_protocol::agency::{Agency, RecoveryKeys};
 use dela_protocol::api::{
-    DomainCheck, KeyChange, NewFederation, NewKey, NewMotion, NewVote, NodePolicy, Voted,
+    DomainCheck, KeyChange, NewFederation, NewKey, NewMotion, NodePolicy, Voted,
 };
 use dela_protocol::federation::card::{Card, CardError, CardStatement};
 use dela_protocol::federation::charter::{
-    Charter, CharterError, CharterStatement, Guests, Seat, Thresholds,
+    Charter, CharterError, CharterStatement, Guests, LASTING_RULES_MARK, Seat, Thresholds,
 };
-use dela_protocol::federation::decision::{
-    Decision, DecisionError, Disposition, Motion, MotionStatement, Vote,
-};
-use dela_protocol::federation::{Act, Federation, Member, MotionState, Progress, Standing};
+use dela_protocol::federation::decision::{Decision, DecisionError, Disposition};
+use dela_protocol::federation::{Federation, Member, Standing};
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, FederationId, MotionId};
 use dela_protocol::key::{PublicKey, SecretKey};
@@ -40,12 +38,16 @@ use crate::policy::PolicyFileError;
 use crate::query::{Index, IndexError};
 use crate::{membership, policy};
 
+mod admissions;
+mod expected;
 mod hiding;
 mod impact;
 mod own_card;
 mod report;
 mod resigning;
 mod switch;
+mod upkeep;
+mod voting;
 
 pub use switch::SwitchSettings;
 
@@ -195,6 +197,10 @@ pub struct Council {
     keys: Arc<Mutex<Keys>>,
     /// Serialises changes to the agency's key, the node's policy and the hidden entries.
     changing: Arc<tokio::sync::Mutex<()>>,
+    /// Held from signing acts until the driver has them, so that each signature knows the last.
+    acting: Arc<tokio::sync::Mutex<()>>,
+    /// Signals a new list of expected members.
+    expecting: Arc<tokio::sync::Notify>,
     place: SwitchSettings,
     domains: Domains,
 }
@@ -286,7 +292,16 @@ impl Council {
     ) -> Self {
         let keys = Arc::new(Mutex::new(keys));
         let commands = Erased::new(commands);
-        Self { index, commands, keys, changing: Arc::default(), place, domains }
+        Self {
+            index,
+            commands,
+            keys,
+            changing: Arc::default(),
+            acting: Arc::default(),
+            expecting: Arc::default(),
+            place,
+            domains,
+        }
     }
 
     /// Returns the agency's card as text: for applying to this federation, or with `to_found` for
@@ -295,81 +310,6 @@ impl Council {
         let here = self.index.live_federation().id();
         let federation = if to_found { FederationId::ANY } else { here };
         Ok(membership::card_to_text(&self.keys().card(federation, now)?))
-    }
-
-    /// Proposes a motion, and returns its state.
-    pub async fn move_motion(&self, new: NewMotion, now: Timestamp) -> Result<Voted, CouncilError> {
-        let (motion, acts) = self.sign_motion(new, now)?;
-        self.take(&acts).await?;
-        Ok(self.voted(Some(motion)))
-    }
-
-    /// Votes on a motion, or for the first charter.
-    pub async fn vote(&self, new: NewVote, now: Timestamp) -> Result<Voted, CouncilError> {
-        let (motion, act) = self.sign_vote(&new, now)?;
-        self.take(&[act]).await?;
-        Ok(self.voted(motion))
-    }
-
-    /// Signs a motion. The acts have no effect until they are submitted.
-    fn sign_motion(
-        &self,
-        new: NewMotion,
-        now: Timestamp,
-    ) -> Result<(MotionId, Vec<Act>), CouncilError> {
-        let key = self.keys().council.clone();
-        let federation = self.index.live_federation();
-        let charter = charter_with_seat(&federation, &key)?;
-        if matches!(new, NewMotion::Amend { anyway: false, .. }) {
-            ensure_no_competing_vote(&federation, charter, &key.public(), None)?;
-        }
-        let (decision, reason) = self.decision(&federation, charter, new, now)?;
-        let statement = MotionStatement { charter: charter.id(), decision, reason, issued_at: now };
-        let motion = Motion::sign(&key, &federation.id(), &statement)?;
-        let id = motion.id();
-        let mut acts = vec![Act::Motion(motion.clone())];
-        if let Decision::Amend(next) = &motion.statement().decision
-            && next.seat(&key.public()).is_some()
-        {
-            // The motion counts as the mover's vote on the current council. A separate vote shows
-            // that its seat on the new council agrees too.
-            let vote = Vote::sign(&key, &federation.id(), id, true, now);
-            acts.push(Act::Vote(vote));
-        }
-        Ok((id, acts))
-    }
-
-    /// Signs a vote, and returns it with its motion, which is `None` for the first charter.
-    fn sign_vote(
-        &self,
-        new: &NewVote,
-        now: Timestamp,
-    ) -> Result<(Option<MotionId>, Act), CouncilError> {
-        let federation = self.index.live_federation();
-        if federation.is_open() {
-            return Err(CouncilError::Open);
-        }
-        let first = federation.first_charter().ok_or(CouncilError::Unknown)?;
-        let key = &self.keys().council.clone();
-        let sign = |motion| Act::Vote(Vote::sign(key, &federation.id(), motion, new.is_for, now));
-        if new.motion == "charter" {
-            if !new.is_for {
-                return Err(CouncilError::OnlySigned);
-            }
-            first.seat(&key.public()).ok_or(CouncilError::NoSeat)?;
-            return Ok((None, sign(MotionId::founding(&first.id()))));
-        }
-        let ids: Vec<MotionId> =
-            federation.motions().iter().map(|state| state.motion.id()).collect();
-        let id = find_by_prefix("motion", &new.motion, ids)?;
-        let state = federation.motion(&id).ok_or(CouncilError::NoSeat)?;
-        let next = match &state.motion.statement().decision {
-            Decision::Amend(next) => next.seat(&key.public()),
-            _ => None,
-        };
-        state.council.seat(&key.public()).or(next).ok_or(CouncilError::NoSeat)?;
-        check_vote(&federation, &state, &key.public(), new)?;
-        Ok((Some(id), sign(id)))
     }
 
     /// Rotates the agency's key to the one that it committed to, and commits to a new one. Recovery
@@ -416,6 +356,10 @@ impl Council {
 
     fn keys(&self) -> MutexGuard<'_, Keys> {
         self.keys.lock()
+    }
+
+    fn council_key(&self) -> SecretKey {
+        self.keys().council.clone()
     }
 
     fn voted(&self, motion: Option<MotionId>) -> Voted {
@@ -467,12 +411,6 @@ impl Council {
         request(&self.commands, command).await.ok_or(CouncilError::Stopped)
     }
 
-    /// Submits acts to the driver.
-    async fn take(&self, acts: &[Act]) -> Result<(), CouncilError> {
-        let acts = acts.iter().map(Act::encode).collect();
-        Ok(self.request(|reply| Command::Act { acts, reply }).await??)
-    }
-
     fn decision(
         &self,
         federation: &Federation,
@@ -520,11 +458,17 @@ impl Council {
             }
             NewMotion::Quota { agency, records_max, reason } => {
                 let (agency, member) = member(federation, &agency)?;
-                let quotas = federation.motions().into_iter().filter(|state| {
-                    let decision = &state.motion.statement().decision;
-                    matches!(decision, Decision::Quota { agency: of, .. } if *of == agency)
-                });
-                let serial = u32::try_from(quotas.count()).unwrap_or(u32::MAX).saturating_add(1);
+                let mut serial = 1_u32;
+                for state in federation.motions() {
+                    if let Decision::Quota { agency: of, serial: used, .. } =
+                        state.motion.statement().decision
+                        && of == agency
+                    {
+                        // A motion that has not passed must not be able to use up the numbers.
+                        let has_passed = state.seats_for.len() >= state.needed;
+                        serial = serial.max(if has_passed { used } else { 0 }).saturating_add(1);
+                    }
+                }
                 let generation = member.generation;
                 (Decision::Quota { agency, generation, serial, records_max }, reason)
             }
@@ -640,59 +584,8 @@ fn charter_with_seat<'a>(
         let missing = first.statement().seats.len().saturating_sub(signed);
         return Err(CouncilError::NotFounded { missing });
     };
-    charter.seat(&key.public()).ok_or(CouncilError::NoSeat)?;
+    federation.seat_of(charter, &key.public()).ok_or(CouncilError::NoSeat)?;
     Ok(charter)
-}
-
-/// Returns whether a seat, on the current or the proposed council, has voted for a motion.
-fn is_for(state: &MotionState<'_>, key: &PublicKey) -> bool {
-    state.seats_for.iter().chain(&state.next_for).any(|(seat, _)| seat.key == *key)
-}
-
-/// Refuses a vote that is probably a mistake: against a motion that the seat supports, or for an
-/// amendment that undoes decisions or competes with another.
-fn check_vote(
-    federation: &Federation,
-    state: &MotionState<'_>,
-    key: &PublicKey,
-    new: &NewVote,
-) -> Result<(), CouncilError> {
-    if !new.is_for {
-        return if is_for(state, key) { Err(CouncilError::VotedFor) } else { Ok(()) };
-    }
-    let Decision::Amend(next) = &state.motion.statement().decision else { return Ok(()) };
-    // A refused motion can still pass if seats change their votes.
-    if new.anyway || state.progress == Progress::Passed {
-        return Ok(());
-    }
-    let ends = report::ends(federation, &federation.effective(state.council), next);
-    if !ends.is_empty() {
-        let told: Vec<String> =
-            ends.iter().map(|ended| format!("{} {}", ended.kind, ended.name)).collect();
-        return Err(CouncilError::Ends(told.join(", ")));
-    }
-    ensure_no_competing_vote(federation, state.council, key, Some(state.motion.id()))
-}
-
-/// Fails if the seat has voted for another amendment of the same charter that has not passed.
-fn ensure_no_competing_vote(
-    federation: &Federation,
-    council: &Charter,
-    key: &PublicKey,
-    meant: Option<MotionId>,
-) -> Result<(), CouncilError> {
-    let motions = federation.motions();
-    let other = motions.iter().find(|state| {
-        let is_other = state.council.id() == council.id()
-            && state.progress != Progress::Passed
-            && matches!(state.motion.statement().decision, Decision::Amend(_))
-            && Some(state.motion.id()) != meant;
-        is_other && is_for(state, key)
-    });
-    match other {
-        Some(state) => Err(CouncilError::VotedOther(state.motion.id().short())),
-        None => Ok(()),
-    }
 }
 
 /// Returns the one id that begins with `text`.
@@ -753,7 +646,7 @@ fn amend(
         return Err(CouncilError::NoSeat);
     };
     let before = now_in_force.statement();
-    let seats_after = match &seats {
+    let mut seats_after: Vec<Seat> = match &seats {
         None => before.seats.clone(),
         Some(members) => {
             let seat = |text: &String| -> Result<Seat, CouncilError> {
@@ -764,6 +657,10 @@ fn amend(
             members.iter().map(seat).collect::<Result<_, _>>()?
         }
     };
+    for seat in &mut seats_after {
+        // The charter and the card may both have a key that a recovery has replaced.
+        seat.key = federation.keys_of(seat).last().copied().unwrap_or(seat.key);
+    }
     let usual = thresholds(before.thresholds, before.seats.len(), seats_after.len());
     let guests = match guests_read {
         None => before.guests,
@@ -784,8 +681,8 @@ fn amend(
         records_max: before.records_max,
         guests,
         founders: Vec::new(),
-        carried: federation.effective(now_in_force),
-        review_by: now.after(membership::REVIEWED_AFTER),
+        carried: federation.to_carry(),
+        review_by: now.after(membership::REVIEWED_AFTER + LASTING_RULES_MARK),
         issued_at: now,
     })?;
     Ok((Decision::Amend(charter), reason))

@@ -5,8 +5,8 @@
 //! `_dela.<domain>`. Either is sufficient, because both require control of the domain.
 //!
 //! Invariants: each node runs its own checks, on request, and shows each result with its date. A
-//! result never affects replication or council decisions, because nodes with different views of the
-//! web would diverge.
+//! result can decide a seat's own vote, but never replication or the tally, because nodes with
+//! different views of the web would diverge.
 
 use core::time::Duration;
 use std::collections::BTreeMap;
@@ -155,7 +155,7 @@ fn well_known(host: &str) -> String {
 }
 
 /// Validates a domain name, and converts it to ASCII.
-fn host(domain: &str) -> Result<String, DomainError> {
+pub(super) fn host(domain: &str) -> Result<String, DomainError> {
     let malformed = || DomainError::Malformed(domain.to_owned());
     let host = idna::domain_to_ascii_strict(domain.trim()).map_err(|_| malformed())?;
     let labels: Vec<&str> = host.split('.').collect();

@@ -175,8 +175,8 @@ impl Downloader {
     }
 
     /// Returns the other nodes that may have a file, the likeliest first: the publisher's, those
-    /// that offer room, and then the connected peers, which may have cached it.
-    pub(super) fn sources(&self, key: &FileKey) -> Vec<NodeId> {
+    /// that offer room, and then the connected peers, which may have cached it or pass it on.
+    pub(crate) fn sources(&self, key: &FileKey) -> Vec<NodeId> {
         let offers = self.offers();
         let mut known = self.0.index.nodes().nodes;
         known.retain(|node| node.agency == Some(key.agency));
@@ -185,14 +185,24 @@ impl Downloader {
         let live = self.0.index.driver_status();
         let mut seen = BTreeSet::from([live.node]);
         let publisher = offers.get(&key.agency).map(|offer| offer.node);
+        let topology = self.0.index.topology();
+        let is_reachable = |node: &NodeId| {
+            topology.nodes.get(node).is_none_or(|it| it.host.is_some())
+                || live.peers.iter().any(|peer| peer.node == *node)
+        };
         publisher
             .into_iter()
             .chain(claimants().take(CLAIMANTS_FIRST))
             .chain(offers.sources(key))
             .chain(live.peers.iter().map(|peer| peer.node))
             .chain(claimants())
-            .filter(|node| seen.insert(*node))
+            .filter(|node| seen.insert(*node) && is_reachable(node))
             .collect()
+    }
+
+    /// Sends one request on behalf of a peer. The response is not verified.
+    pub(crate) async fn ask(&self, node: NodeId, question: PieceQuestion) -> Option<Vec<u8>> {
+        self.request(node, question, Priority::Visitor).await.ok()?
     }
 
     fn offers(&self) -> Arc<Offers> {

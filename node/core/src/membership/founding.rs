@@ -3,7 +3,7 @@
 use dela_protocol::federation::Act;
 use dela_protocol::federation::card::Card;
 use dela_protocol::federation::charter::{
-    Charter, CharterError, CharterStatement, Guests, Seat, Thresholds,
+    Charter, CharterError, CharterStatement, Guests, LASTING_RULES_MARK, Seat, Thresholds,
 };
 use dela_protocol::federation::decision::Vote;
 use dela_protocol::id::{FederationId, MotionId};
@@ -48,7 +48,7 @@ impl Founding {
             guests,
             founders: cards,
             carried: Vec::new(),
-            review_by: now.after(REVIEWED_AFTER),
+            review_by: now.after(REVIEWED_AFTER + LASTING_RULES_MARK),
             issued_at: now,
         })?;
         let federation = charter.federation();

@@ -37,12 +37,14 @@ const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
 /// The files and folders that belong to a federation rather than to the agency.
-const FEDERATION_PARTS: [&str; 7] = [
+const FEDERATION_PARTS: [&str; 9] = [
     data_folder::STORE,
     data_folder::SEARCH,
     HIGH_WATER,
     data_folder::COUNCIL_ACTS,
     data_folder::ADDRESS_BOOK,
+    data_folder::APPLICATIONS,
+    data_folder::EXPECTED_MEMBERS,
     data_folder::HISTORY,
     data_folder::REMOVALS,
 ];

@@ -139,7 +139,9 @@ impl Examined<'_> {
                 HealthPart::Clock => self.clock(say),
                 HealthPart::Disk => self.disk(say),
                 HealthPart::Peers => self.peers(say),
-                HealthPart::Reach => self.reach(say),
+                HealthPart::Reach => {
+                    summary(found, problems::hubs::KIND).unwrap_or_else(|| self.reach(say))
+                }
                 HealthPart::Copies => self.copies(say, now),
                 HealthPart::Sources => self.sources(say),
                 HealthPart::Keys => {
@@ -149,7 +151,9 @@ impl Examined<'_> {
                     summary(found, problems::backup::KIND).unwrap_or_else(|| self.backup(say, now))
                 }
                 HealthPart::Version => self.version(say),
-                HealthPart::Council => self.council(say),
+                HealthPart::Council => {
+                    join(summary(found, problems::council::KIND), self.council(say))
+                }
                 HealthPart::Questions => self.questions(say, now),
             };
             PartHealth { part, state, message, hint }
@@ -283,9 +287,11 @@ impl Examined<'_> {
             let text = say.of("Ingen annan nod är ansluten.", "No other node is connected.");
             let hint = say.of(
                 "Ange en nod med `peers` i inställningarna, eller gå med i en federation med \
-                 `dela federation join`.",
+                 `dela federation join`. Om ni redan är med: loggen visar om en brandvägg eller \
+                 proxy stoppar anslutningen.",
                 "Add a node to `peers` in the settings, or join a federation with `dela \
-                 federation join`.",
+                 federation join`. If you have joined, the log shows whether a firewall or proxy \
+                 refuses the connection.",
             );
             return (HealthState::Warning, text, Some(hint));
         }
@@ -513,6 +519,14 @@ impl Examined<'_> {
 /// Returns the result of a check under the check's name.
 fn named(name: &str, (state, message, hint): PartStatus) -> HealthCheck {
     HealthCheck::new(name, state, message, hint)
+}
+
+/// Puts the summary of a check's problems, if it has any, before its own result.
+fn join(problems: Option<PartStatus>, own: PartStatus) -> PartStatus {
+    match problems {
+        Some((state, causes, remedy)) => (state, format!("{causes} {}", own.1), remedy),
+        None => own,
+    }
 }
 
 /// Returns the result of a check that has problems of this kind, with the worst one first.

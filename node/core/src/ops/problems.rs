@@ -27,7 +27,9 @@ use crate::tasks;
 
 pub(crate) mod backup;
 pub(crate) mod checks;
+pub(crate) mod council;
 pub(crate) mod editions;
+pub mod hubs;
 pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod membership;
@@ -36,10 +38,12 @@ pub(crate) mod sign_in;
 pub(crate) mod sources;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 9] = [
+pub const KINDS: [&str; 11] = [
     backup::KIND,
     checks::KIND,
+    council::KIND,
     editions::KIND,
+    hubs::KIND,
     keys::KIND,
     links::KIND,
     membership::KIND,

@@ -9,14 +9,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use dela_os::clock::now;
+use dela_p2p::Topology;
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::federation::Admittance;
 use dela_protocol::file_replicas::{FileKey, ListedFile, Offer, Offers};
-use dela_protocol::id::{AgencyId, Digest, EntityId};
+use dela_protocol::id::{AgencyId, Digest, EntityId, NodeId};
 use dela_protocol::record::RecordKind;
 use dela_protocol::replica::Policy;
 use dela_store::{Reader, StoreError};
@@ -46,6 +47,10 @@ const LOOKUPS_MAX: usize = 256;
 /// How many records of a bundle a scan reads for the cost of one lookup.
 const SCAN_SPEEDUP: u64 = 16;
 
+/// How long an offer may be ahead of its node's record. After that the node counts as a leaf: the
+/// record of a 0.2.0 node with only private addresses never arrives.
+const RECORD_WITHIN: Duration = Duration::from_secs(60);
+
 /// The followers of the agency's own catalogue and of all others.
 #[derive(Debug)]
 pub(super) struct Followers {
@@ -53,12 +58,36 @@ pub(super) struct Followers {
     others: Mutex<Follower>,
     /// Whether all catalogues have been read once.
     is_loaded: AtomicBool,
+    /// When each offering node without a known record was first seen.
+    unlocated: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
 impl Followers {
     pub(super) fn new() -> Self {
         let own = Mutex::new(Follower { is_own: true, ..Follower::default() });
-        Self { own, others: Mutex::default(), is_loaded: AtomicBool::new(false) }
+        Self {
+            own,
+            others: Mutex::default(),
+            is_loaded: AtomicBool::new(false),
+            unlocated: Mutex::default(),
+        }
+    }
+
+    /// Returns the nodes whose records may still be on their way.
+    fn awaited(&self) -> BTreeSet<NodeId> {
+        let nodes = self.unlocated.lock();
+        nodes.iter().filter(|(_, at)| at.elapsed() < RECORD_WITHIN).map(|(node, _)| *node).collect()
+    }
+
+    fn locate(&self, offers: Offers, topology: &Topology) -> Offers {
+        let nodes = offers.iter().map(|(_, offer)| offer.node);
+        let unknown = nodes.filter(|node| !topology.nodes.contains_key(node));
+        let mut seen = self.unlocated.lock();
+        *seen =
+            unknown.map(|it| (it, seen.get(&it).copied().unwrap_or_else(Instant::now))).collect();
+        drop(seen);
+        let awaited = self.awaited();
+        offers.located(|node| topology.host_of(node).or(awaited.get(node).map(NodeId::to_string)))
     }
 
     pub(super) fn is_loaded(&self) -> bool {
@@ -97,10 +126,12 @@ struct Version {
     council: Digest,
     policy: Arc<Policy>,
     is_own_whole: bool,
+    topology: Arc<Topology>,
+    awaited: BTreeSet<NodeId>,
 }
 
 impl Version {
-    fn of(live: &DriverStatus) -> Self {
+    fn of(shared: &Shared, live: &DriverStatus) -> Self {
         Self {
             last_change: live.last_change,
             root: live.root,
@@ -108,21 +139,23 @@ impl Version {
             council: live.council.digest(),
             policy: Arc::clone(&live.policy),
             is_own_whole: live.is_whole(),
+            topology: shared.index.topology(),
+            awaited: shared.followers.awaited(),
         }
     }
 }
 
-/// Refreshes the listings whenever the store, the council or the policy changes.
+/// Refreshes the listings whenever the store, the council, the policy or a role changes.
 pub(super) async fn follow(shared: Arc<Shared>) {
     let mut live = shared.index.live();
     loop {
-        let version = Version::of(&live.borrow_and_update());
+        let version = Version::of(&shared, &live.borrow_and_update());
         if shared.blocking(refresh).await != Some(true) {
             tokio::time::sleep(RETRY).await;
             continue;
         }
         tokio::time::sleep(BURST).await;
-        if live.wait_for(|live| Version::of(live) != version).await.is_err() {
+        if live.wait_for(|live| Version::of(&shared, live) != version).await.is_err() {
             return;
         }
     }
@@ -164,7 +197,7 @@ pub(super) fn is_out(index: &Index, agency: &AgencyId) -> bool {
 
 impl Follower {
     fn refresh(&mut self, shared: &Shared) -> bool {
-        let version = Version::of(&shared.index.driver_status());
+        let version = Version::of(shared, &shared.index.driver_status());
         if self.version.as_ref() == Some(&version)
             && self.through == shared.index.last_change().ok()
         {
@@ -332,10 +365,10 @@ impl Follower {
         };
         let is_covered = |agency: &AgencyId| (*agency == shared.own) == self.is_own;
         let mut state = shared.state();
-        if !followed().eq(state.offers.iter().filter(|(agency, _)| is_covered(agency))) {
-            let all =
-                state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
-            let offers: Offers = all.map(|(agency, offer)| (*agency, offer.clone())).collect();
+        let all = state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
+        let offers: Offers = all.map(|(agency, offer)| (*agency, offer.clone())).collect();
+        let offers = shared.followers.locate(offers, &shared.index.topology());
+        if offers != *state.offers {
             let offers = Arc::new(offers);
             shared.cache.downloader().set_offers(Arc::clone(&offers));
             state.planner.set_offers(Arc::clone(&offers), now());

@@ -13,7 +13,7 @@ use std::{fmt, io};
 
 use dela_files::{Files, is_damage};
 use dela_os::clock::now;
-use dela_p2p::FileService;
+use dela_p2p::{FileService, RelayedPiece};
 use dela_protocol::bucket::Bucket;
 use dela_protocol::file_replicas::wire::{Answer, Challenge, Question, Reply};
 use dela_protocol::file_replicas::{FileKey, Proof};
@@ -84,6 +84,12 @@ impl FileService for PeerService {
                 .ok()?
         };
         Place::ALL.into_iter().find_map(read)
+    }
+
+    fn relay(&self, from: NodeId, question: PieceQuestion) -> Option<RelayedPiece> {
+        // The peer may have heard of the file in the same announcement as this node.
+        listings::refresh_for_peer(&self.0);
+        super::relay::start(&self.0, from, question)
     }
 
     fn answer(&self, from: NodeId, question: Question) -> Answer {

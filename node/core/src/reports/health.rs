@@ -147,11 +147,30 @@ impl HealthReporter<'_> {
         depth: Depth,
     ) -> (FullHealth, CurrentProblems) {
         let (say, own) = (Localiser(language), self.index.reader().catalogue(&self.index.own()));
-        let of_folder = self.folder.problems(own.as_ref().map(|own| &own.agency), now(), say);
-        let mut health = self.run_checks(status, &of_folder, say, depth);
+        let mut summarised = self.folder.problems(own.as_ref().map(|own| &own.agency), now(), say);
+        let (roles, figures) = (self.index.roles(), self.replica_figures());
+        summarised.extend(
+            self.council.iter().flat_map(|it| problems::council::find(self.index, it, say)),
+        );
+        summarised.extend(problems::hubs::find(
+            &roles,
+            figures.as_ref().map_or(0, |it| it.without_room),
+            say,
+        ));
+        let mut health = self.run_checks(status, &summarised, figures, say, depth);
+        let reach = health.base.parts.iter_mut().find(|one| one.part == HealthPart::Reach);
+        if let Some(reach) = reach.filter(|_| roles.role.is_some()) {
+            let role = problems::hubs::role(&roles).text(language);
+            if reach.state == HealthState::Warning {
+                reach.message = format!("{role} {}", reach.message);
+            } else {
+                (reach.state, reach.message, reach.hint) =
+                    (HealthState::Good, role.to_owned(), None);
+            }
+        }
         let at = health.examined_at;
         let mut survey = problems::checks::survey(health.all(), status, self.folder, at, say);
-        survey.found.extend(of_folder);
+        survey.found.extend(summarised);
         self.survey(&mut survey, at, say);
         let current = self.tracker.update(survey, at, say);
         health.more.problems.clone_from(&current.list);
@@ -178,7 +197,8 @@ impl HealthReporter<'_> {
     fn run_checks(
         &self,
         status: &Status,
-        of_folder: &[Problem],
+        summarised: &[Problem],
+        figures: Option<ReplicaFigures>,
         say: Localiser,
         depth: Depth,
     ) -> FullHealth {
@@ -196,13 +216,13 @@ impl HealthReporter<'_> {
         let is_recovering = self.index.driver_status().is_recovering();
         let own_files = self.publisher.own_files().check(depth);
         let mut checks = files::checks(&own_files, is_recovering, language);
-        if let Some(figures) = self.replica_figures() {
+        if let Some(figures) = figures {
             // After a start, the replica service needs a moment to read the catalogue.
             let has_files = own_files.is_ok_and(|check| check.editions > 0);
             let is_listed = !is_recovering && (figures.own_files > 0 || !has_files);
             checks.extend(replicas::checks(&figures, is_listed, language));
         }
         checks.extend(links::check(self.index.links(), language));
-        Extended { base: examined.report_with(of_folder, now(), say), more: checks.into() }
+        Extended { base: examined.report_with(summarised, now(), say), more: checks.into() }
     }
 }

@@ -351,6 +351,26 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "föreslog|föreslå en ändring av stadgarna",
         "proposed|propose an amendment to the charter",
     ),
+    (
+        &["POST /share/federation/admit-review"],
+        "granskade|granska ansökningar",
+        "reviewed|review applications",
+    ),
+    (
+        &["POST /share/federation/admit-selected", "POST /api/v1/federation/admissions"],
+        "röstade|rösta för att anta sökande",
+        "voted|vote to admit applicants",
+    ),
+    (
+        &["PUT /api/v1/federation/expected"],
+        "bytte|byta listan över väntade medlemmar",
+        "replaced|replace the list of expected members",
+    ),
+    (
+        &["POST /share/federation/withdraw", "DELETE /api/v1/federation/motions/{id}"],
+        "drog|dra tillbaka {motion}",
+        "withdrew|withdraw {motion}",
+    ),
     (&["POST /api/v1/federation/motions"], "lade|lägga fram {motion}", "proposed|propose {motion}"),
     (
         &["POST /share/federation/{deed} vote", "POST /api/v1/federation/votes"],

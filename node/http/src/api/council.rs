@@ -4,19 +4,30 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::Extension;
 use axum::http::{HeaderMap, StatusCode};
+use dela_core::federation::council::Council;
 use dela_core::federation::domain;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    ActList, CardText, CouncilReport, DomainCheck, DomainProof, InvitationText, Join, KeyChange,
-    Moving, NewFederation, NewKey, NewMotion, NewResignation, NewVote, NodePolicy, Resignation,
-    Voted, WhoseDomain,
+    ActList, CardText, CouncilReport, DomainCheck, DomainProof, Extended, InvitationText, Join,
+    KeyChange, MotionOutcomes, Moving, NewFederation, NewKey, NewMotion, NewResignation, NewVote,
+    NodePolicy, Resignation, Voted, WhoseDomain,
 };
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::DryRunParameter;
-use crate::request::{JsonBody, NoParameters, Parameters, blocking, json_body_or_default, sent};
+use crate::request::{
+    JsonBody, NoParameters, Parameters, Segment, blocking, json_body_or_default, sent,
+};
+
+type VotedBody = Json<Extended<Voted, MotionOutcomes>>;
+
+/// Names the motion in the audit log, and adds its outcome to the response.
+fn recorded(council: &Council, about: &About, voted: Voted) -> VotedBody {
+    voted.motion.iter().for_each(|motion| about.set_target(motion.id));
+    Json(Extended { more: council.outcomes(voted.motion.as_slice()), base: voted })
+}
 
 /// Get the charter, the members and the council's motions
 ///
@@ -28,9 +39,16 @@ use crate::request::{JsonBody, NoParameters, Parameters, blocking, json_body_or_
     tag = "agencies",
     responses((status = 200, body = CouncilReport, description = "The state of the council"))
 )]
-pub(crate) async fn council(app: App, _: NoParameters) -> ApiResult<Json<CouncilReport>> {
+pub(crate) async fn council(
+    app: App,
+    _: NoParameters,
+) -> ApiResult<Json<Extended<CouncilReport, MotionOutcomes>>> {
     let council = app.council()?;
-    blocking(move || Ok::<_, ApiError>(council.report())).await.map(Json)
+    let report = move || {
+        let base = council.report();
+        Ok::<_, ApiError>(Extended { more: council.outcomes(&base.motions), base })
+    };
+    blocking(report).await.map(Json)
 }
 
 /// List the council's signed acts
@@ -96,17 +114,19 @@ pub(crate) async fn motion(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> ApiResult<(StatusCode, Json<Voted>)> {
+) -> ApiResult<(StatusCode, VotedBody)> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
         let preview = blocking(move || council.foresee_motion(new, now()));
-        return Ok((StatusCode::OK, Json(preview.await?)));
+        return Ok((
+            StatusCode::OK,
+            Json(Extended { base: preview.await?, more: MotionOutcomes::default() }),
+        ));
     }
     let voted = council.move_motion(new, now()).await?;
-    voted.motion.iter().for_each(|motion| about.set_target(motion.id));
-    Ok((StatusCode::CREATED, Json(voted)))
+    Ok((StatusCode::CREATED, recorded(&council, &about, voted)))
 }
 
 /// Vote on a motion or sign the first charter
@@ -133,17 +153,45 @@ pub(crate) async fn vote(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> ApiResult<(StatusCode, Json<Voted>)> {
+) -> ApiResult<(StatusCode, VotedBody)> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
         let preview = blocking(move || council.foresee_vote(&new, now()));
-        return Ok((StatusCode::OK, Json(preview.await?)));
+        return Ok((
+            StatusCode::OK,
+            Json(Extended { base: preview.await?, more: MotionOutcomes::default() }),
+        ));
     }
     let voted = council.vote(new, now()).await?;
-    voted.motion.iter().for_each(|motion| about.set_target(motion.id));
-    Ok((StatusCode::CREATED, Json(voted)))
+    Ok((StatusCode::CREATED, recorded(&council, &about, voted)))
+}
+
+/// Withdraw a motion
+///
+/// Only the seat that proposed an open motion can withdraw it. The motion still passes if the
+/// deciding vote was cast before the withdrawal reached that seat.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/federation/motions/{id}",
+    operation_id = "withdraw_motion",
+    tag = "agencies",
+    security(("token" = ["govern"])),
+    params(("id" = String, Path, description = "The motion's id, or a prefix of it")),
+    responses(
+        (status = 200, body = Voted, description = "The motion was withdrawn"),
+        (status = 409, description = "The motion has closed"),
+    )
+)]
+pub(crate) async fn withdraw(
+    app: App,
+    Extension(about): Extension<About>,
+    Segment(id): Segment,
+    _: NoParameters,
+) -> ApiResult<VotedBody> {
+    let council = app.council()?;
+    Ok(recorded(&council, &about, council.withdraw(&id, now()).await?))
 }
 
 /// Leave the federation

@@ -1,7 +1,7 @@
 //! The API endpoint that lists connected peers.
 
 use axum::Json;
-use dela_protocol::api::PeerList;
+use dela_protocol::api::{Extended, NetworkRoles, PeerList};
 
 use crate::app::App;
 use crate::error::ApiResult;
@@ -15,6 +15,9 @@ use crate::request::NoParameters;
     tag = "node",
     responses((status = 200, body = PeerList, description = "The peers"))
 )]
-pub(crate) async fn peers(app: App, _: NoParameters) -> ApiResult<Json<PeerList>> {
-    Ok(Json(app.index.peers()))
+pub(crate) async fn peers(
+    app: App,
+    _: NoParameters,
+) -> ApiResult<Json<Extended<PeerList, NetworkRoles>>> {
+    Ok(Json(Extended { base: app.index.peers(), more: app.index.roles() }))
 }

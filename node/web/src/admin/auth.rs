@@ -35,9 +35,8 @@ use crate::page::{PageRequest, PageResult, Rejection};
 /// distributions.
 const FORM_BYTES_MAX: usize = 512 * 1024;
 
-/// The most fields a form has: forty distributions of nine fields, and all
-/// themes and places ticked.
-const FIELDS_MAX: usize = 1_000;
+/// The most fields a form has: every applicant ticked, and a few more.
+const FIELDS_MAX: usize = dela_protocol::limits::APPLICATIONS_MAX + 16;
 
 /// An extractor for a request from a signed-in user who has the role that the route requires.
 pub(super) struct SignedIn {

@@ -308,6 +308,9 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
             text: html! {
                 (invite::unnamed(ui, app))
                 (join::reach_warning(ui, invitation))
+                @if app.council().is_ok_and(|it| it.report().needs_own_seat()) {
+                    p.warning role="note" { "⚠ " (text(msg::SEAT_NEEDED)) }
+                }
                 p { (text(msg::ELSEWHERE_TEXT)) }
                 dl {
                     (ui.frame.fact(general::FEDERATION_NAME, &invitation.name))

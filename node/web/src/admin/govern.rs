@@ -11,6 +11,7 @@ use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, HiddenEntry, MemberView, MotionKind,
     MotionProgress, MotionView, StandingView,
 };
+use dela_protocol::id::AgencyId;
 use maud::{Markup, html};
 
 use super::AdminUi;
@@ -22,6 +23,7 @@ use crate::i18n::{council as msg, general};
 use crate::page::PageResult;
 use crate::public::council as shown;
 
+pub(super) mod applicants;
 pub(super) mod invite;
 pub(super) mod join;
 
@@ -35,30 +37,33 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         // The browser still had another connection to the node that is stopping.
         return join::redirect_to_restarted(signed.language());
     }
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let hidden = index.hidden().list().hidden;
-        Ok(all(ui, &council, &hidden, &done, &fault))
-    };
+    let opened = signed.param("open");
+    let make =
+        move |index: &Index, ui: &AdminUi<'_>| Ok(all(ui, index, &council, &done, &fault, &opened));
     Ok(signed.show(app, make).await)
 }
 
+/// Returns the page. `opened` is the short id of an agency whose forms a long list would leave out.
 fn all(
     ui: &AdminUi<'_>,
+    index: &Index,
     council: &Council,
-    hidden: &[HiddenEntry],
     done: &str,
     fault: &str,
+    opened: &str,
 ) -> Markup {
     let (text, report) = (|words| ui.text(words), &council.report());
     let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
-    let open: Vec<&MotionView> = open.collect();
-    // An amendment that was refused can still pass, so it counts as a rival.
-    let present = report.charter.as_ref().map(|charter| charter.number);
-    let may_follow = |one: &&MotionView| {
-        let is_open = one.progress != MotionProgress::Passed;
-        one.kind == MotionKind::Amend && is_open && Some(one.charter_number) == present
-    };
-    let amendments = report.motions.iter().filter(may_follow).count();
+    let mut open: Vec<&MotionView> = open.collect();
+    let (count, amendments) = (open.len(), open.iter().filter(|it| it.charter.is_some()).count());
+    // The table of applicants shows the votes on them, and links to each motion.
+    open.retain(|one| {
+        let is_listed =
+            |it: &ApplicationView| Some(it.agency) == one.agency && it.agency.short() != opened;
+        count <= shown::SHOWN_MAX
+            || one.kind != MotionKind::Admit
+            || !report.applications.iter().any(is_listed)
+    });
     let may_move = report.own.has_seat && report.is_founded;
     let main = html! {
         @let is_known = report.is_open || report.charter.is_some();
@@ -66,31 +71,29 @@ fn all(
         @if !done.is_empty() { p.done role="status" { "✓ " (self::done(ui, report, done)) } }
         @if fault == "number" { div.errors role="alert" { p { (text(msg::NUMBER_NEEDED)) } } }
         @if fault == "records" { div.errors role="alert" { p { (text(msg::CHOOSE_DISPOSITION)) } } }
+        @if fault == "applicants" { div.errors role="alert" { p { (text(msg::SELECT_APPLICANTS)) } } }
         (join::progress(ui, council, report))
         @if is_known { (shown::state(ui.frame, report)) }
         @if !report.is_open && !join::is_applying(report) { p #own-standing { (text(own(report))) } }
+        (crate::public::federation::roles(ui.frame, &index.roles()))
         p.buttons {
             a.button #go-invite href=(ui.path(invite::PATH)) { (text(msg::INVITE_OTHERS)) }
             a href=(ui.path("/federation/council")) { (text(msg::SEE_COUNCIL)) }
         }
         @if report.own.has_seat && !report.is_founded { (founding(ui, report)) }
-        @let own_agency = report.own.agency;
-        @let applicants: Vec<_> = report.applications.iter().filter(|one| one.agency != own_agency).collect();
-        @if !applicants.is_empty() {
-            section #applications {
-                h2 { (text(msg::APPLICANTS)) }
-                @for one in applicants { (applicant(ui, one, may_move)) }
-            }
-        }
+        (applicants::section(ui, report, may_move))
         section #motions {
             h2 { (text(msg::MOTIONS)) }
-            @if open.is_empty() { p { (text(msg::NO_MOTIONS)) } }
-            @for one in open { (motion(ui, report, one, amendments > 1)) }
+            @if count == 0 { p { (text(msg::NO_MOTIONS)) } }
+            @if count > open.len() {
+                p { a href="#applications" { (text(msg::APPLICANTS)) ": " (count - open.len()) } }
+            }
+            @for one in open { (motion(ui, council, report, one, amendments > 1)) }
         }
         @if may_move {
-            section {
+            section #members {
                 h2 { (text(msg::MEMBERS)) }
-                @for one in &report.members { (member(ui, one)) }
+                (members(ui, &report.members, opened))
             }
         }
         section.more-tasks {
@@ -98,7 +101,7 @@ fn all(
             @if let Some(charter) = report.charter.as_ref().filter(|_| may_move) {
                 (amend(ui, report, charter, amendments > 0))
             }
-            (hiding(ui, hidden))
+            (hiding(ui, &index.hidden().list().hidden))
             (folded(ui, msg::KEY, &plain_action(ui, "key", msg::KEY_TEXT, msg::ROTATE)))
             (folded(ui, msg::ELSEWHERE, &join::form(ui, "", None)))
             @if !report.is_open && report.own.is_member {
@@ -118,6 +121,9 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Markup {
         "moved" => msg::HAS_MOVED,
         "hidden" => msg::IS_HIDDEN,
         "shown" => msg::IS_SHOWN,
+        "supported" => msg::HAS_SUPPORTED,
+        "domains" => msg::DOMAINS_CHECKED,
+        "withdrawn" => msg::IS_WITHDRAWN,
         "domain" => msg::DOMAIN_AGREES,
         "no-domain" => msg::DOMAIN_DISAGREES,
         _ => msg::DONE,
@@ -207,13 +213,21 @@ fn founding(ui: &AdminUi<'_>, report: &CouncilReport) -> Markup {
 }
 
 /// Shows a motion, with buttons if the agency can vote on it.
-fn motion(ui: &AdminUi<'_>, report: &CouncilReport, one: &MotionView, has_rivals: bool) -> Markup {
+fn motion(
+    ui: &AdminUi<'_>,
+    council: &Council,
+    report: &CouncilReport,
+    one: &MotionView,
+    has_rivals: bool,
+) -> Markup {
     let is_doubtful = one.kind == MotionKind::Amend && (has_rivals || !one.ends.is_empty());
     let id = one.id.to_string();
     html! {
-        (shown::motion(ui.frame, one))
+        (shown::motion(ui.frame, one, None))
         @if one.awaits(&report.own.agency) { p { strong { (ui.text(msg::AWAITS_OWN)) } } }
-        @if has_vote(report, one) {
+        @if council.has_moved(&one.id) {
+            (form(ui, "withdraw", ("motion", &id), &button(ui, msg::WITHDRAW, &one.name, "button second")))
+        } @else if has_vote(report, one) {
             div.actions {
                 (ask(ui, "vote", &[("motion", &id), ("for", "yes")], &html! {
                     @if is_doubtful { (anyway(ui, &id)) }
@@ -245,50 +259,47 @@ fn reason(ui: &AdminUi<'_>, id: &str) -> Markup {
     ui.field(&field, msg::REASON, None, &content)
 }
 
-fn applicant(ui: &AdminUi<'_>, one: &ApplicationView, may_move: bool) -> Markup {
-    let id = one.agency.to_string();
-    let admit = html! {
-        p.hint { (ui.text(msg::ASK_FIRST)) }
-        (reason(ui, &id))
-        p { (button(ui, msg::ADMIT, &one.name, "button")) }
-    };
-    html! {
-        h3 { (one.name) }
-        p { (shown::applicant(ui.frame, one)) " " span.quiet { code { (one.agency.short()) } } }
-        (ask_domain(ui, &id, &one.domain, &one.name))
-        @if may_move { (ask(ui, "admit", &[("agency", &id)], &admit)) }
-        @if may_move && one.refused.is_none() { (reject_form(ui, one, &id)) }
-    }
-}
-
-fn reject_form(ui: &AdminUi<'_>, one: &ApplicationView, id: &str) -> Markup {
-    let inside = html! {
-        @let field = format!("refuse-{id}");
-        (ui.field(&field, msg::REFUSE_REASON, None, &html! {
-            input #(field) type="text" name="reason" autocomplete="off" maxlength="500" required;
-        }))
-        p { (button(ui, msg::REFUSE, &one.name, "button second")) }
-    };
-    html! {
-        details {
-            summary { (ui.text(msg::REFUSE)) " " (one.name) }
-            (ask(ui, "refuse", &[("agency", id)], &inside))
-        }
-    }
-}
-
 fn ask_domain(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Markup {
     let ask = button(ui, msg::CHECK_DOMAIN, name, "button second");
     html! { @if !domain.is_empty() { (form(ui, "domain", ("agency", id), &ask)) } }
 }
 
-fn member(ui: &AdminUi<'_>, one: &MemberView) -> Markup {
+/// Shows the forms for each member, or in a large federation for the one that is chosen.
+fn members(ui: &AdminUi<'_>, members: &[MemberView], opened: &str) -> Markup {
+    let is_few = members.len() <= shown::SHOWN_MAX;
+    let names = members.iter().map(|one| (one.name.as_str(), one.agency));
+    html! {
+        @if !is_few {
+            form action={ (PATH) "#members" } {
+                input type="hidden" name="lang" value=(ui.language().tag());
+                (choose_agency(ui, "open", names.collect()))
+                p { (button(ui, msg::MAKE_PROPOSAL, "", "button second")) }
+            }
+        }
+        @for one in members.iter().filter(|one| is_few || one.agency.short() == opened) {
+            (member(ui, one, !is_few))
+        }
+    }
+}
+
+/// Returns the field that selects one of these agencies, by a prefix of its id.
+fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId)>) -> Markup {
+    agencies.sort_unstable();
+    let id = format!("choose-{name}");
+    ui.field(&id, general::AGENCY, None, &html! {
+        select #(id) name=(name) {
+            @for (name, agency) in agencies { option value=(agency.short()) { (name) " (" (agency.short()) ")" } }
+        }
+    })
+}
+
+fn member(ui: &AdminUi<'_>, one: &MemberView, is_open: bool) -> Markup {
     let id = one.agency.to_string();
     let text = |words| ui.text(words);
     let is_member = matches!(one.standing, StandingView::Member | StandingView::Suspended);
     let readmit = html! { (reason(ui, &format!("admit-{id}"))) p { (button(ui, msg::ADMIT, &one.name, "button second")) } };
     html! {
-        details {
+        details open[is_open] {
             summary {
                 (one.name) " · " (shown::standing(ui.frame, one)) " "
                 span.quiet { code { (one.agency.short()) } } " "
@@ -439,4 +450,10 @@ pub(super) async fn domain(app: App, Submitted { signed, fields }: Submitted) ->
     let check = run_blocking(move || Ok(app.council()?.check_domain(&agency, now())?)).await?;
     let done = if check.holds() { "domain" } else { "no-domain" };
     redirect(signed.language(), PATH, [("done", done)], "")
+}
+
+/// Withdraws one of the agency's own motions.
+pub(super) async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    app.council()?.withdraw(fields.one("motion"), now()).await?;
+    redirect(signed.language(), PATH, [("done", "withdrawn")], "")
 }

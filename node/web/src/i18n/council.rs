@@ -503,3 +503,44 @@ pub(crate) const MOVE_BACK_TEXT: Words = words(
      finns kvar.",
     "This site returns to the federation it came from, which still has your datasets and files.",
 );
+
+// Applicants and closed motions
+
+pub(crate) const ADMIT_SELECTED: Words = words("Anta de markerade", "Admit the selected");
+pub(crate) const ADMIT_ALL: Words = words("Anta alla", "Admit all");
+pub(crate) const CHECK_DOMAINS: Words = words("Kontrollera domänerna", "Check the domains");
+pub(crate) const APPLIED: Words = words("Ansökte", "Applied");
+pub(crate) const VOTES: Words = words("Röster", "Votes");
+pub(crate) const NOT_CHECKED: Words = words("inte kontrollerad", "not checked");
+pub(crate) const YOU_VOTED: Words = words("ni har röstat ja", "you have voted yes");
+pub(crate) const SELECT_APPLICANTS: Words =
+    words("Markera minst en sökande.", "Select at least one applicant.");
+pub(crate) const ADMIT_THESE: Words = words("Anta de här sökande?", "Admit these applicants?");
+pub(crate) const MEMBERS_AT_ONCE: Words = words("Blir medlemmar direkt", "Become members at once");
+pub(crate) const NEED_MORE_VOTES: Words = words("Behöver fler röster", "Need more votes");
+pub(crate) const HAS_SUPPORTED: Words = words(
+    "Ni har röstat för de sökande. De som behöver fler röster står kvar i listan.",
+    "You have voted for the applicants. Those who need more votes remain in the list.",
+);
+pub(crate) const DOMAINS_CHECKED: Words = words(
+    "Tabellen visar de domäner som är kontrollerade hittills.",
+    "The table shows the domains that have been checked so far.",
+);
+pub(crate) const WITHDRAW: Words = words("Dra tillbaka", "Withdraw");
+pub(crate) const IS_WITHDRAWN: Words =
+    words("Förslaget är tillbakadraget.", "The motion has been withdrawn.");
+pub(crate) const WITHDRAWN: Words = words("Tillbakadraget", "Withdrawn");
+pub(crate) const SUPERSEDED: Words =
+    words("Ersatt av ett annat beslut", "Superseded by another decision");
+pub(crate) const EXPIRED: Words =
+    words("Förfallet när stadgan ändrades", "Expired when the charter changed");
+pub(crate) const MORE_MOTIONS: Words =
+    words("Fler förslag, som inte visas här", "Further motions, not shown here");
+pub(crate) const SEAT_NEEDED: Words = words(
+    "Ert nuvarande råd kan inte ändra sin stadga utan er. Lämna över er plats först.",
+    "Your present council cannot amend its charter without you. Hand over your seat first.",
+);
+pub(crate) const HUBS: Words = words("Nav", "Hubs");
+pub(crate) const HUB_DOWN: Words = words("svarar inte", "not responding");
+pub(crate) const MAKE_PROPOSAL: Words =
+    words("Lägg förslag om medlemmen", "Make a proposal about the member");

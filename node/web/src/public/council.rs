@@ -5,7 +5,7 @@ use dela_catalogue::language::Words;
 use dela_core::reports::notices::motion_name;
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, DomainCheck, EndedView, InvitationText,
-    MemberView, MotionProgress, MotionView, StandingView, VoteView,
+    MemberView, MotionOutcomes, MotionProgress, MotionView, StandingView, VoteView,
 };
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::time::Timestamp;
@@ -19,8 +19,16 @@ use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{council as msg, general};
 
+/// The most motions of one kind that a page shows in full. An admission in bulk makes hundreds.
+pub(crate) const SHOWN_MAX: usize = 20;
+
 /// Returns the page of the council.
-pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &InvitationText) -> Markup {
+pub(crate) fn page(
+    frame: &Frame,
+    report: &CouncilReport,
+    outcomes: &MotionOutcomes,
+    invitation: &InvitationText,
+) -> Markup {
     let (title, feed) = (frame.text(msg::TITLE), frame.path("/feeds/council.atom"));
     let main = html! {
         div.wide {
@@ -35,7 +43,7 @@ pub(crate) fn page(frame: &Frame, report: &CouncilReport, invitation: &Invitatio
                 }
                 (applicants(frame, &report.applications))
                 section { (members(frame, report, charter)) }
-                (decided(frame, report))
+                (decided(frame, report, outcomes))
             }
             section #invite {
                 h2 { (frame.text(msg::INVITE)) }
@@ -161,7 +169,7 @@ pub(crate) const fn of_records(disposition: Disposition) -> Words {
     }
 }
 
-fn number(frame: &Frame, text: &str, is_sound: bool) -> Markup {
+pub(crate) fn number(frame: &Frame, text: &str, is_sound: bool) -> Markup {
     html! {
         (text)
         @if !text.is_empty() && !is_sound { " (" (frame.text(msg::UNSOUND)) ")" }
@@ -194,7 +202,7 @@ fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Markup {
 }
 
 /// Shows an applicant's self-declared details.
-pub(crate) fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
+fn applicant(frame: &Frame, one: &ApplicationView) -> Markup {
     html! {
         strong { (one.name) } " "
         (number(frame, &one.organisation_number, one.organisation_number_is_sound)) " "
@@ -208,17 +216,21 @@ fn open_motions(frame: &Frame, report: &CouncilReport) -> Markup {
     let open = || report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
     html! {
         @if open().next().is_none() { p { (frame.text(msg::NO_MOTIONS)) } }
-        @for one in open() { (motion(frame, one)) }
+        @for one in open().rev().take(SHOWN_MAX) { (motion(frame, one, None)) }
+        (more_motions(frame, open().count()))
     }
 }
 
 /// Shows a motion, its state and its votes.
-pub(crate) fn motion(frame: &Frame, one: &MotionView) -> Markup {
+pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> Markup {
     let label = motion_name(one.kind);
-    let progress = match one.progress {
-        MotionProgress::Open => msg::WAITS,
-        MotionProgress::Passed => msg::PASSED,
-        MotionProgress::Refused => msg::REFUSED,
+    let progress = match (outcome, one.progress) {
+        (Some("superseded"), _) => msg::SUPERSEDED,
+        (Some("withdrawn"), _) => msg::WITHDRAWN,
+        (Some("expired"), _) => msg::EXPIRED,
+        (_, MotionProgress::Open) => msg::WAITS,
+        (_, MotionProgress::Passed) => msg::PASSED,
+        (_, MotionProgress::Refused) => msg::REFUSED,
     };
     html! {
         div.motion {
@@ -288,15 +300,24 @@ fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) ->
     }
 }
 
-fn decided(frame: &Frame, report: &CouncilReport) -> Markup {
-    let mut ended = report.motions.iter().filter(|one| one.progress != MotionProgress::Open);
-    let last = ended.next_back();
+fn decided(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> Markup {
+    let ended = || report.motions.iter().filter(|one| one.progress != MotionProgress::Open);
     html! {
-        @if last.is_some() {
+        @if ended().next().is_some() {
             section {
                 h2 { (frame.text(msg::DECIDED)) }
-                @for one in last.into_iter().chain(ended.rev()) { (motion(frame, one)) }
+                @for one in ended().rev().take(SHOWN_MAX) { (motion(frame, one, outcomes.of(one))) }
+                (more_motions(frame, ended().count()))
             }
+        }
+    }
+}
+
+/// Links to the motions beyond [`SHOWN_MAX`], out of `count`.
+fn more_motions(frame: &Frame, count: usize) -> Markup {
+    html! {
+        @if count > SHOWN_MAX {
+            p { a href="/api/v1/federation/council" { (frame.text(msg::MORE_MOTIONS)) ": " (count - SHOWN_MAX) } }
         }
     }
 }
@@ -319,7 +340,7 @@ pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
 }
 
 /// Formats the date of a timestamp.
-fn day(frame: &Frame, at: Timestamp) -> String {
+pub(crate) fn day(frame: &Frame, at: Timestamp) -> String {
     Day::of(at).long(frame.language)
 }
 

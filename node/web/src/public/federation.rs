@@ -2,12 +2,13 @@
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
+use dela_core::ops::problems::hubs;
 use dela_core::query::AgencyRequest;
 use dela_http::request::lists::{AGENCY_SORTS, AGENCY_STATES};
 use dela_http::url;
 use dela_protocol::api::{
     AgencyList, AgencySort, AgencyState, AgencyStates, AgencySummary, Event, EventKind, EventList,
-    FederationReport, InsightReport,
+    FederationReport, InsightReport, NetworkRoles,
 };
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
@@ -29,6 +30,7 @@ pub(crate) struct FederationView {
     pub(crate) forked: Vec<AgencySummary>,
     pub(crate) insight: InsightReport,
     pub(crate) latest: EventList,
+    pub(crate) roles: NetworkRoles,
 }
 
 /// Returns the page of the federation.
@@ -44,6 +46,7 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
             p.lede { (frame.text(msg::LEDE)) }
             (key_figures(frame, &shown.report))
             p { a href=(frame.path("/federation/council")) { (frame.text(council::TITLE)) } }
+            (roles(frame, &shown.roles))
             (forks(frame, &shown.forked))
             div.aside {
                 section #members {
@@ -309,5 +312,21 @@ fn event_item(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
                 " · " (when(frame.language, event.at, now))
             }
         }
+    }
+}
+
+/// States this node's role, and names the hubs if the federation has leaves.
+pub(crate) fn roles(frame: &Frame, roles: &NetworkRoles) -> Markup {
+    html! {
+        @if roles.role.is_some() {
+            p #role {
+                (frame.text(hubs::role(roles)))
+                @for (number, hub) in roles.hubs.iter().filter(|_| roles.leaves > 0).enumerate() {
+                    @if number == 0 { " " (frame.text(council::HUBS)) ": " } @else { ", " }
+                    (hub.name) @if hub.is_down { " (" (frame.text(council::HUB_DOWN)) ")" }
+                }
+            }
+        }
+        @if roles.lacks_hubs() { p.warning role="note" { "⚠ " (frame.text(hubs::TOO_FEW)) } }
     }
 }

@@ -240,7 +240,13 @@ pub(crate) async fn council(app: App, request: PageRequest) -> Response {
     let council = app.council();
     request
         .show_parsed(app, council, move |_, frame, council| {
-            Ok(council::page(frame, &council.report(), &council.invitation()))
+            let report = council.report();
+            Ok(council::page(
+                frame,
+                &report,
+                &council.outcomes(&report.motions),
+                &council.invitation(),
+            ))
         })
         .await
 }
@@ -331,6 +337,7 @@ pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
             let shown = federation::FederationView {
                 list: index.agencies(&list_request)?,
                 request: list_request,
+                roles: index.roles(),
                 forked,
                 insight: index.insight(None, frame.language)?,
                 latest: index.latest_events(None, EVENTS_SHOWN)?,

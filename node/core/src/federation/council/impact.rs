@@ -47,6 +47,11 @@ impl Council {
         self.datasets_of(self.index.own())
     }
 
+    /// Returns whether this node's key has a seat on the council.
+    pub(crate) fn has_seat(&self) -> bool {
+        super::charter_with_seat(&self.index.live_federation(), &self.council_key()).is_ok()
+    }
+
     /// Returns how many motions wait for the vote of this node's agency.
     pub fn awaiting_own(&self) -> usize {
         let (federation, own) = (self.index.live_federation(), self.index.own());
@@ -94,7 +99,8 @@ impl Council {
 /// Returns a copy of a federation's state with `acts` applied.
 pub(super) fn preview(present: &Federation, acts: &[Act]) -> Result<Federation, CommandRefused> {
     let mut federation = present.clone();
-    let acts: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
-    federation.take(&acts).map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+    let encoded: Vec<Vec<u8>> = acts.iter().map(Act::encode).collect();
+    federation.take(&encoded).map_err(|(_, error)| CommandRefused::Refused(error.to_string()))?;
+    super::voting::ensure_kept(&federation, acts)?;
     Ok(federation)
 }

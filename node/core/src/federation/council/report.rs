@@ -3,8 +3,8 @@
 use data_encoding::HEXLOWER;
 use dela_protocol::api::{
     ActKind, ActList, ApplicationView, AwaitedView, CharterView, CouncilReport, DomainCheck,
-    EndedView, MemberView, MotionKind, MotionProgress, MotionView, OwnSeat, SeatView, SignedAct,
-    StandingView, VoteView, Voted,
+    EndedView, MemberView, MotionKind, MotionOutcomes, MotionProgress, MotionView, OwnSeat,
+    SeatView, SignedAct, StandingView, VoteView, Voted,
 };
 use dela_protocol::federation::card::organisation_number;
 use dela_protocol::federation::charter::{Charter, Guests, Seat};
@@ -57,7 +57,8 @@ impl Council {
             own: OwnSeat {
                 agency: own,
                 council_key: key.to_string(),
-                has_seat: charter.is_some_and(|charter| charter.seat(&key).is_some()),
+                has_seat: charter
+                    .is_some_and(|charter| federation.seat_of(charter, &key).is_some()),
                 is_member: federation.admittance(&own) == Admittance::Full,
                 refused: refused(&federation, &own),
             },
@@ -70,6 +71,17 @@ impl Council {
                 .collect(),
             rivals: federation.rivals().iter().copied().collect(),
         }
+    }
+
+    /// Returns the outcomes of these motions.
+    #[doc(hidden)]
+    pub fn outcomes(&self, motions: &[MotionView]) -> MotionOutcomes {
+        let (federation, mut all) = (self.index.live_federation(), MotionOutcomes::default());
+        let named = |it: &MotionView| {
+            Some((it.id.to_string(), federation.outcome(&it.id)?.name().to_owned()))
+        };
+        all.outcomes = motions.iter().filter_map(named).collect();
+        all
     }
 
     /// Names a refused agency after its application, because the council has no card for it.
@@ -185,9 +197,8 @@ pub(super) fn motions(federation: &Federation, states: &[MotionState<'_>]) -> Ve
     let effective = present.map(|charter| federation.effective(charter)).unwrap_or_default();
     let view = |state: &MotionState<'_>| {
         let ends = match &state.motion.statement().decision {
-            // A refused amendment can still pass, but one proposed under an earlier charter cannot.
             Decision::Amend(next)
-                if state.progress != Progress::Passed && Some(state.council) == present =>
+                if state.progress == Progress::Open && !federation.has_lasting_rules(next) =>
             {
                 ends(federation, &effective, next)
             }

@@ -40,6 +40,7 @@ impl Council {
         new: NewResignation,
         now: Timestamp,
     ) -> Result<Resignation, CouncilError> {
+        let _turn = self.acting.lock().await;
         let (amendment, acts) = self.sign_resignation(new, now)?;
         let resigned = self.resigned(amendment, &acts)?;
         self.take(&acts).await?;
@@ -53,7 +54,7 @@ impl Council {
         now: Timestamp,
     ) -> Result<(Option<MotionId>, Vec<Act>), CouncilError> {
         let federation = self.index.live_federation();
-        let (own, key) = (self.index.own(), self.keys().council.clone());
+        let (own, key) = (self.index.own(), self.council_key());
         if federation.is_open() {
             return Err(CouncilError::Open);
         }

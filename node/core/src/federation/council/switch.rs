@@ -58,16 +58,24 @@ impl SwitchSettings {
 }
 
 impl Council {
-    /// Returns an invitation to this federation. It lists this node's addresses, and then those of
-    /// its configured peers while there is room.
+    /// Returns an invitation to this federation. It lists this node's best address unless it is a
+    /// leaf, and other hubs. Its other addresses and its configured peers fill any room that is left.
     pub fn invitation(&self) -> InvitationText {
-        let own = self.index.driver_status().addresses.clone();
+        let (mut hubs, node) = (self.index.member_nodes(), self.index.driver_status().node);
+        hubs.retain(|(id, _, view)| *id != node && view.is_proven);
+        hubs.sort_by_key(|(.., view)| view.is_down);
+        let hubs: Vec<String> = hubs.into_iter().filter_map(|(.., view)| view.address).collect();
+        let mut own = self.index.driver_status().addresses.clone();
+        if self.index.topology().is_hub == Some(false) && !hubs.is_empty() {
+            own.clear();
+        }
         let mut peers = dela_p2p::widest_first(own);
         // Loopback addresses only mislead when there is one that others can reach.
         if peers.first().is_some_and(|first| !dela_p2p::stays_on_this_machine(first)) {
             peers.retain(|peer| !dela_p2p::stays_on_this_machine(peer));
         }
-        for peer in &self.place.peers {
+        let spare = peers.split_off(peers.len().min(1));
+        for peer in hubs.iter().chain(&spare).chain(&self.place.peers) {
             if !peers.contains(peer) {
                 peers.push(peer.clone());
             }

@@ -11,7 +11,7 @@ use crate::ops::health::{DataFolder, Localiser};
 pub(crate) const KIND: &str = "health";
 
 /// The checks that summarise the problems of other sources.
-const SUMMARIES: [&str; 2] = ["keys", "backup"];
+const SUMMARIES: [&str; 4] = ["keys", "backup", "council", "reach"];
 
 /// The checks whose warnings need a person. Other warnings are advice, or pass by themselves.
 const WARNINGS: [&str; 4] = ["disk", "files", "links", "removals"];

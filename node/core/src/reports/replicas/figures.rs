@@ -30,7 +30,12 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         let short = files.iter().filter(|file| shortfall_of(&file.status) == Some(shortfall));
         (shortfall, count(short.count()))
     });
-    let offers = offers.iter().filter(|(agency, offer)| *agency != own && offer.accepts(own));
+    let offers = offers
+        .iter()
+        .filter(|(agency, offer)| *agency != own && offer.accepts(own) && !offers.is_leaf(agency));
+    let unheld = files.iter().filter(|it| it.status.holders.is_empty());
+    let reasons = unheld.clone().filter_map(|it| it.status.shortfall);
+    let lacks_room = [Shortfall::NoRoom, Shortfall::Declined, Shortfall::TooFewOffers];
     let unconfirmed = removals.iter().filter(|removal| removal.is_waiting);
     let allowed = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
     let overdue = unconfirmed.clone().filter(|removal| now.since(removal.removed_at) > allowed);
@@ -38,7 +43,8 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         offers: count(offers.count()),
         own_files: count(files.len()),
         shortfalls: shortfalls.filter(|(_, files)| *files > 0).collect(),
-        without_replica: count(files.iter().filter(|it| it.status.holders.is_empty()).count()),
+        without_replica: count(unheld.count()),
+        without_room: count(reasons.filter(|it| lacks_room.contains(it)).count()),
         room_bytes: usage.room_bytes,
         used_bytes: usage.used_bytes,
         held: usage.files,

@@ -2,10 +2,10 @@
 //! extend, so that the API description shows one object under its released name.
 
 use dela_protocol::api::{
-    DatasetSpecifications, DatasetView, Deed, EditionReport, Event, EventDetails, HealthChecks,
-    HealthReport, ImportFiles, ImportReport, LinkList, NamedToken, NewDataset, NewDatasetDetails,
-    NoteReport, NoteWarnings, PublishReport, SearchPage, Source, SourceFiles, SourceReport,
-    UploadNotices,
+    CouncilReport, DatasetSpecifications, DatasetView, Deed, EditionReport, Event, EventDetails,
+    HealthChecks, HealthReport, ImportFiles, ImportReport, LinkList, MotionOutcomes, NamedToken,
+    NetworkRoles, NewDataset, NewDatasetDetails, NoteReport, NoteWarnings, PeerList, PublishReport,
+    SearchPage, Source, SourceFiles, SourceReport, UploadNotices, Voted,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
@@ -20,6 +20,9 @@ use crate::search::values::MatchingValues;
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {
     extend::<DatasetView, DatasetSpecifications>(components);
+    extend::<CouncilReport, MotionOutcomes>(components);
+    extend::<Voted, MotionOutcomes>(components);
+    extend::<PeerList, NetworkRoles>(components);
     extend::<Deed, DeedSentence>(components);
     extend::<NamedToken, TokenCreator>(components);
     extend::<NewDataset, NewDatasetDetails>(components);

@@ -1,0 +1,75 @@
+//! `dela federation admit`: proposes or votes for one agency, or for many applicants at once.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use dela_protocol::api::{Admissions, MotionProgress, NewAdmissions, NewMotion};
+
+use super::{MotionOptions, known_agencies, read, resolve_agency, resolve_among, show};
+use crate::args::Global;
+use crate::error::Error;
+use crate::output::{Cut, Left, Output, Table};
+
+/// Propose or vote for admitting agencies as members
+///
+/// If another seat has already proposed an agency, this votes for that motion. Verify each identity
+/// first. A former member, or an agency whose card you pass with --card, is admitted on its own.
+#[derive(Debug, Args)]
+pub(super) struct AdmitArgs {
+    /// The agencies: their names, ids or id prefixes
+    #[arg(value_name = "AGENCY", required_unless_present_any = ["card", "all"])]
+    agency: Vec<String>,
+    /// Admit every applicant that has not been refused, and that you have not voted against
+    #[arg(long, conflicts_with_all = ["agency", "card"])]
+    all: bool,
+    /// Read the agency's card from this file (see `dela federation card`)
+    #[arg(long, value_name = "FILE", conflicts_with = "agency")]
+    card: Option<PathBuf>,
+    #[command(flatten)]
+    why: MotionOptions,
+}
+
+impl AdmitArgs {
+    pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let reason = self.why.reason.clone();
+        if !self.all && self.agency.len() < 2 {
+            let card = self.card.as_deref().map(read).transpose()?;
+            let agency = self.agency.first().map(|text| resolve_agency(&global.client(), text));
+            let motion = NewMotion::Admit { agency: agency.transpose()?, card, reason };
+            return self.why.propose(&motion, global, output);
+        }
+        let client = global.writing_client(&self.why.token, output);
+        let (known, mut new) = (known_agencies(&client)?, NewAdmissions::default());
+        let named = self.agency.iter().map(|text| resolve_among(known.clone(), text));
+        (new.agencies, new.all, new.reason) = (named.collect::<Result<_, _>>()?, self.all, reason);
+        if self.why.confirm.can_ask() {
+            let preview = client.admit(&new, true)?;
+            let motions = &preview.value.motions;
+            if motions.is_empty() {
+                return output.json_or(&preview, show_admissions);
+            }
+            let lines: Vec<String> = motions.iter().map(|it| show::proposal(it, output)).collect();
+            self.why.confirm.ask(&lines, None, output)?;
+            // An agency that applies during the prompt was not confirmed.
+            new.agencies = motions.iter().filter_map(|it| Some(it.agency?.to_string())).collect();
+            new.all = false;
+        }
+        output.json_or(&client.admit(&new, false)?, show_admissions)
+    }
+}
+
+fn show_admissions(result: &Admissions, output: &mut Output) -> Result<(), Error> {
+    if result.motions.is_empty() {
+        output.say("no applicant is waiting");
+        return Ok(());
+    }
+    let mut table = Table::new([Left("MOTION"), Cut("NAME"), Cut("WAITING FOR")]);
+    for one in &result.motions {
+        table.row([one.id.short(), one.name.clone(), show::awaited(one)]);
+    }
+    output.table(&table)?;
+    let count = |progress| result.motions.iter().filter(|it| it.progress == progress).count();
+    let (passed, open) = (count(MotionProgress::Passed), count(MotionProgress::Open));
+    output.say(&format!("admitted: {passed}; waiting for other seats: {open}"));
+    Ok(())
+}

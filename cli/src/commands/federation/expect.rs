@@ -1,0 +1,109 @@
+//! `dela federation expect`: the agencies that this node's seat votes for automatically.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use dela_protocol::api::{ExpectedMember, ExpectedMembers};
+
+use super::confirm::ConfirmArgs;
+use crate::args::{Global, TokenArgs};
+use crate::error::Error;
+use crate::output::{Cut, Left, Output, Table};
+
+/// The accepted headings of each column, in lower case and with only their letters.
+const HEADINGS: [&[&str]; 3] = [
+    &["domain", "domän"],
+    &["name", "namn"],
+    &["organisationnumber", "organizationnumber", "orgnumber", "organisationsnummer", "orgnr"],
+];
+
+/// Show or replace the list of agencies that your node votes for automatically
+///
+/// The node votes for an applicant whose card has exactly the domain, name and organisation number
+/// of an entry, and who proves the domain over HTTPS. Each entry is used once. Current and former
+/// members, and refused applicants, always need a person's vote.
+#[derive(Debug, Args)]
+pub(super) struct ExpectArgs {
+    /// A CSV file or workbook with the columns "domain", "name" and "organisation number"
+    #[arg(value_name = "FILE")]
+    file: Option<PathBuf>,
+    /// Empty the list
+    #[arg(long, conflicts_with = "file")]
+    clear: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl ExpectArgs {
+    pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.token, output);
+        let answer = match &self.file {
+            Some(path) => {
+                let list =
+                    std::fs::read(path).map_err(|it| it.to_string()).and_then(|it| parse(&it));
+                let list = list.map_err(|error| {
+                    Error::usage(format!("{}: {error}", path.display()))
+                        .hint("give one table with the header: domain,name,organisation number")
+                })?;
+                let count = list.members.len();
+                let consequence = format!("the node will vote for {count} agencies without asking");
+                self.confirm.ask(&[consequence], None, output)?;
+                client.set_expected_members(&list)?
+            }
+            None if self.clear => client.set_expected_members(&ExpectedMembers::default())?,
+            None => client.expected_members()?,
+        };
+        output.json_or(&answer, show)
+    }
+}
+
+fn parse(bytes: &[u8]) -> Result<ExpectedMembers, String> {
+    let tables = dela_tables::read_cells(bytes).map_err(|error| error.to_string())?;
+    let [table] = tables.as_slice() else { return Err(format!("it has {} sheets", tables.len())) };
+    let letters = |cell: &str| cell.to_lowercase().replace(|c: char| !c.is_alphabetic(), "");
+    let header = (0..table.rows()).find_map(|row| {
+        let find = |names: &[&str]| table.row(row).position(|it| names.contains(&&*letters(it)));
+        let [domain, name, number] = HEADINGS.map(find);
+        Some((row, [domain?, name?, number?]))
+    });
+    let (header, columns) = header.ok_or("no row has all three headings")?;
+    let mut list = ExpectedMembers::default();
+    for row in header + 1..table.rows() {
+        let mut entry = ExpectedMember::default();
+        [entry.domain, entry.name, entry.organisation_number] =
+            columns.map(|column| table.row(row).nth(column).unwrap_or_default().trim().to_owned());
+        list.members.push(entry);
+    }
+    Ok(list)
+}
+
+fn show(list: &ExpectedMembers, output: &mut Output) -> Result<(), Error> {
+    if list.members.is_empty() {
+        output.say("no members are expected");
+        return Ok(());
+    }
+    let mut table = Table::new([Cut("NAME"), Left("ORG NUMBER"), Cut("DOMAIN"), Left("VOTED FOR")]);
+    for one in list.members.iter().cloned() {
+        let used = one.used_for.map(|agency| agency.short()).unwrap_or_default();
+        table.row([one.name, one.organisation_number, one.domain, used]);
+    }
+    Ok(output.table(&table)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_from_a_swedish_spreadsheet_equals_a_clean_one() {
+        let clean =
+            parse("domain,name,organisation number\naby.example,Åby,412000-1070\n".as_bytes());
+        let saved =
+            b"Medlemmar;;\r\n\r\nNamn;Org.nr;Dom\xe4n\r\n\xc5by ;412000-1070;aby.example\r\n;;\r\n";
+        assert_eq!(parse(saved), clean);
+        assert_eq!(clean.unwrap().members[0].name, "Åby");
+        assert!(parse(b"domain,name\naby.example,Aby\n").unwrap_err().contains("headings"));
+    }
+}

@@ -1,0 +1,46 @@
+//! Keeps the applications for membership in a file, so that they survive a restart.
+//!
+//! Invariant: a failure never stops the node. Peers and the applicants have the cards too.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use dela_os::{data_folder, state_file};
+use dela_protocol::limits::{APPLICATIONS_MAX, CARD_BYTES_MAX};
+use dela_protocol::time::Timestamp;
+
+use super::Driver;
+use crate::membership::{card_from_text, card_to_text};
+
+const FORM: &str = "dela applications 1";
+
+impl Driver {
+    fn applications_file(&self) -> PathBuf {
+        self.reader.removals().data_folder().join(data_folder::APPLICATIONS)
+    }
+
+    pub(super) fn load_applications(&mut self) {
+        let bytes_max = 2 * APPLICATIONS_MAX * CARD_BYTES_MAX;
+        let stored: Vec<(String, Timestamp)> =
+            state_file::read_limited(&self.applications_file(), FORM, bytes_max as u64)
+                .unwrap_or_default();
+        let cards = stored.iter().filter_map(|(text, at)| Some((card_from_text(text).ok()?, *at)));
+        self.replica.restore_applications(cards);
+    }
+
+    /// Updates the snapshot of the applications, and stores it if they have changed.
+    pub(super) fn update_applications(&mut self) {
+        let held = self.applications.iter().map(|(card, since)| (card, *since));
+        if self.replica.applications().eq(held) {
+            return;
+        }
+        let current =
+            self.replica.applications().map(|(card, since)| (card.clone(), since)).collect();
+        self.applications = Arc::new(current);
+        let texts: Vec<_> =
+            self.applications.iter().map(|(card, at)| (card_to_text(card), at)).collect();
+        if let Err(error) = state_file::write(&self.applications_file(), FORM, &texts) {
+            tracing::warn!(%error, "cannot store the applications for membership");
+        }
+    }
+}

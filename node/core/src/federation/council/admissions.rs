@@ -1,0 +1,141 @@
+//! Supports many applicants in one action, with ordinary motions and votes.
+//!
+//! Invariant: only first admissions are made here. A former member or a new card needs a motion of
+//! its own.
+
+use std::collections::BTreeMap;
+
+use dela_protocol::api::{Admissions, NewAdmissions};
+use dela_protocol::federation::card::Card;
+use dela_protocol::federation::decision::Decision;
+use dela_protocol::federation::{Act, Federation, Standing};
+use dela_protocol::id::{AgencyId, MotionId};
+use dela_protocol::limits::APPLICATIONS_MAX;
+use dela_protocol::time::Timestamp;
+use futures::StreamExt as _;
+use tokio::task::spawn_blocking;
+
+use super::impact::preview;
+use super::voting::{open_motions, refused, support};
+use super::{Council, CouncilError, charter_with_seat, find_by_prefix, report};
+
+/// The most domains that are checked at once. Each takes a thread for up to half a minute.
+pub(super) const DOMAIN_CHECKS_MAX: usize = 16;
+
+impl Council {
+    /// Proposes or votes for the admission of each applicant. With `dry_run`, nothing is submitted.
+    #[doc(hidden)]
+    pub async fn admit(
+        &self,
+        new: NewAdmissions,
+        dry_run: bool,
+        now: Timestamp,
+    ) -> Result<Admissions, CouncilError> {
+        let (_turn, council) = (self.acting.lock().await, self.clone());
+        let (result, acts) = spawn_blocking(move || {
+            let (federation, mut result) = (council.index.live_federation(), Admissions::default());
+            let cards = council.select(&federation, &new, &mut result.members)?;
+            let (ids, acts) = council.sign_admissions(&federation, cards, &new.reason, now)?;
+            let after = preview(&federation, &acts)?;
+            let states: Vec<_> = ids.iter().filter_map(|id| after.motion(id)).collect();
+            result.motions = report::motions(&after, &states);
+            result.motions.sort_by(|one, other| one.name.cmp(&other.name));
+            Ok::<_, CouncilError>((result, acts))
+        })
+        .await??;
+        if !dry_run {
+            self.take(&acts).await?;
+        }
+        Ok(result)
+    }
+
+    /// Checks the domains of these applicants or members. One without a valid domain is skipped.
+    #[doc(hidden)]
+    pub async fn check_domains(&self, agencies: Vec<String>, now: Timestamp) {
+        let checks = futures::stream::iter(agencies).map(|agency| {
+            let council = self.clone();
+            spawn_blocking(move || council.check_domain(&agency, now))
+        });
+        checks.buffer_unordered(DOMAIN_CHECKS_MAX).count().await;
+    }
+
+    /// Returns the cards of the agencies that have applied or are proposed, and were never members.
+    pub(super) fn applicants(&self, federation: &Federation) -> BTreeMap<AgencyId, Card> {
+        let applications = self.index.applications();
+        let proposed = open_motions(federation).into_iter().filter_map(|motion| motion.admitted());
+        let cards = proposed.chain(applications.iter().map(|(card, _)| card));
+        cards
+            .filter(|card| federation.member(&card.id()).is_none())
+            .map(|card| (card.id(), card.clone()))
+            .collect()
+    }
+
+    /// Returns the applicants that the council has refused or voted down, or this seat opposes.
+    pub(super) fn opposed(&self, federation: &Federation) -> Vec<AgencyId> {
+        let key = self.council_key().public();
+        let opposed = federation.motions().into_iter().filter_map(|state| {
+            let has_signed = |is_for| federation.signed_at(state.motion, &key, is_for).is_some();
+            if let Some(card) = state.motion.admitted() {
+                let left = state.council.statement().seats.len() - state.seats_against.len();
+                return (has_signed(false) || left < state.needed).then(|| card.id());
+            }
+            let counts =
+                state.seats_for.len() >= state.needed || (has_signed(true) && !has_signed(false));
+            federation.refused_by(&state.motion.statement().decision).filter(|_| counts)
+        });
+        opposed.collect()
+    }
+
+    fn select(
+        &self,
+        federation: &Federation,
+        new: &NewAdmissions,
+        members: &mut Vec<AgencyId>,
+    ) -> Result<Vec<Card>, CouncilError> {
+        charter_with_seat(federation, &self.council_key())?;
+        if new.agencies.len() > APPLICATIONS_MAX || (new.agencies.is_empty() && !new.all) {
+            return Err(refused(format!("name 1 to {APPLICATIONS_MAX} applicants, or set `all`")));
+        }
+        let mut applicants = self.applicants(federation);
+        let known: Vec<AgencyId> =
+            applicants.keys().chain(federation.members().map(|(id, _)| id)).copied().collect();
+        let mut named = Vec::new();
+        for text in &new.agencies {
+            let whole = text.parse().ok().filter(|id| known.contains(id));
+            let agency =
+                whole.map_or_else(|| find_by_prefix("applicant", text, known.clone()), Ok)?;
+            match federation.member(&agency) {
+                None => named.push(agency),
+                Some(member) if member.standing == Standing::Member => members.push(agency),
+                Some(member) => {
+                    let name = member.card.statement().name.clone();
+                    return Err(CouncilError::SoAlready(
+                        name,
+                        "a suspended or former member: admit it on its own",
+                    ));
+                }
+            }
+        }
+        let opposed = self.opposed(federation);
+        applicants.retain(|id, _| named.contains(id) || (new.all && !opposed.contains(id)));
+        Ok(applicants.into_values().collect())
+    }
+
+    pub(super) fn sign_admissions(
+        &self,
+        federation: &Federation,
+        cards: Vec<Card>,
+        reason: &str,
+        now: Timestamp,
+    ) -> Result<(Vec<MotionId>, Vec<Act>), CouncilError> {
+        let (open, key) = (open_motions(federation), self.council_key());
+        let (mut ids, mut acts) = (Vec::new(), Vec::new());
+        for card in cards {
+            let decision = Decision::Admit { card, generation: 1 };
+            let (id, signed) = support(federation, &open, &key, decision, reason.to_owned(), now)?;
+            ids.push(id);
+            acts.extend(signed);
+        }
+        Ok((ids, acts))
+    }
+}

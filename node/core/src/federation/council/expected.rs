@@ -1,0 +1,207 @@
+//! A seat's list of expected members, for which its node votes without a person.
+//!
+//! Invariants:
+//! - The applicant's card matches the entry, and the entry's domain confirms it over HTTPS.
+//! - An entry is used for one agency, which is stored before the vote is signed. The council's acts
+//!   are checked too, so a restored or replaced list gives no second vote.
+//! - Nobody who is or was a member, or who was refused, gets a vote, not even with new keys.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use dela_os::clock::now;
+use dela_os::{data_folder, state_file};
+use dela_protocol::api::{DomainOutcome, ExpectedMember, ExpectedMembers};
+use dela_protocol::federation::Federation;
+use dela_protocol::federation::card::{Card, organisation_number};
+use dela_protocol::id::AgencyId;
+use dela_protocol::limits::{APPLICATIONS_MAX, CARD_TEXT_BYTES_MAX};
+use futures::FutureExt as _;
+use tokio::time::{Instant, sleep};
+
+use super::admissions::DOMAIN_CHECKS_MAX;
+use super::voting::refused;
+use super::{Council, CouncilError, charter_with_seat};
+use crate::federation::domain;
+use crate::membership::MembershipError;
+
+const FORM: &str = "dela expected members 1";
+
+/// The first wait before a domain is checked again. It grows with the applicant's wait.
+const RETRY_MIN: Duration = Duration::from_secs(15);
+
+/// The longest such wait.
+const RETRY_MAX: Duration = Duration::from_secs(15 * 60);
+
+/// The public reason of the motions. It has both languages, because it is signed once.
+const REASON: &str = "Väntad medlem, bekräftad domän / Expected member, verified domain"; // typos: svenska
+
+/// Returns a domain and an organisation number in their canonical forms.
+fn identity(domain: &str, number: &str) -> (Option<String>, String) {
+    (domain::host(domain).ok(), number.trim().replace('-', ""))
+}
+
+fn identity_of(card: &Card) -> (Option<String>, String) {
+    identity(&card.statement().domain, &card.statement().organisation_number)
+}
+
+fn matches(entry: &ExpectedMember, card: &Card) -> bool {
+    entry.name == card.statement().name
+        && entry.used_for.is_none_or(|agency| agency == card.id())
+        && identity(&entry.domain, &entry.organisation_number) == identity_of(card)
+}
+
+/// Validates a list, and normalises its entries.
+fn validate(list: &mut ExpectedMembers) -> Result<(), CouncilError> {
+    if list.members.len() > APPLICATIONS_MAX {
+        return Err(refused(format!("the list has more than {APPLICATIONS_MAX} entries")));
+    }
+    let mut seen = BTreeSet::new();
+    for (entry, number) in list.members.iter_mut().zip(1..) {
+        entry.name = entry.name.trim().to_owned();
+        let invalid = |fault: &str| refused(format!("entry {number} ({:.80}) {fault}", entry.name));
+        if entry.name.is_empty() || entry.name.len() > CARD_TEXT_BYTES_MAX {
+            return Err(invalid("needs the name that is on the agency's card"));
+        }
+        entry.domain = domain::host(&entry.domain)
+            .map_err(|_| invalid("needs a domain like exempelby.example, without https://"))?;
+        entry.organisation_number = organisation_number(entry.organisation_number.trim())
+            .ok_or_else(|| invalid("needs a valid organisation number of ten digits"))?;
+        if !seen.insert(entry.domain.clone()) || !seen.insert(entry.organisation_number.clone()) {
+            return Err(invalid("repeats the domain or the number of an earlier entry"));
+        }
+    }
+    Ok(())
+}
+
+impl Council {
+    fn expected_file(&self) -> PathBuf {
+        self.keys().folder.join(data_folder::EXPECTED_MEMBERS)
+    }
+
+    fn file_error(&self, source: io::Error) -> CouncilError {
+        MembershipError::File { path: self.expected_file(), source }.into()
+    }
+
+    /// Returns the list of expected members. Reads the disk.
+    #[doc(hidden)]
+    pub fn expected(&self) -> Result<ExpectedMembers, CouncilError> {
+        let read = state_file::read_or_default(&self.expected_file(), FORM);
+        read.map_err(|error| self.file_error(io::Error::other(error)))
+    }
+
+    fn save_expected(&self, list: &ExpectedMembers) -> Result<(), CouncilError> {
+        state_file::write(&self.expected_file(), FORM, list).map_err(|error| self.file_error(error))
+    }
+
+    /// Replaces the list of expected members. Entries that have been used stay used.
+    #[doc(hidden)]
+    pub async fn set_expected(
+        &self,
+        mut list: ExpectedMembers,
+    ) -> Result<ExpectedMembers, CouncilError> {
+        validate(&mut list)?;
+        if !list.members.is_empty() {
+            charter_with_seat(&self.index.live_federation(), &self.council_key())?;
+        }
+        let _turn = self.acting.lock().await;
+        // A damaged list can be replaced.
+        let before = self.expected().unwrap_or_default().members;
+        for entry in &mut list.members {
+            entry.used_for =
+                before.iter().find(|it| it.domain == entry.domain).and_then(|it| it.used_for);
+        }
+        self.save_expected(&list)?;
+        self.expecting.notify_one();
+        Ok(list)
+    }
+
+    /// Returns the applicants that match an entry and may get this seat's vote.
+    fn eligible(&self, federation: &Federation, list: &ExpectedMembers) -> Vec<Card> {
+        let key = self.council_key();
+        if list.members.is_empty() || charter_with_seat(federation, &key).is_err() {
+            return Vec::new();
+        }
+        let (applicants, motions) = (self.applicants(federation), federation.motions());
+        let opposed = self.opposed(federation);
+        let supported = motions.iter().filter(|it| {
+            // A motion that expired with its council is made again.
+            Some(it.council) == federation.charter()
+                && federation.signed_at(it.motion, &key.public(), true).is_some()
+        });
+        let decided = (federation.members().map(|(_, member)| &member.card))
+            .chain(supported.filter_map(|it| it.motion.admitted()))
+            .chain(opposed.iter().filter_map(|agency| applicants.get(agency)));
+        let (domains, numbers): (BTreeSet<_>, BTreeSet<_>) = decided.map(identity_of).unzip();
+        let is_eligible = |card: &Card| {
+            let (domain, number) = identity_of(card);
+            !domains.contains(&domain)
+                && !numbers.contains(&number)
+                && list.members.iter().any(|it| matches(it, card))
+        };
+        applicants.into_values().filter(is_eligible).collect()
+    }
+
+    /// Votes for expected members as they apply, until the driver stops.
+    pub(super) async fn follow_expected(self) {
+        let (mut live, mut tried) = (self.index.live(), BTreeMap::new());
+        while live.wait_for(|it| it.recovery.is_none()).await.is_ok() {
+            let seen = self.index.applications();
+            match self.admit_expected(&mut tried).await {
+                Ok(true) => continue,
+                Ok(false) => {}
+                Err(error) => tracing::warn!(%error, "cannot vote for the expected members"),
+            }
+            tokio::select! {
+                () = self.expecting.notified() => tried.clear(),
+                () = live.wait_for(|it| it.applications != seen).map(drop) => {
+                    // Applications come in bursts.
+                    sleep(Duration::from_secs(1)).await;
+                }
+                () = sleep(RETRY_MIN) => {}
+            }
+        }
+    }
+
+    /// Checks the next applicants that are due, and returns whether there were any. `tried` has the
+    /// time of each applicant's next check, and its backoff.
+    async fn admit_expected(
+        &self,
+        tried: &mut BTreeMap<AgencyId, (Instant, Duration)>,
+    ) -> Result<bool, CouncilError> {
+        let mut due = self.eligible(&self.index.live_federation(), &self.expected()?);
+        tried.retain(|agency, _| due.iter().any(|card| card.id() == *agency));
+        due.retain(|card| tried.get(&card.id()).is_none_or(|(at, _)| *at <= Instant::now()));
+        due.sort_by_key(|card| tried.get(&card.id()).copied());
+        due.truncate(DOMAIN_CHECKS_MAX);
+        if due.is_empty() {
+            return Ok(false);
+        }
+        let checks = due.into_iter().map(|card| {
+            let wait = tried.get(&card.id()).map_or(RETRY_MIN, |(_, it)| RETRY_MAX.min(*it * 2));
+            tried.insert(card.id(), (Instant::now() + wait, wait));
+            let domains = self.domains.clone();
+            tokio::task::spawn_blocking(move || {
+                let check = domains.check(card.id(), &card.statement().domain, now()).ok()?;
+                (check.web.outcome == DomainOutcome::Confirmed).then_some(card)
+            })
+        });
+        let proven = futures::future::try_join_all(checks.collect::<Vec<_>>()).await?;
+        let _turn = self.acting.lock().await;
+        let (federation, mut list) = (self.index.live_federation(), self.expected()?);
+        let mut cards = self.eligible(&federation, &list);
+        cards.retain(|card| proven.iter().flatten().any(|it| it.has_same_details(card)));
+        cards.retain(|card| {
+            let entry = list.members.iter_mut().find(|entry| matches(entry, card));
+            entry.map(|entry| entry.used_for = Some(card.id())).is_some()
+        });
+        if !cards.is_empty() {
+            self.save_expected(&list)?;
+            tracing::info!(applicants = cards.len(), "voting for expected members");
+            self.take(&self.sign_admissions(&federation, cards, REASON, now())?.1).await?;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,131 @@
+//! Problems with the federation's council.
+
+use dela_protocol::federation::Standing;
+
+use super::{Problem, quoted};
+use crate::federation::council::Council;
+use crate::ops::health::Localiser;
+use crate::query::Index;
+
+pub(crate) const KIND: &str = "council";
+
+/// The number of members from which a council can be made to survive the loss of a seat.
+const ROBUST_FROM: usize = 3;
+
+/// A problem's subject, and its cause and remedy in Swedish and English.
+struct Texts(&'static str, [&'static str; 2], [&'static str; 2]);
+
+const RIVALS: Texts = Texts(
+    "rivals",
+    [
+        "Rådet har antagit två olika stadgar, och noderna kan följa var sin.",
+        "The council has passed two rival charters, and nodes may follow either.",
+    ],
+    [
+        "Kom överens med de andra i rådet om vilken stadga som gäller. Stegen finns i \
+      `how-to/found-a-federation.md`.",
+        "Agree with the other seats on one charter. The steps are in \
+      `how-to/found-a-federation.md`.",
+    ],
+);
+const LOST_KEY: Texts = Texts(
+    "lost-key",
+    [
+        "Organisationen har en plats i rådet, men noden saknar platsens nyckel.",
+        "The agency has a council seat, but this node does not have the seat's key.",
+    ],
+    [
+        "Återställ nyckeln från en säkerhetskopia. Om `council.key` är förlorad: använd `delad \
+      recovery`, eller be de andra i rådet anta ert nya kort och ändra stadgan.",
+        "Restore the key from a backup. If `council.key` is lost, use `delad recovery`, or ask the \
+      other seats to admit your new card and amend the charter.",
+    ],
+);
+const FRAGILE: Texts = Texts(
+    "fragile",
+    [
+        "Rådet behöver alla sina platser för att ändra stadgan, så en enda förlorad nyckel kan \
+      stoppa det för gott.",
+        "The council needs every seat to amend its charter, so one lost key can stop it for good.",
+    ],
+    [
+        "Ge minst 3 organisationer en plats på sidan Federationen, och kräv inte allas röster. \
+      Se även `dela federation amend`.",
+        "Give at least three agencies a seat on the Federation page, and do not require all their \
+      votes. See also `dela federation amend`.",
+    ],
+);
+const RENEW: [&str; 2] = [
+    "Förnya stadgan oförändrad på sidan Federationen. Se även `dela federation amend`.",
+    "Renew the charter unchanged on the Federation page. See also `dela federation amend`.",
+];
+const OLD_RULES: Texts = Texts(
+    "old-rules",
+    [
+        "Stadgan är från en äldre version, där det krävs färre röster för att tysta en medlem med \
+      en kvot än för att stänga av den.",
+        "The charter is from an earlier release, in which silencing a member with a quota takes \
+      fewer council votes than suspending it.",
+    ],
+    RENEW,
+);
+const UNCLOSED: Texts = Texts(
+    "unclosed",
+    [
+        "Det förra rådet kan fatta beslut tills fler av dessa platser har sett den nya stadgan:",
+        "The previous council can make decisions until more of these seats have seen the new \
+      charter:",
+    ],
+    [
+        "Be dem starta eller uppgradera sina noder. Om de har lämnat rådet: förnya stadgan.",
+        "Ask them to start or upgrade their nodes. If they have left the council, renew the charter.",
+    ],
+);
+const OUTDATED: Texts = Texts(
+    "outdated-nodes",
+    [
+        "Noder med version 0.2.0 eller äldre får ett annat resultat av rådets beslut. Den här \
+      noden har mött:",
+        "Nodes of release 0.2.0 or earlier get another result from the council's decisions. This \
+      node has met:",
+    ],
+    ["Be dem uppgradera.", "Ask them to upgrade."],
+);
+
+/// Returns the problems. Those that only a seat can solve are reported only to seats.
+pub(crate) fn find(index: &Index, council: &Council, say: Localiser) -> Vec<Problem> {
+    let federation = index.live_federation();
+    let Some(charter) = federation.charter() else { return Vec::new() };
+    let naming = |Texts(subject, cause, remedy): Texts, names: &[String]| {
+        let mut cause = say.of(cause[0], cause[1]);
+        if !names.is_empty() {
+            let names: Vec<String> = names.iter().map(|name| quoted(name)).collect();
+            cause = format!("{cause} {}.", names.join(", "));
+        }
+        Problem::new(KIND, subject, cause, say.of(remedy[0], remedy[1]))
+    };
+    let when = |holds: bool, texts| holds.then(|| naming(texts, &[]));
+    let (terms, outdated) = (charter.statement(), index.outdated_members());
+    let differs = !outdated.is_empty() && federation.differs_from_earlier_rules();
+    // A later charter shows that the council has settled on one of the rivals.
+    let mut rivals = federation.rivals().iter().filter_map(|id| federation.motion(id));
+    let is_split = rivals.any(|it| Some(it.council.id()) == terms.previous);
+    let mut found = vec![
+        when(is_split, RIVALS).map(Problem::urgent),
+        differs.then(|| naming(OUTDATED, &outdated)),
+    ];
+    if terms.seats.iter().any(|seat| seat.agency == index.own()) {
+        let members =
+            federation.members().filter(|(_, it)| it.standing == Standing::Member).count();
+        let is_uneven = terms.thresholds.admit < terms.thresholds.revoke;
+        let awaited: Vec<String> =
+            federation.awaited_closings().iter().map(|it| it.name.clone()).collect();
+        found.extend([
+            when(!council.has_seat(), LOST_KEY).map(|it| it.urgent_if(members > 1)),
+            when(members >= ROBUST_FROM && !federation.survives_a_lost_seat(), FRAGILE),
+            when(is_uneven && !federation.has_lasting_rules(charter), OLD_RULES),
+            (members > 1 && !awaited.is_empty()).then(|| naming(UNCLOSED, &awaited)),
+        ]);
+    }
+    found.into_iter().flatten().collect()
+}

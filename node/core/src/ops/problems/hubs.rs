@@ -1,0 +1,71 @@
+//! Problems with the federation's hubs, and this node's role in words.
+
+use dela_catalogue::language::{Words, words};
+use dela_protocol::api::NetworkRoles;
+
+use super::Problem;
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "hubs";
+
+/// The sentence for a federation with too few hubs.
+pub const TOO_FEW: Words = words(
+    "Federationen har för få nav, alltså servrar som de andra kan ansluta till.",
+    "The federation has too few hubs, the servers that others can connect to.",
+);
+
+/// Returns the sentence that states this node's role.
+pub fn role(roles: &NetworkRoles) -> Words {
+    match roles.role.as_deref() {
+        Some("hub") => words(
+            "Den här servern är ett nav: andra kan ansluta till den.",
+            "This server is a hub: others can connect to it.",
+        ),
+        Some(_) => words(
+            "Den här servern är ett löv: den når de andra genom nav.",
+            "This server is a leaf: it reaches the others through hubs.",
+        ),
+        None => words(
+            "Ingen har ännu provat om det går att ansluta till den här servern.",
+            "No peer has tested yet whether others can connect to this server.",
+        ),
+    }
+}
+
+/// Returns the problems. `unplaced` is the number of the agency's files that no hub will hold.
+pub(crate) fn find(roles: &NetworkRoles, unplaced: u64, say: Localiser) -> Vec<Problem> {
+    let (has, wanted) = (roles.hub_hosts, roles.hub_hosts_wanted);
+    let too_few = roles.lacks_hubs().then(|| {
+        let count = say.of(
+            format!("Igång: {has} av {wanted} som behövs."),
+            format!("Running: {has} of the {wanted} needed."),
+        );
+        let remedy = say.of(
+            "Be fler medlemmar ta emot anslutningar på port 443, på skilda maskiner. `dela peers` \
+             visar naven.",
+            "Ask more members to accept connections on port 443, on separate hosts. `dela peers` \
+             lists the hubs.",
+        );
+        Problem::new(KIND, "too-few", format!("{} {count}", TOO_FEW.text(say.0)), remedy)
+    });
+    let no_room = (unplaced > 0 && roles.role.as_deref() == Some("leaf")).then(|| {
+        let cause = say.of(
+            format!(
+                "Filer som inget nav har plats för: {unplaced}. De går bara att hämta när den \
+                     här servern är igång."
+            ),
+            format!(
+                "Files that no hub has room for: {unplaced}. They can be downloaded only while \
+                     this server is running."
+            ),
+        );
+        let remedy = say.of(
+            "Be ett nav om mer utrymme, eller ta bort gamla utgåvor. `dela replicas shortfalls` \
+             visar filerna.",
+            "Ask a hub for more room, or remove old editions. `dela replicas shortfalls` lists \
+             the files.",
+        );
+        Problem::new(KIND, "no-room", cause, remedy)
+    });
+    too_few.into_iter().chain(no_room).collect()
+}

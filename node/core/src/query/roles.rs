@@ -1,0 +1,85 @@
+//! The hubs and leaves of the federation, as this node sees them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use dela_p2p::{NodeView, Topology};
+use dela_protocol::api::{HubView, NetworkRoles};
+use dela_protocol::federation::Admittance;
+use dela_protocol::id::{AgencyId, NodeId};
+use dela_protocol::limits::REPLICAS_TARGET;
+use tokio::sync::watch;
+
+use super::Index;
+
+/// The leaves for which one more hub is advised. Each hub then has 120 connections, and has room
+/// for all leaves if half of the hubs stop.
+const LEAVES_PER_HUB: usize = 60;
+
+const fn role_name(is_hub: bool) -> &'static str {
+    if is_hub { "hub" } else { "leaf" }
+}
+
+impl Index {
+    /// Follows the network's view of hubs and leaves.
+    #[doc(hidden)]
+    pub fn follow_topology(&self, topology: watch::Receiver<Arc<Topology>>) {
+        self.caches.topology.get_or_init(|| topology);
+    }
+
+    pub(crate) fn topology(&self) -> Arc<Topology> {
+        self.caches.topology.get().map(|it| Arc::clone(&it.borrow())).unwrap_or_default()
+    }
+
+    /// Returns the nodes that claim to be a member's, including this one, each with its name.
+    pub(crate) fn member_nodes(&self) -> Vec<(NodeId, String, NodeView)> {
+        let (council, topology) = (self.live_federation(), self.topology());
+        let named = topology.nodes.iter().filter_map(|(node, view)| {
+            // A node that was dialled at a forwarded port may have no record here.
+            let Some(agency) = view.agency else {
+                return view.is_proven.then(|| (*node, node.short(), view.clone()));
+            };
+            let name = council.member(&agency).map(|it| it.card.statement().name.clone());
+            (council.admittance(&agency) == Admittance::Full)
+                .then(|| (*node, name.unwrap_or_else(|| agency.short()), view.clone()))
+        });
+        named.collect()
+    }
+
+    /// Returns the names of the connected or recently connected members with an earlier release.
+    pub(crate) fn outdated_members(&self) -> Vec<String> {
+        let (council, topology) = (self.live_federation(), self.topology());
+        let name = |(node, view): (&NodeId, &NodeView)| match view.agency {
+            Some(agency) => Some(council.member(&agency)?.card.statement().name.clone()),
+            None => Some(node.short()),
+        };
+        topology.nodes.iter().filter(|(_, view)| view.is_old).filter_map(name).collect()
+    }
+
+    /// Returns this node's role, and the federation's hubs.
+    #[doc(hidden)]
+    pub fn roles(&self) -> NetworkRoles {
+        let (topology, mut roles) = (self.topology(), NetworkRoles::default());
+        let (hubs, leaves): (Vec<_>, Vec<_>) =
+            self.member_nodes().into_iter().partition(|(.., view)| view.host.is_some());
+        let leaves: BTreeSet<Option<AgencyId>> = leaves.iter().map(|(.., it)| it.agency).collect();
+        let hosts: BTreeSet<_> =
+            hubs.iter().filter(|(.., it)| !it.is_down).map(|(.., it)| &it.host).collect();
+        (roles.hub_hosts, roles.leaves) = (hosts.len(), leaves.len());
+        if !leaves.is_empty() {
+            let wanted = leaves.len().div_ceil(LEAVES_PER_HUB).max(REPLICAS_TARGET);
+            roles.hub_hosts_wanted = wanted.min(hubs.len() + leaves.len());
+        }
+        roles.role = topology.is_hub.map(|is_hub| role_name(is_hub).to_owned());
+        roles.hubs = hubs
+            .into_iter()
+            .map(|(node, name, view)| HubView::new(node, name, view.is_down))
+            .collect();
+        roles.hubs.sort_by(|one, other| one.name.cmp(&other.name));
+        for peer in &self.driver_status().peers {
+            let role = topology.nodes.get(&peer.node).map(|it| role_name(it.host.is_some()));
+            roles.peer_roles.extend(role.map(|role| (peer.node.to_string(), role.to_owned())));
+        }
+        roles
+    }
+}

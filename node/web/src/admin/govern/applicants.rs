@@ -1,0 +1,182 @@
+//! The table of applicants, and the form that admits any number of them.
+//!
+//! Invariant: the seat votes only for the agencies that the confirmation page has listed.
+
+use std::time::Duration;
+
+use dela_http::App;
+use dela_os::clock::now;
+use dela_protocol::api::{
+    ApplicationView, CouncilReport, MotionKind, MotionProgress, MotionView, NewAdmissions,
+};
+use maud::{Markup, html};
+
+use super::{PATH, ask, button, choose_agency, reason};
+use crate::admin::auth::{Fields, Submitted};
+use crate::admin::layout::redirect;
+use crate::admin::{AdminUi, TYPED_CHARS_MAX};
+use crate::components::headings::Heading::Plain;
+use crate::components::headings::scrolling_table;
+use crate::i18n::{admin, council as msg, general};
+use crate::page::PageResult;
+use crate::public::council as shown;
+
+/// How long one click checks domains. The next continues with those that were checked longest ago.
+const CHECK_FOR: Duration = Duration::from_secs(25);
+
+/// Lists the applicants by name, with the actions of a seat.
+pub(super) fn section(ui: &AdminUi<'_>, report: &CouncilReport, may_move: bool) -> Markup {
+    let mut all: Vec<_> =
+        report.applications.iter().filter(|it| it.agency != report.own.agency).collect();
+    all.sort_by_key(|one| (one.refused.is_some(), &one.name));
+    let columns =
+        [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
+    let rows =
+        html! { @for one in &all { (row(ui, report, one, may_move.then_some(all.len() == 1))) } };
+    let inside = html! {
+        (scrolling_table(ui.frame, columns.map(Plain), &rows))
+        @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants")) }
+        p.buttons {
+            @if may_move { (button(ui, msg::ADMIT_SELECTED, "", "button")) }
+            @if may_move && all.len() > 1 {
+                button.button.second #admit-all name="all" value="yes" { (ui.text(msg::ADMIT_ALL)) }
+            }
+            @if all.iter().any(|one| !one.domain.is_empty()) {
+                button.button.second name="check" value="yes" { (ui.text(msg::CHECK_DOMAINS)) }
+            }
+        }
+    };
+    let waiting = all.iter().filter(|one| may_move && one.refused.is_none());
+    let waiting: Vec<_> = waiting.map(|one| (one.name.as_str(), one.agency)).collect();
+    html! {
+        @if !all.is_empty() {
+            section #applications {
+                h2 { (ui.text(msg::APPLICANTS)) " (" (all.len()) ")" }
+                (ui.form(&format!("{PATH}/admit-review"), &[], &inside))
+                @if !waiting.is_empty() {
+                    details {
+                        summary { (ui.text(msg::REFUSE)) }
+                        (ask(ui, "refuse", &[], &html! {
+                            (choose_agency(ui, "agency", waiting))
+                            (ui.field("refusal", msg::REFUSE_REASON, None, &html! {
+                                input #refusal type="text" name="reason" autocomplete="off" maxlength="500" required;
+                            }))
+                            p { (button(ui, msg::REFUSE, "", "button second")) }
+                        }))
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns an applicant's row. It has a checkbox unless `is_ticked` is `None`.
+fn row(
+    ui: &AdminUi<'_>,
+    report: &CouncilReport,
+    one: &ApplicationView,
+    is_ticked: Option<bool>,
+) -> Markup {
+    let motions = report.motions.iter().filter(|it| {
+        (it.agency, it.kind, it.progress)
+            == (Some(one.agency), MotionKind::Admit, MotionProgress::Open)
+    });
+    html! {
+        tr {
+            th scope="row" {
+                @if let Some(is_ticked) = is_ticked {
+                    label { input type="checkbox" name="agency" value=(one.agency) checked[is_ticked]; " " (one.name) }
+                } @else { (one.name) }
+                " " code.quiet { (one.agency.short()) }
+            }
+            td { (shown::number(ui.frame, &one.organisation_number, one.organisation_number_is_sound)) }
+            td { (domain(ui, one)) }
+            td { (shown::day(ui.frame, one.since)) }
+            td {
+                @if let Some(motion) = motions.max_by_key(|it| it.votes_for.len()) {
+                    a href=(ui.path(&format!("{PATH}?open={}#motions", one.agency.short()))) {
+                        (motion.votes_for.len()) " " (ui.text(general::OF)) " " (motion.needed)
+                    }
+                    @if motion.votes_for.iter().any(|it| it.agency == report.own.agency) { ", " (ui.text(msg::YOU_VOTED)) }
+                } @else if let Some(reason) = &one.refused { (ui.text(msg::TURNED_DOWN)) " " (reason) }
+            }
+        }
+    }
+}
+
+fn domain(ui: &AdminUi<'_>, one: &ApplicationView) -> Markup {
+    html! {
+        (shown::domain(ui.frame, &one.domain, one.domain_check.as_ref()))
+        @if !one.domain.is_empty() && one.domain_check.is_none() { span.quiet { " – " (ui.text(msg::NOT_CHECKED)) } }
+    }
+}
+
+fn selection(fields: &Fields) -> NewAdmissions {
+    let mut new = NewAdmissions::default();
+    new.agencies =
+        fields.pairs().filter(|(name, _)| *name == "agency").map(|(_, id)| id.to_owned()).collect();
+    new.reason = fields.trimmed("reason", TYPED_CHARS_MAX);
+    new
+}
+
+/// Checks the applicants' domains, or shows the selected applicants for confirmation.
+pub(in crate::admin) async fn review(
+    app: App,
+    Submitted { signed, fields }: Submitted,
+) -> PageResult {
+    let (council, mut new) = (app.council()?, selection(&fields));
+    let mut applications = council.report().applications;
+    if fields.one("check") == "yes" {
+        applications.sort_by_key(|one| one.domain_check.as_ref().map(|check| check.at));
+        let agencies = applications.iter().map(|one| one.agency.to_string()).collect();
+        tokio::time::timeout(CHECK_FOR, council.check_domains(agencies, now())).await.ok();
+        return redirect(signed.language(), PATH, [("done", "domains")], "");
+    }
+    new.all = fields.one("all") == "yes";
+    let mut motions: Vec<MotionView> = Vec::new();
+    if new.all || !new.agencies.is_empty() {
+        motions = council.admit(new.clone(), true, now()).await?.motions;
+    }
+    if motions.is_empty() {
+        return redirect(signed.language(), PATH, [("fault", "applicants")], "");
+    }
+    let make = move |_: &_, ui: &AdminUi<'_>| {
+        let (passed, open): (Vec<_>, Vec<_>) =
+            motions.iter().partition(|it| it.progress == MotionProgress::Passed);
+        let inside = html! {
+            @for (heading, group) in [(msg::MEMBERS_AT_ONCE, passed), (msg::NEED_MORE_VOTES, open)] {
+                @if !group.is_empty() {
+                    h2 { (ui.text(heading)) " (" (group.len()) ")" }
+                    ul { @for motion in group { li {
+                        input type="hidden" name="agency" value=[motion.agency];
+                        strong { (motion.name) }
+                        @if let Some(one) = applications.iter().find(|it| Some(it.agency) == motion.agency) {
+                            " " (one.organisation_number) " " (domain(ui, one))
+                        }
+                    } } }
+                }
+            }
+            p.buttons {
+                button.button #confirm type="submit" { (ui.text(msg::DO)) }
+                " " a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
+            }
+        };
+        let form = ui.form(&format!("{PATH}/admit-selected"), &[("reason", &new.reason)], &inside);
+        let title = ui.text(msg::ADMIT_THESE);
+        Ok(ui.around(title, PATH, &html! { h1 { (title) } (form) }))
+    };
+    Ok(signed.show(app, make).await)
+}
+
+/// Proposes or votes for the confirmed applicants.
+pub(in crate::admin) async fn admit(
+    app: App,
+    Submitted { signed, fields }: Submitted,
+) -> PageResult {
+    let done =
+        match app.council()?.admit(selection(&fields), false, now()).await?.motions.as_slice() {
+            [only] => only.id.to_string(),
+            _ => "supported".to_owned(),
+        };
+    redirect(signed.language(), PATH, [("done", done.as_str())], "")
+}
