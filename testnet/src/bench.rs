@@ -4,6 +4,8 @@
 //! Invariant: a machine-dependent figure is printed next to its baseline from the same run. A
 //! missed target is reported, but is not an error.
 
+use crate::national::Shape;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -16,6 +18,7 @@ mod disk;
 mod engine;
 mod exchange;
 mod floor;
+mod hubs;
 mod import;
 mod memory;
 mod newcomer;
@@ -63,7 +66,7 @@ const FILES: usize = 10_000;
 const FILES_QUICK: usize = 40;
 
 /// How long idle nodes are measured: the interval of the pings on their connections.
-const IDLE_SECONDS: u64 = 15;
+const IDLE_SECONDS: u64 = 30;
 
 /// The same in a quick run.
 const IDLE_SECONDS_QUICK: u64 = 2;
@@ -98,7 +101,8 @@ pub struct Arguments {
     // A hundred times the maximum is the most that a planner lists.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=20_000))]
     files: Option<u32>,
-    /// Measure idle nodes in replica-idle for this many seconds at a time (default 15)
+    /// Measure idle nodes for this many seconds at a time (default 30 in replica-idle, and
+    /// 1,800 in hubs)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(2..=3_600))]
     idle_seconds: Option<u64>,
     /// Run the baseline of the tables benchmark with this Python, which must have `duckdb`
@@ -116,6 +120,8 @@ pub struct Arguments {
     /// Print the results as one JSON object
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    shape: Shape,
 }
 
 /// A benchmark.
@@ -159,6 +165,8 @@ enum Measurement {
     Movement,
     /// Traffic, CPU time and memory of idle nodes that hold replicas, with a projection
     ReplicaIdle,
+    /// Admission, propagation and idle cost in a federation of hubs and leaves
+    Hubs,
 }
 
 /// The settings of a run, with the defaults applied.
@@ -171,6 +179,8 @@ struct Settings {
     municipality_rows: u64,
     files: usize,
     idle: Duration,
+    leaves_idle: Duration,
+    shape: Shape,
     large: bool,
     quick: bool,
     corpus: PathBuf,
@@ -201,6 +211,7 @@ impl Measurement {
             Self::ReplicaPlanner => replicas::planner::measure(settings),
             Self::Movement => replicas::movement::measure(settings),
             Self::ReplicaIdle => replicas::idle::measure(settings),
+            Self::Hubs => hubs::measure(settings),
         }
     }
 
@@ -225,6 +236,7 @@ impl Measurement {
             Self::ReplicaPlanner => replicas::planner::NAME,
             Self::Movement => replicas::movement::NAME,
             Self::ReplicaIdle => replicas::idle::NAME,
+            Self::Hubs => hubs::NAME,
         }
     }
 }
@@ -247,6 +259,8 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         municipality_rows,
         files: arguments.files.map_or(Ok(files), usize::try_from)?,
         idle: Duration::from_secs(arguments.idle_seconds.unwrap_or(idle_seconds)),
+        leaves_idle: arguments.idle_seconds.map_or(hubs::IDLE, Duration::from_secs),
+        shape: if quick { hubs::QUICK } else { arguments.shape },
         large: arguments.large,
         quick,
         corpus: arguments.corpus.clone(),

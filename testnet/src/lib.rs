@@ -15,6 +15,8 @@ pub mod attacker;
 pub mod bench;
 pub mod chance;
 pub mod machine;
+#[doc(hidden)]
+pub mod national;
 pub mod proxy;
 pub mod questions;
 pub mod scenario;

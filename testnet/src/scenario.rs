@@ -11,11 +11,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail};
 use clap::ValueEnum;
+use clap::builder::{PossibleValue, PossibleValuesParser};
 use dela_protocol::limits::RECONCILE_INTERVAL;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use crate::chance::Chance;
+use crate::national::Shape;
 
 mod backup;
 mod churn;
@@ -23,6 +25,8 @@ mod documents;
 mod files;
 mod flood;
 mod fork;
+#[doc(hidden)]
+pub mod hubs;
 mod kill;
 mod latency;
 pub mod ledger;
@@ -42,7 +46,8 @@ pub(crate) const HEALED_WITHIN: Duration =
 pub struct Arguments {
     /// Run this scenario
     #[arg(required_unless_present_any = ["all", "list"])]
-    name: Option<Scenario>,
+    #[arg(value_parser = PossibleValuesParser::new(names()))]
+    name: Option<String>,
     /// Run all scenarios in sequence
     #[arg(long, conflicts_with_all = ["name", "list"])]
     all: bool,
@@ -70,6 +75,8 @@ pub struct Arguments {
     /// Continue inside the namespace that `partition` created
     #[arg(long, hide = true)]
     inside: bool,
+    #[command(flatten)]
+    shape: Shape,
 }
 
 /// A scenario.
@@ -218,8 +225,12 @@ struct ScenarioResult<'a> {
 /// Runs the selected scenarios, and fails if any of them failed.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.list {
-        for scenario in Scenario::value_variants() {
-            crate::print(&format!("{:<10} {}", scenario.name(), scenario.help()));
+        for name in names() {
+            crate::print(&format!(
+                "{:<10} {}",
+                name.get_name(),
+                name.get_help().unwrap_or_default()
+            ));
         }
         return Ok(());
     }
@@ -232,20 +243,24 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         data: arguments.data.clone(),
         inside: arguments.inside,
     };
-    let chosen = match arguments.name {
-        Some(name) if !arguments.all => vec![name],
-        _ => Scenario::value_variants().to_vec(),
-    };
+    let all = || names().map(|name| name.get_name().to_owned()).collect();
     let mut failed = Vec::new();
-    for scenario in chosen {
+    for name in arguments.name.clone().map_or_else(all, |name| vec![name]) {
         let mut report = Report::default();
-        let outcome = play(scenario, &options, &mut report);
-        if outcome.is_err() {
-            failed.push(scenario.name());
-        }
-        print_result(&scenario.name(), &report, &outcome, arguments.json)?;
+        let outcome = match Scenario::from_str(&name, false) {
+            Ok(scenario) => play(scenario, &options, &mut report),
+            Err(_) => hubs::play(&options, arguments.shape, &mut report),
+        };
+        print_result(&name, &report, &outcome, arguments.json)?;
+        failed.extend(outcome.is_err().then_some(name));
     }
     if failed.is_empty() { Ok(()) } else { bail!("these scenarios failed: {}", failed.join(", ")) }
+}
+
+/// Returns the names of all scenarios. [`Scenario`] cannot grow, because programs match on it.
+fn names() -> impl Iterator<Item = PossibleValue> {
+    let released = Scenario::value_variants().iter().map(|scenario| scenario.named());
+    released.chain([PossibleValue::new(hubs::NAME).help(hubs::HELP)])
 }
 
 /// Runs one scenario.
@@ -267,7 +282,7 @@ pub fn play(scenario: Scenario, options: &Options, report: &mut Report) -> anyho
 }
 
 impl Scenario {
-    fn named(self) -> clap::builder::PossibleValue {
+    fn named(self) -> PossibleValue {
         self.to_possible_value().expect("no scenario is hidden")
     }
 

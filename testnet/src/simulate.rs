@@ -43,6 +43,11 @@ pub struct Arguments {
     /// ignored
     #[arg(long, conflicts_with_all = ["charter", "council"])]
     files: bool,
+    /// Simulate this many agencies as hubs and leaves, a third of them dishonest; the fault options
+    /// are ignored
+    #[arg(long, value_name = "AGENCIES", conflicts_with_all = ["charter", "council", "files", "jobs"])]
+    #[arg(value_parser = clap::value_parser!(u16).range(12..=2_000))]
+    hubs: Option<u16>,
     #[command(flatten)]
     faults: FaultArguments,
 }
@@ -114,6 +119,9 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.council {
         return run_councils(arguments);
     }
+    if let Some(agencies) = arguments.hubs {
+        return run_hubs(arguments, agencies);
+    }
     if arguments.files {
         return files::run(arguments);
     }
@@ -169,6 +177,24 @@ impl Arguments {
     }
 }
 
+/// Simulates hubs and leaves, one seed at a time, because a large run takes gigabytes.
+fn run_hubs(arguments: &Arguments, agencies: u16) -> anyhow::Result<()> {
+    /// Twice the dishonest hubs: a publisher may meet them all, and then a reader.
+    const ROTATIONS_MAX: usize = 6;
+    let (first, count) = arguments.seed.map_or((arguments.from, arguments.seeds), |seed| (seed, 1));
+    for seed in first..first.saturating_add(count) {
+        match Simulation::with_hubs(seed, agencies.into()).run_with_hubs(ROTATIONS_MAX) {
+            Ok((leaves, rotations)) => crate::print(&format!(
+                "seed {seed}: converged; leaves without an honest hub: {leaves}; rotations: {rotations}"
+            )),
+            Err(failure) => {
+                bail!("--hubs {agencies} --seed {seed}: {:?}: {}", failure.violation, failure.what)
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Simulates councils alone, without replication.
 fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
     let (first, count) = match arguments.seed {
@@ -177,7 +203,8 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
     };
     let (mut tally, mut broken) = (council::Tally::default(), 0_u64);
     for seed in first..first.saturating_add(count) {
-        match council::Simulation::new(seed).run() {
+        let lasting = council::Simulation::lasting(seed, None).run();
+        match lasting.and_then(|_| council::Simulation::new(seed).run()) {
             Ok(happened) => tally.add(&happened),
             Err(failure) => {
                 broken += 1;

@@ -10,11 +10,13 @@ mod browser;
 mod combined;
 mod compatibility;
 #[cfg(unix)]
+mod council;
+#[cfg(unix)]
 mod docs;
 mod downloads;
 mod governing;
 mod held;
-#[cfg(unix)]
+mod hubs;
 mod layers;
 mod operating;
 mod proxied;

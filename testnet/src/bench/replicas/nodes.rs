@@ -7,7 +7,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
-use dela_protocol::api::{NewFederation, NewVote, NodePolicy};
+use dela_protocol::api::{NewFederation, NodePolicy};
 use serde_json::json;
 
 use crate::bench::{Settings, processor};
@@ -25,41 +25,7 @@ const IDLE_MAX: Duration = Duration::from_millis(30);
 pub(super) fn found(settings: &Settings, nodes: usize) -> anyhow::Result<Cluster> {
     let mut cluster = Cluster::prepare_alone(&settings.program, sample::agencies(nodes))?;
     cluster.start_all()?;
-    let mut cards = Vec::new();
-    for index in 0..nodes {
-        cluster.wait_for(index, "a node to respond", |_| true)?;
-        cards.push(cluster.member(index)?.client.card(true)?.value.card);
-    }
-    let new = NewFederation {
-        name: "Benchmark".to_owned(),
-        purpose: String::new(),
-        cards: cards.into_iter().skip(1).collect(),
-        admit: None,
-        revoke: None,
-        amend: None,
-        members_only: false,
-    };
-    cluster.member(0)?.client.found(&new)?;
-    let has_charter = |cluster: &mut Cluster, index| {
-        cluster.wait_for_council(index, "the new charter", |report| {
-            report.charter.is_some() && report.federation.name == new.name
-        })
-    };
-    has_charter(&mut cluster, 0)?;
-    let invitation = cluster.member(0)?.client.invitation()?.value.invitation;
-    for index in 1..nodes {
-        cluster.member(index)?.client.join(&invitation)?;
-    }
-    let vote = NewVote { motion: "charter".to_owned(), is_for: true, anyway: false };
-    for index in 1..nodes {
-        has_charter(&mut cluster, index)?;
-        cluster.member(index)?.client.vote(&vote)?;
-    }
-    for index in 0..nodes {
-        cluster.wait_for_council(index, "the founding", |report| {
-            report.is_founded && report.members.len() == nodes
-        })?;
-    }
+    crate::national::found(&mut cluster, nodes, NewFederation::named("Benchmark"))?;
     cluster.wait_for_agreement(0)?;
     // After a restart, each node is then connected to all the others at once.
     let addresses: Vec<String> = cluster.members.iter().map(|member| member.p2p.clone()).collect();

@@ -10,9 +10,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use dela_cli::{PublishOptions, Upload};
-use dela_protocol::api::NewDataset;
-use dela_protocol::dcat::Text;
+use dela_protocol::api::NetworkRoles;
 use dela_protocol::id::FileId;
 
 use super::{nodes, plain_http};
@@ -20,6 +18,7 @@ use crate::bench::table::{Row, Unit};
 use crate::bench::{Settings, progress};
 use crate::chance::Chance;
 use crate::cluster::{Cluster, PATIENCE};
+use crate::national::share;
 use crate::sample;
 
 /// The name of this benchmark.
@@ -32,6 +31,9 @@ const FILE_BYTES_QUICK: usize = 2_500_000;
 
 /// The target for the time of a transfer, relative to the plain download.
 const RATIO_MAX: f64 = 2.0;
+
+/// The same between two leaves.
+const RELAYED_RATIO_MAX: f64 = 3.0;
 
 /// How often the receiver's folder is checked for a pinned file.
 const POLL: Duration = Duration::from_millis(1);
@@ -51,6 +53,7 @@ struct Repeat {
     visitor_first_byte: f64,
     visitor_cpu: f64,
     pinned: f64,
+    relayed: f64,
 }
 
 /// A file that the publisher shares.
@@ -95,6 +98,9 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         row("replication after a pin / plain HTTP and fsync", Unit::Ratio, |one| {
             one.pinned / one.plain_synced
         }),
+        row("download through a hub / plain HTTP", Unit::Ratio, |one| one.relayed / one.plain)
+            .at_most(RELAYED_RATIO_MAX),
+        time("download through a hub", |one| one.relayed),
         time("plain HTTP", |one| one.plain),
         time("plain HTTP and fsync", |one| one.plain_synced),
         time("plain HTTP, first byte", |one| one.plain_first_byte),
@@ -127,6 +133,13 @@ impl Pair<'_> {
 
         let shared = self.share()?;
         let pinned = self.pin(&shared)?;
+
+        self.connect_through_hub()?;
+        let dataset = self.share()?.dataset;
+        let url =
+            format!("{}/dataset/{dataset}/file/{FILE_NAME}", self.cluster.member(RECEIVER)?.http);
+        let relayed = plain_http::download(&url, &target)?;
+        self.check(&target)?;
         let milliseconds = |time: Duration| time.as_secs_f64() * 1_000.0;
         Ok(Repeat {
             plain: milliseconds(plain.written),
@@ -136,7 +149,24 @@ impl Pair<'_> {
             visitor_first_byte: milliseconds(visitor.first_byte),
             visitor_cpu: milliseconds(visitor_cpu),
             pinned: milliseconds(pinned),
+            relayed: milliseconds(relayed.written),
         })
+    }
+
+    /// Restarts the two nodes as leaves of a third.
+    fn connect_through_hub(&mut self) -> anyhow::Result<()> {
+        self.cluster.add(sample::agencies(3).pop().context("there is no third agency")?)?;
+        let hub = self.cluster.member(2)?.p2p.clone();
+        for member in self.cluster.members.iter_mut().take(2) {
+            member.stop()?;
+            (member.p2p, member.peers) = (String::new(), vec![hub.clone()]);
+        }
+        self.cluster.start_connected()?;
+        let client = self.cluster.member(2)?.client.clone();
+        self.cluster.wait_for(2, "two leaves", |_| {
+            client.peers().is_ok_and(|it| it.extension::<NetworkRoles>().leaves == 2)
+        })?;
+        Ok(())
     }
 
     /// Shares a new file in a new dataset, and waits until both nodes know it and are idle.
@@ -145,23 +175,8 @@ impl Pair<'_> {
         for (byte, new) in self.content.iter_mut().zip(self.datasets.to_be_bytes()) {
             *byte = new;
         }
-        let text = |text: String| vec![Text { text, language: Some("en".to_owned()) }];
-        let dataset = NewDataset {
-            title: text(format!("Large file {}", self.datasets)),
-            description: text("Random bytes.".to_owned()),
-            ..NewDataset::default()
-        };
-        let client = self.cluster.member(PUBLISHER)?.client.clone();
-        let dataset = client.publish(&dataset, PublishOptions::default())?.value.id.to_string();
-        let mut body: &[u8] = self.content;
-        let upload = Upload {
-            bytes: u64::try_from(body.len())?,
-            body: &mut body,
-            media_type: "application/octet-stream",
-            format: None,
-            base: None,
-        };
-        client.put(&dataset, FILE_NAME, true, None, upload)?;
+        let title = format!("Large file {}", self.datasets);
+        let dataset = share(&self.cluster.member(PUBLISHER)?.client, &title, self.content)?;
         let receiver = self.cluster.member(RECEIVER)?.client.clone();
         self.cluster.wait_for(RECEIVER, "the edition to arrive", |_| {
             receiver.dataset(&dataset).is_ok_and(|view| !view.value.files.is_empty())

@@ -1,0 +1,192 @@
+//! Old and concurrent motions, and applications, with real nodes and the operators' commands.
+
+#![expect(clippy::unwrap_used, reason = "a failure ends the test")]
+
+use std::path::Path;
+
+use dela_protocol::api::{CouncilReport, NewFederation, NewMotion, StandingView};
+use dela_protocol::limits::MOTIONS_PER_SEAT_MAX;
+use dela_testnet::cluster::Cluster;
+use dela_testnet::{national, sample};
+use serde_json::Value;
+
+use crate::governing::run_dela;
+
+/// A council of `seats`, and one more node that has applied.
+struct Hall {
+    cluster: Cluster,
+    applicant: String,
+}
+
+impl Hall {
+    fn new(seats: usize, admit: Option<u16>) -> Self {
+        let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
+        let mut cluster = Cluster::prepare_alone(program, sample::agencies(seats + 1)).unwrap();
+        cluster.start_all().unwrap();
+        let terms = NewFederation { admit, ..NewFederation::named("Prov") };
+        let invitation = national::found(&mut cluster, seats, terms).unwrap();
+        let applicant = cluster.wait_for(seats, "a start", |_| true).unwrap().agency.to_string();
+        cluster.members[seats].client.join(&invitation).unwrap();
+        let addresses: Vec<String> = cluster.members.iter().map(|it| it.p2p.clone()).collect();
+        for seat in 0..seats {
+            cluster.members[seat].peers.clone_from(&addresses);
+            cluster
+                .wait_for_council(seat, "the application", |it| it.applications.len() == 1)
+                .unwrap();
+        }
+        Self { cluster, applicant }
+    }
+
+    /// Runs `dela federation`, and returns the id of the motion, or the error. `D` is the applicant.
+    fn run(&self, seat: usize, command: &str) -> Result<String, String> {
+        let words = command.split(' ').map(|word| if word == "D" { &self.applicant } else { word });
+        let words: Vec<&str> = ["--json", "federation"].into_iter().chain(words).collect();
+        let (is_done, out, error) = run_dela(&self.cluster, seat, &words);
+        let id = |it: Value| it["motion"]["id"].as_str().unwrap_or_default().to_owned();
+        if is_done { Ok(id(serde_json::from_str(&out).unwrap())) } else { Err(out + &error) }
+    }
+
+    fn expect(&mut self, seat: usize, motion: &str, outcome: &str) {
+        let client = self.cluster.members[seat].client.clone();
+        let has_it =
+            |_: &_| client.council().unwrap().extension::<Value>()["outcomes"][motion] == outcome;
+        self.cluster.wait_for(seat, outcome, has_it).unwrap();
+    }
+
+    fn vote(&mut self, seat: usize, motion: &str, flag: &str) {
+        self.expect(seat, motion, "open");
+        self.run(seat, format!("vote {motion} {flag}").trim()).unwrap();
+    }
+
+    fn wait(&mut self, seat: usize, holds: impl Fn(&CouncilReport) -> bool) -> CouncilReport {
+        self.cluster.wait_for_council(seat, "the council", holds).unwrap()
+    }
+
+    fn standing(&mut self, seat: usize) -> StandingView {
+        let members = self.wait(seat, |_| true).members;
+        members.iter().find(|it| it.agency.to_string() == self.applicant).unwrap().standing
+    }
+
+    fn stop(&mut self, nodes: &[usize]) {
+        for node in nodes {
+            self.cluster.members[*node].stop().unwrap();
+        }
+    }
+
+    fn doctor(&self, seat: usize) -> String {
+        run_dela(&self.cluster, seat, &["doctor", "--json"]).1
+    }
+}
+
+#[test]
+fn a_late_vote_ends_no_decision_and_a_closed_motion_takes_no_vote() {
+    let mut hall = Hall::new(3, None);
+    let rejected = hall.run(0, "amend --purpose Ett").unwrap();
+    hall.vote(1, &rejected, "--against");
+    hall.vote(2, &rejected, "--against");
+    hall.expect(0, &rejected, "rejected");
+    hall.expect(2, &rejected, "rejected");
+    assert!(hall.run(2, &format!("vote {rejected} --force")).unwrap_err().contains("rejected"));
+
+    let stale = hall.run(0, "amend --purpose Två").unwrap();
+    let competitor = hall.run(1, "amend --purpose Fyra").unwrap();
+    let admission = hall.run(0, "admit D").unwrap();
+    hall.expect(1, &admission, "open");
+    assert_eq!(hall.run(1, "admit D").unwrap(), admission, "a second proposal is a vote");
+    let unfinished = hall.run(1, "suspend D").unwrap();
+    hall.vote(2, &stale, "");
+    for node in 0..4 {
+        for (motion, outcome) in [
+            (&stale, "passed"),
+            (&admission, "passed"),
+            (&competitor, "superseded"),
+            (&unfinished, "expired"),
+        ] {
+            hall.expect(node, motion, outcome);
+        }
+        assert_eq!(hall.standing(node), StandingView::Member);
+    }
+    assert!(!hall.doctor(0).contains("council-"));
+}
+
+#[test]
+fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown() {
+    let mut hall = Hall::new(2, Some(1));
+    hall.run(0, "admit --all").unwrap();
+    assert!(hall.doctor(0).contains("council-fragile"));
+    let quota = hall.run(0, "quota D 0").unwrap();
+    hall.expect(1, &quota, "open");
+    assert!(hall.run(1, &format!("withdraw {quota}")).unwrap_err().contains("only the seat"));
+
+    let card = hall.cluster.folder().join("card");
+    std::fs::write(&card, hall.cluster.members[2].client.card(false).unwrap().value.card).unwrap();
+    let overtaken = hall.run(0, "revoke D --records purge").unwrap();
+    let renewal = hall.run(0, &format!("admit --card {}", card.display())).unwrap();
+    hall.vote(1, &renewal, "");
+    hall.expect(0, &overtaken, "superseded");
+    assert!(hall.run(1, &format!("vote {overtaken}")).unwrap_err().contains("superseded"));
+
+    let revocation = hall.run(0, "revoke D --records purge").unwrap();
+    hall.vote(1, &revocation, "");
+    let readmission = hall.run(1, "admit D").unwrap();
+    hall.expect(0, &readmission, "open");
+    assert_eq!(hall.standing(0), StandingView::Revoked);
+
+    let (client, mut last) = (hall.cluster.members[0].client.clone(), String::new());
+    for number in 0..MOTIONS_PER_SEAT_MAX {
+        let new = NewMotion::Quota {
+            agency: hall.applicant.clone(),
+            records_max: number as u64,
+            reason: String::new(),
+        };
+        last = client.move_motion(&new).unwrap().value.motion.unwrap().id.to_string();
+    }
+    assert!(hall.run(0, "quota D 99").unwrap_err().contains("federation withdraw"));
+    hall.run(0, &format!("withdraw {last}")).unwrap();
+    let next = hall.run(0, "quota D 99").unwrap();
+    hall.expect(1, &last, "withdrawn");
+    hall.expect(1, &next, "open");
+}
+
+#[test]
+fn an_application_survives_restarts_and_two_proposals_of_it_become_one_decision() {
+    let mut hall = Hall::new(2, None);
+    hall.stop(&[2, 1, 0]);
+    std::fs::remove_file(hall.cluster.members[1].data.join("applications")).unwrap();
+    for seat in 0..2 {
+        hall.cluster.launch(seat).unwrap();
+        hall.wait(seat, |it| it.applications.len() == 1);
+    }
+    hall.stop(&[1]);
+    let first = hall.run(0, "admit D").unwrap();
+    hall.stop(&[0]);
+    hall.cluster.launch(1).unwrap();
+    hall.wait(1, |_| true);
+    assert_ne!(hall.run(1, "admit D").unwrap(), first);
+    hall.cluster.launch(0).unwrap();
+    let report = hall.wait(0, |it| it.members.len() == 3);
+    assert!(
+        report.applications.is_empty() && report.motions.iter().all(|it| it.awaited.is_empty())
+    );
+}
+
+#[test]
+fn rival_charters_are_urgent() {
+    let mut hall = Hall::new(3, None);
+    let north = hall.run(0, "amend --name Norr").unwrap();
+    let south = hall.run(1, "amend --name Syd").unwrap();
+    hall.expect(0, &south, "open");
+    hall.expect(2, &north, "open");
+    hall.stop(&[1, 2, 3]);
+    assert!(hall.run(0, &format!("vote {south}")).unwrap_err().contains("already voted"));
+    hall.vote(0, &south, "--force");
+    hall.stop(&[0]);
+    hall.cluster.launch(2).unwrap();
+    hall.wait(2, |_| true);
+    assert!(hall.run(2, &format!("vote {north}")).unwrap_err().contains("not synchronised"));
+    hall.vote(2, &north, "--force");
+    hall.cluster.launch(0).unwrap();
+    hall.expect(0, &north, "superseded");
+    hall.wait(0, |it| it.rivals.len() == 2);
+    assert!(hall.doctor(0).contains("council-rivals"));
+}
