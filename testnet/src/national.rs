@@ -127,8 +127,12 @@ impl National {
         for seat in 0..SEATS {
             self.client(seat)?.admit(&all, false)?;
         }
+        // The nodes share the machine, and each fetches from all others.
+        let patience = PATIENCE * u32::try_from(nodes.div_ceil(25))?;
         for index in 0..nodes {
-            self.cluster.wait_for(index, "all catalogues", |it| it.agencies == nodes as u64)?;
+            self.cluster.wait_longer_for(index, patience, "all catalogues", |it| {
+                it.agencies == nodes as u64
+            })?;
             self.cluster.wait_for_council(index, "all members", |it| it.members.len() == nodes)?;
         }
         self.cluster.wait_for_agreement(0).map(drop)

@@ -120,6 +120,8 @@ pub(crate) struct BookEntry {
     pub(crate) machine: Option<u64>,
     /// Whether it lacked the role protocol when it last connected.
     pub(crate) is_old: bool,
+    /// Whether a dial has failed since it last connected or signed a record.
+    pub(crate) is_down: bool,
 }
 
 impl BookEntry {
@@ -139,10 +141,6 @@ impl BookEntry {
 
     pub(crate) const fn was_reached(&self) -> bool {
         self.reached_at.is_some()
-    }
-
-    pub(crate) fn is_failing(&self) -> bool {
-        self.failures > 0 && self.failed_at > self.reached_at && self.not_before.is_some()
     }
 
     pub(crate) fn is_due(&self, now: Instant) -> bool {
@@ -257,7 +255,7 @@ impl AddressBook {
         if held.is_some_and(|held| held.rank() >= record.rank()) {
             return LearnOutcome::Nothing;
         }
-        let is_back = self.entries.get(&peer).is_some_and(|it| it.was_reached() && it.is_failing());
+        let is_back = self.entries.get(&peer).is_some_and(|it| it.is_down);
         let same = !is_back && held.is_some_and(|held| held.addresses() == record.addresses());
         self.revision += 1;
         self.set_record(peer, record, &addresses);
@@ -274,6 +272,7 @@ impl AddressBook {
             .map(|learnt| address::split(learnt.clone()).0)
             .filter(usable)
             .collect();
+        entry.is_down = false;
         if entry.was_reached() {
             // A node signs a new record at every start.
             entry.not_before = None;
@@ -418,6 +417,13 @@ impl AddressBook {
         let wait_max = if unreached { RETRY_UNREACHED_AFTER_MAX } else { RETRY_AFTER_MAX };
         let wait = RETRY_AFTER_MIN.saturating_mul(1 << entry.failures.min(16)).min(wait_max);
         entry.not_before = entry.not_before.max(Some(now.instant + rng.jittered(wait)));
+    }
+
+    pub(crate) fn set_down(&mut self, peer: &PeerId, is_down: bool) {
+        if let Some(entry) = self.entries.get_mut(peer).filter(|entry| entry.is_down != is_down) {
+            entry.is_down = is_down;
+            self.revision += 1;
+        }
     }
 
     /// Records a node's report of its role, or that it lacks the protocol.

@@ -41,7 +41,10 @@ impl Network {
             SwarmEvent::ConnectionClosed { peer_id, connection_id, num_established, .. } => {
                 self.on_closed(peer_id, connection_id, num_established);
             }
-            SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
+            SwarmEvent::OutgoingConnectionError { connection_id, error, peer_id } => {
+                if let Some(peer) = peer_id.filter(|peer| !self.links.contains_key(peer)) {
+                    self.book.set_down(&peer, true);
+                }
                 self.on_dial_failed(connection_id, &error);
             }
             SwarmEvent::NewListenAddr { address, .. } => {
@@ -118,6 +121,7 @@ impl Network {
         }
         let on_demand =
             self.on_demand.connected(&peer, connection, is_wanted).then_some(connection);
+        self.book.set_down(&peer, false);
         if outbound && on_demand.is_none() {
             self.book.reached(peer, &place, now.wall);
         }

@@ -91,7 +91,7 @@ impl Network {
         NodeView {
             agency: entry.agency(),
             is_proven: has_reached.unwrap_or(entry.was_reached()),
-            is_down: link.is_none() && entry.is_failing(),
+            is_down: link.is_none() && entry.is_down,
             is_old: link.map_or(entry.is_old, |link| link.role.is_old),
             ..view
         }
