@@ -106,3 +106,33 @@ fn two_agencies_form_a_federation_in_the_web_ui() {
     assert!(browser.text("main").contains("2 av 2 platser"), "{}", browser.text("main"));
     assert_eq!(browser.console(), [] as [&str; 0]);
 }
+
+#[test]
+fn one_form_admits_all_applicants_that_its_confirmation_lists() {
+    let mut agencies = sample::agencies(4);
+    agencies[2].name = agencies[1].name.clone();
+    let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
+    let mut cluster = Cluster::prepare_alone(program, agencies).unwrap();
+    cluster.start_all().unwrap();
+    let ids = [0, 1, 2, 3].map(|at| cluster.wait_for(at, "a start", |_| true).unwrap().agency);
+    let seat = cluster.members[0].client.clone();
+    let invitation = seat.invitation().unwrap().value.invitation;
+    let apply = |cluster: &mut Cluster, at: usize| {
+        cluster.members[at].client.join(&invitation).unwrap();
+        cluster.wait_for_council(0, "an application", |it| it.applications.len() == at).unwrap();
+    };
+    apply(&mut cluster, 1);
+    apply(&mut cluster, 2);
+    let browser = Browser::of(DESK);
+    sign_in_at(&browser, &cluster.members[0]);
+    look(&browser, &axe(), &format!("{}{GOVERN}", cluster.members[0].http));
+    browser.follow("#admit-all");
+    let listed = browser.text("main");
+    assert_eq!(listed.matches("samma namn").count(), 2, "{listed}");
+    assert!(listed.contains(&ids[1].to_string()), "{listed}");
+
+    apply(&mut cluster, 3);
+    browser.follow("#confirm");
+    let members = seat.council().unwrap().value.members;
+    assert_eq!(ids.map(|id| members.iter().any(|it| it.agency == id)), [true, true, true, false]);
+}

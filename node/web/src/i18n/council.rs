@@ -1,7 +1,7 @@
 //! Texts for the charter, the council and the governance pages.
 
 use dela_catalogue::language::{Words, words};
-pub(crate) use dela_core::reports::notices::{ADMIT, REFUSE, REVOKE, SUSPEND};
+pub(crate) use dela_core::reports::notices::{ADMIT, REVOKE, SUSPEND};
 
 // The public page
 
@@ -512,6 +512,11 @@ pub(crate) const CHECK_DOMAINS: Words = words("Kontrollera domänerna", "Check t
 pub(crate) const APPLIED: Words = words("Ansökte", "Applied");
 pub(crate) const VOTES: Words = words("Röster", "Votes");
 pub(crate) const NOT_CHECKED: Words = words("inte kontrollerad", "not checked");
+pub(crate) const REFUSE_ONE: Words = words("Avslå en ansökan", "Refuse an application");
+pub(crate) const DUPLICATE: Words = words(
+    "En annan sökande eller medlem har samma namn eller nummer.",
+    "Another applicant or member has the same name or number.",
+);
 pub(crate) const YOU_VOTED: Words = words("ni har röstat ja", "you have voted yes");
 pub(crate) const SELECT_APPLICANTS: Words =
     words("Markera minst en sökande.", "Select at least one applicant.");

@@ -55,13 +55,13 @@ pub(super) fn section(ui: &AdminUi<'_>, report: &CouncilReport, may_move: bool) 
                 (ui.form(&format!("{PATH}/admit-review"), &[], &inside))
                 @if !waiting.is_empty() {
                     details {
-                        summary { (ui.text(msg::REFUSE)) }
+                        summary { (ui.text(msg::REFUSE_ONE)) }
                         (ask(ui, "refuse", &[], &html! {
                             (choose_agency(ui, "agency", waiting))
                             (ui.field("refusal", msg::REFUSE_REASON, None, &html! {
                                 input #refusal type="text" name="reason" autocomplete="off" maxlength="500" required;
                             }))
-                            p { (button(ui, msg::REFUSE, "", "button second")) }
+                            p { (button(ui, msg::REFUSE_ONE, "", "button second")) }
                         }))
                     }
                 }
@@ -88,6 +88,7 @@ fn row(
                     label { input type="checkbox" name="agency" value=(one.agency) checked[is_ticked]; " " (one.name) }
                 } @else { (one.name) }
                 " " code.quiet { (one.agency.short()) }
+                (duplicate(ui, report, one))
             }
             td { (shown::number(ui.frame, &one.organisation_number, one.organisation_number_is_sound)) }
             td { (domain(ui, one)) }
@@ -111,6 +112,18 @@ fn domain(ui: &AdminUi<'_>, one: &ApplicationView) -> Markup {
     }
 }
 
+/// Warns of an applicant that a seat could mistake for another agency.
+fn duplicate(ui: &AdminUi<'_>, report: &CouncilReport, one: &ApplicationView) -> Markup {
+    let applicants =
+        report.applications.iter().map(|it| (it.agency, &it.name, &it.organisation_number));
+    let members = report.members.iter().map(|it| (it.agency, &it.name, &it.organisation_number));
+    let is_duplicate = applicants.chain(members).any(|(agency, name, number)| {
+        agency != one.agency
+            && (*name == one.name || (!number.is_empty() && *number == one.organisation_number))
+    });
+    html! { @if is_duplicate { br; strong { (ui.text(msg::DUPLICATE)) } } }
+}
+
 fn selection(fields: &Fields) -> NewAdmissions {
     let mut new = NewAdmissions::default();
     new.agencies =
@@ -125,10 +138,10 @@ pub(in crate::admin) async fn review(
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
     let (council, mut new) = (app.council()?, selection(&fields));
-    let mut applications = council.report().applications;
+    let mut report = council.report();
     if fields.one("check") == "yes" {
-        applications.sort_by_key(|one| one.domain_check.as_ref().map(|check| check.at));
-        let agencies = applications.iter().map(|one| one.agency.to_string()).collect();
+        report.applications.sort_by_key(|one| one.domain_check.as_ref().map(|check| check.at));
+        let agencies = report.applications.iter().map(|one| one.agency.to_string()).collect();
         tokio::time::timeout(CHECK_FOR, council.check_domains(agencies, now())).await.ok();
         return redirect(signed.language(), PATH, [("done", "domains")], "");
     }
@@ -150,8 +163,9 @@ pub(in crate::admin) async fn review(
                     ul { @for motion in group { li {
                         input type="hidden" name="agency" value=[motion.agency];
                         strong { (motion.name) }
-                        @if let Some(one) = applications.iter().find(|it| Some(it.agency) == motion.agency) {
+                        @if let Some(one) = report.applications.iter().find(|it| Some(it.agency) == motion.agency) {
                             " " (one.organisation_number) " " (domain(ui, one))
+                            br; code.id { (one.agency) } (duplicate(ui, &report, one))
                         }
                     } } }
                 }
