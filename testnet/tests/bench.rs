@@ -40,7 +40,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("import", 1),
         ("pages", 51),
         ("tables", 0),
-        ("transfer", 2),
+        ("transfer", 3),
         ("movement", 2),
     ];
     for (name, count) in found {
@@ -51,6 +51,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         assert_eq!(targets("wide-tables"), 4, "{talk}");
         assert_eq!(targets("table-visitors"), 3, "{talk}");
         assert_eq!(targets("combined"), 6, "{talk}");
+        assert_eq!(targets("hubs"), 1, "{talk}");
         for (name, what) in [("replica-idle", "total, traffic"), ("replica-planner", "listing")] {
             let is_it = |row: &Value| row["what"].as_str().unwrap().contains(what);
             assert!(rows.iter().any(|row| row["measurement"] == name && is_it(row)), "{name}");

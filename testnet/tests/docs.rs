@@ -423,7 +423,9 @@ fn the_page_about_settings_has_every_key_with_its_default() {
     }
     let mut settings = config.as_object().unwrap().clone();
     // The settings of a table are named with it.
-    for name in "site webhook outbound replicas search combined map oidc accessibility".split(' ') {
+    for name in
+        "site webhook outbound hub replicas search combined map oidc accessibility".split(' ')
+    {
         if let Some(serde_json::Value::Object(table)) = settings.remove(name) {
             settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
         }
