@@ -10,6 +10,7 @@
 //! position prevents this.
 
 use core::fmt;
+use std::sync::Arc;
 
 use crate::id::{Digest, RecordId, hash};
 
@@ -19,7 +20,8 @@ const STATE_BYTES: usize = LANES * 2;
 /// The running digest of a set of records.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SetDigest {
-    lanes: Box<[u16; LANES]>,
+    /// Shared between copies, since a catalogue is cloned for every commit.
+    lanes: Arc<[u16; LANES]>,
 }
 
 impl SetDigest {
@@ -28,19 +30,19 @@ impl SetDigest {
 
     /// Returns the state of the empty set.
     pub fn empty() -> Self {
-        Self { lanes: Box::new([0; LANES]) }
+        Self { lanes: Arc::new([0; LANES]) }
     }
 
     /// Adds a record that is not in the set.
     pub fn add(&mut self, record: &RecordId) {
-        for (lane, value) in self.lanes.iter_mut().zip(expand(record)) {
+        for (lane, value) in Arc::make_mut(&mut self.lanes).iter_mut().zip(expand(record)) {
             *lane = lane.wrapping_add(value);
         }
     }
 
     /// Removes a record that is in the set.
     pub fn remove(&mut self, record: &RecordId) {
-        for (lane, value) in self.lanes.iter_mut().zip(expand(record)) {
+        for (lane, value) in Arc::make_mut(&mut self.lanes).iter_mut().zip(expand(record)) {
             *lane = lane.wrapping_sub(value);
         }
     }
@@ -58,7 +60,8 @@ impl SetDigest {
     /// Restores a saved state.
     pub fn from_bytes(bytes: &[u8; STATE_BYTES]) -> Self {
         let mut state = Self::empty();
-        for (lane, pair) in state.lanes.iter_mut().zip(bytes.as_chunks::<2>().0) {
+        for (lane, pair) in Arc::make_mut(&mut state.lanes).iter_mut().zip(bytes.as_chunks::<2>().0)
+        {
             *lane = u16::from_le_bytes(*pair);
         }
         state

@@ -283,6 +283,12 @@ impl<S: Store> Replica<S> {
     /// Sends the next request of each due fetch, up to the concurrency limit.
     pub(super) fn advance_fetches(&mut self) {
         self.fetches.has_more = false;
+        // A leaf's two hubs never fill all pulls. It would wake every millisecond while they are busy.
+        if self.fetches.due.len() >= TRIES_MAX
+            && self.peers.values().all(|peer| peer.in_flight >= REQUESTS_PER_PEER_MAX)
+        {
+            return;
+        }
         for _ in 0..TRIES_MAX {
             if self.fetches.in_flight >= PULLS_MAX {
                 return;

@@ -380,7 +380,8 @@ impl<S: Store> Replica<S> {
     pub fn known(&self) -> Digest {
         *self.catalogues.digests().known.get_or_init(|| {
             let counted = self.catalogues.iter().filter(|held| self.is_compared(&held.id()));
-            let heads: Vec<u8> = counted.flat_map(|held| self.digest_input(held)).collect();
+            let mut heads = Vec::new();
+            counted.for_each(|held| heads.append(&mut self.digest_input(held)));
             Digest::from_bytes(hash("dela 2 heads known", &[&heads]))
         })
     }

@@ -164,6 +164,8 @@ impl Simulation {
             if seen.heads.iter().any(|former| Fork::between(former, &head).is_some()) {
                 self.register.provable.insert(*agency);
             }
+            // There is one list for each pair of nodes.
+            seen.heads.reserve_exact(1);
             seen.heads.push(head);
         }
         if is_author_honest

@@ -3,6 +3,7 @@
 use core::convert::Infallible;
 use core::ops::Bound;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::{Batch, HighWater, Standing, Store};
 use crate::catalogue::Catalogue;
@@ -18,8 +19,8 @@ pub struct MemoryStore {
 
 #[derive(Debug, Clone, Default)]
 struct State {
-    catalogues: BTreeMap<AgencyId, Catalogue>,
-    records: BTreeMap<(AgencyId, Position), (Record, Standing)>,
+    catalogues: BTreeMap<AgencyId, Arc<Catalogue>>,
+    records: BTreeMap<(AgencyId, Position), (Arc<Record>, Standing)>,
     entities: BTreeMap<(AgencyId, EntityId), Position>,
     high_water: HighWater,
     acts: Vec<Vec<u8>>,
@@ -35,7 +36,7 @@ impl MemoryStore {
     pub fn shown(&self, agency: &AgencyId, entity: &EntityId) -> Option<Record> {
         let position = self.now.entities.get(&(*agency, *entity))?;
         let (record, standing) = self.now.records.get(&(*agency, *position))?;
-        (*standing == Standing::Verified).then(|| record.clone())
+        (*standing == Standing::Verified).then(|| Record::clone(record))
     }
 
     /// Discards everything but the high-water mark and the acts, as a damaged disk does.
@@ -51,12 +52,12 @@ impl State {
         let end = Position { epoch: u32::MAX, seq: u64::MAX };
         self.records
             .range((Bound::Excluded((*agency, after)), Bound::Included((*agency, end))))
-            .map(|((_, position), (record, _))| (*position, record))
+            .map(|((_, position), (record, _))| (*position, &**record))
     }
 
     fn standing(&self, record: &Record) -> Option<Standing> {
         let key = (record.agency(), record.position());
-        self.records.get(&key).filter(|(held, _)| held == record).map(|(_, standing)| *standing)
+        self.records.get(&key).filter(|(held, _)| **held == *record).map(|(_, standing)| *standing)
     }
 }
 
@@ -78,7 +79,7 @@ impl Store for MemoryStore {
     type Error = Infallible;
 
     fn catalogues(&self) -> Result<Vec<Catalogue>, Infallible> {
-        Ok(self.now.catalogues.values().cloned().collect())
+        Ok(self.now.catalogues.values().map(|it| Catalogue::clone(it)).collect())
     }
 
     fn position(
@@ -90,7 +91,7 @@ impl Store for MemoryStore {
     }
 
     fn record(&self, agency: &AgencyId, position: Position) -> Result<Option<Record>, Infallible> {
-        Ok(self.now.records.get(&(*agency, position)).map(|(record, _)| record.clone()))
+        Ok(self.now.records.get(&(*agency, position)).map(|(record, _)| Record::clone(record)))
     }
 
     fn unverified_after(
@@ -150,15 +151,15 @@ impl Store for MemoryStore {
         }
         for (record, standing) in batch.put {
             state.entities.insert((agency, record.entity()), record.position());
-            state.records.insert((agency, record.position()), (record, standing));
+            state.records.insert((agency, record.position()), (Arc::new(record), standing));
         }
         for (record, standing) in batch.judged {
             let held = state.records.get_mut(&(agency, record.position()));
-            if let Some((_, judged)) = held.filter(|(held, _)| *held == record) {
+            if let Some((_, judged)) = held.filter(|(held, _)| **held == record) {
                 *judged = standing;
             }
         }
-        state.catalogues.insert(agency, batch.catalogue);
+        state.catalogues.insert(agency, Arc::new(batch.catalogue));
         Ok(())
     }
 
