@@ -89,7 +89,12 @@ impl Network {
             self.leaf.rotate_at = None;
             self.leaf.choice.rotate(&connected);
         }
-        for peer in self.leaf.choice.choose(&available).iter().filter_map(address::peer_of) {
+        // A hub that is not chosen would otherwise be shown as down long after a brief outage.
+        let is_available =
+            |peer: &PeerId| address::node_of(peer).is_some_and(|it| available.contains(&it));
+        let down = self.book.nodes().find(|(peer, entry)| entry.is_down && is_available(peer));
+        let (down, chosen) = (down.map(|(peer, _)| *peer), self.leaf.choice.choose(&available));
+        for peer in chosen.iter().filter_map(address::peer_of).chain(down) {
             if !self.links.contains_key(&peer) && !self.is_dialling(&peer) {
                 self.dial_entry(peer, self.book.places_of(&peer), None);
             }
