@@ -3,7 +3,6 @@
 use dela_protocol::federation::Standing;
 
 use super::{Problem, quoted};
-use crate::federation::council::Council;
 use crate::ops::health::Localiser;
 use crate::query::Index;
 
@@ -93,7 +92,7 @@ const OUTDATED: Texts = Texts(
 );
 
 /// Returns the problems. Those that only a seat can solve are reported only to seats.
-pub(crate) fn find(index: &Index, council: &Council, say: Localiser) -> Vec<Problem> {
+pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Problem> {
     let federation = index.live_federation();
     let Some(charter) = federation.charter() else { return Vec::new() };
     let naming = |Texts(subject, cause, remedy): Texts, names: &[String]| {
@@ -121,7 +120,7 @@ pub(crate) fn find(index: &Index, council: &Council, say: Localiser) -> Vec<Prob
         let awaited: Vec<String> =
             federation.awaited_closings().iter().map(|it| it.name.clone()).collect();
         found.extend([
-            when(!council.has_seat(), LOST_KEY).map(|it| it.urgent_if(members > 1)),
+            when(!has_seat_key, LOST_KEY).map(|it| it.urgent_if(members > 1)),
             when(members >= ROBUST_FROM && !federation.survives_a_lost_seat(), FRAGILE),
             when(is_uneven && !federation.has_lasting_rules(charter), OLD_RULES),
             (members > 1 && !awaited.is_empty()).then(|| naming(UNCLOSED, &awaited)),
