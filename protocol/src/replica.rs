@@ -622,7 +622,12 @@ impl<S: Store> Replica<S> {
         self.heartbeat_if_due()?;
         if self.next_round <= self.now {
             self.next_round = self.now.after(self.chance.jittered(RECONCILE_INTERVAL));
-            if let Some(peer) = self.random_peer() {
+            let mut peer = self.random_peer();
+            if self.peers.len() == crate::hubs::HUBS_PER_LEAF {
+                // A leaf alternates, because chance could pick a withholding hub many times.
+                peer = self.peers.iter().min_by_key(|(_, it)| it.last_round).map(|(id, _)| *id);
+            }
+            if let Some(peer) = peer {
                 self.begin_round(peer);
             }
         }

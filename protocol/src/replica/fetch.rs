@@ -51,6 +51,11 @@ const TRIES_MAX: usize = 64;
 pub(super) struct Fetch {
     /// Peers that advertised a newer head. The first gets the next request.
     sources: Vec<NodeId>,
+    /// The peer that introduced the newest head. At a hub it may be the only one of hundreds that
+    /// has the records, so it always has a place among the sources.
+    origin: Option<NodeId>,
+    /// The number of sources after the first that have replaced another, and are not yet tried.
+    untried: usize,
     /// The id of the outstanding request.
     in_flight: Option<u64>,
     /// The repair in progress, if the digest did not match.
@@ -81,10 +86,23 @@ impl Fetch {
         repaired || self.sources.len() < before
     }
 
+    /// Lets a peer replace the source that failed last in a full list, and be tried soon.
+    fn replace_source(&mut self, peer: NodeId) {
+        let is_origin = self.origin == Some(peer);
+        let spare = self.sources.iter().rposition(|source| self.origin != Some(*source));
+        if let Some(spare) = spare.filter(|at| is_origin || self.waits > 0 && *at > self.untried) {
+            self.sources.remove(spare);
+            // The first source may have a request in flight.
+            self.untried = (self.untried + 1).min(spare);
+            self.sources.insert(self.untried, peer);
+        }
+    }
+
     fn wait(&mut self, now: Timestamp) {
         if !self.sources.is_empty() {
             self.sources.rotate_left(1);
         }
+        self.untried = self.untried.saturating_sub(1);
         let doubled = |first: Duration, times: u32, most: Duration| {
             first.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX)).min(most)
         };
@@ -263,16 +281,23 @@ impl<S: Store> Replica<S> {
             if fetch.sources.contains(&peer) || fetch.sources.len() >= SOURCES_PER_AGENCY_MAX {
                 // The peer may have obtained the withheld records since.
                 fetch.retry_at = fetch.retry_at.min(soon);
-                if fetch.waits > 0 && !fetch.sources.contains(&peer) {
-                    // It takes the place of the source that failed last.
-                    fetch.sources.pop();
-                    fetch.sources.push(peer);
+                if !fetch.sources.contains(&peer) {
+                    fetch.replace_source(peer);
                 }
             } else {
                 fetch.sources.push(peer);
                 fetch.progressed();
             }
         });
+    }
+
+    /// Records `peer` as the first source of an agency's new claimed head.
+    pub(super) fn add_origin(&mut self, agency: AgencyId, peer: NodeId) {
+        if !self.is_blocked(&agency) {
+            self.fetches.begin(agency);
+            self.fetches.change(&agency, |fetch| fetch.origin = Some(peer));
+            self.add_source(agency, peer);
+        }
     }
 
     /// Records that reconciliation found this change, and gossip did not.
@@ -564,4 +589,22 @@ pub(super) fn distinct(records: &[Record]) -> Result<(), String> {
         return Err("two records about one entity".to_owned());
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_crowd_that_knows_only_the_head_displaces_neither_its_origin_nor_an_untried_source() {
+        let peer = |number| NodeId::from_bytes([number; 32]);
+        let (sources, origin) = ((0..8).map(peer).collect(), Some(peer(0)));
+        let mut fetch = Fetch { sources, origin, waits: 1, ..Fetch::default() };
+        fetch.wait(Timestamp::default());
+        (8..200).for_each(|number| fetch.replace_source(peer(number)));
+        assert_eq!(fetch.sources, [1, 8, 9, 10, 11, 12, 13, 0].map(peer));
+        fetch.origin = Some(peer(200));
+        fetch.replace_source(peer(200));
+        assert_eq!(fetch.sources, [1, 8, 9, 10, 11, 12, 13, 200].map(peer));
+    }
 }

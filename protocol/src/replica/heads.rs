@@ -271,7 +271,7 @@ impl<S: Store> Replica<S> {
             superseded
         } else {
             let superseded = catalogue.claimed.replace(head);
-            self.add_source(agency, from);
+            self.add_origin(agency, from);
             superseded
         };
         self.former.entry(agency).or_default().extend(superseded);
