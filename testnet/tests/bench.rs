@@ -5,7 +5,8 @@ use std::process::Command;
 
 use serde_json::Value;
 
-const NEED_LINUX: [&str; 4] = ["--skip=hubs", "--skip=wide-tables", "--skip=table-visitors", "--skip=combined"];
+const NEED_LINUX: [&str; 4] =
+    ["--skip=hubs", "--skip=wide-tables", "--skip=table-visitors", "--skip=combined"];
 
 #[test]
 fn a_quick_bench_prints_a_row_for_every_target() {

@@ -91,7 +91,7 @@ impl Behaviour {
         // Proxies close a connection after a minute of silence. On a slow link, pings queue behind
         // pages.
         let ping = ping::Config::new()
-            .with_interval(Duration::from_secs(30))
+            .with_interval(Duration::from_secs(45))
             .with_timeout(Duration::from_secs(30));
         Ok(Self {
             limits: connection_limits::Behaviour::new(connection_limits(&config.limits)),

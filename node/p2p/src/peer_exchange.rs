@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
+use dela_protocol::hubs::HUBS_PER_LEAF;
 use dela_protocol::limits::{NODE_RECORD_LIFETIME_MAX, NODE_RECORD_RENEWED};
 use dela_protocol::node_record::{NodeRecord, NodeStatement};
 use dela_protocol::node_wire::{NodesRequest, NodesResponse};
@@ -91,7 +92,10 @@ impl Network {
     pub(crate) fn compare_nodes_due(&mut self) {
         let now = self.now().instant;
         let pace = &self.pace;
-        let every = if self.exchange.has_news { pace.exchange_news } else { pace.exchange };
+        // A leaf that has its hubs needs other addresses only for files, and can wait for them.
+        let is_settled = self.role.is_leaf() && self.links.len() >= HUBS_PER_LEAF;
+        let usual = pace.exchange * if is_settled { 2 } else { 1 };
+        let every = if self.exchange.has_news { pace.exchange_news } else { usual };
         let due = self.exchange.last.is_none_or(|at| now.duration_since(at) >= every);
         let choice = self.rng.below(self.links.len());
         if due && let Some(peer) = self.links.keys().nth(choice).copied() {

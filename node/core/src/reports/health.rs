@@ -150,7 +150,9 @@ impl HealthReporter<'_> {
         let mut summarised = self.folder.problems(own.as_ref().map(|own| &own.agency), now(), say);
         let (roles, figures) = (self.index.roles(), self.replica_figures());
         summarised.extend(
-            self.council.iter().flat_map(|it| problems::council::find(self.index, it.has_seat(), say)),
+            self.council
+                .iter()
+                .flat_map(|it| problems::council::find(self.index, it.has_seat(), say)),
         );
         summarised.extend(problems::hubs::find(
             &roles,
