@@ -14,6 +14,9 @@ use crate::hubs::{HubChoice, OVERDUE_AFTER};
 use crate::id::{AgencyId, HeadId, NodeId};
 use crate::replica::Replica;
 
+/// The number of catalogues that a leaf must obtain in one period of healing.
+const AGENCIES_PER_HEALING: usize = 300;
+
 /// The hubs, and each leaf's choice among them.
 #[derive(Debug)]
 pub(super) struct Hubs {
@@ -73,6 +76,12 @@ impl Simulation {
         let has_honest_hub =
             |index: &usize| self.linked(*index).iter().any(|it| self.is_honest(*it));
         let served: Vec<usize> = (0..self.honest).filter(has_honest_hub).collect();
+        // A leaf fetches four catalogues at a time from a hub, so its time grows with their number.
+        for _ in 1..self.nodes.len().div_ceil(AGENCIES_PER_HEALING) {
+            if self.check_served(&served).is_err() {
+                self.run_until(self.now.after(self.faults.healing), None)?;
+            }
+        }
         self.check_served(&served)?;
         let mut rotations = 0;
         while rotations < rotations_max && self.common_root().is_none() {
