@@ -13,6 +13,7 @@ mod events;
 mod federation;
 mod files;
 mod held;
+mod jobs;
 mod links;
 mod notes;
 mod publishing;

@@ -14,6 +14,7 @@ mod get;
 mod held;
 mod hide;
 mod import;
+mod job;
 mod leave;
 mod links;
 mod man;
@@ -60,6 +61,8 @@ pub(crate) enum Command {
     Import(import::ImportArgs),
     Publish(Box<publish::PublishArgs>),
     Put(put::PutArgs),
+    #[command(alias = "jobs")]
+    Job(job::JobArgs),
     Held(held::HeldArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
@@ -102,6 +105,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Import(args) => args.run(global, output),
         Command::Publish(args) => args.run(global, output),
         Command::Put(args) => args.run(global, output),
+        Command::Job(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
         Command::Trash(args) => args.run(global, output),

@@ -123,9 +123,11 @@ impl Node {
     ) -> Result<Self, StartError> {
         let (outbound, room) = (config.outbound()?, (config.replicas()?, config.search));
         let (site, oidc) = (config.site()?, config.oidc()?);
-        let (combined, hub, config) = (config.combined, config.hub, config.base);
         // Bind first: this fails most often, and a failed start should not create an agency.
-        let (listener, address) = before.map_or_else(|| listen(config.http), Handover::resume)?;
+        let (listener, address) =
+            before.map_or_else(|| listen(config.base.http), Handover::resume)?;
+        let (jobs, mailer) = (config.job_access()?, config.mailer(address)?);
+        let (combined, hub, config) = (config.combined, config.hub, config.base);
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
         record_address(&config.data, address);
@@ -165,7 +167,7 @@ impl Node {
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone());
         let app = app.with_combined_settings(combined).with_site(site).with_oidc(oidc);
-        let app = wiring.complete(app, &details)?;
+        let app = wiring.complete(app.with_mailer(mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
         let driver = start_driver(&details, &stop, |stop| {
@@ -305,6 +307,8 @@ pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
     config.replicas()?;
     config.site()?;
     config.oidc()?;
+    config.job_access()?;
+    config.mailer(config.base.http)?;
     check(&config.base)
 }
 

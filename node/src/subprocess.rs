@@ -17,6 +17,8 @@ pub fn begin() -> Result<Program, ExitCode> {
         Role::StatisticsReader => sandbox::serve_statistics(arguments),
         Role::RobotsReader => sandbox::serve_robots(arguments),
         Role::Conformer => sandbox::serve_conforming(arguments),
+        Role::Collector => sandbox::serve_collector(),
+        Role::Command => subprocess::command::serve(arguments),
         Role::Examiner => dela_store::examine(arguments),
         Role::Compactor => dela_store::serve_compaction(arguments),
     })

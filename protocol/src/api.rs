@@ -22,6 +22,7 @@ mod hidden;
 mod imports;
 mod insight;
 mod invitation;
+mod jobs;
 mod links;
 mod nodes;
 mod notes;
@@ -72,6 +73,9 @@ pub use insight::{
     AgencyInsight, AgencyInsightList, Breakdown, InsightReport, InsightSort, ValueCount, YearCount,
 };
 pub use invitation::{InvitationText, Join, Moving, NewFederation};
+pub use jobs::{
+    Job, JobChange, JobList, JobLog, JobProgress, JobRun, LinkSelection, MailReport, NewJob,
+};
 pub use links::{Link, LinkList, LinkState, LinksChange};
 pub use nodes::{KnownNode, NodeList};
 pub use notes::{

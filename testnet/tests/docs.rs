@@ -424,7 +424,8 @@ fn the_page_about_settings_has_every_key_with_its_default() {
     let mut settings = config.as_object().unwrap().clone();
     // The settings of a table are named with it.
     for name in
-        "site webhook outbound hub replicas search combined map oidc accessibility".split(' ')
+        "site webhook mail jobs outbound hub replicas search combined map oidc accessibility"
+            .split(' ')
     {
         if let Some(serde_json::Value::Object(table)) = settings.remove(name) {
             settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
@@ -433,6 +434,7 @@ fn the_page_about_settings_has_every_key_with_its_default() {
     for (key, value) in &settings {
         let default = match value {
             serde_json::Value::Null => "none".to_owned(),
+            serde_json::Value::Object(table) if table.is_empty() => "none".to_owned(),
             serde_json::Value::Array(list) if list.is_empty() => "none".to_owned(),
             serde_json::Value::Array(list) => {
                 let each = list.iter().map(|one| format!("`{}`", one.as_str().unwrap()));

@@ -33,8 +33,8 @@ const TABLES: &str = "limits text schema model read store query chart map write 
 
 /// The subsystems of `dela-core`. Each may import only those before it.
 const CORE: &str = "erased tasks telemetry control policy identity fetch oidc sandbox membership \
-                    links query files values publish replicas combined tables harvest site ops \
-                    config usage federation driver reports lib";
+                    links query files values publish replicas combined tables harvest jobs site \
+                    ops config usage federation driver reports lib";
 
 /// The top-level modules of `dela-http`. Each may import only those before it.
 const HTTP: &str = "error url paths limits connection request response session access app \
@@ -49,6 +49,8 @@ const INTERFACES: [&str; 4] = ["api", "compat", "mcp", "feeds"];
 const CONFINED: &[(&str, &str)] = &[
     ("axum", "node/http/ node/web/"),
     ("hickory_resolver", "node/core/src/federation/domain"),
+    ("lettre", "node/core/src/ops/mail"),
+    ("tokio_postgres", "node/core/src/jobs/postgres"),
     ("libp2p", "node/p2p/"),
     ("openidconnect", "node/core/src/oidc"),
     ("pkcs8", "node/core/src/identity/key_file"),

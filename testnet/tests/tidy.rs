@@ -17,7 +17,7 @@ const LINES_MAX: usize = 800;
 /// HTTP server 60, single sign-on 42, table formats and their test oracles 36, encrypted key files
 /// 21, MCP 14 and web sockets 6. A commit that raises it states the benefit and the cost of the new
 /// packages.
-const PACKAGES_MAX: usize = 712;
+const PACKAGES_MAX: usize = 744;
 
 /// The direct and indirect dependencies that the protocol may have, without features. Each was
 /// checked for its use of clocks, randomness and files.

@@ -20,6 +20,9 @@ const SHOWN_PER_KIND_MAX: usize = 10;
 /// start time. Exits with 1 if a problem is urgent.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
+    /// Only send a test e-mail to the recipients in the node's settings
+    #[arg(long)]
+    test_mail: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -27,6 +30,11 @@ pub(crate) struct DoctorArgs {
 impl DoctorArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
+        if self.test_mail {
+            let answer = client.test_mail()?;
+            let sent = format!("Sent a test e-mail to {}", answer.value.recipients.join(", "));
+            return Ok(output.json_or_done(&answer.json, &clean(&sent))?);
+        }
         let answer = client.health(output.language())?;
         let report = Extended::<_, HealthChecks> { more: answer.extension(), base: answer.value };
         let problems = &report.more.problems;

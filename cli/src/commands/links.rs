@@ -1,7 +1,7 @@
 //! `dela links`: link checking, and sharing of the files that the agency's datasets link to.
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{Link, LinkList, LinkState};
+use dela_protocol::api::{Link, LinkList, LinkSelection, LinkState};
 use serde::Deserialize;
 
 use super::removal::{PausedArgs, ResumeArgs};
@@ -30,6 +30,7 @@ pub(crate) struct LinksArgs {
 enum LinksSubcommand {
     On(OnArgs),
     Off(OffArgs),
+    Fetch(FetchArgs),
     Paused(PausedArgs),
     Resume(ResumeArgs),
 }
@@ -44,6 +45,16 @@ struct OnArgs {
 /// Turn off link checking, and move the files that it shared to the trash
 #[derive(Debug, Args)]
 struct OffArgs {
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+/// Fetch links now, and share changed files without waiting a day
+#[derive(Debug, Args)]
+struct FetchArgs {
+    /// The URL of a link, or the id or IRI of a dataset (default: all links)
+    #[arg(value_name = "URL|DATASET")]
+    link: Option<String>,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -68,6 +79,11 @@ impl LinksArgs {
             None => global.writing_client(&self.token, output).links(self.broken)?,
             Some(LinksSubcommand::Paused(args)) => return args.run(global, output),
             Some(LinksSubcommand::Resume(args)) => return args.run(global, output),
+            Some(LinksSubcommand::Fetch(args)) => {
+                let mut selection = LinkSelection::default();
+                selection.link.clone_from(&args.link);
+                global.writing_client(&args.token, output).fetch_links(&selection)?
+            }
             Some(LinksSubcommand::On(args)) => {
                 global.writing_client(&args.token, output).turn_links(true)?
             }
@@ -82,6 +98,13 @@ impl LinksArgs {
             None => {
                 show(&answer.value, self.broken, output)?;
                 show_closed(&answer.extension::<LinkAdvice>().closed_pxweb_links, output);
+            }
+            Some(LinksSubcommand::Fetch(_)) => {
+                output.done(&format!(
+                    "Fetching {}",
+                    count(answer.value.links.len() as u64, "link", "links")
+                ))?;
+                output.suggest("`dela links` shows the results");
             }
             Some(LinksSubcommand::On(_)) => {
                 output.done("Link checking is on")?;

@@ -203,7 +203,7 @@ fn parse_owner(text: &str) -> Result<String, String> {
 }
 
 /// Parses a duration such as `6h` into minutes.
-fn parse_minutes(text: &str) -> Result<u32, String> {
+pub(super) fn parse_minutes(text: &str) -> Result<u32, String> {
     let wrong = || "expected a duration such as 30m, 6h or 7d".to_owned();
     let unit_at = text.len().checked_sub(1).ok_or_else(wrong)?;
     let (number, unit) = text.split_at_checked(unit_at).ok_or_else(wrong)?;

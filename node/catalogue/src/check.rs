@@ -28,7 +28,7 @@ mod rules;
 mod shapes;
 mod words;
 
-pub(crate) use forms::HIGH_VALUE_REGULATION;
+pub(crate) use forms::{CC0, HIGH_VALUE_REGULATION};
 use nodes::Nodes;
 use rules::{Class, Rule, Test};
 use shapes::Violation;

@@ -16,8 +16,12 @@ use dela_protocol::description::{Description, Node, Object, Triple};
 use crate::rdf::{self, Format};
 
 mod data_json;
+#[doc(hidden)]
+pub mod files;
 mod identifier;
 mod merge;
+#[doc(hidden)]
+pub mod national;
 pub mod portal;
 mod profile;
 

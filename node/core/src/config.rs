@@ -20,8 +20,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::combined::CombinedSettings;
 use crate::fetch::{Networks, Outbound, OutboundSettings, ParseNetworkError};
+use crate::jobs::{JobAccess, JobSettings};
 use crate::membership::CardTexts;
 use crate::oidc::OidcSettings;
+use crate::ops::mail::{MailSettings, Mailer};
 use crate::ops::webhook::{Webhook, WebhookError, WebhookSettings};
 use crate::replicas::ReplicaSettings;
 use crate::site::details::{Details, Field};
@@ -86,8 +88,8 @@ pub struct Config {
     /// The private networks and addresses that sources may be in, such as `10.20.0.0/16`. A host
     /// there is reached only if it is the one in a source's own URL.
     pub source_networks: Vec<String>,
-    /// The private networks and addresses from which the links in the agency's datasets may be
-    /// fetched. Files fetched from there become public.
+    /// The private networks and addresses from which links and jobs may fetch.
+    /// Files fetched from there become public.
     pub link_networks: Vec<String>,
     /// The disk space for files that are fetched from links.
     pub link_bytes: u64,
@@ -106,8 +108,18 @@ pub struct Config {
 }
 
 /// The keys of the tables that [`Config`] does not have.
-const LATER_TABLES: [&str; 8] =
-    ["outbound", "replicas", "search", "combined", "map", "oidc", "accessibility", "hub"];
+const LATER_TABLES: [&str; 10] = [
+    "outbound",
+    "replicas",
+    "search",
+    "combined",
+    "map",
+    "oidc",
+    "accessibility",
+    "hub",
+    "jobs",
+    "mail",
+];
 
 /// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -132,6 +144,10 @@ pub struct FullConfig {
     pub accessibility: AccessibilitySettings,
     /// The node's role in the network.
     pub hub: HubSettings,
+    /// The databases, folders and commands that jobs may use.
+    pub jobs: JobSettings,
+    /// E-mail about problems.
+    pub mail: MailSettings,
 }
 
 /// The `[hub]` settings.
@@ -160,6 +176,8 @@ impl FullConfig {
             replicas: table(&sources, "replicas")?,
             search: table(&sources, "search")?,
             hub: table(&sources, "hub")?,
+            jobs: table(&sources, "jobs")?,
+            mail: table(&sources, "mail")?,
             combined: table(&sources, "combined")?,
             map: table(&sources, "map")?,
             oidc: table(&sources, "oidc")?,
@@ -182,6 +200,41 @@ impl FullConfig {
         let (data, public_url) = (&self.base.data, self.base.public_url.as_deref());
         crate::oidc::Provider::new(&self.oidc, data, public_url, &self.outbound)
             .map_err(|error| invalid(error.to_string()))
+    }
+
+    /// Validates the `jobs` settings.
+    #[doc(hidden)]
+    pub fn job_access(&self) -> Result<JobAccess, ConfigError> {
+        let Self { base, outbound, oidc, mail, .. } = self;
+        let files = [
+            &base.webhook.secret_file,
+            &oidc.client_secret_file,
+            &outbound.proxy_credentials_file,
+            &mail.password_file,
+        ];
+        let files =
+            files.into_iter().flatten().chain(outbound.credentials.iter().map(|it| &it.file));
+        let access = JobAccess {
+            settings: self.jobs.clone(),
+            data: base.data.clone(),
+            secrets: files
+                .map(|file| base.data.join(file))
+                .chain(base.passphrase_file.clone())
+                .collect(),
+            networks: base.link_networks()?,
+            outbound: self.outbound()?,
+            contact: base.public_url.clone(),
+            program: None,
+        };
+        access.validated().map_err(|error| invalid(format!("`jobs`: {error}")))
+    }
+
+    /// Validates the `mail` settings. Without a public URL, links lead to the address `http`.
+    #[doc(hidden)]
+    pub fn mailer(&self, http: SocketAddr) -> Result<Option<Mailer>, ConfigError> {
+        let site = self.base.public_url.clone().unwrap_or_else(|| format!("http://{http}"));
+        Mailer::new(&self.mail, &self.base.data, &site, &self.outbound()?)
+            .map_err(|error| invalid(format!("`mail`: {error}")))
     }
 
     /// Validates the `map` settings, and returns the tile server if they name one.

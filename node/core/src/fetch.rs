@@ -9,14 +9,15 @@ mod networks;
 mod outbound;
 mod rate_limit;
 mod robots;
+pub(crate) mod spool;
 mod url_check;
 mod web;
 
 pub(crate) use identity_provider::{ProviderClient, ProviderRequestError};
 pub use local_node::ask_own;
 pub use networks::{Network, Networks, ParseNetworkError, is_public};
-pub(crate) use outbound::is_proxy_down;
 pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
+pub(crate) use outbound::{is_proxy_down, read_secret};
 pub(crate) use robots::{Robots, RobotsCache, has_unknown_rules};
 pub use web::{Limits, Web};
 

@@ -12,6 +12,8 @@ pub mod fetch;
 pub mod files;
 pub mod harvest;
 pub mod identity;
+#[doc(hidden)]
+pub mod jobs;
 pub mod links;
 pub mod membership;
 pub mod oidc;

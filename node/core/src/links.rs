@@ -153,6 +153,25 @@ impl Links {
         Ok(())
     }
 
+    /// Makes the links that `is_meant` selects by dataset and URL the next to be fetched, and
+    /// returns them.
+    #[doc(hidden)]
+    pub fn fetch_now(&self, is_meant: impl Fn(EntityId, &str) -> bool) -> LinkList {
+        let mut list = LinkList { links: Vec::new(), ..self.list() };
+        let mut state = self.state();
+        let State { entries, resting, .. } = &mut *state;
+        for entry in entries.values_mut().filter(|it| list.is_on && it.is_checked()) {
+            if is_meant(entry.wanted.dataset, &entry.wanted.address) {
+                list.links.push(entry.view());
+                resting.remove(entry.host());
+                entry.request();
+            }
+        }
+        state.revision += 1;
+        self.inner.changed.notify_one();
+        list
+    }
+
     /// Returns all links, with those that have problems first.
     pub fn list(&self) -> LinkList {
         let state = self.state();

@@ -3,5 +3,7 @@
 pub mod alerts;
 pub mod backup;
 pub mod health;
+#[doc(hidden)]
+pub mod mail;
 pub mod problems;
 pub mod webhook;

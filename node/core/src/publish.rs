@@ -386,9 +386,11 @@ impl Publisher {
         }
         let part = ImportScope { left: self.shares.all(), withdraw, hold_new: false, uploads };
         let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
-        let private =
-            blocking(move || Ok(identity_numbers::warnings(&reading.statements, language)));
-        planned.report.warnings.splice(..0, private.await?);
+        // This only adds warnings, so it runs on another core while the records are signed.
+        let private = tokio::task::spawn_blocking(move || {
+            identity_numbers::warnings(&reading.statements, language)
+        });
+        let later = planned.report.warnings.len();
         let about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
         planned.report.warnings.splice(..0, about_files);
         if planned.left > 0 {
@@ -403,7 +405,10 @@ impl Publisher {
             }
             other => other?,
         }
-        turn.carry_out(planned).await
+        let mut outcome = turn.carry_out(planned).await?;
+        let at = outcome.base.warnings.len() - later;
+        outcome.base.warnings.splice(at..at, private.await.map_err(|_| PublishError::Stopped)?);
+        Ok(outcome)
     }
 
     /// Composes the description of a dataset from a form. With `strict`, a validation error refuses

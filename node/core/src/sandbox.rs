@@ -25,6 +25,7 @@ use tokio::process::{Child, ChildStdin, ChildStdout};
 use tokio::sync::oneshot;
 
 mod allowance;
+pub(crate) mod collect;
 pub(crate) mod conform;
 mod contents;
 mod frame;
@@ -36,6 +37,7 @@ mod statistics;
 pub(crate) mod trailer;
 mod worker;
 
+pub use collect::serve_collector;
 pub use conform::serve_conforming;
 pub use contents::serve_contents;
 pub use dela_files::Contents;
@@ -170,7 +172,7 @@ impl Sandbox {
 }
 
 /// Returns the beginning of a worker's stderr, and discards the rest.
-async fn said(child: &mut Child) -> String {
+pub(crate) async fn said(child: &mut Child) -> String {
     let Some(mut stderr) = child.stderr.take() else { return String::new() };
     let mut said = Vec::new();
     drop((&mut stderr).take(STDERR_BYTES_MAX).read_to_end(&mut said).await);

@@ -7,6 +7,8 @@
 
 mod authority;
 pub mod details;
+#[doc(hidden)]
+pub mod national;
 pub mod profile;
 mod tiles;
 

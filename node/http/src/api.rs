@@ -17,6 +17,7 @@ pub(crate) mod held;
 pub(crate) mod hidden;
 pub(crate) mod imports;
 pub(crate) mod inventory;
+pub(crate) mod jobs;
 pub(crate) mod links;
 pub(crate) mod nodes;
 pub(crate) mod notes;

@@ -16,9 +16,11 @@ use dela_core::federation::own_details::OwnDetails;
 use dela_core::files::cache::FileCache;
 use dela_core::files::keyed_limit::KeyedLimit;
 use dela_core::harvest::source::Scheduler;
+use dela_core::jobs::Jobs;
 use dela_core::links::Links;
 use dela_core::oidc::Provider;
 use dela_core::ops::health::DataFolder;
+use dela_core::ops::mail::Mailer;
 use dela_core::ops::problems::ProblemTracker;
 use dela_core::ops::webhook::{Notice, Notifications};
 use dela_core::publish::edition_files::EditionFiles;
@@ -94,6 +96,8 @@ pub struct AppState {
     pub tables: Tables,
     pub replicas: Option<Replicas>,
     pub links: Option<Links>,
+    pub(crate) jobs: Option<Jobs>,
+    pub mailer: Option<Arc<Mailer>>,
     pub inbox: Option<Inbox>,
     pub usage_counter: Option<UsageCounter>,
     /// The site as the settings describe it. Pages use [`App::current_site`].
@@ -133,6 +137,8 @@ impl App {
             file_cache: None,
             replicas: None,
             links: None,
+            jobs: None,
+            mailer: None,
             inbox: None,
             usage_counter: None,
             site: Arc::default(),
@@ -286,6 +292,9 @@ impl App {
             folder: &self.folder,
             tracker: &self.problems,
             oidc: self.oidc.as_deref(),
+            jobs: self.jobs.as_ref(),
+            mailer: self.mailer.as_deref(),
+            details: self.own_details.as_ref(),
             scheduler: self.scheduler.as_ref(),
             council: self.council.as_ref(),
             inbox: self.inbox.as_ref(),

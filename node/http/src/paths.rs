@@ -33,7 +33,8 @@ pub(crate) fn is_audited_form(path: &str) -> bool {
 /// Returns the role that is needed to view an admin page or submit its form. An unlisted path needs
 /// the highest role.
 pub fn required_role(method: &Method, path: &str) -> Role {
-    const READABLE: [&str; 9] = [
+    const READABLE: [&str; 10] = [
+        "/share/jobs",
         "/share",
         "/share/datasets",
         "/share/sources",
@@ -44,7 +45,9 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         "/share/replicas/copies",
         "/share/specifications",
     ];
-    const PUBLISHING: [&str; 13] = [
+    const PUBLISHING: [&str; 15] = [
+        "/share/jobs",
+        "/share/health/mail",
         "/share/held",
         "/share/trash",
         "/share/dataset",

@@ -43,9 +43,9 @@ fn timeout(limit: Duration) -> TimeoutLayer {
     TimeoutLayer::with_status_code(StatusCode::REQUEST_TIMEOUT, limit)
 }
 
-/// Returns the routes of the API, with their description.
-fn api_routes() -> OpenApiRouter<App> {
-    let slow = OpenApiRouter::new()
+/// Returns the routes that may take as long as an import.
+fn slow_routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
         .routes(routes!(imports::import))
         .routes(routes!(check::check))
         .routes(routes!(inventory::export_inventory))
@@ -55,9 +55,15 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(own_records::export_records))
         .merge(trash::routes())
         .merge(crate::api::held::routes())
+        .merge(crate::api::jobs::routes())
+        .routes(routes!(health::test_mail))
         .merge(crate::api::specifications::routes())
         .merge(resumable_uploads())
-        .layer(timeout(RUN_TIMEOUT));
+        .layer(timeout(RUN_TIMEOUT))
+}
+
+/// Returns the routes of the API, with their description.
+fn api_routes() -> OpenApiRouter<App> {
     let quick = OpenApiRouter::new()
         .routes(routes!(status::status))
         .routes(routes!(health::health))
@@ -76,6 +82,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(sources::sources, sources::add))
         .routes(routes!(sources::source, sources::change, sources::remove))
         .routes(routes!(links::links, links::set_link_checking))
+        .routes(routes!(links::fetch_links))
         .routes(routes!(agencies::agencies))
         .routes(routes!(agencies::agency))
         .routes(routes!(agencies::catalogue))
@@ -114,7 +121,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(operations::readyz))
         .routes(routes!(operations::metrics))
         .layer(timeout(REQUEST_TIMEOUT));
-    OpenApiRouter::with_openapi(openapi::base_document()).merge(slow).merge(quick)
+    OpenApiRouter::with_openapi(openapi::base_document()).merge(slow_routes()).merge(quick)
 }
 
 /// Returns the routes of the tus protocol.

@@ -12,12 +12,7 @@ pub fn entry_page(kind: DatasetKind, id: &EntityId) -> String {
     }
 }
 
-/// Percent-encodes a text for use as a path segment, or as a file name in a header.
-pub fn segment(text: &str) -> String {
-    const ESCAPED: &percent_encoding::AsciiSet =
-        &percent_encoding::NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
-    percent_encoding::utf8_percent_encode(text, ESCAPED).to_string()
-}
+pub use dela_catalogue::export::files::segment;
 
 /// Encodes pairs as a query string, without the question mark.
 pub fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {

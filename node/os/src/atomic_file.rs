@@ -90,3 +90,13 @@ pub fn read_prefix(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(bytes_max).read_to_end(&mut bytes).map(|_| bytes)
 }
+
+/// Opens a path below `root` for reading, without following a link or waiting for a pipe's writer.
+#[doc(hidden)]
+pub fn open_beneath(root: &Path, relative: &Path) -> io::Result<File> {
+    use rustix::fs::{Mode, OFlags, openat};
+    let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    relative.iter().try_fold(File::open(root)?, |folder, name| {
+        Ok(openat(folder, name, flags, Mode::empty())?.into())
+    })
+}

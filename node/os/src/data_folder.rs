@@ -77,3 +77,7 @@ pub const FIRST_STEPS: &str = "first-steps";
 pub const APPLICATIONS: &str = "applications";
 /// The agencies that the council seat votes for automatically.
 pub const EXPECTED_MEMBERS: &str = "expected-members";
+/// The jobs and their logs.
+pub const JOBS: &str = "jobs";
+/// The last error output of each command that jobs run.
+pub const COMMAND_ERRORS: &str = "command-errors";

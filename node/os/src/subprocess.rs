@@ -12,6 +12,7 @@ use std::iter::Skip;
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{Command, ExitStatus};
 
+pub mod command;
 mod seccomp;
 
 pub use seccomp::{Limits, confine, limit_output};
@@ -36,10 +37,14 @@ pub enum Role {
     Examiner,
     /// To compact a store.
     Compactor,
+    /// To collect the pages of an API.
+    Collector,
+    /// To become the command of a job.
+    Command,
 }
 
 impl Role {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 9] = [
         Self::Reader,
         Self::TableReader,
         Self::StatisticsReader,
@@ -47,6 +52,8 @@ impl Role {
         Self::Conformer,
         Self::Examiner,
         Self::Compactor,
+        Self::Collector,
+        Self::Command,
     ];
 
     /// Returns the command-line argument that selects this role.
@@ -59,6 +66,8 @@ impl Role {
             Self::Conformer => "conform-tables",
             Self::Examiner => "examine-store",
             Self::Compactor => "compact-store",
+            Self::Collector => "collect-pages",
+            Self::Command => "run-command",
         }
     }
 }

@@ -55,7 +55,8 @@ const CATALOGUE: &str = "catalogue.ttl";
 const RESTORING: &str = "restoring";
 
 /// Data that peers return, that is rebuilt, or that would be outdated after a restore.
-const LEFT_OUT: [&str; 19] = [
+const LEFT_OUT: [&str; 20] = [
+    data_folder::COMMAND_ERRORS,
     data_folder::RELOAD_FAILED,
     data_folder::HTTP_ADDRESS,
     data_folder::STORE,

@@ -7,6 +7,7 @@ use dela_core::federation::own_details::OwnDetails;
 use dela_core::fetch::Outbound;
 use dela_core::harvest::link_checker::{LinkAccess, LinkChecker};
 use dela_core::harvest::source::{Scheduler, SourceAccess, Sources};
+use dela_core::jobs::{JobAccess, Jobs};
 use dela_core::links::Links;
 use dela_core::ops::health::DataFolder;
 use dela_core::ops::problems;
@@ -18,6 +19,7 @@ use dela_core::tasks::Tasks;
 use dela_http::App;
 use dela_os::clock::now;
 use dela_os::data_folder;
+use dela_os::subprocess::Program;
 use dela_protocol::id::AgencyId;
 
 use super::{StartError, system};
@@ -82,8 +84,16 @@ impl Wiring<'_> {
     }
 
     /// Adds the last services to the application, and starts the tasks that need all of it.
-    pub(super) fn complete(self, app: App, details: &OwnDetails) -> Result<App, StartError> {
+    pub(super) fn complete(
+        self,
+        app: App,
+        details: &OwnDetails,
+        (mut access, program): (JobAccess, Program),
+    ) -> Result<App, StartError> {
         let Self { config, tasks, .. } = self;
+        access.program = Some(program);
+        let jobs = Jobs::start(access, app.index.clone(), app.publisher.clone(), tasks);
+        let app = app.with_jobs(jobs.map_err(system("opening the jobs"))?);
         let inbox = Inbox::open(config.data.join(data_folder::INBOX));
         let inbox = inbox.map_err(system("opening the inbox"))?;
         tasks.spawn("inbox cleanup", inbox.clone().tidy(tasks.token()));
@@ -96,9 +106,16 @@ impl Wiring<'_> {
         Ok(app)
     }
 
-    /// Starts checking for problems, and notifying the operator's webhook if there is one.
+    /// Starts checking for problems, and reporting them by webhook and e-mail if those are set.
     fn start_notifications(self, app: App) -> Result<(), StartError> {
         let Self { config, outbound, tasks } = self;
+        if let Some(mailer) = app.mailer.clone() {
+            let app = app.clone();
+            tasks.spawn_cancellable(
+                "mail",
+                mailer.follow(move |it| app.reporter().problems(it).ok()),
+            );
+        }
         if let Some(webhook) = config.webhook()? {
             let (language, webhook) = (webhook.language(), webhook.with_outbound(outbound.clone()));
             let dispatcher = Dispatcher::open(webhook, &config.data, tasks.token());

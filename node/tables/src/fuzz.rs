@@ -14,6 +14,7 @@ use crate::exchange;
 use crate::model::table::Table;
 use crate::privacy::check_privacy;
 use crate::query::Query;
+use crate::read::collect::{self, Api, Failure, FileFormat, PageRequest, Task};
 use crate::read::pxweb::{self, Identity, Plan, ServerLimits};
 use crate::read::{Hint, Unreadable, read, read_with};
 use crate::schema::TableSchema;
@@ -29,6 +30,7 @@ pub const TARGETS: &[Target] = &[
     ("table_markup", table_markup),
     ("table_ods", table_ods),
     ("table_packed", table_packed),
+    ("table_pages", table_pages),
     ("table_parquet", table_parquet),
     ("table_px", table_px),
     ("table_pxweb", table_pxweb),
@@ -52,6 +54,33 @@ pub fn table_text(data: &[u8]) {
 pub fn table_json(data: &[u8]) {
     if data.starts_with(b"{") || data.starts_with(b"[") {
         check_file(data, "a.json");
+    }
+}
+
+/// A digit that selects an API, and the responses of its server in order.
+pub fn table_pages(data: &[u8]) {
+    const APIS: [Api; 6] =
+        [Api::RowStore, Api::DataStore, Api::Features, Api::Wfs, Api::ArcGis, Api::OData];
+    let Some((first, data)) = data.split_first() else { return };
+    let url = || "https://a.example/t".to_owned();
+    for format in [FileFormat::Csv, FileFormat::Json] {
+        let pxweb = Task::PxWeb {
+            urls: [url(), url(), url(), url()],
+            requests_max: 8,
+            format: Some(format),
+        };
+        let task =
+            APIS.get(usize::from(first % 8)).map_or(pxweb, |it| Task::Pages(*it, url(), format));
+        let (mut responses, mut spool, mut file) = (parts(data), Vec::new(), Vec::new());
+        let mut server = |request: &PageRequest| {
+            let host = url::Url::parse(&request.url).map(|it| it.origin().ascii_serialization());
+            assert_eq!(host.as_deref(), Ok("https://a.example"), "a link left the server");
+            Ok((request.url.clone(), responses.next().ok_or(Failure::Request(Some(404)))?.to_vec()))
+        };
+        let Ok(table) = collect::collect(&task, &mut server, &mut spool) else { continue };
+        assert!(table.assemble(&mut &*spool, &mut file).is_ok(), "the spool is unreadable");
+        let is_json = serde_json::from_slice::<&serde_json::value::RawValue>(&file).is_ok();
+        assert!(is_json || !table.media_type().ends_with("json"), "the file is not JSON");
     }
 }
 

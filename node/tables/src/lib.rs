@@ -84,6 +84,8 @@ pub use chart::{Chart, ChartSeries, How, Series, Step, Summary, Wish};
 pub use map::{Locator, Places, Plot, PlotCounts, Position, RowLabel, coordinates as locate};
 pub use model::aggregate::{Aggregate, Function};
 pub use model::column::Column;
+#[doc(hidden)]
+pub use model::crs::Crs;
 pub use model::role::Role;
 pub use model::table::{HeadRow, Hidden, Table};
 pub use model::value::{Value, ValueType};
@@ -94,6 +96,8 @@ pub use query::{
     BETWEEN, Batch, Comparison, Cursor, Filter, GroupBy, Page, Period, Query, Request, RowSet,
     SortColumn, is_grouping_parameter, searchable,
 };
+#[doc(hidden)]
+pub use read::collect;
 pub use read::{
     Hint, Unreadable, pxweb, read, read_cells, read_text, read_with, unpacked_bytes_max,
 };

@@ -22,6 +22,7 @@ pub(crate) use shape::Shape;
 use crate::limits::{MAP_GEOMETRY_BYTES_MAX, MAP_VERTICES_MAX};
 use crate::map::coordinates::Flag;
 use crate::model::column::Column;
+use crate::model::crs::Crs;
 use crate::model::table::Table;
 use crate::query::Query;
 use crate::store::QueryError;
@@ -152,6 +153,18 @@ impl Table {
     /// looks at no cells.
     pub fn may_have_places(&self) -> bool {
         !columns::candidates(self).is_empty()
+    }
+
+    /// Returns the keys of the columns that may locate its rows, unless the file states their system.
+    #[doc(hidden)]
+    pub fn columns_without_crs(&self) -> Vec<&str> {
+        let indices =
+            columns::candidates(self).into_iter().take(1).flat_map(columns::Columns::indices);
+        let located = indices.filter_map(|index| self.columns.get(index));
+        located
+            .filter(|it| it.heading.crs.is_none_or(|crs| crs == Crs::UNKNOWN))
+            .map(Column::key)
+            .collect()
     }
 
     /// Places some rows. Returns `None` if none has a place, or if several all have the same.

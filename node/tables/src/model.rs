@@ -6,6 +6,7 @@ pub(crate) mod aggregate;
 pub(crate) mod apply_schema;
 pub(crate) mod column;
 pub(crate) mod coordinate_names;
+pub(crate) mod crs;
 mod drift;
 pub(crate) mod exact;
 pub(crate) mod grid;

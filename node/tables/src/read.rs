@@ -4,6 +4,7 @@
 //! ambiguous cases, because half of all names are wrong.
 
 mod archive;
+pub mod collect;
 mod cube;
 pub(crate) mod delimited;
 mod documentation;

@@ -155,6 +155,9 @@ pub struct Meaning {
     /// For a category that says what is measured: the unit that goes with each value.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub units: BTreeMap<String, String>,
+    /// For coordinates and geometries: their system, such as `EPSG:3011`, if the file states none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub crs: Option<String>,
 }
 
 /// The role of a column.

@@ -188,3 +188,14 @@ fn values_are_unchanged_or_there_is_a_warning() {
     assert!(wrong.is_empty(), "{} changed silently:\n{}", wrong.len(), wrong.join("\n"));
     assert!(warned.len() as u64 * 20 <= SEEDS, "{} warned:\n{}", warned.len(), warned.join("\n"));
 }
+
+#[test]
+fn the_semicolon_of_a_geometry_is_no_delimiter() {
+    let point = "SRID=3011;POINT(153984.71 6579432.51)";
+    for (header, start) in [("namn,geom", "Slottet,"), ("geom", "")] {
+        let file = format!("{header}\n{}", format!("{start}{point}\n").repeat(100));
+        let tables = read(file.as_bytes(), Hint::default()).unwrap();
+        assert_eq!(tables[0].columns().last().unwrap().value(0), point);
+        assert_eq!(codes(&tables[0]), "");
+    }
+}

@@ -248,9 +248,10 @@ fn only_a_confirmed_schema_replaces_what_the_file_declares() {
     assert_eq!(read(Status::Inferred), declared);
     assert_eq!(read(Status::Confirmed).schema().columns, schema.columns);
 
+    // A job signs the types of a database as declared.
     let mut claimed = confirmed(SAMPLES);
     claimed.status = Status::Declared;
-    assert_eq!(read_by(SAMPLES, &[claimed])[0].status(), Status::Inferred);
+    assert_eq!(read_by(SAMPLES, &[claimed])[0].status(), Status::Declared);
 }
 
 #[test]

@@ -294,8 +294,8 @@ async fn a_table_is_read_from_a_server_of_version_2() {
     let file = view.files.first().unwrap_or_else(|| panic!("{:?}", server.questions()));
     assert_eq!(file.name, "127.0.0.1_TAB1.px");
     let table = &file.editions[0].tables[0];
-    assert_eq!((table.rows, table.columns.len()), (1_000, 4));
-    assert_eq!(table.columns[2].description, "Tid: 2375–2499, de senaste 125 av 500");
+    assert_eq!((table.rows, table.columns.len()), (4_000, 4));
+    assert_eq!(table.columns[2].description, "Tid: 2000–2499, alla 500");
     let page = get(&node, &format!("/dataset/{}?lang=sv", view.summary.id)).await.text();
     let code = format!("{}{TABLE_2}/data?outputFormat=csv", server.url);
     assert!(page.contains(&code), "{page}");
@@ -303,24 +303,24 @@ async fn a_table_is_read_from_a_server_of_version_2() {
 
 #[tokio::test]
 async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
-    let (node, server) = (empty_node(), PxWeb::start(500, 1_000));
+    let (node, server) = (empty_node(), PxWeb::start(500, 64));
     publish(&node, &[format!("{}{TABLE}", server.url)]).await;
     turn(&node, true).await;
     read(&node.link_reader, begin()).await;
-    // Its configuration allows 1,000 of the 4,000 numbers: the newest 125 years.
+    // Its configuration allows 64 of the 4,000 numbers, so the whole would take too many requests.
     assert_eq!(server.questions().len(), 1, "{:?}", links(&node).await);
     let view = dataset(&node).await;
     let file = &view.files[0];
     assert_eq!(file.name, "127.0.0.1_Folkmangd.px");
     let table = &file.editions[0].tables[0];
-    assert_eq!((table.rows, table.columns.len()), (1_000, 4));
-    assert_eq!(table.columns[2].description, "Tid: 2375–2499, de senaste 125 av 500");
+    assert_eq!((table.rows, table.columns.len()), (64, 4));
+    assert_eq!(table.columns[2].description, "Tid: 2492–2499, de senaste 8 av 500");
 
     let id = view.summary.id;
     for path in [format!("/dataset/{id}?lang=sv"), format!("/dataset/{id}/table?lang=sv")] {
         let page = get(&node, &path).await.text();
         assert!(page.contains("En del av tabellen"), "{path}: {page}");
-        assert!(page.contains("år (de senaste 125 av 500)"), "{path}: {page}");
+        assert!(page.contains("år (de senaste 8 av 500)"), "{path}: {page}");
     }
     let page = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
     let question = "{&quot;code&quot;: &quot;Tid&quot;, &quot;selection&quot;: {&quot;filter&quot;: \
@@ -344,5 +344,5 @@ async fn a_statistics_table_is_read_up_to_the_limit_of_its_server() {
     server.set_patience(100);
     read(&node.link_reader, next.after(Duration::from_secs(2 * 60 * 60))).await;
     let table = &dataset(&node).await.files[0].editions[0].tables[0];
-    assert_eq!(table.columns[2].description, "Tid: 2376–2500, de senaste 125 av 501");
+    assert_eq!(table.columns[2].description, "Tid: 2493–2500, de senaste 8 av 501");
 }

@@ -37,7 +37,7 @@ async fn a_map_accounts_for_every_row_and_its_links_keep_the_filters() {
     for text in [
         "<figcaption>2 places",
         "1 row has no location.",
-        "1 row is not on the map: its coordinates are in neither",
+        "1 row is not on the map: its coordinate system is not stated",
         "1 row has its coordinates swapped.",
         ">Viken &lt;b&gt;</text>",
         ">Holmsund</text>",

@@ -207,11 +207,11 @@ impl State {
             (code, names, values)
         });
         let cells: usize = chosen.iter().map(|(_, _, values)| values.len()).product();
-        (cells <= self.cells_max).then(|| (200, self.pc_axis(&chosen, cells)))
+        (cells <= self.cells_max).then(|| (200, self.pc_axis(&chosen)))
     }
 
     /// Writes Latin-1 with the time of the request, and Swedish first whatever was requested.
-    fn pc_axis(&self, chosen: &[Variable; 3], cells: usize) -> Vec<u8> {
+    fn pc_axis(&self, chosen: &[Variable; 3]) -> Vec<u8> {
         let mut lines = vec![
             "CHARSET=\"ANSI\";\r\nAXIS-VERSION=\"2010\";\r\nCODEPAGE=\"iso-8859-1\";".to_owned(),
             "LANGUAGE=\"sv\";\r\nLANGUAGES=\"sv\",\"en\";\r\nMATRIX=\"BE0101N1\";".to_owned(),
@@ -232,7 +232,14 @@ impl State {
             }
             lines.push(format!("UNITS{tag}=\"{unit}\";"));
         }
-        let numbers: Vec<String> = (0..cells).map(|cell| (100 + cell).to_string()).collect();
+        // A number consists of the digits of its codes, so it is the same in every selection.
+        let numbers = chosen.iter().fold(vec!["1".to_owned()], |starts, (_, _, values)| {
+            let join = |start: &String, code: &String| start.clone() + code.trim_start_matches('R');
+            starts
+                .iter()
+                .flat_map(|start| values.iter().map(move |code| join(start, code)))
+                .collect()
+        });
         lines.push(format!("DATA=\r\n{} \r\n;", numbers.join(" ")));
         lines.join("\r\n").chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect()
     }

@@ -36,6 +36,7 @@ mod govern;
 mod health;
 mod held;
 mod import;
+mod jobs;
 mod joining;
 mod layout;
 mod links;
@@ -72,6 +73,8 @@ struct Workspace {
     /// The file under review for a published dataset, and that dataset's name in URLs.
     file: Option<(String, WaitingFile)>,
     typed: RejectedInput,
+    /// The first run of a new job, until its file is under review.
+    first_run: Option<jobs::connect::FirstRun>,
     /// The specification that is being added or revised.
     specification: Option<specifications::draft::StagedSpecification>,
     /// A newly created token, kept until it has been shown once.
@@ -179,6 +182,8 @@ pub(crate) fn routes() -> Router<App> {
         .route(notes::PATH, get(notes::list).post(notes::settle))
         .route("/share/note", get(notes::form).post(notes::submit))
         .merge(ask::routes())
+        .merge(jobs::routes())
+        .route(links::FETCH_PATH, post(links::fetch))
         .route(links::PATH, get(links::list).post(links::set_link_checking))
         .route("/share/federation", get(govern::page))
         .route(govern::invite::PATH, get(govern::invite::page))
@@ -200,6 +205,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route("/share/trash/restore", post(trash::restore))
         .route(editions::CURRENT_PATH, post(editions::make_current))
         .merge(held::routes())
+        .route(health::MAIL_PATH, post(health::test_mail))
         .route("/share/dataset/publish", post(dataset::publish))
         .route(review::PATH, get(review::page).post(review::change))
         .route(joining::page::PATH, get(joining::page::show).post(joining::page::change))

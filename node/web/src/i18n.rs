@@ -12,6 +12,7 @@ pub(super) mod general;
 pub(super) mod groups;
 pub(super) mod insight;
 pub(super) mod inventory;
+pub(super) mod jobs;
 pub(super) mod joining;
 pub(crate) mod language;
 pub(super) mod links;

@@ -11,7 +11,7 @@ use crate::vocabulary;
 /// The regulation on high-value datasets.
 pub(crate) const HIGH_VALUE_REGULATION: &str = "http://data.europa.eu/eli/reg_impl/2023/138/oj";
 
-const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
+pub(crate) const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
 const PUBLISHER_TYPES: &str = "http://purl.org/adms/publishertype/";
 const ORGANISATIONS: [&str; 2] =
     ["http://dataportal.se/organisation/SE", "http://id.kb.se/organisations/SE"];

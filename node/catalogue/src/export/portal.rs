@@ -288,8 +288,7 @@ impl Structure {
         }
     }
 
-    /// Generates the main catalogue of an agency that has published none. It has no licence,
-    /// because the agency has not granted one.
+    /// Generates the main catalogue of an agency that has published none.
     fn add_main_catalogue(&self, document: &mut Document<'_>, main: &str, agency: &Agency) {
         let iri = |iri: &str| Object::Iri(iri.to_owned());
         document.say(main, term::RDF_TYPE, iri(term::DCAT_CLASS_CATALOG));

@@ -126,6 +126,21 @@ impl Outbound {
         Ok(Self { web: Arc::new(web), credentials: Arc::new(credentials), peers: Arc::new(peers) })
     }
 
+    /// Returns the same policy with other credentials.
+    pub(crate) fn with_credentials(
+        &self,
+        settings: &[CredentialSettings],
+        data: &Path,
+    ) -> Result<Self, String> {
+        let credentials = settings.iter().map(|one| read_credential(one, data));
+        Ok(Self { credentials: Arc::new(credentials.collect::<Result<_, _>>()?), ..self.clone() })
+    }
+
+    /// Returns the trusted certificate authorities that TLS can use.
+    pub(crate) fn authorities(&self) -> impl Iterator<Item = &[u8]> {
+        self.web.roots.der().filter(|der| rustls::RootCertStore::empty().add((*der).into()).is_ok())
+    }
+
     /// Returns the policy for connections to peers.
     pub fn peers(&self) -> &Policy {
         &self.peers
@@ -137,7 +152,7 @@ fn at<E: fmt::Display>(setting: &'static str) -> impl FnOnce(E) -> String {
     move |error| format!("`outbound.{setting}`: {error}")
 }
 
-fn read_secret(file: &Path) -> Result<Zeroizing<String>, String> {
+pub(crate) fn read_secret(file: &Path) -> Result<Zeroizing<String>, String> {
     let text = key_file::read_secret(file).map_err(|error| error.to_string())?;
     Ok(Zeroizing::new(text.trim_start_matches('\u{feff}').to_owned()))
 }

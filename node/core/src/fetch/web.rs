@@ -15,7 +15,6 @@
 
 use core::net::IpAddr;
 use core::time::Duration;
-use std::fs::File;
 use std::io::{self, Read as _, Write};
 use std::sync::OnceLock;
 use std::time::{Instant, SystemTime};
@@ -95,7 +94,7 @@ pub struct Web {
 /// The kind of the requests, which decides the rules that apply to them.
 #[derive(Debug)]
 enum Purpose {
-    /// A harvest, which sends the source's credential and waits out rate limits.
+    /// A harvest or a job, which sends the source's credential and waits out rate limits.
     Source,
     /// A link check, which obeys `robots.txt`.
     Link(Robots),
@@ -169,9 +168,30 @@ impl Web {
         &self,
         request: &Request<'_>,
         json_body: Option<&str>,
-        to: &mut File,
+        to: &mut dyn Write,
     ) -> Result<Answer, FetchError> {
-        Ok(self.follow(request, json_body, self.robots(), to)?.0)
+        Ok(self.follow_patiently(request, json_body, to)?.0)
+    }
+
+    /// Like [`Self::follow`], but waits out a source's rate limit. An error response writes nothing.
+    fn follow_patiently(
+        &self,
+        request: &Request<'_>,
+        json_body: Option<&str>,
+        to: &mut dyn Write,
+    ) -> Result<(Answer, Vec<String>), FetchError> {
+        let mut retries = 0;
+        loop {
+            let error = match self.follow(request, json_body, self.robots(), to) {
+                Err(error) if matches!(self.purpose, Purpose::Source) => error,
+                result => return result,
+            };
+            let left = self.deadline.saturating_duration_since(Instant::now());
+            let Some(pause) = rate_limit::pause(&error, retries, left) else { return Err(error) };
+            tracing::info!(%error, seconds = pause.as_secs(), "pausing for a server's rate limit");
+            self.wait(pause);
+            retries += 1;
+        }
     }
 
     /// Posts a JSON message. Redirects are not followed, because the message is for this URL alone.
@@ -215,7 +235,8 @@ impl Web {
     }
 
     /// Sleeps until the time has passed or the run is cancelled.
-    fn wait(&self, pause: Duration) {
+    pub(crate) fn wait(&self, pause: Duration) {
+        let pause = pause.min(self.deadline.saturating_duration_since(Instant::now()));
         let begun = Instant::now();
         while !self.stop.is_cancelled() && begun.elapsed() < pause {
             std::thread::sleep(pause.saturating_sub(begun.elapsed()).min(CANCEL_POLL));
@@ -406,23 +427,7 @@ impl Fetch for Web {
 
     fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let mut body = Vec::new();
-        let mut retries = 0;
-        // An error response writes nothing to `body`.
-        let fetched = loop {
-            let error = match self.follow(request, None, self.robots(), &mut body) {
-                Ok(fetched) => break fetched,
-                Err(error) => error,
-            };
-            let left = self.deadline.saturating_duration_since(Instant::now());
-            let pause = rate_limit::pause(&error, retries, left);
-            let Some(pause) = pause.filter(|_| matches!(self.purpose, Purpose::Source)) else {
-                return Err(error);
-            };
-            tracing::info!(%error, seconds = pause.as_secs(), "pausing a harvest");
-            self.wait(pause);
-            retries += 1;
-        };
-        Ok(match fetched {
+        Ok(match self.follow_patiently(request, None, &mut body)? {
             (Answer::Found(document), links) => {
                 (Answer::Found(Document { body, ..document }), links)
             }

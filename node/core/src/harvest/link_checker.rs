@@ -22,11 +22,11 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::link_fetch::{LinkContent, LinkRequest};
-use super::link_share::{FetchedFile, linked_file, not_shared, share};
+use super::link_share::{linked_file, not_shared, share};
 use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
 use crate::links::Links;
 use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry};
-use crate::links::paging::is_paged;
+use crate::links::paging::{is_paged, joinable};
 use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
 use crate::query::Index;
 use crate::tasks::Tasks;
@@ -251,14 +251,14 @@ impl LinkChecker {
             Ok(Ok(LinkContent::NoFile(validators))) => {
                 CheckOutcome::Other(LinkState::Page, None, validators)
             }
-            Ok(Ok(LinkContent::ErrorDocument)) => CheckOutcome::ErrorDocument,
+            Ok(Ok(LinkContent::Failed(reason))) => CheckOutcome::BadResponse(reason),
             Ok(Ok(LinkContent::NoTable(reason))) => CheckOutcome::NoTable(reason),
-            Ok(Ok(LinkContent::File(received, ..))) if received.bytes > room => {
+            Ok(Ok(LinkContent::File(file))) if file.received.bytes > room => {
                 CheckOutcome::Other(LinkState::NoRoom, None, Validators::default())
             }
-            Ok(Ok(LinkContent::File(received, media_type, validators))) => {
-                let file = FetchedFile { received, media_type, validators: validators.clone() };
-                let shared = Box::pin(share(&self.publisher, &self.links, entry, file, now)).await;
+            Ok(Ok(LinkContent::File(file))) => {
+                let validators = file.validators.clone();
+                let shared = Box::pin(share(&self.publisher, &self.links, entry, *file, now)).await;
                 shared.unwrap_or_else(|error| not_shared(error, validators))
             }
             Ok(Err(FetchError::TooLong { .. })) => {
@@ -368,11 +368,12 @@ fn add_links(
             known.download += download;
             continue;
         }
+        let is_table = joinable(&link.address, &link.file_name).is_some();
         all.push(DeclaredLink {
             dataset,
             title: title.chars().take(TITLE_CHARS_MAX).collect(),
             address: link.address,
-            leads_to: link.leads_to,
+            leads_to: if is_table { LeadsTo::File } else { link.leads_to },
             file_name: link.file_name,
             access,
             download,

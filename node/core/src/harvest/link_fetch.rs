@@ -13,15 +13,20 @@ use std::time::Duration;
 
 use dela_catalogue::fetch::{Answer, Document, FetchError, Request, Validators};
 use dela_catalogue::links::LeadsTo;
-use dela_files::{Draft, Files, Received};
+use dela_files::{Draft, Files};
 use dela_os::atomic_file::read_prefix;
 use dela_protocol::time::Timestamp;
+use dela_tables::collect::Task;
 
 use self::pxweb::PxWebClient;
+use super::link_share::FetchedFile;
 use crate::fetch::Web;
+use crate::fetch::spool::{Progress, Spool};
 use crate::links::Links;
 use crate::links::entry::LinkEntry;
+use crate::links::paging::{is_paged, joinable, joined_format};
 use crate::publish::content_kind::ContentKind;
+use crate::sandbox::collect::{CollectError, api_of_download};
 use crate::sandbox::{Sandbox, on_thread};
 
 /// How much of a file shows whether it describes a PxWeb table.
@@ -52,11 +57,11 @@ pub(crate) enum LinkContent {
     /// It has not changed since the last check.
     Same,
     /// A file, with the media type and validators that its server sent.
-    File(Received, Option<String>, Validators),
+    File(Box<FetchedFile>),
     /// Something other than a file, such as a web page, with its validators.
     NoFile(Validators),
-    /// An error document with a successful status.
-    ErrorDocument,
+    /// An error document with a successful status, or pages that are no whole table.
+    Failed(String),
     /// A PxWeb server did not return a table, for this reason.
     NoTable(&'static str),
 }
@@ -83,17 +88,40 @@ impl LinkRequest {
             successor::record_if_closed(&mut client, &content).await?;
             return Ok(content);
         }
+        let (address, name) = (&visit.address, &visit.entry.wanted.file_name);
+        let mut failure = None;
+        if let Some((api, format)) = joinable(address, name) {
+            match visit.collect(Task::Pages(api, address.clone(), format), readers).await? {
+                failed @ (Ok(LinkContent::Failed(_))
+                | Err(FetchError::Status { status: 400..=406, .. })) => failure = Some(failed),
+                collected => return Ok(collected),
+            }
+        }
+        let request = Arc::clone(&visit);
         let has_file = visit.entry.shared_at.is_some() || visit.entry.former.is_some();
-        let (draft, document) = match on_detached_thread(move || visit.download()).await? {
+        let (draft, document) = match on_detached_thread(move || request.download()).await? {
             Ok(Some(downloaded)) => downloaded,
             Ok(None) => return Ok(Ok(LinkContent::Same)),
             Err(error) => return Ok(Err(error)),
         };
+        // A server that returns only CSV cannot be paged. Its file is held as a possible part.
+        let is_csv = document.media_type.as_ref().is_some_and(|it| it.starts_with("text/csv"));
+        if let Some(failure) = failure.filter(|_| !is_csv || !is_paged(address)) {
+            return Ok(failure);
+        }
+        if let Some((api, format)) =
+            api_of_download(address, draft.path())?.zip(joined_format(name))
+        {
+            return visit.collect(Task::Pages(api, address.clone(), format), readers).await;
+        }
         let beginning = beginning(&draft)?;
         // In place of a shared file, such content is held for review.
         match ContentKind::of_file(draft.path())? {
             kind if has_file || !kind.is_failure() => {}
-            ContentKind::ErrorDocument => return Ok(Ok(LinkContent::ErrorDocument)),
+            ContentKind::ErrorDocument => {
+                let reason = "the server returned an error message instead of data";
+                return Ok(Ok(LinkContent::Failed(reason.to_owned())));
+            }
             _ => return Ok(Ok(LinkContent::NoFile(document.validators))),
         }
         if client.is_description(&draft, &beginning).await? {
@@ -103,7 +131,39 @@ impl LinkRequest {
         let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
         let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
         let received = on_detached_thread(move || Files::received(draft)).await?;
-        Ok(Ok(LinkContent::File(received, media_type, document.validators)))
+        let file =
+            FetchedFile { received, media_type, validators: document.validators, joined: None };
+        Ok(Ok(LinkContent::File(Box::new(file))))
+    }
+
+    /// Fetches all parts of a table. All other links wait meanwhile, so the pauses are short.
+    async fn collect(
+        self: &Arc<Self>,
+        task: Task,
+        readers: &Sandbox,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
+        let (visit, readers) = (Arc::clone(self), readers.clone());
+        let collect = move || {
+            let mut spool = Spool::new(&visit.files, visit.bytes_max, Progress::default())?;
+            let table = readers.collect(&task, &visit.web, visit.pause / 10, &mut spool)?;
+            let (media_type, joined) = (Some(table.media_type().to_owned()), Some(table.schema()));
+            Ok(FetchedFile {
+                received: spool.assemble(&table)?,
+                media_type,
+                validators: Validators::default(),
+                joined,
+            })
+        };
+        Ok(match on_detached_thread(move || Ok(collect())).await? {
+            Ok(file) => Ok(LinkContent::File(Box::new(file))),
+            Err(CollectError::Incomplete(reason)) => Ok(LinkContent::Failed(reason)),
+            Err(CollectError::Fetch(error)) => Err(error),
+            Err(CollectError::Local(error)) if error.kind() == io::ErrorKind::FileTooLarge => {
+                let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
+                Err(FetchError::TooLong { address: self.address.clone(), bytes_max })
+            }
+            Err(CollectError::Local(error)) => return Err(error),
+        })
     }
 
     /// Downloads the file, unless it has not changed.

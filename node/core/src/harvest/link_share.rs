@@ -12,6 +12,7 @@ use dela_protocol::api::LinkState;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::time::Timestamp;
+use dela_tables::schema::TableSchema;
 
 use crate::links::Links;
 use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry, SharedLinkFile};
@@ -23,10 +24,13 @@ use crate::publish::{
 };
 
 /// A file that a link has delivered.
-pub(super) struct FetchedFile {
+#[derive(Debug)]
+pub(crate) struct FetchedFile {
     pub(super) received: Received,
     pub(super) media_type: Option<String>,
     pub(super) validators: Validators,
+    /// The layout of the file, if it was joined from all pages of an API.
+    pub(super) joined: Option<TableSchema>,
 }
 
 pub(super) fn linked_file(dataset: EntityId, file: &FormerFile) -> LinkedFile {
@@ -41,11 +45,12 @@ pub(super) async fn share(
     fetched: FetchedFile,
     now: Timestamp,
 ) -> Result<CheckOutcome, CommitError> {
-    let FetchedFile { received, media_type, validators } = fetched;
+    let FetchedFile { received, media_type, validators, joined } = fetched;
     let (DeclaredLink { dataset, file_name: name, address, .. }, file) =
         (entry.wanted.clone(), received.file);
     let mut options = EditionOptions::new(Some(dataset), &name, Submitter::Link, Language::English);
-    (options.media_type, options.is_paged) = (media_type, is_paged(&address));
+    (options.media_type, options.is_paged) = (media_type, joined.is_none() && is_paged(&address));
+    options.declared = joined;
     let mut own = LinkedFile { dataset, name: name.clone(), editions: entry.ours.clone() };
     let was_shared = entry.shared_at.is_some();
     if was_shared && entry.ours.first() == Some(&file) {

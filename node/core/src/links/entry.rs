@@ -95,6 +95,9 @@ pub(crate) struct LinkEntry {
     /// The file of the link that this one replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) former: Option<FormerFile>,
+    /// Whether a person has asked for the next check, which may share a second edition in a day.
+    #[serde(skip)]
+    is_requested: bool,
 }
 
 /// The outcome of a link check.
@@ -110,8 +113,8 @@ pub(crate) enum CheckOutcome {
     Early,
     /// The request failed.
     Failed(FetchError),
-    /// The server returned an error document with a successful status.
-    ErrorDocument,
+    /// The server returned an error document or an incomplete table, with a successful status.
+    BadResponse(String),
     /// A PxWeb server did not return a table, for this reason.
     NoTable(&'static str),
     /// The check is postponed, because of a local problem or the server's rate limit.
@@ -183,6 +186,7 @@ impl LinkEntry {
             bytes: 0,
             search: None,
             former: None,
+            is_requested: false,
         }
     }
 
@@ -199,6 +203,11 @@ impl LinkEntry {
             self.ours.clear();
             self.shared_at = None;
         }
+    }
+
+    /// Puts the link before all others, for a download that is not conditional.
+    pub(super) fn request(&mut self) {
+        (self.next_at, self.known, self.is_requested) = (Timestamp::default(), None, true);
     }
 
     /// Returns whether the link is checked. Services and held links are not.
@@ -220,7 +229,7 @@ impl LinkEntry {
 
     /// Returns whether a day has passed since its last edition was shared.
     pub(crate) fn may_share(&self, now: Timestamp) -> bool {
-        self.shared_at.is_none_or(|at| at > now || now.since(at) >= EVERY)
+        self.is_requested || self.shared_at.is_none_or(|at| at > now || now.since(at) >= EVERY)
     }
 
     /// Records that a file is about to be shared, so that its origin is known after a crash.
@@ -284,16 +293,12 @@ impl LinkEntry {
             self.next_at = now.after(wait.max(LATER));
             return;
         }
-        self.asked_at = Some(now);
+        (self.asked_at, self.is_requested) = (Some(now), false);
         let failure = match &outcome {
             CheckOutcome::Failed(error) => {
                 Some((error.to_string(), error.may_pass(), error.retry_after()))
             }
-            CheckOutcome::ErrorDocument => Some((
-                "the server returned an error message instead of data".to_owned(),
-                true,
-                None,
-            )),
+            CheckOutcome::BadResponse(reason) => Some((reason.clone(), true, None)),
             // A closed API often returns a notice where its tables were.
             CheckOutcome::NoTable(reason) if self.shared_at.is_some() => {
                 Some(((*reason).to_owned(), false, None))
@@ -335,7 +340,7 @@ impl LinkEntry {
             }
             CheckOutcome::Unchanged(None)
             | CheckOutcome::Failed(_)
-            | CheckOutcome::ErrorDocument
+            | CheckOutcome::BadResponse(_)
             | CheckOutcome::NotNow(_) => {}
         }
     }

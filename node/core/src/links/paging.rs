@@ -1,5 +1,7 @@
 //! Recognises the URL of an API that returns its rows in pages.
 
+use dela_tables::collect::{Api, FileFormat};
+
 /// The parameters that select a page, in lower case and without a leading `_` or `$`.
 const PAGE_PARAMETERS: [&str; 13] = [
     "limit",
@@ -33,6 +35,18 @@ pub(crate) fn is_paged(address: &str) -> bool {
             PAGE_PARAMETERS.contains(&name) && value.parse::<u64>().is_ok()
         });
     is_paged_route || selects_page
+}
+
+/// Returns the format in which a link's pages are joined, unless its file's name promises another.
+pub(crate) fn joined_format(file_name: &str) -> Option<FileFormat> {
+    // The name begins with the host, whose dots begin no extension.
+    let last = file_name.split_once('_').map_or("", |(_, last)| last);
+    FileFormat::of_name(last).or((!last.contains('.')).then_some(FileFormat::Json))
+}
+
+/// Returns the API and the format of a link whose pages can be joined.
+pub(crate) fn joinable(address: &str, file_name: &str) -> Option<(Api, FileFormat)> {
+    Api::of_url(address).zip(joined_format(file_name))
 }
 
 #[cfg(test)]

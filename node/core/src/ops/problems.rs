@@ -2,7 +2,7 @@
 //!
 //! A source is a function that returns the [`Problem`]s that it finds now, and keeps no state.
 //! `HealthReporter::survey` calls all sources, and [`ProblemTracker`] adds the start times.
-//! `dela doctor`, the web UI, the webhook and the metrics are views of the result.
+//! `dela doctor`, the web UI, the webhook, e-mail and the metrics are views of the result.
 //!
 //! Invariants:
 //! - A problem keeps its id and its start time for as long as it lasts, also across restarts.
@@ -29,7 +29,9 @@ pub(crate) mod backup;
 pub(crate) mod checks;
 pub(crate) mod council;
 pub(crate) mod editions;
+pub(crate) mod export;
 pub mod hubs;
+pub(crate) mod jobs;
 pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod membership;
@@ -38,14 +40,17 @@ pub(crate) mod sign_in;
 pub(crate) mod sources;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 11] = [
+pub const KINDS: [&str; 14] = [
     backup::KIND,
     checks::KIND,
     council::KIND,
     editions::KIND,
+    export::KIND,
     hubs::KIND,
+    jobs::KIND,
     keys::KIND,
     links::KIND,
+    super::mail::KIND,
     membership::KIND,
     overdue::KIND,
     sign_in::KIND,
@@ -138,6 +143,19 @@ pub(crate) fn quoted(text: &str) -> String {
     if plain.next().is_some() { start + "…" } else { start }
 }
 
+/// Returns the path of the page on which staff can remedy a problem, if its kind has one.
+pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
+    Some(match &*problem.kind {
+        editions::KIND => "/share/held",
+        jobs::KIND => "/share/jobs",
+        links::KIND => "/share/links",
+        sources::KIND => "/share/sources",
+        council::KIND | membership::KIND => "/share/federation",
+        export::KIND if problem.id.ends_with(export::SETUP) => "/share/setup",
+        _ => return None,
+    })
+}
+
 /// Returns the day of a timestamp, in UTC.
 pub(crate) fn day(at: Timestamp) -> String {
     format!("{:.10}", at.to_string())
@@ -168,6 +186,7 @@ pub struct CurrentProblems {
 pub struct ProblemTracker {
     ledger: Arc<Mutex<Ledger>>,
     pub(crate) deadlines: Arc<overdue::DeadlineCache>,
+    pub(crate) export: Arc<export::LastCheck>,
 }
 
 #[derive(Debug, Default)]
@@ -196,7 +215,7 @@ impl ProblemTracker {
             BTreeMap::new()
         });
         let ledger = Ledger { file, saved: entries.clone(), entries };
-        Self { ledger: Arc::new(Mutex::new(ledger)), deadlines: Arc::default() }
+        Self { ledger: Arc::new(Mutex::new(ledger)), ..Self::default() }
     }
 
     /// Records which problems have begun and ended, and returns the current ones.

@@ -79,7 +79,7 @@ impl EditionPlan {
         let (options, language) = (&self.options, self.options.language);
         let privacy = if self.is_submitted { self.file.contents.findings.as_slice() } else { &[] };
         let is_refused = match options.submitter {
-            Submitter::Link => {
+            Submitter::Link | Submitter::Job => {
                 let is_private = !privacy.is_empty() && !self.comparison.is_same;
                 let is_held = is_private || !self.comparison.concerns.is_empty();
                 return Ok(if is_held { Verdict::Hold } else { Verdict::Publish });
@@ -255,6 +255,7 @@ impl PublishGuard {
             since: file.edition.issued_at,
             is_paged: options.is_paged,
             schemas: options.file.schemas,
+            declared: options.declared,
             conforms_to: joining.iris,
         };
         let upload = file.received.draft;

@@ -48,6 +48,7 @@ pub struct UnreviewedChange {
 
 /// An edition that needs a person's review.
 #[derive(Debug, Clone)]
+#[expect(clippy::large_enum_variant, reason = "there are few, and most are held")]
 pub enum PendingEdition {
     /// It is private.
     Held(HeldEdition),
@@ -220,6 +221,7 @@ impl Publisher {
             media_type: Some(held.media_type),
             file: FileOptions { schemas: held.schemas, replaces: held.replaces },
             conforms_to: held.conforms_to,
+            declared: held.declared,
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };
         Ok((received, options))
@@ -353,6 +355,6 @@ pub(super) type Tables = (Vec<TableOutline>, Vec<TableSchema>);
 fn not_stored(name: &str) -> PublishError {
     refused(
         format!("the held edition of \"{name}\" is damaged, or there was no room for it"),
-        "discard it; then upload the file again, or check the links again",
+        "discard it; then upload the file again, run its job, or check the links again",
     )
 }

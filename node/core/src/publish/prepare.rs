@@ -6,7 +6,7 @@
 use dela_catalogue::language::Language;
 use dela_files::Received;
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::schema::Status;
+use dela_tables::schema::{Status, TableSchema};
 
 use super::concerns::{self, Intended, Shape};
 use super::content_kind::ContentKind;
@@ -40,6 +40,14 @@ pub enum Submitter {
     },
     /// The link checker. Every finding holds its file.
     Link,
+    /// A job. Every finding holds its file, which is otherwise treated as an upload.
+    Job,
+}
+
+impl Submitter {
+    const fn is_unattended(self) -> bool {
+        matches!(self, Self::Link | Self::Job)
+    }
 }
 
 /// The options for an edition.
@@ -53,6 +61,8 @@ pub struct EditionOptions {
     pub media_type: Option<String>,
     /// Its schemas, and the file that it replaces.
     pub file: FileOptions,
+    /// The layout and types that its source declares. A confirmed schema takes precedence.
+    pub declared: Option<TableSchema>,
     /// How many of the schemas it must fit. `None` if a misfit is only a warning.
     pub must_fit: Option<usize>,
     /// The IRIs or ids of specifications for the dataset to join.
@@ -82,6 +92,7 @@ impl EditionOptions {
             name: name.to_owned(),
             media_type: None,
             file: FileOptions::default(),
+            declared: None,
             must_fit: None,
             conforms_to: Vec::new(),
             submitter,
@@ -155,7 +166,14 @@ impl Publisher {
         let file = match source {
             EditionSource::New(received) => {
                 let kind = (name.as_str(), media_type.as_deref());
-                Box::pin(self.read_for(received, kind, *dataset, &options.file)).await?
+                Box::pin(self.read_declared(
+                    received,
+                    kind,
+                    *dataset,
+                    &options.file,
+                    options.declared.clone(),
+                ))
+                .await?
             }
             EditionSource::Current => {
                 Box::pin(self.read_shared(published()?, name, options.file.schemas.clone())).await?
@@ -183,7 +201,7 @@ impl Publisher {
             if is_submitted && this.is_removed_as_personal_data(&hash) {
                 file.contents.findings.insert(0, concerns::removed_before());
                 // Holding such bytes would store them again.
-                if is_linked {
+                if options.submitter.is_unattended() {
                     let (findings, language) = (file.contents.findings, options.language);
                     return Err(PublishError::Sensitive { findings, language });
                 }
@@ -227,13 +245,13 @@ impl Publisher {
         plan: &EditionPlan,
         dataset: Option<EntityId>,
     ) -> Result<Comparison, PublishError> {
-        let (file, is_link) = (&plan.file, plan.options.submitter == Submitter::Link);
+        let (file, is_unattended) = (&plan.file, plan.options.submitter.is_unattended());
         let new = Shape { outlines: &file.edition.tables, schemas: file.schemas() };
         let name = file.replaces.as_ref().unwrap_or(&file.name);
         let signed = dataset.map(|dataset| self.own_files.signed(&dataset)).transpose()?;
         let signed = signed.into_iter().flatten().find(|signed| signed.name == *name);
         let mut result = Comparison::default();
-        let failure = concerns::failure(plan.content).filter(|_| is_link);
+        let failure = concerns::failure(plan.content).filter(|_| is_unattended);
         let (Some(dataset), Some(signed), Some(newest)) =
             (dataset, &signed, signed.as_ref().and_then(|signed| signed.newest()))
         else {
@@ -249,7 +267,7 @@ impl Publisher {
         }
         let schemas = self.signed_schemas(dataset, name, &newest.file)?;
         let old = Shape { outlines: &newest.tables, schemas: &schemas };
-        let is_replacement = file.replaces.is_some() && !is_link;
+        let is_replacement = file.replaces.is_some() && !is_unattended;
         let failed = || concerns::failed_export(&old, &new, plan.content, is_replacement);
         result.concerns.extend(failure.or_else(failed));
         result.concerns.extend(concerns::partial(Some(&old), &new));

@@ -15,7 +15,7 @@ use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_fi
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
-use dela_tables::schema::{Status, TableSchema};
+use dela_tables::schema::{Dialect, Status, TableSchema};
 use dela_tables::{PARTIAL_TABLE, Sentence, Table, TableFile, Warning};
 
 use super::editions::add;
@@ -194,9 +194,21 @@ impl Publisher {
     pub async fn read_for(
         &self,
         received: Received,
+        kind: (&str, Option<&str>),
+        dataset: Option<EntityId>,
+        options: &FileOptions,
+    ) -> Result<ReadFile, PublishError> {
+        self.read_declared(received, kind, dataset, options, None).await
+    }
+
+    /// Like [`Self::read_for`], with a declared schema in place of inference.
+    pub(super) async fn read_declared(
+        &self,
+        received: Received,
         (name, media_type): (&str, Option<&str>),
         dataset: Option<EntityId>,
         options: &FileOptions,
+        declared: Option<TableSchema>,
     ) -> Result<ReadFile, PublishError> {
         let mut former = options.replaces.as_deref().filter(|former| *former != name);
         let mut previous = self.newest(dataset, former.unwrap_or(name)).await?;
@@ -212,8 +224,23 @@ impl Publisher {
         let how = match (&options.schemas, same, &previous) {
             (Some(schemas), ..) => Instructions::Supplied(schemas.clone()),
             (None, Some(same), _) => same.how.clone(),
-            (None, None, Some(previous)) => Instructions::Carried(previous.confirmed.clone()),
-            (None, None, None) => Instructions::INFER,
+            (None, None, previous) => {
+                let mut schemas =
+                    previous.as_ref().map(|it| it.confirmed.clone()).unwrap_or_default();
+                match (schemas.first_mut(), declared) {
+                    // An uploaded edition may have had another delimiter, or a title.
+                    (Some(main), Some(declared)) if declared.dialect != Dialect::default() => {
+                        main.dialect = declared.dialect;
+                    }
+                    (None, declared) => schemas.extend(declared),
+                    _ => {}
+                }
+                if schemas.is_empty() && previous.is_none() {
+                    Instructions::INFER
+                } else {
+                    Instructions::Carried(schemas)
+                }
+            }
         };
         let is_same = same.is_some();
         let mut file = self.read_by(received, (name, media_type), &how).await?;

@@ -18,11 +18,12 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use dela_protocol::table_schema::FileSchemas;
+use dela_protocol::time::Timestamp;
 use dela_store::CoveredRecords;
 
 use super::editions::without_files;
 use super::own_files::{FileIntent, TrashEntry, hashes};
-use super::{PublishError, PublishGuard, Publisher, blocking};
+use super::{CommitError, EditionPlan, PublishError, PublishGuard, Publisher, blocking};
 use crate::control::command::{Command, request};
 use crate::membership::moving::former::LeftFederation;
 use crate::query::{DatasetName, IndexError};
@@ -68,6 +69,31 @@ impl Publisher {
     #[doc(hidden)]
     pub fn is_link_paused(&self, dataset: EntityId, name: &str) -> bool {
         self.own_removals().is_some_and(|set| set.is_paused(dataset, name))
+    }
+
+    /// Returns when a file, or an edition of it, was last removed.
+    pub(crate) fn last_removal(&self, dataset: EntityId, name: &str) -> Option<Timestamp> {
+        let (set, name) = (self.own_removals()?, name_hash(name));
+        set.removals()
+            .filter(|it| it.dataset == dataset && it.name == name)
+            .map(|it| it.removed_at)
+            .max()
+    }
+
+    /// Commits a job's file if that `is_wanted` under the publishing lock, which removals take too.
+    /// Returns whether it is a new edition.
+    pub(crate) async fn commit_if(
+        &self,
+        dataset: EntityId,
+        plan: EditionPlan,
+        is_wanted: impl FnOnce() -> bool,
+    ) -> Result<Option<bool>, CommitError> {
+        let turn = self.turn().await?;
+        self.own_dataset(DatasetName::Id(dataset)).await?;
+        if !is_wanted() {
+            return Ok(None);
+        }
+        Ok(Some(Box::pin(turn.commit(None, dataset, plan)).await?.0.is_new))
     }
 
     /// Lists the paused links.

@@ -143,7 +143,8 @@ impl PreparedPublication {
     ) -> Result<Self, PublishError> {
         let (own, own_files) = (publisher.index.own(), &publisher.own_files);
         let (mut datasets, mut withdrawals) = (BTreeSet::new(), Vec::new());
-        let mut is_redescribed = statements.iter().any(is_marked);
+        // After an import the links are listed anyway, which spares decoding every description.
+        let mut is_redescribed = statements.len() > 100 || statements.iter().any(is_marked);
         for statement in &mut statements {
             if let Some(dataset) = Editions::dataset_of(&statement.iri) {
                 publisher.reissue_removed(statement)?;

@@ -10,9 +10,12 @@ use dela_protocol::time::Timestamp;
 
 use super::replicas::figures;
 use crate::federation::council::Council;
+use crate::federation::own_details::OwnDetails;
 use crate::harvest::source::Scheduler;
+use crate::jobs::Jobs;
 use crate::oidc::Provider;
 use crate::ops::health::{DataFolder, Examined, Localiser, files, links, replicas};
+use crate::ops::mail::Mailer;
 use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
 use crate::publish::Publisher;
 use crate::publish::inbox::{Inbox, Received};
@@ -61,6 +64,12 @@ pub struct HealthReporter<'a> {
     pub replicas: Option<&'a Replicas>,
     /// The identity provider, if the node has single sign-on.
     pub oidc: Option<&'a Provider>,
+    /// The jobs, if the node runs any.
+    pub jobs: Option<&'a Jobs>,
+    /// The mailer, if the node sends e-mail.
+    pub mailer: Option<&'a Mailer>,
+    /// The agency's details, if staff can enter them.
+    pub details: Option<&'a OwnDetails>,
 }
 
 impl HealthReporter<'_> {
@@ -186,6 +195,15 @@ impl HealthReporter<'_> {
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
         survey.found.extend(self.oidc.and_then(|it| problems::sign_in::find(it, say)));
+        survey.found.extend(self.jobs.iter().flat_map(|it| problems::jobs::find(it, say)));
+        survey.found.extend(self.mailer.and_then(|it| it.problem(say)));
+        let export = self
+            .details
+            .map(|it| problems::export::find(self.index, &it.current(), &self.tracker.export, say));
+        match export.transpose() {
+            Ok(found) => survey.found.extend(found.flatten()),
+            Err(_) => survey.unchecked.push(problems::export::KIND.to_owned()),
+        }
         match problems::editions::find(self.publisher, say) {
             Ok(editions) => survey.found.extend(editions),
             Err(_) => survey.unchecked.push(problems::editions::KIND.to_owned()),

@@ -3,6 +3,8 @@
 //! A frame consists of a kind (one byte), a length (four bytes, big-endian) and a body. The node
 //! does not trust lengths: each kind has a size limit, and so does the total.
 
+use std::io::{self, Read, Write};
+
 use dela_catalogue::fetch::{Document, FetchError, Validators};
 use dela_catalogue::rdf::FILE_BYTES_MAX;
 use dela_protocol::limits::RECORD_BYTES_MAX;
@@ -32,7 +34,7 @@ pub(super) enum FetchResponse {
 pub(super) enum FrameKind {
     /// To the worker: the task (JSON).
     Task = b'T',
-    /// To the worker: a file, or the body of a document.
+    /// To the worker: a file, or the body of a document. To the node: collected rows.
     Body = b'B',
     /// To the worker: a [`FetchResponse`] (JSON).
     Answer = b'A',
@@ -90,4 +92,18 @@ pub(super) fn read_header([letter, a, b, c, d]: [u8; HEADER_BYTES]) -> Option<(F
     let kind = FrameKind::ALL.into_iter().find(|kind| *kind as u8 == letter)?;
     let length = usize::try_from(u32::from_be_bytes([a, b, c, d])).ok()?;
     Some((kind, length)).filter(|_| length <= kind.bytes_max())
+}
+
+pub(super) fn send(to: &mut impl Write, kind: FrameKind, body: &[u8]) -> io::Result<()> {
+    to.write_all(&header(kind, body))?;
+    to.write_all(body)
+}
+
+pub(super) fn receive(from: &mut impl Read) -> io::Result<(FrameKind, Vec<u8>)> {
+    let mut header = [0; HEADER_BYTES];
+    from.read_exact(&mut header)?;
+    let (kind, length) = read_header(header).ok_or(io::ErrorKind::InvalidData)?;
+    let mut body = vec![0; length];
+    from.read_exact(&mut body)?;
+    Ok((kind, body))
 }

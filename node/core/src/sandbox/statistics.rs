@@ -27,6 +27,8 @@ pub(crate) enum StatisticsTask {
     CountingQueries,
     /// A description and the response to the counting query with this index give the count.
     Count(usize),
+    /// A description gives the number of cells in the whole table.
+    Cells(TableSelection),
     /// A description gives the query for the numbers.
     Query(TableSelection),
     /// A description and the response to that query give the file for the table at this URL.
@@ -67,6 +69,7 @@ impl StatisticsTask {
                 reply(to, Plan::with_counts(first, 1, &[]).map(|_| pxweb::counting_queries(first)))
             }
             Self::Count(query) => reply(to, pxweb::count_values(first, *query, second)),
+            Self::Cells(selection) => reply(to, plan(selection).map(|plan| plan.table_cells())),
             Self::Query(selection) => reply(to, plan(selection).map(|plan| plan.question())),
             Self::File(selection, address) => {
                 let file = plan(selection).and_then(|plan| plan.file(second, address));

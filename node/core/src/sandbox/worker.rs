@@ -5,7 +5,7 @@
 //! and it holds no secrets.
 
 use core::cell::RefCell;
-use std::io::{self, BufWriter, Read as _, StdinLock, StdoutLock, Write as _};
+use std::io::{self, BufWriter, StdinLock, StdoutLock, Write as _};
 use std::process::ExitCode;
 
 use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request};
@@ -71,19 +71,12 @@ impl Pipes {
     }
 
     fn send(&mut self, kind: FrameKind, body: &[u8]) -> io::Result<()> {
-        self.to.write_all(&frame::header(kind, body))?;
-        self.to.write_all(body)
+        frame::send(&mut self.to, kind, body)
     }
 
     fn receive(&mut self, expected: FrameKind) -> io::Result<Vec<u8>> {
-        let mut header = [0; frame::HEADER_BYTES];
-        self.from.read_exact(&mut header)?;
-        match frame::read_header(header) {
-            Some((kind, length)) if kind == expected => {
-                let mut body = vec![0; length];
-                self.from.read_exact(&mut body)?;
-                Ok(body)
-            }
+        match frame::receive(&mut self.from)? {
+            (kind, body) if kind == expected => Ok(body),
             _ => Err(io::ErrorKind::InvalidData.into()),
         }
     }

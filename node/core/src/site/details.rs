@@ -14,6 +14,7 @@ use dela_protocol::federation::card;
 use dela_protocol::limits::CARD_TEXT_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
+use super::national::{CC0, NO_PORTAL};
 use super::{
     LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, image_media_type, is_email, is_page, read_logo,
 };
@@ -36,19 +37,22 @@ pub enum Field {
     Contact,
     /// The domain on its agency card.
     Domain,
+    /// The licence of its catalogue at the national portal.
+    Licence,
     /// Its logo, which is saved in a file of its own.
     Logo,
 }
 
 impl Field {
     /// The fields whose values are text.
-    pub const TEXTS: [Self; 6] = [
+    pub const TEXTS: [Self; 7] = [
         Self::Name,
         Self::OrganisationNumber,
         Self::Email,
         Self::Kind,
         Self::Contact,
         Self::Domain,
+        Self::Licence,
     ];
 
     /// Returns the field's name in forms and in the file.
@@ -60,6 +64,7 @@ impl Field {
             Self::Kind => "kind",
             Self::Contact => "contact",
             Self::Domain => "domain",
+            Self::Licence => "licence",
             Self::Logo => "logo",
         }
     }
@@ -70,7 +75,7 @@ impl Field {
             Self::Name => Some("agency"),
             Self::OrganisationNumber => Some("organisation_number"),
             Self::Email => Some("site.email"),
-            Self::Kind => None,
+            Self::Kind | Self::Licence => None,
             Self::Contact => Some("site.contact"),
             Self::Domain => Some("domain"),
             Self::Logo => Some("site.logo"),
@@ -92,6 +97,7 @@ impl Field {
             Self::Kind => vocabulary::publisher_type_iri(&text).map(|_| text),
             Self::Contact => contact_page(text),
             Self::Domain => domain(&text),
+            Self::Licence => Some(text).filter(|it| [CC0, NO_PORTAL].contains(&&**it)),
             Self::Logo => None,
         };
         let value =

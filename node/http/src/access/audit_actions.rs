@@ -231,6 +231,38 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "stängde|stänga av länkkontrollen",
         "turned|turn off link checking",
     ),
+    (
+        &["POST /share/links/fetch", "POST /api/v1/links/fetch"],
+        "begärde|begära att länkar hämtas",
+        "requested|request a fetch of links",
+    ),
+    // Jobs and e-mail
+    (
+        &["POST /share/jobs/new"],
+        "hämtade|hämta data till ett nytt jobb",
+        "fetched|fetch data for a new job",
+    ),
+    (&["POST /api/v1/jobs"], "lade|lägga till ett jobb", "added|add a job"),
+    (
+        &["POST /share/jobs/change", "PATCH /api/v1/jobs/{id}"],
+        "ändrade|ändra ett jobb",
+        "changed|change a job",
+    ),
+    (
+        &["POST /share/jobs/remove", "DELETE /api/v1/jobs/{id}"],
+        "tog|ta bort ett jobb",
+        "removed|remove a job",
+    ),
+    (
+        &["POST /share/jobs/run", "POST /api/v1/jobs/{id}/run"],
+        "startade|starta ett jobb",
+        "started|start a job",
+    ),
+    (
+        &["POST /share/health/mail", "POST /api/v1/mail/test"],
+        "skickade|skicka ett testmeddelande",
+        "sent|send a test e-mail",
+    ),
     // Notes and submissions
     (
         &["POST /share/note", "POST /api/v1/notes"],

@@ -3,10 +3,12 @@
 use axum::Json;
 use axum::http::HeaderMap;
 use dela_core::reports::health::FullHealth;
+use dela_protocol::api::MailReport;
 use dela_protocol::api::{HealthReport, NodeProblemList};
 
 use crate::app::App;
 use crate::error::ApiResult;
+use crate::request::NoParameters;
 use crate::request::openapi::LanguageParameter;
 use crate::request::{Parameters, blocking};
 
@@ -55,4 +57,16 @@ pub(crate) async fn problems(
     parameters.finish()?;
     let current = blocking(move || app.reporter().problems(language)).await?;
     Ok(Json(current.list.into()))
+}
+
+/// Send a test e-mail to the configured recipients
+#[utoipa::path(
+    post,
+    path = "/api/v1/mail/test",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    responses((status = 200, body = MailReport, description = "The server accepted it"))
+)]
+pub(crate) async fn test_mail(app: App, _: NoParameters) -> ApiResult<Json<MailReport>> {
+    Ok(Json(app.test_mail().await?))
 }

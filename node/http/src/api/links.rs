@@ -5,14 +5,14 @@
 use axum::Json;
 use dela_core::links::Links;
 use dela_core::links::closed::ClosedLink;
-use dela_protocol::api::{Extended, LinkList, LinkState, LinksChange};
+use dela_protocol::api::{Extended, LinkList, LinkSelection, LinkState, LinksChange};
 use dela_protocol::id::EntityId;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::error::ApiResult;
-use crate::request::{JsonBody, Parameters};
+use crate::request::{JsonBody, NoParameters, Parameters};
 
 /// The fields that were added to the list of links after its release.
 #[derive(Debug, Serialize, ToSchema)]
@@ -93,4 +93,24 @@ pub(crate) async fn set_link_checking(
 ) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
     app.set_link_checking(change.is_on).await?;
     Ok(Json(listed(app.links()?, false)))
+}
+
+/// Fetch links now
+///
+/// A changed file is shared even if the last edition is less than a day old. The response does not
+/// wait for that: a link's `asked_at` changes when it has been fetched.
+#[utoipa::path(
+    post,
+    path = "/api/v1/links/fetch",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    request_body = LinkSelection,
+    responses((status = 200, body = LinkList, description = "The selected links"))
+)]
+pub(crate) async fn fetch_links(
+    app: App,
+    _: NoParameters,
+    JsonBody(selection): JsonBody<LinkSelection>,
+) -> ApiResult<Json<LinkList>> {
+    Ok(Json(app.fetch_links(selection.link.as_deref()).await?))
 }

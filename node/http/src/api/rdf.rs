@@ -1,14 +1,13 @@
 //! The API endpoint that exports the agency's catalogue for national portals.
 
 use axum::response::Response;
-use dela_catalogue::export::portal;
-use dela_protocol::agency::profile_iri;
+use dela_core::federation::own_details::OwnDetails;
+use dela_core::site::national;
 
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
-use crate::rdf::distributions::descriptions;
 use crate::rdf::{chosen, media_type, version_in};
 use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, blocking_large};
@@ -43,20 +42,14 @@ pub(crate) async fn own_catalogue(
     let context = RequestContext::here();
     blocking_large(move || {
         let own = app.index.own();
-        let address = here.of("/datasets/dcat");
-        let version = version_in(&app, &own, "portal", (format, profile))?.with(&address);
+        let details = app.own_details.as_ref().map(OwnDetails::current).unwrap_or_default();
+        let export = national::export(&app.index, &details, here.of(""))?;
+        let version =
+            version_in(&app, &own, "portal", (format, profile))?.with(format!("{export:?}"));
         let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&request, media_type(format), shared, || {
-            let own_profile = app.index.profile(&own)?;
-            let agency = portal::Agency {
-                id: own,
-                iri: profile_iri(&own),
-                name: own_profile.names,
-                kind: own_profile.agent_type,
-                address,
-            };
-            let descriptions = descriptions(&app.index, &here, &own)?;
-            Ok(portal::catalogue(&descriptions, &agency).in_profile(profile).write(format))
+            let (mut descriptions, files) = national::entries(&app.index)?;
+            Ok(export.catalogue(&mut descriptions, &files).in_profile(profile).write(format))
         })
     })
     .await

@@ -7,17 +7,19 @@ use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::federation::council::Council;
 use dela_core::harvest::source::{Scheduler, Sources};
+use dela_core::jobs::Jobs;
 use dela_core::links::Links;
+use dela_core::ops::mail::Mailer;
 use dela_core::publish::ImportOutcome;
 use dela_core::query::DatasetName;
 use dela_core::replicas::Replicas;
 use dela_core::reports::replicas::rules::{RuleChange, SubjectName};
 use dela_core::reports::replicas::{Coverage, ReplicaReporter};
 use dela_os::clock::now;
-use dela_protocol::api::ReplicaRuleReport;
+use dela_protocol::api::{LinkList, MailReport, ReplicaRuleReport};
 
 use crate::app::App;
-use crate::error::{ApiError, ApiResult, HINT_API};
+use crate::error::{ApiError, ApiResult, HINT_API, Kind};
 use crate::request::{blocking, run_to_completion};
 use crate::response::attachment::send_private;
 
@@ -90,6 +92,51 @@ impl App {
         self.council
             .clone()
             .ok_or_else(|| ApiError::unavailable("this node is not part of a federation", HINT_API))
+    }
+
+    #[must_use]
+    pub fn with_jobs(self, jobs: Jobs) -> Self {
+        self.changed(|state| state.jobs = Some(jobs))
+    }
+
+    #[must_use]
+    pub fn with_mailer(self, mailer: Option<Mailer>) -> Self {
+        self.changed(|state| state.mailer = mailer.map(Into::into))
+    }
+
+    pub fn jobs(&self) -> ApiResult<Jobs> {
+        self.jobs.clone().ok_or_else(|| ApiError::unavailable("this node runs no jobs", HINT_API))
+    }
+
+    /// Sends a test message to the recipients of e-mail.
+    pub async fn test_mail(&self) -> ApiResult<MailReport> {
+        let failure = |detail: &str| {
+            ApiError::new(
+                Kind::BadSource,
+                detail,
+                "check `[mail]` in delad.toml, and reload the node",
+            )
+        };
+        let mailer = self.mailer.clone().ok_or_else(|| failure("no mail server is set"))?;
+        let mut report = MailReport::default();
+        report.recipients = mailer.recipients();
+        tokio::task::spawn_blocking(move || mailer.test()).await?.map_err(|it| failure(&it))?;
+        Ok(report)
+    }
+
+    /// Fetches the link with a URL now, or those of a dataset, or else all.
+    pub async fn fetch_links(&self, name: Option<&str>) -> ApiResult<LinkList> {
+        let mut dataset = None;
+        if let Some(name) = name.and_then(|name| name.parse().ok()) {
+            dataset = self.publisher.own_dataset(name).await.ok();
+        }
+        let list = self
+            .links()?
+            .fetch_now(|of, url| Some(of) == dataset || name.is_none_or(|it| it == url));
+        let hint = "`dela links` lists the links, and `dela links on` finds new ones";
+        Some(list)
+            .filter(|it| !it.links.is_empty())
+            .ok_or_else(|| ApiError::new(Kind::NotFound, "no such link is being checked", hint))
     }
 
     /// Returns the link checker.

@@ -1,11 +1,13 @@
-//! The error responses of the trash, sources, replicas, the council, tokens and withdrawals.
+//! The error responses of the trash, sources, jobs, replicas, the council, tokens and withdrawals.
 
+use dela_catalogue::language::Language;
 use dela_catalogue::reading::Unreadable;
 use dela_core::control::command::CommandRefused;
 use dela_core::federation::council::CouncilError;
 use dela_core::harvest::source::SourceFault;
 use dela_core::identity::IdentityError;
 use dela_core::identity::tokens::TokenFault;
+use dela_core::jobs::{JobError, Reason};
 use dela_core::membership::MembershipError;
 use dela_core::publish::TrashError;
 use dela_core::publish::postponed::PostponeError;
@@ -222,5 +224,17 @@ impl From<PostponeError> for ApiError {
             ),
             PostponeError::File(ref source) => Self::internal(source),
         }
+    }
+}
+
+impl From<JobError> for ApiError {
+    fn from(error: JobError) -> Self {
+        let kind = match error.reason {
+            Reason::NotFound => Kind::NotFound,
+            Reason::Exists => Kind::Exists,
+            Reason::Node => Kind::Unavailable,
+            _ => Kind::BadContent,
+        };
+        Self::new(kind, error.message, error.reason.remedy().text(Language::English))
     }
 }

@@ -5,6 +5,7 @@
 use serde_json::{Map, Value, json};
 
 use super::object::{Object, column_key};
+use crate::model::crs::Crs;
 use crate::schema::{
     ChartChoice, ChartSpec, ColumnRole, ColumnSchema, Dialect, Meaning, Operation, Status, Summing,
     TableSchema,
@@ -29,6 +30,7 @@ const SUMMING: &str = "dela:summing";
 const TOTALS: &str = "dela:totals";
 const NEVER_ADDED: &str = "dela:neverAdded";
 const UNITS: &str = "dela:units";
+const CRS: &str = "dela:crs";
 const MAPS_TO: &str = "dela:mapsTo";
 
 // Only a specification applies these. They do not affect how a file is read.
@@ -138,6 +140,7 @@ pub(crate) fn write_column(column: &ColumnSchema) -> Map<String, Value> {
         (TOTALS, json!(meaning.totals)),
         (NEVER_ADDED, json!(meaning.never_added.then_some(true))),
         (UNITS, json!(meaning.units)),
+        (CRS, json!(meaning.crs)),
         (MAPS_TO, json!(column.maps_to)),
     ])
 }
@@ -158,9 +161,19 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         MAPS_TO,
         ALIASES,
         VALUE_ALIASES,
+        CRS,
     ];
     refuse_unknown(object, "dela:", &known)?;
     let totals = object.texts(TOTALS)?.unwrap_or_default();
+    let crs = |name: &str| {
+        Crs::parse(name).map(|crs| crs.to_string()).ok_or_else(|| {
+            object.expected(
+                CRS,
+                "ett koordinatsystem, som EPSG:3011",
+                "a coordinate system, such as EPSG:3011",
+            )
+        })
+    };
     Ok(ColumnSchema {
         header: object.text(HEADER)?.map(column_key),
         kind: object.word(KIND, KINDS)?,
@@ -174,6 +187,7 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
             totals: totals.into_iter().map(str::to_owned).collect(),
             never_added: object.flag(NEVER_ADDED)?.unwrap_or_default(),
             units: object.text_map(UNITS)?,
+            crs: object.text(CRS)?.map(crs).transpose()?,
         },
         ..ColumnSchema::default()
     })

@@ -1,7 +1,8 @@
 //! Turns the coordinates of a file into positions in WGS 84, and flags those that cannot be trusted.
 //!
-//! Degrees and SWEREF 99 TM are supported, also mixed in one file. Swapped pairs are turned and
-//! flagged. Other grids, lost minus signs and impossible values are flagged and not placed.
+//! A stated system decides. Without one, degrees and SWEREF 99 TM are recognised, also mixed in one
+//! file. Swapped pairs are turned and flagged. Other grids,
+//! lost minus signs and impossible values are flagged and not placed.
 //!
 //! ```
 //! use dela_tables::locate::{Flag, locate};
@@ -21,10 +22,13 @@ mod sweref;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use self::degrees::Survey;
 use crate::map::Position;
+use crate::model::crs::Crs;
 use crate::text::sentence::{Sentence, say};
 
 /// The positions of a file's rows.
@@ -53,8 +57,7 @@ pub struct Summary {
     pub implausible: u64,
     /// Rows that lack one coordinate or both.
     pub missing: u64,
-    /// The system of the placed rows: `WGS 84`, `SWEREF 99 TM` or `WGS 84, SWEREF 99 TM`. It is
-    /// empty if no row is placed.
+    /// The systems of the placed rows, such as `WGS 84, SWEREF 99 TM`. It is empty if no row is placed.
     pub system: String,
 }
 
@@ -63,7 +66,7 @@ pub struct Summary {
 pub enum Flag {
     /// The two coordinates are in each other's columns. The row is placed.
     Swapped,
-    /// The coordinates are in a grid other than SWEREF 99 TM.
+    /// The coordinates are in a grid that is not stated or not supported.
     UnsupportedGrid,
     /// The coordinates are impossible, or probably wrong.
     Implausible,
@@ -91,8 +94,8 @@ impl Flag {
                  order.",
             ),
             Self::UnsupportedGrid => say(
-                "Koordinaterna är varken i WGS 84 eller SWEREF 99 TM och visas inte på kartan.",
-                "The coordinates are in neither WGS 84 nor SWEREF 99 TM, and are not on the map.",
+                "Koordinatsystemet är inte angivet eller stöds inte, så raden visas inte på kartan.",
+                "The coordinate system is not stated or not supported, so the row is not on the map.",
             ),
             Self::Implausible => say(
                 "Koordinaterna verkar vara fel och visas inte på kartan. Leta efter nollor och \
@@ -131,9 +134,31 @@ enum Pair {
     /// One number is too large for degrees, and the other is not.
     Uneven,
     Impossible,
+    /// The numbers of a stated system other than WGS 84.
+    Stated(Crs, Outcome),
+}
+
+/// A latitude or northing and a longitude or easting as written, and their system if it is stated.
+pub(crate) type Written = (Option<f64>, Option<f64>, Option<Crs>);
+
+/// Returns whether a pair can be metres in one of the Swedish grids, in either order.
+pub(super) fn is_swedish_grid(first: f64, second: f64) -> bool {
+    sweref::NORTHINGS.contains(&first.max(second)) && (1e3..2e6).contains(&first.min(second))
 }
 
 impl Pair {
+    fn stated(row: Written) -> Self {
+        let (Some(north), Some(east), Some(crs)) = row else { return Self::of((row.0, row.1)) };
+        if crs == Crs::WGS84 {
+            let pair = Self::of((row.0, row.1));
+            return if matches!(pair, Self::Degrees(_)) { pair } else { Self::Impossible };
+        }
+        let turned = || crs.to_degrees(east, north).map(Outcome::Turned);
+        let flag = || crs.name().map_or(Flag::UnsupportedGrid, |_| Flag::Implausible);
+        let placed = crs.to_degrees(north, east).map(Outcome::AsWritten).or_else(turned);
+        Self::Stated(crs, placed.unwrap_or_else(|| Outcome::Unplaced(flag())))
+    }
+
     fn of(row: (Option<f64>, Option<f64>)) -> Self {
         let (north, east) = match row {
             (Some(north), Some(east)) => (north, east),
@@ -157,7 +182,15 @@ impl Pair {
 /// Locates the rows of one file. Each row is given as written: the latitude or northing, then the
 /// longitude or easting.
 pub fn locate(rows: &[(Option<f64>, Option<f64>)]) -> Located {
-    let pairs: Vec<Pair> = rows.iter().copied().map(Pair::of).collect();
+    locate_pairs(rows.iter().copied().map(Pair::of).collect())
+}
+
+/// Like [`locate`], for rows that may have a stated system.
+pub(crate) fn locate_stated(rows: &[Written]) -> Located {
+    locate_pairs(rows.iter().copied().map(Pair::stated).collect())
+}
+
+fn locate_pairs(pairs: Vec<Pair>) -> Located {
     let (mut degrees, mut swedish, mut foreign) = (Vec::new(), 0, 0);
     for pair in &pairs {
         match pair {
@@ -173,10 +206,11 @@ pub fn locate(rows: &[(Option<f64>, Option<f64>)]) -> Located {
     let survey = Survey::of(degrees, is_other_grid);
 
     let mut located = Located::default();
-    let (mut has_degrees, mut has_sweref) = (false, false);
+    let mut systems = BTreeSet::new();
     for pair in pairs {
         let outcome = match pair {
             Pair::Empty => None,
+            Pair::Stated(_, outcome) => Some(outcome),
             Pair::Half => Some(Outcome::Unplaced(Flag::Incomplete)),
             Pair::Degrees(position) => Some(survey.place(position)),
             Pair::Sweref(point) if is_sweref => Some(point.place()),
@@ -187,13 +221,16 @@ pub fn locate(rows: &[(Option<f64>, Option<f64>)]) -> Located {
             }
         };
         if let Some(Outcome::AsWritten(_) | Outcome::Turned(_)) = outcome {
-            has_degrees |= matches!(pair, Pair::Degrees(_));
-            has_sweref |= matches!(pair, Pair::Sweref(_));
+            systems.insert(match pair {
+                Pair::Stated(crs, _) => crs.0,
+                Pair::Sweref(_) => 3006,
+                _ => Crs::WGS84.0,
+            });
         }
         located.push(outcome);
     }
-    let systems = [has_degrees.then_some("WGS 84"), has_sweref.then_some("SWEREF 99 TM")];
-    located.summary.system = systems.into_iter().flatten().collect::<Vec<_>>().join(", ");
+    let names: Vec<String> = systems.into_iter().rev().filter_map(|it| Crs(it).name()).collect();
+    located.summary.system = names.join(", ");
     located
 }
 

@@ -1,6 +1,6 @@
 //! Reads the locations of any rows of a table, in bounded memory.
 //!
-//! [`locate`] judges a row by the rest of its file. A table of up to [`MAP_SAMPLE_ROWS`] rows is
+//! [`locate_stated`] judges a row by the rest of its file. A table of up to [`MAP_SAMPLE_ROWS`] rows is
 //! judged as a whole. In a larger one, each chunk of rows is judged together with an even sample
 //! that is at least twice its size, so a filter cannot take the evidence away.
 
@@ -9,22 +9,20 @@ use std::io;
 use super::columns::{self, Columns, Naming};
 use super::{Position, Shape};
 use crate::limits::{BATCH_BYTES, CELL_BYTES_MAX, MAP_SAMPLE_ROWS};
-use crate::map::coordinates::{Flag, Located, convert, locate};
+use crate::map::coordinates::{Flag, Located, Written, convert, is_swedish_grid, locate_stated};
 use crate::model::column::Column;
+use crate::model::crs::Crs;
 use crate::model::table::Table;
 use crate::query::Batch;
 use crate::store::scan::Scan;
 use crate::store::{QueryError, TableFile};
-
-/// A latitude or northing and a longitude or easting, as written.
-type Pair = (Option<f64>, Option<f64>);
 
 /// The coordinates of a table, ready to be read.
 #[derive(Debug)]
 pub struct Locator<'t> {
     source: Source<'t>,
     pub(super) columns: Columns,
-    sample: Vec<Pair>,
+    sample: Vec<Written>,
     located: Located,
     /// Whether the sample has every row.
     is_whole: bool,
@@ -55,6 +53,14 @@ impl Location {
     fn of(position: Option<Position>, flag: Option<Flag>) -> Self {
         let is_turned = flag == Some(Flag::Swapped);
         position.map_or(Self::Unplaced(flag), |position| Self::Point { position, is_turned })
+    }
+
+    pub(crate) fn into_shape(self) -> Option<Shape> {
+        match self {
+            Self::Point { position, .. } => Some(Shape::point(position)),
+            Self::Shape { shape, .. } => Some(shape),
+            Self::Unplaced(_) => None,
+        }
     }
 
     pub(super) fn vertices(&self) -> usize {
@@ -101,17 +107,24 @@ impl Columns {
 }
 
 /// Returns the coordinates in a batch of [`Columns::indices`]. A geometry's are its first vertex.
-fn pairs(batch: &Table) -> Vec<Pair> {
+fn pairs(batch: &Table) -> Vec<Written> {
     let numbers = |column: &Column| {
         let numbers = column.numbers();
         let number = |row| numbers.get(column.code(row) as usize).copied();
         (0..batch.rows()).map(number).collect::<Vec<_>>()
     };
     match batch.columns() {
-        [north, east, ..] => numbers(north).into_iter().zip(numbers(east)).collect(),
+        [north, east, ..] => {
+            let crs = north.crs().or(east.crs());
+            numbers(north).into_iter().zip(numbers(east)).map(|(y, x)| (y, x, crs)).collect()
+        }
         [geometry] => {
-            let first = |row| Shape::first_position(geometry.value(row));
-            (0..batch.rows()).map(|row| first(row).map(|(x, y)| (y, x)).unzip()).collect()
+            let crs = geometry.crs();
+            let first = |text| {
+                let (x, y) = Shape::first_position(text).unzip();
+                (y, x, Crs::of_geometry(text).or(crs))
+            };
+            (0..batch.rows()).map(|row| first(geometry.value(row))).collect()
         }
         [] => Vec::new(),
     }
@@ -144,7 +157,9 @@ impl<'t> Locator<'t> {
                 return Ok(Some(if is_reversed { Self::new(source, reversed)? } else { locator }));
             }
             let is_better = |other: &Self| summary.placed > other.located.summary.placed;
-            if naming == Naming::Certain && doubtful.as_ref().is_none_or(is_better) {
+            if (naming == Naming::Certain || locator.is_grid())
+                && doubtful.as_ref().is_none_or(is_better)
+            {
                 doubtful = Some(locator);
             }
         }
@@ -158,7 +173,7 @@ impl<'t> Locator<'t> {
             let sampled: Vec<u32> = (0..).take(rows).step_by(step).collect();
             sample = pairs(source.read(&columns.indices(), &sampled)?.table());
         }
-        let (located, is_whole) = (locate(&sample), sample.len() == rows);
+        let (located, is_whole) = (locate_stated(&sample), sample.len() == rows);
         Ok(Self { source: source.clone(), columns, sample, located, is_whole })
     }
 
@@ -167,8 +182,15 @@ impl<'t> Locator<'t> {
         let is_nordic = |(x, y): &&Position| (54.0..72.0).contains(y) && (4.0..32.0).contains(x);
         let placed = self.located.positions.iter().flatten();
         let placed = placed.filter(|it| naming != Naming::Letters || is_nordic(it)).count();
-        let complete = self.sample.iter().filter(|(north, east)| north.and(*east).is_some());
+        let complete = self.sample.iter().filter(|(north, east, _)| north.and(*east).is_some());
         placed > 0 && 2 * placed >= complete.count()
+    }
+
+    /// Returns whether the pairs have a stated system, or most look like a Swedish grid.
+    fn is_grid(&self) -> bool {
+        let complete = self.sample.iter().filter_map(|(y, x, crs)| Some(((*y)?, (*x)?, crs)));
+        let grid = complete.clone().filter(|(y, x, crs)| crs.is_some() || is_swedish_grid(*y, *x));
+        2 * grid.count() > complete.count()
     }
 
     pub(super) fn scan(&self) -> Scan<'_> {
@@ -202,12 +224,11 @@ impl<'t> Locator<'t> {
         Ok(match cells.columns() {
             [_, _, deviations] => (trusted(cells, deviations), 0),
             [geometry] => {
-                let is_foreign = states_other_system(cells);
+                let crs = geometry.crs();
                 let is_ordered = 2 * self.located.summary.swapped <= self.located.summary.placed;
                 let texts = || (0..cells.rows()).map(|row| geometry.value(row));
                 let judged = self.judge(&batch).into_iter().zip(texts());
-                let shapes =
-                    judged.map(|(first, text)| shape(&first, text, is_foreign, is_ordered));
+                let shapes = judged.map(|(first, text)| shape(&first, text, crs, is_ordered));
                 (shapes.collect(), texts().map(str::len).sum())
             }
             _ => (self.judge(&batch), 0),
@@ -224,7 +245,7 @@ impl<'t> Locator<'t> {
             return batch.places().iter().map(|row| at(&self.located, *row as usize)).collect();
         }
         let all = [self.sample.as_slice(), &pairs(batch.table())].concat();
-        let located = locate(&all);
+        let located = locate_stated(&all);
         (self.sample.len()..all.len()).map(|index| at(&located, index)).collect()
     }
 }
@@ -238,35 +259,29 @@ fn trusted(cells: &Table, deviations: &Column) -> Vec<Location> {
         FLAGS.into_iter().find(has)
     };
     let flags: Vec<Option<Flag>> = deviations.different().map(flag).collect();
-    let location = |(row, (north, east)): (usize, Pair)| {
+    let location = |(row, (north, east, _)): (usize, Written)| {
         let position = north.zip(east).and_then(|(north, east)| convert(north, east));
         Location::of(position, flags.get(deviations.code(row) as usize).copied().flatten())
     };
     pairs(cells).into_iter().enumerate().map(location).collect()
 }
 
-/// Returns whether the file states a system that is neither degrees nor SWEREF 99 TM. Stored tables
-/// record that only in the text of their warning.
-fn states_other_system(table: &Table) -> bool {
-    table.warnings().iter().any(|warning| {
-        warning.code == "coordinate-system" && warning.message.english.contains("supports only")
-    })
-}
-
 /// Reads a geometry, given the location of its first vertex. `is_ordered` is true if the file has
 /// its coordinates in the right order.
-fn shape(first: &Location, text: &str, is_foreign: bool, is_ordered: bool) -> Location {
+fn shape(first: &Location, text: &str, crs: Option<Crs>, is_ordered: bool) -> Location {
     let (is_turned, is_doubted) = match *first {
         Location::Point { is_turned, .. } => (is_turned, false),
         Location::Unplaced(Some(Flag::Implausible)) if is_ordered => (false, true),
         _ => return first.clone(),
     };
-    // Another UTM zone has the same range of numbers as SWEREF 99 TM.
-    if is_foreign && Shape::first_position(text).is_some_and(|(x, _)| x.abs() > 180.0) {
-        return Location::Unplaced(Some(Flag::UnsupportedGrid));
-    }
+    let crs = Crs::of_geometry(text).or(crs);
     let to_degrees = |(x, y): Position| {
         let (north, east) = if is_turned { (x, y) } else { (y, x) };
+        match crs {
+            Some(Crs::WGS84) if north.abs() > 90.0 => return None,
+            Some(Crs::WGS84) | None => {}
+            Some(crs) => return crs.to_degrees(north, east),
+        }
         // Outlines that are cut at the antimeridian end a rounding error beyond it.
         convert(north, if east.abs() < 180.000_001 { east.clamp(-180.0, 180.0) } else { east })
     };

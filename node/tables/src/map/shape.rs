@@ -11,6 +11,8 @@ use serde_json::value::RawValue;
 
 use super::Position;
 
+mod wkb;
+
 /// How deep collections of geometries may be nested. RFC 7946 advises against any nesting.
 const DEPTH_MAX: usize = 4;
 
@@ -181,6 +183,14 @@ impl Shape {
         Self::Point(Vertex { position, height: None })
     }
 
+    /// Returns it as ISO well-known binary, with heights if all its vertices have one.
+    pub(crate) fn to_wkb(&self) -> Vec<u8> {
+        let mut wkb = wkb::Writer { bytes: Vec::new(), has_heights: true };
+        self.each_part(&mut |part| wkb.has_heights &= part.iter().all(|it| it.height.is_some()));
+        wkb.shape(self);
+        wkb.bytes
+    }
+
     /// Writes it as a GeoJSON geometry.
     pub(crate) fn write_json(&self, out: &mut Vec<u8>) -> io::Result<()> {
         let line =
@@ -208,9 +218,13 @@ impl Shape {
 }
 
 impl Vertex {
+    /// Eight decimals of a degree are a millimetre.
+    fn rounded(&self) -> [f64; 2] {
+        [self.position.0, self.position.1].map(|it| (it * 1e8).round() / 1e8)
+    }
+
     fn write_json(&self, out: &mut Vec<u8>) -> io::Result<()> {
-        // Eight decimals of a degree are a millimetre.
-        let [x, y] = [self.position.0, self.position.1].map(|it| (it * 1e8).round() / 1e8);
+        let [x, y] = self.rounded();
         write!(out, "[{x},{y}")?;
         if let Some(height) = self.height {
             out.push(b',');

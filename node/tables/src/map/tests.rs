@@ -159,7 +159,7 @@ fn an_outline_is_placed_wherever_it_begins() {
 }
 
 #[test]
-fn a_geometry_in_another_stated_grid_is_not_placed() {
+fn a_geometry_in_an_unsupported_grid_is_not_placed() {
     let layer = |code: u32| {
         file(&format!(
             r#"{{"type":"FeatureCollection","crs":{{"type":"name","properties":{{"name":"EPSG:{code}"}}}},
@@ -168,10 +168,10 @@ fn a_geometry_in_another_stated_grid_is_not_placed() {
         ))
     };
     assert_eq!(plot(&layer(3006), &[]).outlines[0].1.len(), 2);
-    assert_eq!(plot(&layer(25832), &[]).counts.unsupported, 1);
+    assert_eq!(plot(&layer(27700), &[]).counts.unsupported, 1);
     let placed = geojson(&layer(3006), &[]).unwrap();
     assert_eq!(placed["features"][0]["properties"], json!({"n": "a"}));
-    let unplaced = geojson(&layer(25832), &[]).unwrap()["features"][0].take();
+    let unplaced = geojson(&layer(27700), &[]).unwrap()["features"][0].take();
     assert!(unplaced["geometry"].is_null());
     assert!(unplaced["properties"]["geometry__text"].as_str().unwrap().contains("597000"));
 }

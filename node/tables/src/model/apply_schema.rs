@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 
 use crate::model::column::Column;
+use crate::model::crs::Crs;
 use crate::model::infer::Stated;
 use crate::model::table::{Table, fold_name, unique_key};
 use crate::schema::{ColumnSchema, Dialect, Meaning, Status, TableSchema};
@@ -35,8 +36,8 @@ impl Table {
     fn apply(&mut self, schema: &TableSchema) {
         let is_confirmed = schema.status == Status::Confirmed;
         let is_declared = self.status == Status::Declared;
-        if is_confirmed {
-            self.status = Status::Confirmed;
+        if schema.status != Status::Inferred {
+            self.status = schema.status;
         }
         self.chart = schema.chart.clone();
         let places = self.match_columns(&schema.columns);
@@ -62,6 +63,11 @@ impl Table {
             mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
             if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
                 column.heading.meaning = stated.meaning;
+            } else {
+                column.heading.meaning.crs = stated.meaning.crs;
+            }
+            if column.meaning().crs.is_some() && column.crs().and_then(Crs::name).is_some() {
+                self.warnings.retain(|warning| warning.code != "coordinate-system");
             }
             column.file_unit = Some(file_unit).filter(|unit| *unit != column.units_text());
         }

@@ -9,6 +9,7 @@ use core::hint::black_box;
 use core::ops::Range;
 use std::collections::BTreeSet;
 
+use crate::model::crs::Crs;
 use crate::model::infer::{Clues, Notation, Tally, Typing};
 use crate::schema::Meaning;
 use crate::text::kind::{Kind, Writing, is_missing, rank};
@@ -123,6 +124,8 @@ pub(crate) struct Heading {
     pub(crate) meaning: Meaning,
     /// The type that the file declares, if it does.
     pub(crate) declared: Option<Kind>,
+    /// The coordinate system that the file states, unless that is WGS 84.
+    pub(crate) crs: Option<Crs>,
 }
 
 impl Column {
@@ -149,6 +152,12 @@ impl Column {
     /// Returns the unit of its numbers, if the file states one.
     pub fn unit(&self) -> Option<&str> {
         self.heading.unit.as_deref().filter(|unit| !unit.is_empty())
+    }
+
+    /// Returns the coordinate system that the file states, or else the schema.
+    pub(crate) fn crs(&self) -> Option<Crs> {
+        let named = self.meaning().crs.as_deref().map(|it| Crs::parse(it).unwrap_or(Crs::UNKNOWN));
+        self.heading.crs.filter(|it| *it != Crs::UNKNOWN).or(named).or(self.heading.crs)
     }
 
     /// Returns its meaning, as far as the file or a schema states it.

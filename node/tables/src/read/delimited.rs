@@ -34,7 +34,7 @@ impl Syntax {
 
 /// Finds the delimiter that occurs equally often in most rows. `None` means one column.
 pub(crate) fn delimiter(text: &str) -> Option<u8> {
-    let sample = beginning(text, SAMPLE_BYTES);
+    let sample = &without_srids(beginning(text, SAMPLE_BYTES));
     let escapes: &[bool] = if has_escaped_quote(sample) { &[false, true] } else { &[false] };
     let mut best = (0, None);
     for delimiter in DELIMITERS.into_iter().filter(|mark| sample.as_bytes().contains(mark)) {
@@ -49,6 +49,15 @@ pub(crate) fn delimiter(text: &str) -> Option<u8> {
         }
     }
     best.1
+}
+
+/// Removes the prefix of geometries such as `SRID=3011;POINT(1 2)`, whose semicolon is no delimiter.
+fn without_srids(sample: &str) -> String {
+    let mut parts = sample.split("SRID=");
+    let first = parts.next();
+    let rest =
+        parts.map(|it| it.trim_start_matches(char::is_numeric).strip_prefix(';').unwrap_or(it));
+    first.into_iter().chain(rest).collect()
 }
 
 /// Returns whether a text has a backslash before a quotation mark.
@@ -129,7 +138,7 @@ fn decimals(cells: &[Cow<'_, str>]) -> usize {
 /// Finds another delimiter that splits as many adjacent rows evenly, and into more cells.
 pub(crate) fn rival(text: &str, chosen: Syntax) -> Option<char> {
     // A doubt of this kind shows in the first rows.
-    let sample = beginning(text, SAMPLE_BYTES / 16);
+    let sample = &without_srids(beginning(text, SAMPLE_BYTES / 16));
     // Commas in one column of sentences are no reason for doubt.
     if chosen.delimiter.is_none() && count_faults(sample, chosen).0 == 0 {
         return None;

@@ -8,6 +8,7 @@ use core::fmt::Write as _;
 use core::ops::Range;
 
 use crate::model::column::Column;
+use crate::model::crs::Crs;
 use crate::model::table::Table;
 use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, say, sentence};
@@ -59,61 +60,67 @@ pub(super) fn list(items: impl Iterator<Item = Option<String>>) -> Option<String
 pub(super) enum System {
     /// Degrees in WGS 84 or a system within a metre of it. This is also the default.
     Degrees,
-    /// SWEREF 99 TM or another name for that projection, which maps can show.
-    Mappable(String),
-    Other(String),
+    /// Another system, with its name in the file.
+    Other(Crs, String),
 }
 
 impl System {
     /// Parses a name such as `EPSG:3006`, `urn:ogc:def:crs:EPSG:6.9:3006` or its OGC URL.
     pub(super) fn from_name(name: &str) -> Self {
-        let code = name.trim_end_matches('/').rsplit([':', '/', '#']).next().unwrap_or(name).trim();
-        let is_epsg = code == name || name.to_ascii_lowercase().contains("epsg");
-        match code.parse::<u32>() {
-            _ if code.eq_ignore_ascii_case("CRS84") || code == "CRS84h" => Self::Degrees,
-            Ok(4326 | 4979 | 4619 | 4258) if is_epsg => Self::Degrees,
-            Ok(code @ (3006 | 5845 | 25833 | 32633)) if is_epsg => {
-                Self::Mappable(format!("EPSG {code}"))
-            }
-            Ok(code) if is_epsg => Self::Other(format!("EPSG {code}")),
-            _ => Self::Other(excerpt(name)),
+        match Crs::parse(name) {
+            Some(Crs::WGS84) => Self::Degrees,
+            Some(crs) => Self::Other(crs, format!("EPSG {}", crs.0)),
+            None => Self::Other(Crs::UNKNOWN, excerpt(name)),
         }
     }
 
     /// Parses well-known text, as in the `.prj` file of a shapefile.
     pub(super) fn from_wkt(wkt: &str) -> Self {
+        const DATUMS: [&str; 8] = [
+            "WGS84",
+            "WGS1984",
+            "SWEREF99",
+            "ETRS89",
+            "ETRS1989",
+            "EUREF",
+            "NAD83",
+            "AMERICAN1983",
+        ];
         let name = wkt.split('"').nth(1).unwrap_or(wkt);
         let key = name.replace(|mark: char| !mark.is_alphanumeric(), "").to_uppercase();
-        let is_usual = ["WGS84", "WGS1984", "SWEREF99", "ETRS89", "ETRS1989", "EUREF89"]
-            .iter()
-            .any(|datum| key.contains(datum));
-        let name = excerpt(&name.replace('_', " "));
-        if is_usual && wkt.trim_start().starts_with("GEOG") {
-            Self::Degrees
-        } else if is_usual && (key.contains("SWEREF99TM") || key.contains("UTMZONE33N")) {
-            Self::Mappable(name)
-        } else {
-            Self::Other(name)
+        if wkt.trim_start().starts_with("GEOG") && DATUMS.iter().any(|datum| key.contains(datum)) {
+            return Self::Degrees;
         }
+        // Only the system's own code is followed by exactly two brackets.
+        let code = wkt.trim_end().strip_suffix("]]").and_then(|it| it.rsplit_once("[\"EPSG\","));
+        let crs = Crs::parse(name).or_else(|| Crs::parse(code?.1.trim().trim_matches('"')));
+        Self::Other(crs.unwrap_or(Crs::UNKNOWN), excerpt(&name.replace('_', " ")))
     }
 
-    /// Adds a remark or a warning to a table unless its coordinates are ordinary degrees.
+    /// Records the system in a table's geometries, with a remark or a warning.
     pub(super) fn record_in(&self, table: &mut Table) {
-        match self {
-            Self::Degrees => check_degrees(table),
-            Self::Mappable(name) => table.note(sentence!(
+        self.record_for(table, |_| true);
+    }
+
+    /// Like [`Self::record_in`], for the geometries that `is_meant` selects.
+    pub(super) fn record_for(&self, table: &mut Table, is_meant: impl Fn(&Column) -> bool) {
+        let Self::Other(crs, name) = self else { return check_degrees(table) };
+        for column in
+            table.columns.iter_mut().filter(|it| it.kind == Kind::Geometry && is_meant(it))
+        {
+            column.heading.crs = Some(*crs);
+        }
+        if crs.name().is_some() {
+            table.note(sentence!(
                 "Koordinaterna är i ett annat system än WGS 84: {name}.",
                 "The coordinates use {name}, not WGS 84."
-            )),
-            Self::Other(name) => table.warn(Warning::new(
-                "coordinate-system",
-                sentence!(
-                    "Koordinaterna är i systemet {name}. Kartan kan bara visa WGS 84 och SWEREF 99 \
-                     TM, så platserna kan saknas eller hamna fel på den.",
-                    "The coordinates use {name}. The map supports only WGS 84 and SWEREF 99 TM, so \
-                     places may be missing from it or misplaced."
-                ),
-            )),
+            ));
+        } else {
+            let message = sentence!(
+                "Koordinaterna är i systemet {name}, som kartan inte kan visa.",
+                "The coordinates use {name}, which the map does not support."
+            );
+            table.warn(Warning::new("coordinate-system", message));
         }
     }
 }
@@ -125,7 +132,9 @@ fn check_degrees(table: &mut Table) {
     let is_geometry = |column: &&Column| column.kind() == Kind::Geometry;
     let Some(column) = table.columns().iter().find(is_geometry) else { return };
     let (mut places, mut swapped, mut others) = (0, 0, 0);
-    for (x, y) in column.different().filter_map(first_position) {
+    for (x, y) in
+        column.different().filter(|it| Crs::of_geometry(it).is_none()).filter_map(first_position)
+    {
         places += 1;
         let [latitudes, longitudes] = &NORTH;
         swapped += usize::from(latitudes.contains(&x) && longitudes.contains(&y));

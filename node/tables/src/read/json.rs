@@ -3,8 +3,9 @@
 //! Invariant: numbers, nested values and coordinates are kept as their original text and are never
 //! converted. Columns keep the order of the file.
 
+pub(super) mod esri;
 mod paging;
-mod raw;
+pub(super) mod raw;
 mod stat;
 mod syntax;
 
@@ -52,6 +53,9 @@ fn tables(
 ) -> Result<Vec<Table>, Refusal> {
     let only = values.first().copied().filter(|_| values.len() == 1);
     let root = only.and_then(Members::of).unwrap_or_default();
+    if let Some(geojson) = esri::to_geojson(&root) {
+        return read(&geojson, dialects);
+    }
     let datasets = stat::datasets(&root);
     let mut tables = Vec::new();
     if datasets.is_empty() {
@@ -190,7 +194,7 @@ fn headers(object: &Members<'_>) -> Vec<(&'static str, Vec<String>)> {
     lists.into_iter().filter(|(_, names)| !names.is_empty()).collect()
 }
 
-fn system(object: &Members<'_>) -> Option<System> {
+pub(super) fn system(object: &Members<'_>) -> Option<System> {
     let crs = object.find("crs")?;
     let name = match Members::of(crs) {
         Some(crs) => crs.object("properties").first_text(&["name", "code", "href"])?,
@@ -207,7 +211,7 @@ fn cells(row: &RawValue) -> Option<Vec<&RawValue>> {
 }
 
 /// Returns a GeoJSON feature as a row: its id, its properties and its geometry.
-fn feature<'a>(feature: &Members<'a>) -> Members<'a> {
+pub(super) fn feature<'a>(feature: &Members<'a>) -> Members<'a> {
     let mut row = feature.object("properties");
     if let Some(id) = feature.find("id").filter(|_| row.find("id").is_none()) {
         row.0.insert(0, (Cow::Borrowed("id"), id));

@@ -122,7 +122,7 @@ fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
     let headings = headings.collect();
     let mut table = Table::declared(grid, headings);
     for leaf in leaves.iter().filter(|leaf| leaf.format == Format::Geometry) {
-        system(leaf, &geo).record_in(&mut table);
+        system(leaf, &geo).record_for(&mut table, |column| column.name() == leaf.name);
     }
     Ok(table)
 }

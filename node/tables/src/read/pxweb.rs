@@ -1,6 +1,7 @@
 //! Builds queries for `PxWeb`, the official statistics API, and converts its responses to files.
 //!
-//! A server limits the number of cells per request. For a larger table, the query selects the
+//! A server limits the number of cells per request. `whole` fetches a larger table in several
+//! requests. If that takes too many, a [`Plan`] selects the
 //! newest periods with all values of the other variables. If a single period is too large, the
 //! variables with the most values are truncated to a common length. The selection for each variable
 //! is recorded as a note in the file, so that users can see that the table is partial and which
@@ -16,6 +17,7 @@ mod config;
 mod description;
 mod identity;
 mod response;
+pub(super) mod whole;
 
 use serde_json::{Value, json};
 

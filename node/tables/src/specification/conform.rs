@@ -11,8 +11,9 @@ use super::report::Marks;
 use super::spellings::{Spellings, clean};
 use super::{Definition, Report, Term, columns, coordinates, totals, units};
 use crate::limits::CELLS_MAX;
-use crate::map::coordinates::locate;
+use crate::map::coordinates::{Written, locate_stated};
 use crate::model::column::{Column, Heading, Values};
+use crate::model::crs::Crs;
 use crate::model::infer::{Notation, Typing};
 use crate::model::table::Table;
 use crate::schema::{ColumnRole, Meaning, Status, Summing};
@@ -306,10 +307,10 @@ impl<'d> Work<'d, '_> {
     fn locate(
         &mut self,
         name: &str,
-        pairs: &[(Option<f64>, Option<f64>)],
+        pairs: &[Written],
         report: &mut Report,
     ) -> Result<Vec<Column>, QueryError> {
-        let located = locate(pairs);
+        let located = locate_stated(pairs);
         let mut begun = BTreeMap::new();
         for (row, (flag, pair)) in located.flags.iter().zip(pairs).enumerate() {
             let Some(flag) = flag else { continue };
@@ -344,15 +345,19 @@ fn pairs(
     (north, east): (&Source<'_, '_>, &Source<'_, '_>),
     geometry: Option<Cells<'_>>,
     rows: usize,
-) -> Vec<(Option<f64>, Option<f64>)> {
+) -> Vec<Written> {
     let shapes = if north.cells.or(east.cells).is_none() {
         geometry
     } else {
         north.cells.filter(|_| north.term.name == east.term.name)
     };
     if let Some(cells) = shapes {
-        let centres = by_row(cells, rows, coordinates::centre).into_iter();
-        return centres.map(Option::unzip).collect();
+        let crs = cells.column.crs();
+        let centres = by_row(cells, rows, |text| {
+            let (north, east) = coordinates::centre(text)?;
+            Some((Some(north), Some(east), Crs::of_geometry(text).or(crs)))
+        });
+        return centres.into_iter().map(Option::unwrap_or_default).collect();
     }
     let numbers = |source: &Source<'_, '_>| {
         let Some(cells) = source.cells else { return vec![None; rows] };
@@ -363,11 +368,15 @@ fn pairs(
             notation::coordinate(text, mark).ok().filter(|_| !is_stated)?.parse().ok()
         })
     };
-    numbers(north).into_iter().zip(numbers(east)).collect()
+    let crs = north.cells.into_iter().chain(east.cells).find_map(|it| it.column.crs());
+    // Attributes beside a geometry are either degrees, or in the geometry's system.
+    let of_file = geometry.and_then(|it| it.column.crs().or_else(|| Crs::of_geometry(&it.text(0))));
+    let stated = |y: Option<f64>| crs.or(of_file.filter(|it| *it != Crs::WGS84 && y > Some(180.0)));
+    numbers(north).into_iter().zip(numbers(east)).map(|(y, x)| (y, x, stated(y))).collect()
 }
 
 /// Fills in the coordinates that are numbers only after an alias has replaced them.
-fn add_replaced(pairs: &mut [(Option<f64>, Option<f64>)], names: (&str, &str), built: &[Column]) {
+fn add_replaced(pairs: &mut [Written], names: (&str, &str), built: &[Column]) {
     let named = |name| built.iter().find(|it| it.key == name && it.kind == Kind::Number);
     let Some((north, east)) = named(names.0).zip(named(names.1)) else { return };
     for (row, pair) in pairs.iter_mut().enumerate() {
@@ -470,6 +479,7 @@ fn heading(term: &Term) -> Heading {
         unit: term.unit.clone(),
         description: term.description.clone(),
         meaning: term.meaning.clone(),
+        crs: None,
         declared: Some(term.kind),
     }
 }

@@ -23,6 +23,7 @@ use crate::limits::{
     STORED_HEAD_BYTES_MAX,
 };
 use crate::model::column::{Column, Heading, Values};
+use crate::model::crs::Crs;
 use crate::model::infer::{Clues, Notation};
 use crate::model::table::{HeadRow, Hidden, Table};
 use crate::model::value::Amount;
@@ -108,6 +109,8 @@ struct ColumnHead {
     meaning: Meaning,
     #[serde(default, skip_serializing_if = "is_default")]
     declared: Option<Kind>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    crs: Option<Crs>,
     kind: Kind,
     #[serde(default, skip_serializing_if = "is_default")]
     notation: Notation,
@@ -304,6 +307,7 @@ impl ColumnHead {
             unit: column.heading.unit.clone(),
             description: column.heading.description.clone(),
             meaning: column.heading.meaning.clone(),
+            crs: column.heading.crs,
             declared: column.heading.declared,
             kind: column.kind,
             notation: column.notation,
@@ -336,6 +340,7 @@ impl ColumnHead {
             unit: self.unit,
             description: self.description,
             meaning: self.meaning,
+            crs: self.crs,
             declared: self.declared,
         };
         let column = Column {

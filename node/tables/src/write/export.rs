@@ -7,7 +7,7 @@
 use core::mem;
 
 use super::geojson::GeoJsonWriter;
-use super::parquet::ParquetWriter;
+use super::parquet::{GeoColumn, ParquetWriter};
 use super::text::{FormattedBatch, Lines};
 use super::{Csv, Dialect};
 use crate::limits::{
@@ -112,8 +112,13 @@ impl Encoder {
                 return Ok(Self::GeoJson(Box::new(GeoJsonWriter::new(cursor, metadata)?)));
             }
             ExportFormat::Parquet => {
-                let writer =
-                    ParquetWriter::new(Vec::new(), cursor.fields(), cursor.warnings(), metadata);
+                let writer = ParquetWriter::new(
+                    Vec::new(),
+                    cursor.fields(),
+                    cursor.warnings(),
+                    GeoColumn::of(cursor)?,
+                    metadata,
+                );
                 return Ok(Self::Parquet(Box::new(writer?)));
             }
         };

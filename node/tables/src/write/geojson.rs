@@ -99,11 +99,7 @@ impl GeoJsonWriter {
             if self.locations.is_empty() {
                 self.locations = self.locator.locate(rest)?.0.into();
             }
-            let shape = match self.locations.pop_front() {
-                Some(Location::Point { position, .. }) => Some(Shape::point(position)),
-                Some(Location::Shape { shape, .. }) => Some(shape),
-                Some(Location::Unplaced(_)) | None => None,
-            };
+            let shape = self.locations.pop_front().and_then(Location::into_shape);
             self.write_feature(shape.as_ref(), batch.table().row(row), out)?;
             row += 1;
             if out.len() >= bytes {

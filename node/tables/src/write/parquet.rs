@@ -30,6 +30,10 @@ use crate::query::Batch;
 use crate::store::field::Field;
 use crate::text::warning::Warning;
 
+mod geo;
+
+pub(super) use geo::GeoColumn;
+
 /// A row group is closed when it has this many rows. It is DuckDB's own size: smaller groups cost
 /// a reader more requests, and larger ones let it skip fewer rows.
 const ROW_GROUP_ROWS: usize = 122_880;
@@ -64,6 +68,7 @@ pub(super) struct ParquetWriter<W: Write> {
     file: SerializedFileWriter<W>,
     fields: Vec<Field>,
     leaves: Vec<Leaf>,
+    geo: Option<GeoColumn>,
     group: RowGroup,
 }
 
@@ -81,10 +86,12 @@ impl<W: Write + Send> ParquetWriter<W> {
         out: W,
         fields: &[Field],
         warnings: &[Warning],
+        geo: Option<GeoColumn>,
         metadata: &[(&str, String)],
     ) -> io::Result<Self> {
         let leaves = leaves(fields);
         let types = leaves.iter().map(|leaf| leaf.parquet_type().map(Arc::new));
+        let types = types.chain(geo.iter().map(GeoColumn::parquet_type));
         let schema = Type::group_type_builder("schema").with_fields(types.collect::<Result<_>>()?);
         let own = [
             ("columns", describe(fields, &leaves)),
@@ -98,10 +105,12 @@ impl<W: Write + Send> ParquetWriter<W> {
             .set_offset_index_disabled(true)
             // A column of mostly distinct values then soon stops paying for a dictionary.
             .set_dictionary_page_size_limit(256 * 1024)
-            .set_key_value_metadata(Some(pairs.collect()))
+            .set_key_value_metadata(Some(
+                pairs.chain(geo.iter().map(GeoColumn::metadata)).collect(),
+            ))
             .build();
         let file = SerializedFileWriter::new(out, Arc::new(schema.build()?), Arc::new(properties))?;
-        Ok(Self { file, fields: fields.to_vec(), leaves, group: RowGroup::default() })
+        Ok(Self { file, fields: fields.to_vec(), leaves, geo, group: RowGroup::default() })
     }
 
     /// Adds rows, and writes a row group if they complete one.
@@ -148,6 +157,9 @@ impl<W: Write + Send> ParquetWriter<W> {
             };
             Cells { leaf, field, batches: &batches }.write(&mut column)?;
             column.close()?;
+        }
+        if let Some((geo, column)) = self.geo.as_ref().zip(group.next_column()?) {
+            geo.write(&batches, column)?;
         }
         group.close()?;
         Ok(())

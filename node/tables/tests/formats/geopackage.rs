@@ -118,7 +118,8 @@ fn the_stated_coordinate_system_is_reported() {
     };
     assert_eq!(remarks(&with("'epsg', 3006, ''")), ["The coordinates use EPSG 3006, not WGS 84."]);
     assert!(remarks(&with(r#"'NONE', 7, 'PROJCS["SWEREF99_TM"]'"#))[0].contains("SWEREF99 TM"));
-    assert!(warnings(&with("'EPSG', 3011, ''"))[0].contains("EPSG 3011"));
+    assert!(remarks(&with("'EPSG', 3011, ''"))[0].contains("EPSG 3011"));
+    assert!(warnings(&with("'EPSG', 27700, ''"))[0].contains("EPSG 27700"));
     assert!(warnings(&with("'NONE', -1, 'undefined'"))[0].contains("does not specify"));
 }
 

@@ -9,7 +9,7 @@ use shapefile::{Point, PointZ, Polygon, PolygonRing, Polyline, ShapeWriter};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::{assert_refused, codes, count_refusals, lines, remarks, table, warnings};
+use super::{assert_refused, codes, count_refusals, lines, remarks, table};
 
 fn shp(shapes: &[impl EsriShape]) -> Vec<u8> {
     let mut bytes = Cursor::new(Vec::new());
@@ -131,7 +131,8 @@ fn the_projection_is_a_remark_if_the_map_supports_it() {
     let (longitude, latitude) = national.places(&[0]).unwrap().points[0].1;
     assert!((longitude - 18.06).abs() < 0.01 && (latitude - 59.33).abs() < 0.01);
     let local = projected(r#"PROJCS["SWEREF99_18_00",GEOGCS["GCS_SWEREF99"]]"#);
-    assert!(warnings(&local)[0].contains("SWEREF99 18 00"));
+    assert!(remarks(&local)[0].contains("SWEREF99 18 00"));
+    assert_eq!(codes(&projected(r#"PROJCS["British_National_Grid"]"#)), ["coordinate-system"]);
     assert_eq!(codes(&projected("")), ["coordinate-system"]);
 }
 

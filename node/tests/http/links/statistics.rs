@@ -74,13 +74,33 @@ async fn a_description_or_a_folder_is_never_shared() {
 #[tokio::test]
 async fn the_cell_limit_comes_from_the_configuration_or_else_from_refusals() {
     for path in [TABLE, TABLE_2] {
-        for (has_config, queries, rows) in [(true, 1, 2_400), (false, 2, 1_000)] {
+        for (has_config, queries, rows) in [(true, 2, 4_000), (false, 2, 1_000)] {
             let server = PxWeb::start(500, 2_400);
             server.with(|state| state.has_config = has_config);
             let node = checked(&server, path).await;
             let found = (server.questions().len(), table(&node).await.rows);
             assert_eq!(found, (queries, rows), "{path} {has_config}");
         }
+    }
+}
+
+#[tokio::test]
+async fn a_table_that_takes_several_requests_has_the_same_rows() {
+    for path in [TABLE, TABLE_2, "/api/v1/en/db/people.px"] {
+        let mut downloads = Vec::new();
+        for (cells_max, queries) in [(1_000, 1), (12, 6)] {
+            let server = PxWeb::start(9, cells_max);
+            let node = checked(&server, path).await;
+            assert_eq!(
+                (server.questions().len(), table(&node).await.rows),
+                (queries, 72),
+                "{path}"
+            );
+            let id = dataset(&node).await.summary.id;
+            downloads
+                .push(get(&node, &format!("/api/v1/datasets/{id}/rows?_format=csv")).await.text());
+        }
+        assert_eq!(downloads[0], downloads[1], "{path}");
     }
 }
 
@@ -101,22 +121,19 @@ async fn the_rate_limit_spans_all_tables_of_a_server() {
 
 #[tokio::test]
 async fn a_table_in_its_second_language_is_declared_as_a_part() {
-    let node = checked(&PxWeb::start(500, 1_000), "/api/v1/en/db/people.px").await;
+    let node = checked(&PxWeb::start(500, 64), "/api/v1/en/db/people.px").await;
     let year = table(&node).await.columns.remove(2);
-    assert_eq!(
-        (&*year.name, &*year.description),
-        ("year", "Tid: 2375–2499, the newest 125 of 500")
-    );
+    assert_eq!((&*year.name, &*year.description), ("year", "Tid: 2492–2499, the newest 8 of 500"));
     let id = dataset(&node).await.summary.id;
     let page = get(&node, &format!("/dataset/{id}?lang=en")).await.text();
-    assert!(page.contains("year (the newest 125 of 500)"), "{page}");
+    assert!(page.contains("year (the newest 8 of 500)"), "{page}");
 }
 
 #[tokio::test]
 async fn a_variable_whose_values_are_omitted_is_read() {
     for (cells_max, rows, regions) in [
         (1_000, 180, "Region: alla 30"),
-        (40, 40, "Region: de första 20 av 30"),
+        (40, 180, "Region: alla 30"),
         (20, 20, "Region: de första 10 av fler än 10"),
     ] {
         let server = PxWeb::start(3, cells_max);

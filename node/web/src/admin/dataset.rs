@@ -222,14 +222,17 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));
     }
+    let job = file.as_ref().and_then(WaitingFile::job).cloned();
     let file = match file {
         Some(file) => Some(Box::pin(accept(&app, &signed, &fields, file)).await?),
         None => None,
     };
     // Publishing continues even if the client disconnects.
-    let (publisher, options) = (app.publisher.clone(), findings::options(language));
+    let (node, options) = (app.clone(), findings::options(language));
     let report = run_to_completion(async move {
-        publisher.publish_entry(RecordKind::Dataset, *description, options, file).await
+        let report =
+            node.publisher.publish_entry(RecordKind::Dataset, *description, options, file).await?;
+        super::jobs::connect::schedule(&node, job, report.id).await.map(|()| report)
     })
     .await?;
     app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(&draft));

@@ -24,8 +24,8 @@ use super::draft::SavedDraft;
 use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, redirect, reject_with};
-use super::waiting::{Acceptance, Placement, WaitingFile};
-use super::{AdminUi, held, placement, removal, review};
+use super::waiting::{Acceptance, Arrival, Placement, WaitingFile};
+use super::{AdminUi, held, jobs, placement, removal, review};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
@@ -78,7 +78,10 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
                 input #file type="file" name="file" aria-invalid=[fault.then_some("true")]
                     aria-describedby=(if fault { "file-hint file-error" } else { "file-hint" });
             }
-            p { button.button type="submit" { (frame.text(general::CONTINUE)) } }
+            p.buttons {
+                button.button type="submit" { (frame.text(general::CONTINUE)) }
+                (jobs::connect::link(frame, chosen))
+            }
             p role="status" hidden {
                 progress aria-label=(frame.text(msg::IS_SENT)) {} " " (frame.text(msg::IS_SENT))
             }
@@ -325,18 +328,29 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     };
     let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
     let (dataset, placement) = destination(&app, target, &name, language).await?;
-    let kind = (name.as_str(), media_type);
+    let kind = (name.as_str(), Arrival { media_type, ..Arrival::default() });
     let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
-    let file = Box::pin(read).await?;
-    if is_draft {
-        return begin_with(&app, &signed, &id, file).await;
+    show_review(&app, &signed, target, Box::pin(read).await?).await
+}
+
+/// Begins the review of a new file, and redirects to it.
+pub(super) async fn show_review(
+    app: &App,
+    signed: &SignedIn,
+    target: Chosen<'_>,
+    file: WaitingFile,
+) -> PageResult {
+    match target {
+        Chosen::Draft(id) => begin_with(app, signed, id, file).await,
+        Chosen::Dataset(id) => {
+            begin_review(app, signed, id, &file);
+            redirect(signed.language(), PATH, [target.pair()], "waiting")
+        }
     }
-    begin_review(&app, &signed, &id, &file);
-    redirect(language, PATH, [("dataset", id.as_str())], "waiting")
 }
 
 /// Returns the published dataset that an upload is for, and whether it adds or replaces a file.
-async fn destination(
+pub(super) async fn destination(
     app: &App,
     target: Chosen<'_>,
     name: &str,
@@ -420,10 +434,13 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     if plan.verdict().is_err() {
         return back("unsaid", "anyway");
     }
-    let publisher = app.publisher.clone();
+    let (node, job) = (app.clone(), file.job().cloned());
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
-    let publish = async move { publisher.commit(*plan).await };
+    let publish = async move {
+        let report = node.publisher.commit(*plan).await?;
+        jobs::connect::schedule(&node, job, report.dataset).await.map(|()| report)
+    };
     match run_to_completion(publish).await? {
         report if report.is_new && deletes_text => finish("corrected"),
         report if report.is_new || report.more.repaired => finish("shared"),

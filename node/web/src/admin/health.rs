@@ -8,15 +8,18 @@ use dela_protocol::api::{HealthPart, HealthState};
 use maud::{Markup, html};
 
 use super::AdminUi;
-use super::auth::SignedIn;
+use super::auth::{SignedIn, Submitted};
 use super::findings::technical;
+use super::layout::redirect;
 use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::notes::moderation;
-use crate::i18n::{general, links, replicas};
+use crate::i18n::{general, jobs, links, replicas};
+use crate::page::PageResult;
 
 pub(super) mod problems;
 
 pub(super) const PATH: &str = "/share/health";
+pub(super) const MAIL_PATH: &str = "/share/health/mail";
 pub(super) const NAME: Words = words("Driftstatus", "Node health");
 pub(super) const TEXT: Words = words(
     "Se alla problem, och om klocka, disk, nycklar eller säkerhetskopior behöver åtgärdas.",
@@ -35,13 +38,37 @@ const CHECKS: Words = words("Kontroller", "Checks");
 const SEE: Words = words("Läs mer och åtgärda under", "For details and actions, see");
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
+    let (recipients, is_sent) =
+        (app.mailer.as_ref().map(|it| it.recipients().join(", ")), signed.param("done") == "mail");
     let examined = app.clone();
     let report =
         move |ui: &AdminUi<'_>| examined.reporter().health_for(ui.holder.role, ui.language());
-    Box::pin(signed.show(app, move |_, ui| Ok(show(ui, &report(ui)?)))).await
+    Box::pin(
+        signed.show(app, move |_, ui| Ok(show(ui, &report(ui)?, &mail(ui, recipients, is_sent)))),
+    )
+    .await
 }
 
-fn show(ui: &AdminUi<'_>, report: &FullHealth) -> Markup {
+/// Sends a test e-mail. A failure appears among the problems.
+pub(super) async fn test_mail(app: App, Submitted { signed, .. }: Submitted) -> PageResult {
+    let done = if app.test_mail().await.is_ok() { "mail" } else { "problems" };
+    redirect(signed.language(), PATH, [("done", done)], done)
+}
+
+fn mail(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Markup {
+    html! {
+        h2 #mail { (ui.text(jobs::MAIL)) }
+        @if is_sent { (ui.success(jobs::MAIL_SENT)) }
+        @if let Some(recipients) = recipients {
+            p { (ui.text(jobs::MAIL_TO)) " " (recipients) }
+            @if ui.may_open(MAIL_PATH) { (ui.form(MAIL_PATH, &[], &ui.button(jobs::TEST_MAIL, &""))) }
+        } @else {
+            p { (ui.text(jobs::NO_MAIL)) }
+        }
+    }
+}
+
+fn show(ui: &AdminUi<'_>, report: &FullHealth, mail: &Markup) -> Markup {
     let mut parts: Vec<_> = report.all().collect();
     // The most urgent checks come first.
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
@@ -55,6 +82,7 @@ fn show(ui: &AdminUi<'_>, report: &FullHealth) -> Markup {
                 dd { (details(ui, &part.part, part.state, &part.message, part.hint.as_deref())) }
             }
         }
+        (mail)
         (technical::folded(ui.language(), &technical::with_code(ui.text(ELSEWHERE))))
     };
     ui.around(ui.text(NAME), PATH, &main)

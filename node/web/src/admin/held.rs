@@ -16,7 +16,7 @@ use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
 use super::files::{self, begin_review, own_dataset};
 use super::layout::redirect;
-use super::waiting::{Placement, WaitingFile};
+use super::waiting::{Arrival, Placement, WaitingFile};
 use crate::i18n::general;
 use crate::page::PageResult;
 use crate::public::sources::moment;
@@ -218,7 +218,10 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     let open = async {
         let (received, held) = publisher.reopen_held(fields.one("id"), language).await?;
         let placement = held.file.replaces.map_or(Placement::Adds, Placement::Replaces);
-        let kind = (held.name.as_str(), held.media_type);
+        let kind = (
+            held.name.as_str(),
+            Arrival { media_type: held.media_type, declared: held.declared, ..Arrival::default() },
+        );
         let mut file =
             WaitingFile::from_upload(publisher, received, kind, held.dataset, placement).await?;
         if let Some(schemas) = held.file.schemas {

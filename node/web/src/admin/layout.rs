@@ -141,6 +141,7 @@ impl AdminUi<'_> {
             ("/share/datasets", msg::OWN),
             ("/share/import", msg::IMPORT),
             ("/share/sources", msg::SOURCES),
+            (super::jobs::PATH, crate::i18n::jobs::NAME),
             (super::links::PATH, links::LINKS),
             (super::notes::PATH, moderation::NAME),
             ("/share/federation", general::FEDERATION),

@@ -17,11 +17,12 @@ use crate::components::external_link;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{general, links as msg};
+use crate::i18n::{general, jobs, links as msg};
 use crate::page::PageResult;
 use crate::public::dataset::{date, size};
 
 pub(super) const PATH: &str = "/share/links";
+pub(super) const FETCH_PATH: &str = "/share/links/fetch";
 
 /// How many links are listed: the page stays below 100 kB.
 const LISTED: usize = 100;
@@ -30,7 +31,8 @@ const LISTED: usize = 100;
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let listed = app.links().map(Links::list).unwrap_or_default();
     let closed = app.links().map(Links::closed).unwrap_or_default();
-    signed.show(app, move |_, ui| Ok(page(ui, &listed, &closed))).await
+    let is_fetching = signed.param("done") == "fetch";
+    signed.show(app, move |_, ui| Ok(page(ui, &listed, &closed, is_fetching))).await
 }
 
 /// Turns link checking on or off.
@@ -41,7 +43,13 @@ pub(super) async fn set_link_checking(app: App, submitted: Submitted) -> PageRes
     redirect(signed.language(), PATH, [], "")
 }
 
-fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
+/// Fetches one link now.
+pub(super) async fn fetch(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    app.fetch_links(Some(fields.one("link").trim())).await?;
+    redirect(signed.language(), PATH, [("done", "fetch")], "")
+}
+
+fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: bool) -> Markup {
     let text = |words| ui.text(words);
     let mut counts: BTreeMap<LinkState, u64> = BTreeMap::new();
     for link in &list.links {
@@ -57,6 +65,7 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
     let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let main = html! {
         h1 { (text(msg::LINKS)) }
+        @if is_fetching { (ui.success(jobs::FETCHING)) }
         p { (text(msg::LEAD)) }
         @if list.is_on {
             p.done { "✓ " (text(msg::IS_ON)) }
@@ -77,6 +86,10 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink]) -> Markup {
             }
             @if !troubled.is_empty() { (table(ui, &troubled)) }
             (button(ui, true, "button second", text(msg::AGAIN)))
+            (ui.form(FETCH_PATH, &[], &html! {
+                (ui.field("link", msg::ADDRESS, None, &html! { input #link name="link" type="text" inputmode="url" required; }))
+                p { (ui.button(jobs::RUN, &"")) }
+            }))
             section {
                 h2 { (text(msg::TURN_OFF)) }
                 p { (text(msg::OFF_TEXT)) }

@@ -13,6 +13,7 @@ use super::files::{Chosen, chooser};
 use super::{
     AdminUi, govern, health, links, notes, replicas, setup, sign_in, specifications, tokens, trash,
 };
+use crate::i18n::jobs;
 use crate::i18n::notes::moderation;
 use crate::i18n::{
     admin as msg, council, files as words, general, links as linked,
@@ -105,6 +106,7 @@ fn tasks(ui: &AdminUi<'_>) -> Markup {
         ("/share/datasets", msg::OWN, msg::OWN_TEXT),
         ("/share/import", msg::IMPORT, msg::IMPORT_TEXT),
         ("/share/sources", msg::SOURCES, msg::SOURCES_TEXT),
+        (super::jobs::PATH, jobs::NAME, jobs::TEXT),
         (specifications::PATH, specified::NAME, specified::TEXT),
         (links::PATH, linked::LINKS, linked::LINKS_TEXT),
         (trash::PATH, trash::NAME, trash::TEXT),

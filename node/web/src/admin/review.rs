@@ -24,6 +24,7 @@ use crate::public::dataset::{changes, reading, size};
 
 mod chart;
 mod columns;
+mod coordinates;
 mod corrections;
 mod layout;
 mod row_pages;
@@ -62,6 +63,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
     };
     html! {
         h2 { (file.name()) }
+        @if let Some(job) = file.job() { (super::jobs::notice(frame, job)) }
         p.tags {
             span.tag { (shared_files::format(file.name(), &edition.media_type).label) }
             @if let Some(outline) = glance.outline { span.tag { (rows(frame, outline.rows)) } }

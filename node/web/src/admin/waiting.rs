@@ -13,6 +13,7 @@ use dela_core::publish::{
 };
 use dela_core::sandbox::MISFIT;
 use dela_files::Received;
+use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
@@ -24,9 +25,19 @@ use super::joining::check::ReportCache;
 #[derive(Debug, Clone)]
 enum Origin {
     /// They were uploaded for a published dataset, or for a new one.
-    Upload { upload: UploadId, media_type: Option<String>, dataset: Option<EntityId> },
+    Upload { upload: UploadId, about: Box<Arrival>, dataset: Option<EntityId> },
     /// They are the newest edition of a file that this dataset shares.
     Shared(EntityId),
+}
+
+/// What is known about new bytes, beside their name.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Arrival {
+    pub(super) media_type: Option<String>,
+    pub(super) declared: Option<TableSchema>,
+    pub(super) is_paged: bool,
+    /// The job that fetched them, which is added when they are published.
+    pub(super) job: Option<NewJob>,
 }
 
 /// The effect of an upload on the other files of its dataset.
@@ -74,18 +85,28 @@ impl WaitingFile {
     pub(super) async fn from_upload(
         publisher: &Publisher,
         received: Received,
-        (name, media_type): (&str, Option<String>),
+        (name, about): (&str, Arrival),
         dataset: Option<EntityId>,
         placement: Placement,
     ) -> Result<Self, PublishError> {
         let mut options = EditionOptions::new(dataset, name, Submitter::Person, Language::English);
-        options.media_type.clone_from(&media_type);
+        Arrival {
+            media_type: options.media_type,
+            declared: options.declared,
+            is_paged: options.is_paged,
+            ..
+        } = about.clone();
         options.file.replaces = placement.replaced();
         let plan = publisher.prepare(EditionSource::New(received), options).await?;
         let uploads = publisher.uploads().clone();
         blocking(move || {
             let upload = uploads.hold(&plan.file.received)?;
-            Ok(Self::new(Origin::Upload { upload, media_type, dataset }, placement, None, plan))
+            Ok(Self::new(
+                Origin::Upload { upload, about: Box::new(about), dataset },
+                placement,
+                None,
+                plan,
+            ))
         })
         .await
     }
@@ -139,6 +160,11 @@ impl WaitingFile {
             Origin::Upload { upload, .. } => Some(upload),
             Origin::Shared(_) => None,
         }
+    }
+
+    pub(super) fn job(&self) -> Option<&NewJob> {
+        let Origin::Upload { about, .. } = &self.origin else { return None };
+        about.job.as_ref()
     }
 
     /// Returns whether the publisher must confirm its privacy findings or concerns.
@@ -306,13 +332,13 @@ impl WaitingFile {
     }
 
     fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {
-        let (dataset, media_type) = match &self.origin {
-            Origin::Shared(dataset) => (Some(*dataset), None),
-            Origin::Upload { media_type, dataset, .. } => (*dataset, media_type.clone()),
+        let (dataset, Arrival { media_type, declared, is_paged, .. }) = match &self.origin {
+            Origin::Shared(dataset) => (Some(*dataset), Arrival::default()),
+            Origin::Upload { about, dataset, .. } => (*dataset, *about.clone()),
         };
         let file = FileOptions { schemas, replaces: self.placement.replaced() };
         let options = EditionOptions::new(dataset, self.name(), Submitter::Person, language);
-        EditionOptions { media_type, file, ..options }
+        EditionOptions { media_type, file, declared, is_paged, ..options }
     }
 
     /// Reads the file again with `schemas`, for review. The language does not matter, because

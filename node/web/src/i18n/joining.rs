@@ -120,16 +120,16 @@ pub(crate) const CELLS: Words = words("celler", "cells");
 pub(crate) const EMPTY_CELL: Words = words("tom", "empty");
 pub(crate) const PLACED: Words = words("Rader som visas på kartan:", "Rows shown on the map:");
 pub(crate) const CONVERTED: Words = words(
-    "Lägen i SWEREF 99 TM räknas om för kartan.",
-    "Positions in SWEREF 99 TM are converted for the map.",
+    "Lägen i andra system än WGS 84 räknas om för kartan.",
+    "Positions in other systems than WGS 84 are converted for the map.",
 );
 pub(crate) const SWAPPED: Words = words(
     "Rader där koordinaterna har bytt plats, och vänds rätt på kartan:",
     "Rows with swapped coordinates, which are corrected on the map:",
 );
 pub(crate) const UNSUPPORTED: Words = words(
-    "Rader i ett koordinatsystem som inte stöds (använd WGS 84 eller SWEREF 99 TM):",
-    "Rows in an unsupported coordinate system (use WGS 84 or SWEREF 99 TM):",
+    "Rader i ett koordinatsystem som inte är angivet eller inte stöds:",
+    "Rows in a coordinate system that is not stated or not supported:",
 );
 pub(crate) const IMPLAUSIBLE: Words =
     words("Rader med orimligt läge:", "Rows with an implausible position:");

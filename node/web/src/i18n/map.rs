@@ -32,12 +32,12 @@ pub(crate) const MISSING: [Words; 2] = [
 ];
 pub(crate) const UNSUPPORTED: [Words; 2] = [
     words(
-        "rad visas inte på kartan: koordinaterna är varken i WGS 84 eller SWEREF 99 TM.",
-        "row is not on the map: its coordinates are in neither WGS 84 nor SWEREF 99 TM.",
+        "rad visas inte på kartan: koordinatsystemet är inte angivet eller stöds inte.",
+        "row is not on the map: its coordinate system is not stated or not supported.",
     ),
     words(
-        "rader visas inte på kartan: koordinaterna är varken i WGS 84 eller SWEREF 99 TM.",
-        "rows are not on the map: their coordinates are in neither WGS 84 nor SWEREF 99 TM.",
+        "rader visas inte på kartan: koordinatsystemet är inte angivet eller stöds inte.",
+        "rows are not on the map: their coordinate system is not stated or not supported.",
     ),
 ];
 pub(crate) const IMPLAUSIBLE: [Words; 2] = [

@@ -11,8 +11,8 @@ pub(crate) const CONFIRMED: Words = words(
     "The publisher has confirmed that the table is read correctly.",
 );
 pub(crate) const DECLARED: Words = words(
-    "Filen anger själv hur tabellen ska läsas.",
-    "The file itself states how the table is to be read.",
+    "Källan anger själv hur tabellen ska läsas.",
+    "The source itself states how the table is to be read.",
 );
 pub(crate) const INFERRED: Words = words(
     "Tabellen är läst automatiskt. Utgivaren har inte bekräftat resultatet.",

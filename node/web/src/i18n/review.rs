@@ -263,3 +263,10 @@ pub(crate) const NOT_DRAWN: Words = words(
     "The chosen chart cannot be drawn. It needs at least two numbers to compare. If several rows \
      belong to the same bar or point in time, you must choose how the numbers are calculated.",
 );
+pub(crate) const CRS: Words = words("Koordinatsystem", "Coordinate system");
+pub(crate) const CRS_HINT: Words = words(
+    "Ange systemet om platserna saknas eller hamnar fel på kartan.",
+    "Name the system if places are missing from the map or misplaced.",
+);
+pub(crate) const CRS_AUTOMATIC: Words =
+    words("Automatiskt: WGS 84 eller SWEREF 99 TM", "Automatic: WGS 84 or SWEREF 99 TM");

@@ -145,3 +145,18 @@ pub(crate) const IS_FIXED: Words = words(
     "Värdet bestäms av serverns inställningar och går inte att ändra här.",
     "The server's settings decide this value, so it cannot be changed here.",
 );
+pub(crate) const LICENCE: Words = words("Katalogens licens", "Catalogue licence");
+pub(crate) const LICENCE_HINT: Words = words(
+    "Dataportal.se kräver CC0 för beskrivningarna, och ert organisationsnummer. Era data har \
+     egna licenser.",
+    "Dataportal.se requires CC0 for the descriptions, and your organisation number. Your data \
+     have their own licences.",
+);
+pub(crate) const CC0: Words =
+    words("CC0: beskrivningarna får användas fritt", "CC0: anyone may use the descriptions");
+pub(crate) const NO_PORTAL: Words = words(
+    "Ingen: vi levererar inte till dataportal.se",
+    "None: we do not deliver to dataportal.se",
+);
+pub(crate) const LICENCE_INVALID: Words =
+    words("Välj ett av alternativen.", "Choose one of the options.");

@@ -11,11 +11,9 @@ use dela_protocol::description::{Description, Node, Object, Triple};
 use super::existing::{canonical_description, reachable};
 use super::values::{self, given};
 use super::{Draft, EditError, Fault, FieldFault};
+use crate::export::national::ORGANISATION;
 use crate::triples::{DescriptionExt as _, object_of, tag_of};
 use crate::vocabulary;
-
-/// The national portal names an organisation by this prefix and its number.
-const ORGANISATION: &str = "http://dataportal.se/organisation/SE";
 
 /// A publisher as the form shows it. A field is empty if the description lacks the value.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -216,8 +216,13 @@ fn search(
     let mut total = None;
     let mut rows = ROWS.into_iter();
     let mut row = rows.next().unwrap_or(1);
+    let mut last: Option<String> = None;
     loop {
-        let query = format!("?{}&rows={row}&start={}&sort=id+asc", filter.query(), seen.len());
+        // Pages overlap by one package, which reveals a deletion that an addition hides in the count.
+        let overlap =
+            last.clone().filter(|_| row > 1 && total > Some(crate::import::count(seen.len())));
+        let start = seen.len() - usize::from(overlap.is_some());
+        let query = format!("?{}&rows={row}&start={start}&sort=id+asc", filter.query());
         let result = match action(session, site, "package_search", &query) {
             Err(HarvestError::Fetch(error @ FetchError::TooLong { .. })) => {
                 row = rows.next().ok_or(error)?;
@@ -234,6 +239,15 @@ fn search(
         }
         let packages = result.get("results").map(Value::items).unwrap_or_default();
         check_filter(site, filter, count, packages)?;
+        last =
+            packages.iter().skip(1).next_back().and_then(|it| it.text_of("id")).map(str::to_owned);
+        let packages = match (overlap, packages.first().and_then(|it| it.text_of("id"))) {
+            (Some(expected), Some(first)) if expected == first => {
+                packages.get(1..).unwrap_or_default()
+            }
+            (Some(_), Some(first)) if !seen.contains(first) => return Ok(false),
+            _ => packages,
+        };
         let before = seen.len();
         for (at, package) in packages.iter().enumerate() {
             let Some(id) = package.text_of("id") else {

@@ -340,6 +340,8 @@ fn ckan(count: u32, pages: &[&[u32]]) -> Site {
         let query = format!("package_search?q=*:*&rows=1000&start={start}&sort=id+asc");
         site = site.page(&format!("{action}{query}"), "application/json", &body);
         start += ids.len();
+        // Each page begins with the last package of the one before.
+        start -= usize::from(ids.len() > 1 && start < count as usize);
     }
     site
 }
@@ -349,7 +351,7 @@ fn a_ckan_site_is_recognised_and_read_to_its_end() {
     for address in
         ["https://ckan.example.org/", "https://ckan.example.org/api/3/action/package_list"]
     {
-        let read = ckan(3, &[&[1, 2], &[3], &[]]).harvest(address).unwrap();
+        let read = ckan(3, &[&[1, 2], &[2, 3], &[]]).harvest(address).unwrap();
         let expected = ["", "/dataset/p1", "/dataset/p2", "/dataset/p3"];
         assert_eq!(iris(&read), expected.map(|path| format!("https://ckan.example.org{path}")));
         assert_eq!(read.imported.format, Form::Ckan);
@@ -363,8 +365,10 @@ fn half_a_ckan_site_is_an_error() {
     assert!(matches!(half, HarvestError::Half { came: 2, total: 5, .. }), "{half}");
     let again = harvest(ckan(4, &[&[1, 2], &[1, 2]]));
     assert!(again.to_string().contains("its paging does not work"), "{again}");
-    let moving = harvest(ckan(4, &[&[1, 2], &[2, 3]]));
-    assert!(matches!(moving, HarvestError::Changing { .. }), "{moving}");
+    for shifted in [&[1, 2, 3], &[3, 4, 5]] {
+        let moving = harvest(ckan(4, &[&[1, 2], shifted]));
+        assert!(matches!(moving, HarvestError::Changing { .. }), "{moving}");
+    }
     let missing = harvest(ckan(4, &[&[1, 2]]));
     assert!(!missing.to_string().is_empty());
 }

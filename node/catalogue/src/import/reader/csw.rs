@@ -73,7 +73,10 @@ pub(in crate::import) fn page(
 ) -> Result<Option<Page>, ParseError> {
     let Some(root) = xml::root(bytes) else { return Ok(None) };
     if !has_records(&root) {
-        rdf::refuse_geodata(&String::from_utf8_lossy(bytes), base)?;
+        // Strict validation is several times faster than the lossy conversion.
+        let text =
+            str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into);
+        rdf::refuse_geodata(&text, base)?;
         return Ok(None);
     }
     let records = records(&String::from_utf8_lossy(bytes), base)?;

@@ -16,8 +16,9 @@ use dela_files::{Draft, Files, Received};
 use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX, ServerLimits};
 use serde::de::DeserializeOwned;
 
-use super::{LinkContent, LinkRequest, beginning, on_detached_thread};
+use super::{FetchedFile, LinkContent, LinkRequest, beginning, on_detached_thread};
 use crate::publish::content_kind::ContentKind;
+use crate::sandbox::collect::pxweb_task;
 use crate::sandbox::{Sandbox, StatisticsTask, TableSelection};
 
 /// The most cells that are requested, whatever a server allows. They take about 10 MB.
@@ -35,6 +36,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// The longest time between requests that a server can demand. More is probably a mistake.
 const INTERVAL_MAX: Duration = Duration::from_secs(60 * 60);
+
+/// The most requests in which a link's table is fetched whole. A job allows more.
+const BLOCKS_MAX: u16 = 50;
 
 /// The media type of a table.
 const PC_AXIS: &str = "text/x-px";
@@ -149,10 +153,30 @@ impl<'a> PxWebClient<'a> {
         }
         let cells_max = limits.cells_max().map_or(CELLS_USUAL, |cells| cells.min(CELLS_MAX));
         let selection = TableSelection { cells_max, counts };
-        Ok(self.query(&numbers, &description, selection).await?.map(|file| match file {
-            Some(file) => LinkContent::File(file, Some(PC_AXIS.to_owned()), validators),
-            None => LinkContent::NoTable(NO_NUMBERS),
-        }))
+        let media_type = Some(PC_AXIS.to_owned());
+        let content = |received| {
+            LinkContent::File(Box::new(FetchedFile {
+                received,
+                media_type,
+                validators,
+                joined: None,
+            }))
+        };
+        let cells = self
+            .parse::<u64>(StatisticsTask::Cells(selection.clone()), &[description.path()])
+            .await?;
+        let divisible = cells_max + 1..=CELLS_MAX.min(cells_max * u64::from(BLOCKS_MAX));
+        if cells.is_some_and(|it| divisible.contains(&it)) && self.interval <= PAUSE_MAX {
+            let task = pxweb_task(&self.visit.address, BLOCKS_MAX.into(), None);
+            match self.visit.collect(task, self.readers).await? {
+                Ok(LinkContent::File(file)) => return Ok(Ok(content(file.received))),
+                Err(error) if error.may_pass() => return Ok(Err(error)),
+                // A part that is marked as such is better than no table.
+                _ => {}
+            }
+        }
+        let file = self.query(&numbers, &description, selection).await?;
+        Ok(file.map(|file| file.map_or(LinkContent::NoTable(NO_NUMBERS), content)))
     }
 
     /// Requests the numbers, and fewer of them for as long as the server refuses.

@@ -58,6 +58,8 @@ pub struct HeldEdition {
     pub(in crate::publish) is_paged: bool,
     /// The schemas that were supplied with it.
     pub(in crate::publish) schemas: Option<Vec<TableSchema>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(in crate::publish) declared: Option<TableSchema>,
     /// The IRIs of the specifications that its dataset was to join.
     pub(in crate::publish) conforms_to: Vec<String>,
 }

@@ -7,8 +7,9 @@ use core::ops::RangeInclusive;
 
 use super::{Flag, Outcome, land};
 use crate::map::Position;
+use crate::model::crs::utm;
 
-const NORTHINGS: RangeInclusive<f64> = 6_050_000.0..=7_700_000.0;
+pub(super) const NORTHINGS: RangeInclusive<f64> = 6_050_000.0..=7_700_000.0;
 /// Sweden's westernmost islands are at 266 km, and the local zones end near 250 km.
 const EASTINGS: RangeInclusive<f64> = 255_000.0..=950_000.0;
 const RT90_EASTINGS: RangeInclusive<f64> = 1_200_000.0..=1_900_000.0;
@@ -29,7 +30,7 @@ impl Point {
     pub(super) fn of(first: f64, second: f64) -> Option<Self> {
         let (north, east) = (first.max(second), first.min(second));
         (NORTHINGS.contains(&north) && EASTINGS.contains(&east))
-            .then(|| Self { position: from_sweref99_tm(north, east), is_swapped: first < second })
+            .then(|| Self { position: utm(33).invert(north, east), is_swapped: first < second })
     }
 
     pub(super) fn is_in_sweden(self) -> bool {
@@ -56,43 +57,6 @@ impl Point {
     }
 }
 
-/// Returns the longitude and latitude of a point in SWEREF 99 TM. It uses Lantmäteriet's formulas
-/// for the Gauss-Krüger projection on the GRS 80 ellipsoid.
-fn from_sweref99_tm(north: f64, east: f64) -> Position {
-    const AXIS: f64 = 6_378_137.0;
-    const FLATTENING: f64 = 1.0 / 298.257_222_101;
-    const SCALE: f64 = 0.9996;
-    const MERIDIAN: f64 = 15.0;
-    const FALSE_EASTING: f64 = 500_000.0;
-    let n = FLATTENING / (2.0 - FLATTENING);
-    let (n2, n3, n4) = (n.powi(2), n.powi(3), n.powi(4));
-    let radius = AXIS / (1.0 + n) * (1.0 + n2 / 4.0 + n4 / 64.0);
-    let (xi, eta) = (north / (SCALE * radius), (east - FALSE_EASTING) / (SCALE * radius));
-    let terms = [
-        n / 2.0 - 2.0 * n2 / 3.0 + 37.0 * n3 / 96.0 - n4 / 360.0,
-        n2 / 48.0 + n3 / 15.0 - 437.0 * n4 / 1_440.0,
-        17.0 * n3 / 480.0 - 37.0 * n4 / 840.0,
-        4_397.0 * n4 / 161_280.0,
-    ];
-    let (mut up, mut across) = (xi, eta);
-    for (term, times) in terms.into_iter().zip([2.0, 4.0, 6.0, 8.0]) {
-        up -= term * (times * xi).sin() * (times * eta).cosh();
-        across -= term * (times * xi).cos() * (times * eta).sinh();
-    }
-    let conformal = (up.sin() / across.cosh()).asin();
-    let longitude = (across.sinh() / up.cos()).atan();
-    let e2 = FLATTENING * (2.0 - FLATTENING);
-    let (e4, e6, e8) = (e2.powi(2), e2.powi(3), e2.powi(4));
-    let sine = conformal.sin();
-    let latitude = conformal
-        + sine
-            * conformal.cos()
-            * (e2 + e4 + e6 + e8 - (7.0 * e4 + 17.0 * e6 + 30.0 * e8) / 6.0 * sine.powi(2)
-                + (224.0 * e6 + 889.0 * e8) / 120.0 * sine.powi(4)
-                - 4_279.0 * e8 / 1_260.0 * sine.powi(6));
-    (MERIDIAN + longitude.to_degrees(), latitude.to_degrees())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -109,7 +73,7 @@ mod tests {
             (67.0, 16.5, 7_432_168.174, 565_398.458),
             (69.0, 21.0, 7_666_089.698, 739_639.195),
         ] {
-            let found = from_sweref99_tm(north, east);
+            let found = utm(33).invert(north, east);
             // A millimetre is 1e-8 degrees.
             assert!(
                 (found.0 - longitude).abs() < 2e-8 && (found.1 - latitude).abs() < 2e-8,

@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 /// The members of an object, in order.
 #[derive(Default)]
-pub(super) struct Members<'a>(pub(super) Vec<(Cow<'a, str>, &'a RawValue)>);
+pub(in crate::read) struct Members<'a>(pub(in crate::read) Vec<(Cow<'a, str>, &'a RawValue)>);
 
 impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -34,31 +34,31 @@ impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
 
 impl<'a> Members<'a> {
     /// Returns `None` if the value is not an object.
-    pub(super) fn of(value: &'a RawValue) -> Option<Self> {
+    pub(in crate::read) fn of(value: &'a RawValue) -> Option<Self> {
         value.get().starts_with('{').then(|| serde_json::from_str(value.get()).ok())?
     }
 
-    pub(super) fn find(&self, name: &str) -> Option<&'a RawValue> {
+    pub(in crate::read) fn find(&self, name: &str) -> Option<&'a RawValue> {
         self.0.iter().find(|(found, _)| found == name).map(|(_, value)| *value)
     }
 
     /// Returns a member as text, which is empty if there is none.
-    pub(super) fn text(&self, name: &str) -> Cow<'a, str> {
+    pub(in crate::read) fn text(&self, name: &str) -> Cow<'a, str> {
         self.find(name).map_or(Cow::Borrowed(""), text)
     }
 
     /// Returns the first of several members that has a text.
-    pub(super) fn first_text(&self, names: &[&str]) -> Option<Cow<'a, str>> {
+    pub(in crate::read) fn first_text(&self, names: &[&str]) -> Option<Cow<'a, str>> {
         names.iter().map(|name| self.text(name)).find(|text| !text.is_empty())
     }
 
     /// Returns the members of a member, which are none if it is not an object.
-    pub(super) fn object(&self, name: &str) -> Self {
+    pub(in crate::read) fn object(&self, name: &str) -> Self {
         self.find(name).and_then(Self::of).unwrap_or_default()
     }
 
     /// Returns the items of a member, which are none if it is not an array.
-    pub(super) fn items(&self, name: &str) -> Vec<&'a RawValue> {
+    pub(in crate::read) fn items(&self, name: &str) -> Vec<&'a RawValue> {
         self.find(name).and_then(items).unwrap_or_default()
     }
 }
@@ -68,17 +68,17 @@ impl<'a> Members<'a> {
 struct Name<'a>(#[serde(borrow)] Cow<'a, str>);
 
 /// Returns `None` if the value is not an array.
-pub(super) fn items(value: &RawValue) -> Option<Vec<&RawValue>> {
+pub(in crate::read) fn items(value: &RawValue) -> Option<Vec<&RawValue>> {
     value.get().starts_with('[').then(|| serde_json::from_str(value.get()).ok())?
 }
 
-pub(super) fn is_string(value: &RawValue) -> bool {
+pub(in crate::read) fn is_string(value: &RawValue) -> bool {
     value.get().starts_with('"')
 }
 
 /// Returns a value as the text of a cell: a string without its quotation marks, nothing for null,
 /// and anything else as written.
-pub(super) fn text(value: &RawValue) -> Cow<'_, str> {
+pub(in crate::read) fn text(value: &RawValue) -> Cow<'_, str> {
     match value.get() {
         "null" => Cow::Borrowed(""),
         text if is_string(value) => {

@@ -137,7 +137,7 @@ fn split_quoted(text: &str) -> (&str, &str) {
 }
 
 /// Splits data into numbers and symbols such as `".."`. Old files have semicolons between them.
-pub(super) fn tokens(data: &str) -> impl Iterator<Item = &str> {
+pub(in crate::read) fn tokens(data: &str) -> impl Iterator<Item = &str> {
     const SEPARATORS: [char; 7] = [' ', '\r', '\n', '\t', ',', ';', '\0'];
     // Text may follow the semicolon that ends the data.
     let mut rest = match data.rsplit_once(';') {

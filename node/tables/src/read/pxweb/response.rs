@@ -30,10 +30,10 @@ pub(super) struct ReturnedVariable {
 }
 
 /// One statement: `VALUES`, `en`, and `("year")="2024";` with its line break.
-struct Statement<'a> {
-    keyword: &'a str,
-    language: Option<&'a str>,
-    rest: &'a str,
+pub(super) struct Statement<'a> {
+    pub(super) keyword: &'a str,
+    pub(super) language: Option<&'a str>,
+    pub(super) rest: &'a str,
 }
 
 impl Response {
@@ -71,7 +71,7 @@ impl Response {
 }
 
 /// Returns the variables in the default language of some keywords.
-fn variables(head: &str) -> Vec<ReturnedVariable> {
+pub(super) fn variables(head: &str) -> Vec<ReturnedVariable> {
     let text = format!("{head}\nDATA=");
     let Some((keywords, _)) = Keywords::parse(&text) else { return Vec::new() };
     let variable = |name: &str| {
@@ -88,7 +88,7 @@ fn variables(head: &str) -> Vec<ReturnedVariable> {
 }
 
 /// Splits keywords as a server writes them: each statement begins a line.
-fn statements(head: &str) -> Vec<Statement<'_>> {
+pub(super) fn statements(head: &str) -> Vec<Statement<'_>> {
     let (mut starts, mut at, mut has_ended) = (vec![0], 0, false);
     for line in head.split_inclusive('\n') {
         if has_ended && begins_statement(line) {

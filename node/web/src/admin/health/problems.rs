@@ -1,12 +1,14 @@
 //! The list of problems, on the overview and on the node health page.
 
 use dela_catalogue::language::{Words, words};
+use dela_core::ops::problems::remedy_page;
 use dela_protocol::api::{HealthState, NodeProblem};
 use maud::{Markup, html};
 
 use super::{PATH, SEE, page_for};
 use crate::admin::findings::technical;
-use crate::admin::{AdminUi, held};
+use crate::admin::{AdminUi, govern, held, jobs, links, setup};
+use crate::i18n;
 use crate::i18n::admin::failures;
 use crate::public::dataset::date;
 
@@ -22,6 +24,16 @@ const UNKNOWN: Words = words(
     "Det går inte att kontrollera om något behöver åtgärdas.",
     "It is not possible to check whether anything needs attention.",
 );
+
+/// The names of the pages with remedies.
+const PAGES: [(&str, Words); 6] = [
+    (held::PATH, held::NAME),
+    (jobs::PATH, i18n::jobs::NAME),
+    (links::PATH, i18n::links::LINKS),
+    ("/share/sources", i18n::admin::SOURCES),
+    (govern::PATH, i18n::general::FEDERATION),
+    (setup::PATH, i18n::setup::TITLE),
+];
 
 /// Shows the first problems, with a link to the rest. `None` means that the check failed.
 pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>) -> Markup {
@@ -54,14 +66,8 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
     let check = problem.id.strip_prefix("health-");
     let cause = plain(&problem.cause);
     let remedy = if check.is_some() { String::new() } else { plain(&problem.remedy) };
-    let held = (problem.kind == "edition").then_some((held::PATH, held::NAME));
-    let page = page_for(match problem.kind.as_str() {
-        "link" => "links",
-        "source" => "sources",
-        "membership" => "council",
-        kind => check.unwrap_or(kind),
-    })
-    .or(held);
+    let page = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
+    let page = page.or_else(|| page_for(check?));
     let folded = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
     let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
     html! {
@@ -89,7 +95,7 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
 }
 
 /// Returns the sentences of a text that come before its first command.
-fn plain(text: &str) -> String {
+pub(in crate::admin) fn plain(text: &str) -> String {
     let Some((start, _)) = text.split_once('`') else { return text.to_owned() };
     start.rsplit_once(". ").map(|(sentences, _)| format!("{sentences}.")).unwrap_or_default()
 }

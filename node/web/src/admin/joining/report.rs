@@ -100,7 +100,7 @@ fn coordinates(ui: &AdminUi<'_>, summary: &Summary, rows: u64) -> Markup {
     html! {
         p {
             (ui.text(msg::PLACED)) " " (number(summary.placed)) " " (ui.text(general::OF)) " " (number(rows)) "."
-            @if summary.system.contains("SWEREF") { " " (ui.text(msg::CONVERTED)) }
+            @if !["", "WGS 84"].contains(&&*summary.system) { " " (ui.text(msg::CONVERTED)) }
             @for (text, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
                 " " (ui.text(text)) " " (number(count)) "."
             }

@@ -10,7 +10,9 @@ use dela_tables::TableFile;
 use dela_tables::schema::{ChartChoice, TableSchema};
 use maud::{Markup, html};
 
-use super::{PATH, chart, columns, hidden_fields, is_current, layout, misfit, result, store};
+use super::{
+    PATH, chart, columns, coordinates, hidden_fields, is_current, layout, misfit, result, store,
+};
 use crate::admin::AdminUi;
 use crate::admin::auth::Submitted;
 use crate::admin::field::Fields;
@@ -84,6 +86,7 @@ pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
             (layout::letters(forms, &schema.dialect))
             (layout::rows(forms, &schema.dialect))
             (columns::form(forms, schema, from))
+            (coordinates::form(forms, schema))
             (chart::form(forms, schema))
             form method="post" action=(ui.path(PATH)) {
                 (hidden_fields(ui, target, file))
@@ -122,6 +125,7 @@ pub(super) async fn submit(
     }
     match action {
         "table" => schema = layout::choose_table(&file, fields).unwrap_or(schema),
+        "crs" => coordinates::apply(&mut schema, fields),
         "letters" => layout::set_letters(&mut schema, &read.dialect, fields),
         "rows" | "columns" => {
             let (file, read, fields) = (file.clone(), read.clone(), fields.clone());

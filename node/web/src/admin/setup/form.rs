@@ -7,6 +7,7 @@ use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary::PUBLISHER_TYPES;
 use dela_core::federation::own_details::OwnDetails;
 use dela_core::site::details::{Details, Fault, Field};
+use dela_core::site::national;
 use maud::{Markup, html};
 
 use super::PATH;
@@ -39,6 +40,7 @@ impl DetailsForm<'_> {
                 @if self.is_in_guide { input type="hidden" name=(FROM_GUIDE) value="yes"; }
                 (self.field(Field::Name))
                 div.pair { (self.field(Field::OrganisationNumber)) (self.field(Field::Email)) }
+                (self.field(Field::Licence))
                 (self.field(Field::Logo))
                 @if self.is_in_guide && self.faults.is_empty() {
                     details { summary { (ui.text(general::MORE_DETAILS)) } (more) }
@@ -64,13 +66,15 @@ impl DetailsForm<'_> {
             Field::Name => ("text", "organization"),
             Field::Email => ("email", "off"),
             Field::Contact | Field::Domain => ("url", "off"),
-            Field::OrganisationNumber | Field::Kind | Field::Logo => ("text", "off"),
+            Field::OrganisationNumber | Field::Kind | Field::Licence | Field::Logo => {
+                ("text", "off")
+            }
         };
         html! {
             div.field {
                 label for=(id) {
                     (ui.text(label(field)))
-                    @if field != Field::Name { " " span.quiet { (ui.text(msg::OPTIONAL)) } }
+                    @if !matches!(field, Field::Name | Field::Licence) { " " span.quiet { (ui.text(msg::OPTIONAL)) } }
                 }
                 p.hint id=(hint_id) { (ui.text(hint(field))) }
                 @if let Some(fault) = fault {
@@ -81,6 +85,11 @@ impl DetailsForm<'_> {
                         accept="image/png,image/jpeg,image/gif,image/svg+xml,image/webp"
                         aria-invalid=[invalid] aria-describedby=(described_by);
                     (self.present_logo())
+                } @else if field == Field::Licence {
+                    select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
+                        option value=(national::CC0) selected[value != national::NO_PORTAL] { (ui.text(msg::CC0)) }
+                        option value=(national::NO_PORTAL) selected[value == national::NO_PORTAL] { (ui.text(msg::NO_PORTAL)) }
+                    }
                 } @else if field == Field::Kind {
                     select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
                         option value="" { (ui.text(msg::KIND_AUTOMATIC)) }
@@ -129,6 +138,7 @@ pub(super) const fn label(field: Field) -> Words {
         Field::OrganisationNumber => general::ORGANISATION_NUMBER,
         Field::Email => msg::EMAIL,
         Field::Kind => msg::KIND,
+        Field::Licence => msg::LICENCE,
         Field::Contact => msg::CONTACT,
         Field::Domain => general::DOMAIN,
         Field::Logo => msg::LOGO,
@@ -141,6 +151,7 @@ const fn hint(field: Field) -> Words {
         Field::OrganisationNumber => msg::NUMBER_HINT,
         Field::Email => msg::EMAIL_HINT,
         Field::Kind => msg::KIND_HINT,
+        Field::Licence => msg::LICENCE_HINT,
         Field::Contact => msg::CONTACT_HINT,
         Field::Domain => msg::DOMAIN_HINT,
         Field::Logo => msg::LOGO_HINT,
@@ -158,6 +169,7 @@ pub(super) const fn message(field: Field, fault: Fault) -> Words {
         (_, Field::OrganisationNumber) => msg::NUMBER_INVALID,
         (_, Field::Email) => msg::EMAIL_INVALID,
         (_, Field::Kind) => msg::KIND_INVALID,
+        (_, Field::Licence) => msg::LICENCE_INVALID,
         (_, Field::Contact) => msg::CONTACT_INVALID,
         (_, Field::Domain) => msg::DOMAIN_INVALID,
         (_, Field::Logo) => msg::LOGO_INVALID,

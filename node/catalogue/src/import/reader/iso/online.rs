@@ -36,15 +36,21 @@ pub(super) struct Link {
 pub(super) fn links<'a>(record: &Record<'a>) -> (Vec<Link>, Vec<&'a str>) {
     let root = record.root;
     let mut resources = root.all("distributionInfo/*/transferOptions/*/onLine/*");
-    if resources.iter().all(|resource| resource.value_at("linkage").is_none()) {
-        // Swedish records repeat their links here, so these count only if there are no others.
-        resources =
-            root.all("distributionInfo/*/distributor/*/distributorTransferOptions/*/onLine/*");
-    }
+    // Swedish records repeat their links under the distributor, often with other names.
+    let listed: BTreeSet<&str> = resources.iter().filter_map(|it| it.value_at("linkage")).collect();
+    let others = root.all("distributionInfo/*/distributor/*/distributorTransferOptions/*/onLine/*");
+    resources.extend(
+        others
+            .into_iter()
+            .filter(|it| it.value_at("linkage").is_some_and(|url| !listed.contains(url))),
+    );
     let formats = root.all("distributionInfo/*/distributionFormat/*").into_iter();
-    let stated = formats
+    let formats: BTreeSet<_> = formats
         .filter_map(|it| it.value_at("name").or(it.value_at("formatSpecificationCitation/*/title")))
-        .find_map(media_type);
+        .map(media_type)
+        .collect();
+    // With several formats, it is unknown which one a link has.
+    let stated = formats.first().filter(|_| formats.len() == 1).cloned().flatten();
     let (mut links, mut invalid, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     for resource in resources {
         let Some(linkage) = resource.value_at("linkage") else { continue };
@@ -79,14 +85,15 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
         || (protocol.is_empty() && function == "information");
     let is_information = service.is_none()
         && (has("information") || has("gui") || (is_page && !is_download && !is_data));
+    let is_api = has("api") || has("stac");
     let is_file = service.is_none()
         && !is_information
-        && of_file.as_deref().is_some_and(|format| format != HTML);
+        && of_file.as_deref().map_or(is_download && !is_api, |format| format != HTML);
     let format = match service {
         Some((_, format)) => Some((*format).to_owned()),
         None if is_information => of_file.or_else(|| Some(HTML.to_owned())),
-        None if is_file => of_file,
-        None if has("api") || has("stac") => Some("API".to_owned()),
+        None if is_file && of_file.is_some() => of_file,
+        None if is_api => Some("API".to_owned()),
         None => stated.filter(|_| is_download).map(str::to_owned),
     };
     let title = record.texts_at(resource, "name");

@@ -24,9 +24,7 @@ pub(super) fn licences(record: &Record<'_>) -> BTreeSet<String> {
         }
         for (text, _) in record.texts(statement) {
             found.extend(text.lines().filter_map(named));
-            let words = text.split(|c: char| c.is_whitespace() || "()<>\"".contains(c));
-            let links = words.filter(|word| word.contains("://"));
-            found.extend(links.filter_map(|link| known(link.trim_end_matches(['.', ',', ';']))));
+            found.extend(text.lines().filter_map(link_on_line));
         }
     }
     let links =
@@ -58,6 +56,17 @@ fn linked(target: &str) -> Option<String> {
         let is_licence = ["licens", "licenc", "lizenz"].iter().any(|sign| lower.contains(sign));
         (is_licence && !is_code).then(|| super::web_address(target))?
     })
+}
+
+/// Returns the licence of a line that has only its URL, after a label or its own name. A sentence
+/// may deny the licence, or add conditions.
+fn link_on_line(line: &str) -> Option<String> {
+    const LABELS: [&str; 6] = ["", "se", "see", "licens", "licence", "license"]; // typos: svenska
+    let (label, link) = line.split_at(line.find("http")?);
+    let is_mark = |it: char| it.is_whitespace() || "()<>\".,;:-".contains(it);
+    let (label, link) = (label.trim_matches(is_mark).to_lowercase(), link.trim_matches(is_mark));
+    let licence = known(link).filter(|_| !link.contains(char::is_whitespace))?;
+    (LABELS.contains(&&*label) || named(&label).as_ref() == Some(&licence)).then_some(licence)
 }
 
 /// Returns the licence of a line that consists of its name.

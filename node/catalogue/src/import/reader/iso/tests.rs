@@ -122,6 +122,7 @@ fn a_licence_is_stated_and_never_inferred() {
         (format!("{inspire}/noConditionsApply"), "No conditions apply", None),
         (String::new(), "Öppen data (CC-BY)", None),
         (String::new(), "Not available under CC0", None),
+        (String::new(), "Not under https://creativecommons.org/licenses/by/4.0/", None),
     ];
     for (link, text, expected) in cases {
         let dataset = with_terms(&[(&link, text)]);

@@ -1,0 +1,215 @@
+//! `dela job`: files that the node fetches and publishes on a schedule.
+
+use core::time::Duration;
+
+use clap::{Args, Subcommand};
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob};
+
+use super::sources::parse_minutes;
+use crate::args::{Global, TokenArgs};
+use crate::client::Client;
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, number};
+
+/// Publish a file on a schedule, from a URL, database, folder or command
+///
+/// A run that fails or looks wrong leaves the previous edition public, and `dela doctor` reports it.
+#[derive(Debug, Args)]
+pub(crate) struct JobArgs {
+    #[command(subcommand)]
+    subcommand: JobSubcommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum JobSubcommand {
+    /// List the jobs, and the sources that the operator has defined
+    List(TokenArgs),
+    /// Add a job; its first run starts at once
+    Add {
+        /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+        #[arg(long, value_name = "DATASET")]
+        dataset: DatasetName,
+        /// The name of the file; for a database or an API, end it with .csv, .json or .geojson
+        #[arg(long, value_name = "NAME")]
+        file: String,
+        /// An HTTP or PostgreSQL URL, `database:NAME`, `folder:NAME/PATTERN` or `command:NAME`
+        #[arg(long, value_name = "SOURCE")]
+        from: String,
+        #[command(flatten)]
+        settings: Settings,
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+    /// Run a job now and wait; exits with 1 if the run fails or its file is held
+    Run(OneJob),
+    /// Show a job's latest runs
+    Log(OneJob),
+    /// Change, pause or resume a job
+    Set {
+        /// Fetch from this source instead
+        #[arg(long, value_name = "SOURCE")]
+        from: Option<String>,
+        #[command(flatten)]
+        settings: Settings,
+        /// Cancel the current run, and stop the scheduled ones
+        #[arg(long, conflicts_with = "resume")]
+        pause: bool,
+        /// Resume the job after a pause, or after its file was removed
+        #[arg(long)]
+        resume: bool,
+        #[command(flatten)]
+        job: OneJob,
+    },
+    /// Remove a job; its file stays published
+    Remove(OneJob),
+}
+
+#[derive(Debug, Args)]
+struct OneJob {
+    /// The job's id
+    #[arg(value_name = "ID")]
+    id: String,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+#[derive(Debug, Args)]
+struct Settings {
+    /// The SELECT statement, for a database
+    #[arg(long, value_name = "SQL", allow_hyphen_values = true)]
+    query: Option<String>,
+    /// The interval between runs, such as 15m, 1h or 7d (default: 1d)
+    #[arg(long, value_name = "TIME", value_parser = parse_minutes)]
+    every: Option<u32>,
+    /// The time of day in UTC, for an interval of whole days (default: between 03:00 and 04:00)
+    #[arg(long, value_name = "HH:MM")]
+    at: Option<String>,
+}
+
+impl JobArgs {
+    pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        use JobSubcommand::{Add, List, Log, Remove, Run, Set};
+        let client = match &self.subcommand {
+            List(token) | Add { token, .. } => global.writing_client(token, output),
+            Run(job) | Log(job) | Remove(job) | Set { job, .. } => {
+                global.writing_client(&job.token, output)
+            }
+        };
+        let old = |error| Error::or_too_old(error, "run jobs");
+        let (verb, answer) = match self.subcommand {
+            List(_) => return output.json_or(&client.jobs().map_err(old)?, list),
+            Log(job) => return output.json_or(&client.job_log(&job.id)?, log),
+            Run(job) => return run(&client, &job.id, output),
+            Add { dataset, file, from, settings: Settings { query, every, at }, .. } => {
+                let mut new = NewJob::default();
+                (new.dataset, new.file, new.from) = (dataset.resolve(&client)?, file, from);
+                (new.query, new.every_minutes, new.at) = (query, every, at);
+                ("Added", client.add_job(&new).map_err(old)?)
+            }
+            Set { from, settings: Settings { query, every, at }, pause, resume, job } => {
+                let mut change = JobChange::default();
+                (change.from, change.is_paused) = (from, (pause || resume).then_some(pause));
+                (change.query, change.every_minutes, change.at) = (query, every, at);
+                if change == JobChange::default() {
+                    return Err(Error::usage("nothing to change").hint("see `dela job set --help`"));
+                }
+                ("Changed", client.change_job(&job.id, &change)?)
+            }
+            Remove(job) => ("Removed", client.remove_job(&job.id)?),
+        };
+        let id = clean(&answer.value.id);
+        output.json_or_done(&answer.json, &format!("{verb} job {id}"))?;
+        if verb == "Added" && !output.is_json() {
+            output.suggest(&format!("`dela job run {id}` waits for a run, and shows its result"));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the state of a job, with the progress of its run.
+fn state(job: &Job) -> String {
+    let Some(progress) = &job.progress else { return clean(&job.state).into_owned() };
+    match (progress.rows, progress.rows_total) {
+        (0, _) => format!("running: {}", bytes(progress.bytes)),
+        (rows, Some(total)) => format!("running: {} of {} rows", number(rows), number(total)),
+        (rows, None) => format!("running: {}", count(rows, "row", "rows")),
+    }
+}
+
+fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
+    let before = client.job(id)?.value.last_run;
+    let spinner = output.spinner("running");
+    let mut answer = client.run_job(id)?;
+    while answer.value.state == "running" {
+        spinner.set_message(state(&answer.value));
+        std::thread::sleep(Duration::from_millis(500));
+        answer = client.job(id)?;
+    }
+    spinner.finish_and_clear();
+    if output.is_json() {
+        output.json(&answer.json)?;
+    }
+    let run = answer.value.last_run.filter(|run| Some(run) != before.as_ref());
+    let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
+    let (file, why) =
+        (clean(&answer.value.definition.file), clean(run.message.as_deref().unwrap_or_default()));
+    let rows =
+        run.rows.map(|rows| format!(" with {}", count(rows, "row", "rows"))).unwrap_or_default();
+    match &*run.outcome {
+        "published" | "unchanged" if output.is_json() => Ok(()),
+        "published" => Ok(output.done(&format!("Published {file}{rows}"))?),
+        "unchanged" => Ok(output.done(&format!("{file} is up to date"))?),
+        "held" => Err(Error::refused(format!("{file} is held for review: {why}")).hints(run.hint)),
+        _ => Err(Error::refused(format!("{file} was not updated: {why}")).hints(run.hint)),
+    }
+}
+
+fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
+    let mut table = Table::new([
+        Left("ID"),
+        Left("STATE"),
+        Left("NEXT RUN"),
+        Left("DATASET"),
+        Left("FILE"),
+        Cut("SOURCE"),
+    ]);
+    for job in &list.jobs {
+        let NewJob { dataset, file, from, .. } = job.definition.clone();
+        let next = job.next_at.map(moment).unwrap_or_default();
+        table.row([job.id.clone(), state(job), next, format!("{dataset:.8}"), file, from]);
+    }
+    if list.jobs.is_empty() {
+        output.say("there are no jobs; `dela job add` adds one");
+    } else {
+        output.table(&table)?;
+    }
+    if !list.sources.is_empty() {
+        output.say(&format!("the operator has defined {}", clean(&list.sources.join(", "))));
+    }
+    Ok(())
+}
+
+fn log(log: &JobLog, output: &mut Output) -> Result<(), Error> {
+    let mut table = Table::new([
+        Left("STARTED"),
+        Left("SECONDS"),
+        Left("OUTCOME"),
+        Left("ROWS"),
+        Left("MESSAGE"),
+    ]);
+    for run in log.runs.iter().cloned() {
+        let (seconds, rows) = (
+            run.ended_at.since(run.started_at).as_secs(),
+            run.rows.map(number).unwrap_or_default(),
+        );
+        table.row([
+            moment(run.started_at),
+            number(seconds),
+            run.outcome,
+            rows,
+            run.message.unwrap_or_default(),
+        ]);
+    }
+    Ok(output.table(&table)?)
+}

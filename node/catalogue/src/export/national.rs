@@ -1,0 +1,316 @@
+//! Completes a [`portal`] catalogue with what DCAT-AP-SE and the rules for high-value datasets need:
+//! one publisher, a catalogue licence, and the table API as a data service.
+//!
+//! Invariants: catalogues, datasets, distributions and contacts keep their IRIs. Another organisation
+//! stays the publisher of its datasets. No licence is added that the agency has not granted.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use dela_protocol::dcat::term;
+use dela_protocol::description::{Description, Node, Object};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
+
+use super::{Document, files, portal};
+use crate::check::{CC0, is_high_value};
+use crate::vocabulary::{self, names};
+
+/// The national portal names an organisation by this prefix and its number.
+pub(crate) const ORGANISATION: &str = "http://dataportal.se/organisation/SE";
+
+const SAME_AS: &str = "http://www.w3.org/2002/07/owl#sameAs";
+const RESOURCE: &str = "http://www.w3.org/2000/01/rdf-schema#Resource";
+const PUBLIC: &str = "http://publications.europa.eu/resource/authority/access-right/PUBLIC";
+
+/// The classes that the shapes for high-value datasets require of each property's values.
+const RANGES: [(&str, &str); 12] = [
+    (term::DCATAP_APPLICABLE_LEGISLATION, "http://data.europa.eu/eli/ontology#LegalResource"),
+    (term::DCATAP_HVD_CATEGORY, "http://www.w3.org/2004/02/skos/core#Concept"),
+    (term::DCAT_CONTACT_POINT, term::VCARD_KIND),
+    (term::DCTERMS_LICENSE, "http://purl.org/dc/terms/LicenseDocument"),
+    (term::DCTERMS_RIGHTS, "http://purl.org/dc/terms/RightsStatement"),
+    (term::DCTERMS_CONFORMS_TO, "http://purl.org/dc/terms/Standard"),
+    (term::FOAF_PAGE, "http://xmlns.com/foaf/0.1/Document"),
+    (term::DCAT_ACCESS_URL, RESOURCE),
+    (term::DCAT_ENDPOINT_URL, RESOURCE),
+    (term::DCAT_ENDPOINT_DESCRIPTION, RESOURCE),
+    (term::VCARD_HAS_EMAIL, RESOURCE),
+    (term::VCARD_HAS_URL, RESOURCE),
+];
+
+/// The agency and its node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Export {
+    pub agency: portal::Agency,
+    /// The URL of the node.
+    pub site: String,
+    /// The ten digits of the organisation number.
+    pub number: Option<String>,
+    /// The contact for entries that name none.
+    pub email: Option<String>,
+    /// Whether the agency has released its catalogue under CC0.
+    pub is_cc0: bool,
+}
+
+fn iri(iri: impl Into<String>) -> Object {
+    Object::Iri(iri.into())
+}
+
+impl<'a> Document<'a> {
+    /// Returns the properties of a resource. The document must be sorted.
+    fn about(&self, subject: &str) -> impl Iterator<Item = (&str, &Object)> + use<'_, 'a> {
+        let subject = Node::Iri(subject.to_owned());
+        let start = self.triples.partition_point(|triple| *triple.0 < subject);
+        self.triples
+            .iter()
+            .skip(start)
+            .take_while(move |it| *it.0 == subject)
+            .map(|it| (&*it.1, &*it.2))
+    }
+
+    fn values(&self, subject: &str, predicate: &str) -> Vec<Object> {
+        self.about(subject).filter(|it| it.0 == predicate).map(|it| it.1.clone()).collect()
+    }
+
+    fn instances(&self, class: &str) -> Vec<&str> {
+        let typed =
+            self.triples().filter(|it| it.1 == term::RDF_TYPE && it.2.text() == Some(class));
+        typed.filter_map(|it| it.0.iri()).collect()
+    }
+
+    /// Adds triples, and sorts the document.
+    fn absorb(&mut self, added: Document<'static>) {
+        self.triples.extend(added.triples);
+        self.tidy();
+    }
+}
+
+impl Export {
+    /// Builds the catalogue. `shared` has the files of each description, which are added to it.
+    pub fn catalogue<'a>(
+        &self,
+        descriptions: &'a mut [Description],
+        shared: &[Vec<DataFile>],
+    ) -> Document<'a> {
+        for (description, shared) in descriptions.iter_mut().zip(shared) {
+            let id = EntityId::of(&self.agency.id, description.iri());
+            files::add(description, shared, &self.site, &id);
+        }
+        let mut document = portal::catalogue(descriptions, &self.agency);
+        document.tidy();
+        let publisher = self.unify_publisher(&mut document);
+        document.absorb(self.defaults(&document, descriptions, &publisher));
+        let is_part = |it: &&str| {
+            document
+                .triples()
+                .any(|(_, by, part)| by == term::DCTERMS_HAS_PART && part.text() == Some(it))
+        };
+        let main = document.instances(term::DCAT_CLASS_CATALOG).into_iter().find(|it| !is_part(it));
+        let (mut services, mut high_value) = (Document::default(), Vec::new());
+        for (description, shared) in descriptions.iter().zip(shared) {
+            let service = self.table_api(&document, description.iri(), shared, &mut services);
+            if let Some((main, service)) = main.zip(service.as_ref()) {
+                services.say(main, term::DCAT_SERVICE, iri(service));
+            }
+            if is_high_value(description, &Node::Iri(description.iri().to_owned())) {
+                high_value.extend(service.into_iter().chain([description.iri().to_owned()]));
+            }
+        }
+        document.absorb(services);
+        document.triples.extend(classes(&document, high_value).triples);
+        document
+    }
+
+    /// Gives all publishers that are the agency one IRI, and returns that.
+    fn unify_publisher(&self, document: &mut Document<'_>) -> String {
+        let official = self.number.as_ref().map(|number| format!("{ORGANISATION}{number}"));
+        let own_names: Vec<String> =
+            self.agency.name.iter().map(|it| names::fold(&it.text)).collect();
+        let named = document.triples().filter(|it| it.1 == term::DCTERMS_PUBLISHER);
+        let mut same: BTreeSet<String> =
+            named.filter_map(|it| Some(it.2.as_node()?.iri()?.to_owned())).collect();
+        same.retain(|publisher| {
+            // A department can have an IRI of its own at the portal.
+            if official.is_some() && publisher.starts_with(ORGANISATION) {
+                return official.as_ref() == Some(publisher);
+            }
+            let names = document.values(publisher, term::FOAF_NAME);
+            names.iter().filter_map(Object::text).any(|it| own_names.contains(&names::fold(it)))
+        });
+        let best = same.iter().min_by_key(|it| {
+            (!it.starts_with(ORGANISATION), it.starts_with("urn:"), **it != self.agency.iri)
+        });
+        let own = official.or(best.cloned()).unwrap_or_else(|| self.agency.iri.clone());
+        same.retain(|it| *it != own && !it.starts_with(ORGANISATION));
+        let mut added = Document::default();
+        added.say(&own, term::RDF_TYPE, iri(term::FOAF_AGENT));
+        let single: [(_, Vec<Object>); 3] = [
+            (
+                term::FOAF_NAME,
+                self.agency.name.iter().map(dela_protocol::dcat::Text::to_object).collect(),
+            ),
+            (term::DCTERMS_TYPE, self.agency.kind.iter().map(iri).collect()),
+            (term::DCTERMS_IDENTIFIER, self.number.iter().map(Object::plain).collect()),
+        ];
+        for (predicate, of_profile) in single.clone() {
+            let others = same.iter().map(|it| document.values(it, predicate));
+            let mut sources =
+                [document.values(&own, predicate), of_profile].into_iter().chain(others);
+            for value in sources.find(|it| !it.is_empty()).unwrap_or_default() {
+                added.say(&own, predicate, value);
+            }
+        }
+        document.triples.retain_mut(|(subject, predicate, object)| {
+            // An IRI may also be the agency's home page, which must stay.
+            let is_agent = ["/publisher", "/creator", "/rightsHolder", "#agent"]
+                .iter()
+                .any(|it| predicate.ends_with(it));
+            if is_agent && object.text().is_some_and(|it| same.contains(it)) {
+                *object = Cow::Owned(iri(&own));
+            }
+            let is_merged = subject.iri().is_some_and(|it| same.contains(it));
+            if is_merged {
+                *subject = Cow::Owned(Node::Iri(own.clone()));
+            }
+            !is_merged || single.iter().all(|(name, _)| name != predicate)
+        });
+        for former in same {
+            added.say(&own, SAME_AS, iri(former));
+        }
+        document.absorb(added);
+        own
+    }
+
+    /// Returns the publishers, contacts and catalogue properties that the descriptions lack.
+    fn defaults(
+        &self,
+        document: &Document<'_>,
+        descriptions: &[Description],
+        publisher: &str,
+    ) -> Document<'static> {
+        let (mut added, catalogues) =
+            (Document::default(), document.instances(term::DCAT_CLASS_CATALOG));
+        let contact = format!("urn:dela:{}:contact", self.agency.id);
+        let modified =
+            descriptions.iter().flat_map(|it| document.values(it.iri(), term::DCTERMS_MODIFIED));
+        let modified = modified.max_by_key(|it| it.text().and_then(vocabulary::moment));
+        for entry in descriptions.iter().map(Description::iri).chain(catalogues.iter().copied()) {
+            let is_catalogue = catalogues.contains(&entry);
+            let is_own = document
+                .values(entry, term::DCTERMS_PUBLISHER)
+                .iter()
+                .all(|it| it.text() == Some(publisher));
+            for (predicate, value) in [
+                (term::DCTERMS_PUBLISHER, Some(iri(publisher))),
+                (term::DCTERMS_LICENSE, (is_catalogue && self.is_cc0).then(|| iri(CC0))),
+                (term::DCTERMS_MODIFIED, modified.clone().filter(|_| entry == self.agency.address)),
+                (
+                    term::DCAT_CONTACT_POINT,
+                    (is_own && !is_catalogue && self.email.is_some()).then(|| iri(&contact)),
+                ),
+            ] {
+                let is_missing = document.about(entry).next().is_some()
+                    && document.values(entry, predicate).is_empty();
+                if let Some(value) = value.filter(|_| is_missing) {
+                    added.say(entry, predicate, value);
+                }
+            }
+        }
+        if let Some(email) = self
+            .email
+            .as_ref()
+            .filter(|_| added.triples().any(|it| it.1 == term::DCAT_CONTACT_POINT))
+        {
+            let email = files::segment(email).replace("%40", "@");
+            added.say(&contact, term::RDF_TYPE, iri(term::VCARD_ORGANIZATION));
+            added.say(&contact, term::VCARD_HAS_EMAIL, iri(format!("mailto:{email}")));
+            for name in self.agency.name.iter().take(1) {
+                added.say(&contact, term::VCARD_FN, name.to_object());
+            }
+        }
+        added
+    }
+
+    /// Describes the API for a dataset's tables, if it has any, and returns its IRI.
+    fn table_api(
+        &self,
+        document: &Document<'_>,
+        dataset: &str,
+        shared: &[DataFile],
+        added: &mut Document<'_>,
+    ) -> Option<String> {
+        let mut tables = shared
+            .iter()
+            .filter(|file| file.newest().is_some_and(|it| !it.tables.is_empty()))
+            .peekable();
+        tables.peek()?;
+        let (site, id) = (&self.site, EntityId::of(&self.agency.id, dataset));
+        let endpoint = format!("{site}/api/v1/datasets/{id}/rows");
+        let service = format!("{endpoint}#service");
+        for (predicate, value) in [
+            (term::RDF_TYPE, iri(term::DCAT_DATA_SERVICE)),
+            (term::DCAT_ENDPOINT_URL, iri(endpoint)),
+            (term::DCAT_ENDPOINT_DESCRIPTION, iri(format!("{site}/api/v1/openapi.json"))),
+            (term::FOAF_PAGE, iri(format!("{site}/dataset/{id}"))),
+            (term::DCAT_SERVES_DATASET, iri(dataset)),
+            (term::DCTERMS_ACCESS_RIGHTS, iri(PUBLIC)),
+        ] {
+            added.say(&service, predicate, value);
+        }
+        for predicate in [
+            term::DCTERMS_TITLE,
+            term::DCTERMS_PUBLISHER,
+            term::DCAT_CONTACT_POINT,
+            term::DCAT_KEYWORD,
+            term::DCATAP_APPLICABLE_LEGISLATION,
+            term::DCATAP_HVD_CATEGORY,
+        ] {
+            for mut value in document.values(dataset, predicate) {
+                if let (term::DCTERMS_TITLE, Object::Literal(title)) = (predicate, &mut value) {
+                    title.text.push_str(" (API)");
+                }
+                added.say(&service, predicate, value);
+            }
+        }
+        for file in tables
+            .map(|it| files::url(site, &id, it))
+            .filter(|it| document.about(it).next().is_some())
+        {
+            added.say(&file, term::DCAT_ACCESS_SERVICE, iri(&service));
+            for licence in document.values(&file, term::DCTERMS_LICENSE) {
+                added.say(&service, term::DCTERMS_LICENSE, licence);
+            }
+        }
+        Some(service)
+    }
+}
+
+/// States the [`RANGES`] for these entries, their distributions and their contacts.
+fn classes(document: &Document<'_>, mut subjects: Vec<String>) -> Document<'static> {
+    let (mut added, mut seen) = (Document::default(), BTreeSet::new());
+    while let Some(subject) = subjects.pop() {
+        for (predicate, object) in document.about(&subject) {
+            let Object::Iri(value) = object else { continue };
+            if [term::DCAT_DISTRIBUTION, term::DCAT_CONTACT_POINT].contains(&predicate)
+                && seen.insert(value)
+            {
+                subjects.push(value.clone());
+            }
+            if predicate == term::DCATAP_HVD_CATEGORY {
+                let Some(category) = vocabulary::published::high_value_category(value) else {
+                    continue;
+                };
+                added.say(
+                    value,
+                    term::SKOS_PREF_LABEL,
+                    Object::in_language(category.label("en"), "en"),
+                );
+            }
+            if let Some((_, class)) = RANGES.iter().find(|(name, _)| *name == predicate) {
+                added.say(value, term::RDF_TYPE, iri(*class));
+            }
+        }
+    }
+    added
+}

@@ -1,0 +1,255 @@
+//! Jobs: each fetches one file on a schedule, and submits it as an edition.
+//!
+//! `source` parses where a job fetches from, `settings` has the operator's definitions, `fetch` gets
+//! the bytes, and `run` schedules and publishes.
+//!
+//! Invariants:
+//! - A run that fails or has a finding leaves the previous edition public.
+//! - Staff choose a database, folder or command by name, and never see its definition.
+//! - A removal of the file stops its job until a person resumes it, also after a restore.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use dela_os::clock::now;
+use dela_os::{data_folder, state_file};
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob};
+use dela_protocol::id::EntityId;
+use parking_lot::Mutex;
+use tokio::sync::{Semaphore, watch};
+
+use self::entry::JobEntry;
+use self::source::Source;
+use crate::publish::Publisher;
+use crate::query::Index;
+use crate::tasks::{Tasks, blocking};
+
+mod command;
+mod entry;
+mod error;
+mod fetch;
+mod folder;
+mod postgres;
+mod run;
+mod settings;
+mod source;
+
+pub use error::{JobError, Reason};
+pub use fetch::{Fetched, RunHandle};
+pub use settings::{JobAccess, JobSettings};
+pub use source::suggested_name;
+
+/// The most jobs. At a minute each, two at a time, they finish within a day.
+const JOBS_MAX: usize = 2_000;
+
+/// The most first runs that are fetched for review at once.
+const PREVIEWS_MAX: usize = 2;
+
+const FORM: &str = "dela job 1";
+
+/// The agency's jobs. Clones share them.
+#[derive(Debug, Clone)]
+pub struct Jobs(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    folder: PathBuf,
+    access: JobAccess,
+    index: Index,
+    publisher: Publisher,
+    tasks: Tasks,
+    entries: Mutex<BTreeMap<String, JobEntry>>,
+    /// Held while a job is saved, so that readers of `entries` never wait for the disk.
+    saving: Mutex<()>,
+    running: Mutex<BTreeMap<String, RunHandle>>,
+    previews: Semaphore,
+    changed: watch::Sender<()>,
+    unreadable: Vec<PathBuf>,
+}
+
+impl Jobs {
+    /// Loads the jobs, and starts to run them.
+    pub fn start(
+        access: JobAccess,
+        index: Index,
+        publisher: Publisher,
+        tasks: &Tasks,
+    ) -> io::Result<Self> {
+        let folder = access.data.join(data_folder::JOBS);
+        let (mut entries, mut unreadable) = (BTreeMap::new(), Vec::new());
+        for found in folder.exists().then(|| folder.read_dir()).transpose()?.into_iter().flatten() {
+            let Some(path) = Some(found?.path()).filter(|path| path.extension().is_none()) else {
+                continue;
+            };
+            match state_file::read::<JobEntry>(&path, FORM) {
+                Ok(entry) => drop(entries.insert(entry.id.clone(), entry)),
+                Err(_) => unreadable.push(path),
+            }
+        }
+        let jobs = Self(Arc::new(Shared {
+            folder,
+            access,
+            index,
+            publisher,
+            tasks: tasks.clone(),
+            entries: Mutex::new(entries),
+            saving: Mutex::default(),
+            running: Mutex::default(),
+            previews: Semaphore::new(PREVIEWS_MAX),
+            changed: watch::Sender::new(()),
+            unreadable,
+        }));
+        tasks.spawn_cancellable("job scheduler", jobs.clone().schedule());
+        Ok(jobs)
+    }
+
+    /// Lists the jobs, and the sources that the operator has defined.
+    pub fn list(&self) -> JobList {
+        let mut list = JobList::default();
+        list.jobs = self.0.entries.lock().values().map(|entry| self.view(entry)).collect();
+        list.jobs.sort_by_cached_key(|job| {
+            (!matches!(&*job.state, "failed" | "held" | "removed"), job.title.clone())
+        });
+        list.sources = self.0.access.names();
+        list
+    }
+
+    /// Returns the files of jobs that could not be loaded.
+    pub(crate) fn unreadable(&self) -> impl Iterator<Item = &PathBuf> {
+        self.0.unreadable.iter().filter(|path| path.exists())
+    }
+
+    /// Returns a job.
+    pub fn get(&self, id: &str) -> Result<Job, JobError> {
+        self.read(id, |entry| self.view(entry))
+    }
+
+    /// Returns a job's latest runs.
+    pub fn log(&self, id: &str) -> Result<JobLog, JobError> {
+        let mut log = JobLog::default();
+        log.runs = self.read(id, |entry| entry.runs.clone())?;
+        Ok(log)
+    }
+
+    fn read<T>(&self, id: &str, read: impl FnOnce(&JobEntry) -> T) -> Result<T, JobError> {
+        let found = self.0.entries.lock().get(id).map(read);
+        found.ok_or_else(|| {
+            Reason::NotFound.because(format!("there is no job with the id {id:.40}"))
+        })
+    }
+
+    fn is_removed(&self, entry: &JobEntry) -> bool {
+        self.0.publisher.last_removal(entry.dataset, &entry.definition.file) > entry.known_removal
+    }
+
+    fn view(&self, entry: &JobEntry) -> Job {
+        entry.view(
+            self.0.running.lock().get(&entry.id).map(RunHandle::progress),
+            self.is_removed(entry),
+        )
+    }
+
+    /// Validates a new job. `dataset` is `None` for one that is yet to be published.
+    pub fn check(&self, new: &NewJob, dataset: Option<EntityId>) -> Result<(), JobError> {
+        Source::of(new, &self.0.access)?;
+        let entries = self.0.entries.lock();
+        if let Some(other) = entries
+            .values()
+            .find(|it| Some(it.dataset) == dataset && it.definition.file == new.file)
+        {
+            return Err(
+                Reason::Exists.because(format!("the job {} already publishes this file", other.id))
+            );
+        }
+        if entries.len() >= JOBS_MAX {
+            return Err(
+                Reason::Exists.because(format!("the node has {JOBS_MAX} jobs, which is the limit"))
+            );
+        }
+        Ok(())
+    }
+
+    /// Adds a job. It runs at once, unless its first file `is_published` after a review.
+    pub async fn add(
+        &self,
+        new: NewJob,
+        dataset: EntityId,
+        is_published: bool,
+    ) -> Result<Job, JobError> {
+        if self.0.publisher.is_restricted(dataset).await? {
+            return Err(
+                Reason::Dataset.because("the dataset is not public, so it cannot have files")
+            );
+        }
+        let jobs = self.clone();
+        blocking(move || {
+            let (_saving, publisher) = (jobs.0.saving.lock(), &jobs.0.publisher);
+            jobs.check(&new, Some(dataset))?;
+            let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
+            entry.known_removal = publisher.last_removal(dataset, &entry.definition.file);
+            entry.next_at = if is_published { entry.next_regular(now()) } else { now() };
+            std::fs::create_dir_all(&jobs.0.folder)?;
+            state_file::write(&jobs.0.folder.join(&entry.id), FORM, &entry)?;
+            Ok(jobs.insert(entry))
+        })
+        .await
+    }
+
+    fn insert(&self, entry: JobEntry) -> Job {
+        let view = self.view(&entry);
+        self.0.entries.lock().insert(entry.id.clone(), entry);
+        self.0.changed.send_replace(());
+        view
+    }
+
+    /// Changes and saves a job. If `change` returns true, its current run is cancelled.
+    fn update(
+        &self,
+        id: &str,
+        change: impl FnOnce(&mut JobEntry) -> Result<bool, JobError>,
+    ) -> Result<Job, JobError> {
+        let _saving = self.0.saving.lock();
+        let mut entry = self.read(id, Clone::clone)?;
+        let is_outdated = change(&mut entry)?;
+        state_file::write(&self.0.folder.join(id), FORM, &entry)?;
+        let job = self.insert(entry);
+        if is_outdated {
+            self.cancel(id);
+        }
+        Ok(job)
+    }
+
+    /// Changes a job. A pause or another source cancels its current run. Writes to the disk.
+    pub fn change(&self, id: &str, change: JobChange) -> Result<Job, JobError> {
+        self.update(id, |entry| {
+            if change.is_paused == Some(false) {
+                entry.known_removal =
+                    self.0.publisher.last_removal(entry.dataset, &entry.definition.file);
+            }
+            let before = entry.definition.clone();
+            let is_outdated = entry.apply(change, now());
+            if entry.definition != before {
+                Source::of(&entry.definition, &self.0.access)?;
+            }
+            Ok(is_outdated)
+        })
+    }
+
+    /// Removes a job. Its file stays published. Writes to the disk.
+    pub fn remove(&self, id: &str) -> Result<Job, JobError> {
+        let _saving = self.0.saving.lock();
+        let job = self.get(id)?;
+        state_file::remove(&self.0.folder.join(id))?;
+        self.0.entries.lock().remove(id);
+        self.cancel(id);
+        Ok(job)
+    }
+
+    fn cancel(&self, id: &str) {
+        if let Some(run) = self.0.running.lock().get(id) {
+            run.stop.cancel();
+        }
+    }
+}

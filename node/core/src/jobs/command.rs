@@ -1,0 +1,60 @@
+//! Runs an operator's command, and takes its output if it succeeds.
+//!
+//! Invariant: its error output may repeat a secret, so that goes only to a file for the operator.
+
+use std::io::{self, Write as _};
+use std::process::Stdio;
+
+use dela_files::Received;
+use dela_os::subprocess::Role;
+use dela_os::subprocess::command::{NOT_STARTED, ProcessGroup};
+use dela_os::{atomic_file, data_folder};
+use tokio::io::AsyncReadExt as _;
+
+use super::settings::Command;
+use super::{JobAccess, JobError, Reason};
+use crate::fetch::read_secret;
+use crate::fetch::spool::Spool;
+use crate::sandbox::said;
+
+pub(super) async fn run(
+    name: &str,
+    command: &Command,
+    access: &JobAccess,
+    mut spool: Spool,
+) -> Result<Received, JobError> {
+    let program =
+        access.program.ok_or_else(|| io::Error::other("this program cannot run commands"))?;
+    let home = tempfile::tempdir()?;
+    let mut process = tokio::process::Command::from(program.command(Role::Command)?);
+    process.args(access.hidden()?).arg("--").args(&command.run).current_dir(&home);
+    process.env("PATH", "/usr/local/bin:/usr/bin:/bin").env("LANG", "C.UTF-8");
+    process.env("HOME", home.path()).env("TMPDIR", home.path()).envs(&command.env);
+    for (variable, file) in &command.secret_files {
+        process.env(variable, &*read_secret(&access.data.join(file)).map_err(io::Error::other)?);
+    }
+    process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = process.process_group(0).spawn()?;
+    let _group = child.id().map(ProcessGroup);
+    let mut stdout =
+        child.stdout.take().ok_or_else(|| io::Error::other("the command has no output"))?;
+    let copy = async {
+        let mut chunk = Vec::with_capacity(64 * 1024);
+        while stdout.read_buf(&mut chunk).await? > 0 {
+            spool.write_all(&chunk)?;
+            chunk.clear();
+        }
+        io::Result::Ok(())
+    };
+    let ((), errors) = tokio::try_join!(copy, async { Ok(said(&mut child).await) })?;
+    let (status, folder) = (child.wait().await?, access.data.join(data_folder::COMMAND_ERRORS));
+    if status.success() {
+        atomic_file::unless_missing(std::fs::remove_file(folder.join(name)))?;
+        return Ok(spool.finish()?);
+    }
+    std::fs::create_dir_all(&folder)?;
+    atomic_file::replace_private(&folder.join(name), (errors + "\n").as_bytes())?;
+    let what =
+        if status.code() == Some(NOT_STARTED.into()) { "could not be started" } else { "failed" };
+    Err(Reason::Command.because(format!("the command {name} {what} ({status})")))
+}

@@ -1,0 +1,201 @@
+//! The stored state of one job: its definition, its schedule and its log.
+
+use std::io;
+use std::time::Duration;
+
+use dela_catalogue::fetch::Validators;
+use dela_protocol::api::{Job, JobChange, JobProgress, JobRun, NewJob};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::source::masked;
+use super::{JobError, Reason};
+use crate::fetch::backoff::{self, RunResult};
+
+const DAY_MINUTES: u32 = 24 * 60;
+
+/// The runs in a job's log: a month of daily ones.
+const RUNS_MAX: usize = 31;
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct JobEntry {
+    pub(super) id: String,
+    pub(super) definition: NewJob,
+    pub(super) dataset: EntityId,
+    pub(super) title: String,
+    pub(super) is_paused: bool,
+    /// The file's last removal when a person added or resumed the job.
+    pub(super) known_removal: Option<Timestamp>,
+    /// It changes only when a run ends, so an interrupted run is repeated after a restart.
+    pub(super) next_at: Timestamp,
+    /// The requests for a run that no finished run has served.
+    pub(super) requests: u32,
+    pub(super) delivered: Option<Delivery>,
+    /// The last file that was held.
+    pub(super) held: Option<FileId>,
+    pub(super) runs: Vec<JobRun>,
+}
+
+/// The last file that a job published.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Delivery {
+    pub(super) file: FileId,
+    pub(super) digest: Option<u64>,
+    pub(super) validators: Validators,
+    pub(super) fetched_at: Timestamp,
+}
+
+/// Returns a job's interval and its time of day, in minutes.
+pub(super) fn schedule(job: &NewJob) -> Result<(u32, Option<u32>), JobError> {
+    let every = job.every_minutes.unwrap_or(DAY_MINUTES);
+    let minute = |at: &str| {
+        let (hour, minute) = at.trim().split_once([':', '.'])?;
+        let (hour, minute): (u32, u32) = (hour.parse().ok()?, minute.parse().ok()?);
+        (hour < 24 && minute < 60 && every.is_multiple_of(DAY_MINUTES)).then(|| hour * 60 + minute)
+    };
+    let at = job.at.as_deref().map(minute);
+    if at == Some(None) || !(1..=366 * DAY_MINUTES).contains(&every) {
+        return Err(Reason::Schedule.because("the interval or the time of day is invalid"));
+    }
+    Ok((every, at.flatten()))
+}
+
+impl JobEntry {
+    pub(super) fn new(
+        mut definition: NewJob,
+        dataset: EntityId,
+        title: String,
+    ) -> io::Result<Self> {
+        definition.dataset = dataset.to_string();
+        definition.every_minutes.get_or_insert(DAY_MINUTES);
+        let random = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
+        Ok(Self {
+            id: format!("{:012x}", random >> 16),
+            definition,
+            dataset,
+            title,
+            is_paused: false,
+            known_removal: None,
+            next_at: Timestamp::default(),
+            requests: 0,
+            delivered: None,
+            held: None,
+            runs: Vec::new(),
+        })
+    }
+
+    fn every(&self) -> Duration {
+        Duration::from_secs(60) * self.definition.every_minutes.unwrap_or(DAY_MINUTES)
+    }
+
+    /// Returns a number that spreads jobs over time.
+    fn jitter(&self) -> u64 {
+        u64::from_str_radix(&self.id, 16).unwrap_or_default()
+    }
+
+    /// Returns the next run after a successful one. Whole days keep to their time of day.
+    pub(super) fn next_regular(&self, now: Timestamp) -> Timestamp {
+        const DAY: u64 = DAY_MINUTES as u64;
+        match schedule(&self.definition) {
+            Ok((every, at)) if every.is_multiple_of(DAY_MINUTES) => {
+                let (minute, at) =
+                    (now.as_millis() / 60_000, at.map_or(180 + self.jitter() % 60, u64::from));
+                Timestamp::from_millis(
+                    (minute + u64::from(every) - (minute + DAY - at) % DAY) * 60_000,
+                )
+            }
+            _ => now.after(self.every()),
+        }
+    }
+
+    pub(super) fn is_due(&self, now: Timestamp) -> bool {
+        !self.is_paused && backoff::is_due(now, self.next_at, self.every())
+    }
+
+    /// Applies a change, and returns whether a current run is no longer wanted.
+    pub(super) fn apply(&mut self, change: JobChange, now: Timestamp) -> bool {
+        let (before, job) = (self.definition.clone(), &mut self.definition);
+        let stated = |text: &String| !text.trim().is_empty();
+        if let Some(from) = change.from.filter(|from| *from != masked(&job.from)) {
+            job.from = from;
+        }
+        job.query = change.query.or(job.query.take()).filter(stated);
+        job.every_minutes = change.every_minutes.or(job.every_minutes);
+        let is_daily = job.every_minutes.is_none_or(|it| it.is_multiple_of(DAY_MINUTES));
+        job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
+        let is_other = (&job.from, &job.query) != (&before.from, &before.query);
+        if is_other || change.is_paused == Some(false) {
+            (self.delivered, self.next_at) = (None, now);
+        } else if self.definition != before {
+            self.next_at = self.next_regular(now);
+        }
+        self.is_paused = change.is_paused.unwrap_or(self.is_paused);
+        if change.is_paused == Some(true) {
+            self.requests = 0;
+        }
+        is_other || change.is_paused.is_some()
+    }
+
+    /// Logs a run, and schedules the next.
+    pub(super) fn record(&mut self, run: JobRun, error: Option<&JobError>) {
+        let now = run.ended_at;
+        self.runs.insert(0, run);
+        self.runs.truncate(RUNS_MAX);
+        self.next_at = self.next_regular(now);
+        if let Some(&JobError { retry_after, .. }) = error.filter(|it| it.reason.may_pass()) {
+            let failures = self.runs.iter().map_while(|run| run.reason.as_ref().map(|_| 1)).sum();
+            let ended = RunResult::Badly { failures, may_pass: true, retry_after };
+            self.next_at = backoff::next(now, self.next_at.since(now), ended, self.jitter());
+        }
+    }
+
+    pub(super) fn view(&self, progress: Option<JobProgress>, is_removed: bool) -> Job {
+        let mut job = Job::default();
+        (job.id, job.title, job.definition) =
+            (self.id.clone(), self.title.clone(), self.definition.clone());
+        job.definition.from = masked(&self.definition.from);
+        job.state = match self.runs.first() {
+            _ if progress.is_some() || self.requests > 0 => "running",
+            _ if self.is_paused => "paused",
+            _ if is_removed => "removed",
+            last => last.map_or("new", |run| &run.outcome),
+        }
+        .into();
+        job.next_at = (!self.is_paused && !is_removed).then_some(self.next_at);
+        (job.progress, job.last_run) = (progress, self.runs.first().cloned());
+        job
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_daily_job_keeps_its_time_and_backs_off_after_failures() {
+        let mut new = NewJob::default();
+        new.at = Some("5.30".to_owned());
+        let mut job =
+            JobEntry::new(new, EntityId::from_bytes([0; EntityId::BYTES]), String::new()).unwrap();
+        let mut wait_after = |minute: u64, error: Option<JobError>| {
+            let mut run = JobRun::default();
+            run.ended_at = Timestamp::from_millis(minute * 60_000);
+            run.reason = error.as_ref().and_then(|it| it.reason.code());
+            job.record(run, error.as_ref());
+            job.next_at.as_millis() / 60_000 - minute
+        };
+        assert_eq!([300, 330, 345].map(|minute| wait_after(minute, None)), [30, 1_440, 1_425]);
+        let down = Reason::Unreachable.because("");
+        assert!((3..=6).contains(&wait_after(330, Some(down.clone()))));
+        assert!((7..=12).contains(&wait_after(330, Some(down.clone()))));
+        assert_eq!(
+            wait_after(
+                329,
+                Some(JobError { retry_after: Some(Duration::from_secs(7_200)), ..down })
+            ),
+            120
+        );
+        assert_eq!(wait_after(330, Some(Reason::Query.because(""))), 1_440);
+    }
+}

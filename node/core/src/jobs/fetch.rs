@@ -1,0 +1,181 @@
+//! Fetches a job's file from any source, on a thread of its own and within the time limit.
+
+use std::io::Write as _;
+use std::time::{Duration, Instant};
+
+use dela_catalogue::fetch::{Answer, Request, Validators};
+use dela_files::Received;
+use dela_protocol::api::{JobProgress, NewJob};
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_tables::collect::{Collected, Task};
+use dela_tables::schema::TableSchema;
+use tokio_util::sync::CancellationToken;
+
+use super::source::{Source, format_of};
+use super::{JobError, Jobs, Reason, command, folder, postgres};
+use crate::fetch::spool::{Progress, Spool};
+use crate::fetch::{Limits, Web};
+use crate::links::paging::is_paged;
+use crate::sandbox::collect::api_of_download;
+use crate::sandbox::on_thread;
+
+/// Follows or stops a run. Clones share it.
+#[derive(Debug, Clone)]
+pub struct RunHandle {
+    progress: Progress,
+    /// Cancels the run.
+    pub stop: CancellationToken,
+}
+
+impl RunHandle {
+    /// Returns how much has been fetched.
+    pub fn progress(&self) -> JobProgress {
+        self.progress.lock().clone()
+    }
+}
+
+/// The file that a source has delivered.
+#[derive(Debug)]
+pub struct Fetched {
+    /// Its bytes.
+    pub received: Received,
+    /// The layout and the types, if the node has written the file.
+    pub declared: Option<TableSchema>,
+    /// Whether it may be one page of an unknown API.
+    pub is_paged: bool,
+    pub(super) validators: Validators,
+    pub(super) digest: Option<u64>,
+}
+
+impl Fetched {
+    fn new(received: Received) -> Self {
+        Self {
+            received,
+            declared: None,
+            is_paged: false,
+            validators: Validators::default(),
+            digest: None,
+        }
+    }
+
+    fn of_table(spool: Spool, table: &Collected, schema: TableSchema) -> Result<Self, JobError> {
+        Ok(Self {
+            declared: Some(schema),
+            digest: table.digest,
+            ..Self::new(spool.assemble(table)?)
+        })
+    }
+}
+
+/// The state of the public edition.
+#[derive(Default)]
+pub(super) struct Previous {
+    pub(super) validators: Option<Validators>,
+    pub(super) columns: Vec<String>,
+}
+
+pub(super) fn cancelled() -> JobError {
+    Reason::Node.because("the run was cancelled")
+}
+
+impl Jobs {
+    /// Returns the handle for a new run.
+    pub fn handle(&self) -> RunHandle {
+        RunHandle { progress: Progress::default(), stop: self.0.tasks.token().child_token() }
+    }
+
+    /// Fetches the file of a job that is not yet added, for a review.
+    pub async fn preview(&self, job: NewJob, run: RunHandle) -> Result<Fetched, JobError> {
+        let _permit = run.stop.run_until_cancelled(self.0.previews.acquire()).await;
+        self.fetch(job, Previous::default(), run).await?.ok_or_else(cancelled)
+    }
+
+    fn timeout(&self) -> Duration {
+        Duration::from_secs(self.0.access.settings.timeout_seconds.into())
+    }
+
+    /// Returns `None` if the server reports that the file is unchanged.
+    pub(super) async fn fetch(
+        &self,
+        job: NewJob,
+        previous: Previous,
+        mut run: RunHandle,
+    ) -> Result<Option<Fetched>, JobError> {
+        // The thread may be stuck in a read, so it is told to stop, and is not awaited.
+        let (jobs, outer) = (self.clone(), run.stop);
+        run.stop = outer.child_token();
+        let _stop = run.stop.clone().drop_guard();
+        let thread = on_thread(move || {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+            let fetching = run.stop.run_until_cancelled(jobs.fetch_here(&job, &previous, &run));
+            runtime.block_on(fetching).ok_or_else(cancelled)?
+        });
+        let ended = tokio::time::timeout(self.timeout(), outer.run_until_cancelled(thread)).await;
+        let seconds = self.timeout().as_secs();
+        let late = |_| {
+            Reason::Unreachable
+                .because(format!("the run exceeded `jobs.timeout_seconds`, {seconds} s"))
+        };
+        ended.map_err(late)?.flatten().ok_or_else(cancelled)?
+    }
+
+    async fn fetch_here(
+        &self,
+        job: &NewJob,
+        previous: &Previous,
+        run: &RunHandle,
+    ) -> Result<Option<Fetched>, JobError> {
+        let (access, publisher) = (&self.0.access, &self.0.publisher);
+        let new_spool =
+            || Spool::new(publisher.files(), SHARED_FILE_BYTES_MAX, run.progress.clone());
+        let limits = Limits { document: self.timeout(), ..Limits::default() };
+        let (deadline, contact) = (Instant::now() + self.timeout(), access.contact.as_deref());
+        let web = Web::new(
+            &job.from,
+            access.networks.clone(),
+            limits,
+            deadline,
+            run.stop.clone(),
+            contact,
+        );
+        let web = web.with_outbound(&access.outbound).for_source();
+        let collect = |task: &Task, mut spool: Spool| {
+            let mut table = publisher.readers().collect(task, &web, Duration::ZERO, &mut spool)?;
+            table.or_columns(&previous.columns);
+            Fetched::of_table(spool, &table, table.schema())
+        };
+        let mut spool = new_spool()?;
+        Ok(Some(match Source::of(job, access)? {
+            Source::Pages(task) => collect(&task, spool)?,
+            Source::File(url) => {
+                let known = previous.validators.as_ref().filter(|_| !is_paged(&url));
+                let bytes_max = usize::try_from(SHARED_FILE_BYTES_MAX).unwrap_or(usize::MAX);
+                let request = Request { address: &url, accept: "*/*", bytes_max, known };
+                let answer = web.save(&request, None, &mut spool);
+                spool.flush()?;
+                let Answer::Found(document) = answer? else { return Ok(None) };
+                match api_of_download(&url, spool.draft.path())? {
+                    Some(api) => {
+                        collect(&Task::Pages(api, url, format_of(&job.file)?), new_spool()?)?
+                    }
+                    None => Fetched {
+                        is_paged: is_paged(&url),
+                        validators: document.validators,
+                        ..Fetched::new(spool.finish()?)
+                    },
+                }
+            }
+            Source::Database { database, is_defined, query, format } => {
+                let client = postgres::connect(&database, is_defined, access).await?;
+                let (table, schema) = postgres::copy(&client, &query, format, &mut spool).await?;
+                Fetched::of_table(spool, &table, schema)?
+            }
+            Source::Folder { root, pattern } => {
+                Fetched::new(folder::copy(&root, &pattern, access, spool).await?)
+            }
+            Source::Command(name, command) => {
+                Fetched::new(command::run(&name, &command, access, spool).await?)
+            }
+        }))
+    }
+}

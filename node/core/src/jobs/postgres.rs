@@ -1,0 +1,239 @@
+//! Copies the result of one query from PostgreSQL, with its column types as a declared schema.
+//!
+//! Invariants: the query runs in a read-only transaction, by an account that cannot read the server's
+//! files. A URL from staff reaches only networks that the operator has listed.
+
+use std::collections::BTreeSet;
+use std::error::Error as _;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_tables::Kind;
+use dela_tables::collect::{Cell, Collected, FileFormat, RowWriter};
+use dela_tables::schema::{ColumnSchema, Status, TableSchema};
+use futures::TryStreamExt as _;
+use serde::{Deserialize, Serialize};
+use tokio_postgres::config::{Host, SslMode};
+use tokio_postgres::{Client, Column, Config};
+use tokio_postgres_rustls::MakeRustlsConnect;
+
+use super::settings::Database;
+use super::{JobAccess, JobError, Reason};
+use crate::fetch::read_secret;
+use crate::fetch::spool::Spool;
+
+/// The size limit of a row, which is in the node's memory. A detailed coastline has a few megabytes.
+const ROW_BYTES_MAX: u32 = 16 * 1024 * 1024;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
+
+const IS_PRIVILEGED: &str = "SELECT bool_or(rolsuper OR rolname IN ('pg_read_server_files', \
+    'pg_write_server_files', 'pg_execute_server_program')) FROM pg_catalog.pg_roles \
+    WHERE pg_catalog.pg_has_role(session_user, oid, 'MEMBER')";
+
+/// A connection URL without a password.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct DatabaseUrl(String);
+
+impl TryFrom<String> for DatabaseUrl {
+    type Error = &'static str;
+
+    fn try_from(url: String) -> Result<Self, Self::Error> {
+        let url = Self(url);
+        url.config().map(|_| url)
+    }
+}
+
+impl DatabaseUrl {
+    fn config(&self) -> Result<Config, &'static str> {
+        const INVALID: &str = "expected a URL such as postgres://USER@HOST:5432/DATABASE";
+        // The certificate is always verified.
+        let config: Config =
+            self.0.replace("=verify-full", "=require").parse().map_err(|_| INVALID)?;
+        if config.get_password().is_some() {
+            return Err("the URL contains a password; the operator sets it as `password_file`");
+        }
+        let is_plain = config.get_hostaddrs().is_empty() && config.get_options().is_none();
+        (is_plain && config.get_hosts().len() == 1 && config.get_user().is_some())
+            .then_some(config)
+            .ok_or(INVALID)
+    }
+}
+
+impl From<tokio_postgres::Error> for JobError {
+    fn from(error: tokio_postgres::Error) -> Self {
+        let Some(error) = error.as_db_error() else {
+            let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+            return Reason::Database.because(format!("{error}{cause}"));
+        };
+        let (code, message) = (error.code().code(), error.message());
+        // A message about bad data quotes the cell, which may not be public.
+        let message =
+            message.split(['"', ':']).next().filter(|_| code.starts_with("22")).unwrap_or(message);
+        let is_query = ["0A", "21", "22", "25", "42"].iter().any(|class| code.starts_with(class));
+        let reason = if is_query { Reason::Query } else { Reason::Database };
+        reason.because(format!("PostgreSQL error {code}: {message}"))
+    }
+}
+
+fn tls(access: &JobAccess) -> std::io::Result<MakeRustlsConnect> {
+    let mut roots = rustls::RootCertStore::empty();
+    roots.add_parsable_certificates(access.outbound.authorities().map(Into::into));
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let tls = rustls::ClientConfig::builder_with_provider(provider);
+    let tls = tls.with_safe_default_protocol_versions().map_err(std::io::Error::other)?;
+    Ok(MakeRustlsConnect::new(tls.with_root_certificates(roots).with_no_client_auth()))
+}
+
+/// Connects, and begins the transaction.
+pub(super) async fn connect(
+    database: &Database,
+    is_defined: bool,
+    access: &JobAccess,
+) -> Result<Client, JobError> {
+    let mut config = database.url.config().map_err(|error| Reason::Source.because(error))?;
+    let mut addresses: Vec<SocketAddr> = Vec::new();
+    if let Some(Host::Tcp(host)) = config.get_hosts().first() {
+        let found = tokio::net::lookup_host((&**host, 0)).await;
+        addresses.extend(found.map_err(|error| Reason::Database.because(error.to_string()))?);
+    }
+    if !is_defined {
+        let listed =
+            addresses.iter().map(SocketAddr::ip).filter(|it| access.networks.contains(*it)).min();
+        config.hostaddr(listed.ok_or_else(|| {
+            Reason::Forbidden
+                .because("the database is not in `link_networks`, or under `[jobs.databases]`")
+        })?);
+    }
+    if let Some(file) = &database.password_file {
+        config.password(&*read_secret(&access.data.join(file)).map_err(std::io::Error::other)?);
+    }
+    if !database.url.0.contains("sslmode=") {
+        let remote =
+            if database.password_file.is_some() { SslMode::Require } else { SslMode::Prefer };
+        let is_local = addresses.iter().all(|it| it.ip().is_loopback());
+        config.ssl_mode(if is_local { SslMode::Disable } else { remote });
+    }
+    let connecting = config.application_name("dela").connect(tls(access)?);
+    let connected = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await;
+    let (client, mut connection) =
+        connected.map_err(|_| Reason::Database.because("the connection timed out"))??;
+    // It ends with the run's own runtime. The server's notices are dropped instead of logged.
+    tokio::spawn(async move {
+        while let Some(Ok(_)) = std::future::poll_fn(|it| connection.poll_message(it)).await {}
+    });
+    let seconds = access.settings.timeout_seconds;
+    let begin = format!(
+        "BEGIN READ ONLY; SET LOCAL statement_timeout = '{seconds}s'; SET LOCAL DateStyle = ISO; \
+         SET LOCAL extra_float_digits = 1"
+    );
+    client.batch_execute(&begin).await?;
+    if client.query_one(IS_PRIVILEGED, &[]).await?.try_get(0)? {
+        return Err(Reason::Database.because(
+            "the account is a superuser or can use the server's files; use one with only SELECT",
+        ));
+    }
+    Ok(client)
+}
+
+/// Returns the SQL for a column as text, and the type of that text.
+fn as_text(column: &Column, value: &str, format: FileFormat) -> (String, Kind) {
+    let schema = format!("\"{}\"", column.type_().schema().replace('"', "\"\""));
+    match column.type_().name() {
+        "int2" | "int4" | "int8" | "float4" | "float8" | "numeric" => {
+            (format!("{value}::text"), Kind::Number)
+        }
+        "money" => (format!("{value}::numeric::text"), Kind::Number),
+        "bool" => (format!("{value}::text"), Kind::Boolean),
+        "date" => (format!("{value}::text"), Kind::Date),
+        "timestamp" | "timestamptz" => (format!("to_json({value}) #>> '{{}}'"), Kind::Date),
+        "geometry" | "geography" if format == FileFormat::Csv => {
+            (format!("{schema}.ST_AsEWKT({value})"), Kind::Geometry)
+        }
+        "geometry" | "geography" => {
+            let straight = format!("{schema}.ST_CurveToLine({value}::{schema}.geometry)");
+            (
+                format!("{schema}.ST_AsGeoJSON({schema}.ST_Transform({straight}, 4326))"),
+                Kind::Geometry,
+            )
+        }
+        _ => (format!("{value}::text"), Kind::Text),
+    }
+}
+
+/// Removes a final semicolon, and the comments after it.
+fn without_terminator(query: &str) -> &str {
+    let is_blank = |line: &str| line.trim().is_empty() || line.trim().starts_with("--");
+    query
+        .rsplit_once(';')
+        .filter(|(_, rest)| rest.lines().all(is_blank))
+        .map_or(query, |(start, _)| start)
+}
+
+pub(super) async fn copy(
+    client: &Client,
+    query: &str,
+    format: FileFormat,
+    spool: &mut Spool,
+) -> Result<(Collected, TableSchema), JobError> {
+    // The server prepares only one whole statement, which is then safe between brackets.
+    let query = without_terminator(query);
+    let statement = client.prepare(query).await?;
+    let names: Vec<&str> = statement.columns().iter().map(Column::name).collect();
+    if names.is_empty() || names.iter().collect::<BTreeSet<_>>().len() < names.len() {
+        return Err(
+            Reason::Query.because("the query must return columns, each with a name of its own")
+        );
+    }
+    let aliases: Vec<String> = (0..names.len()).map(|index| format!("c{index}")).collect();
+    let columns = statement.columns().iter().zip(&aliases);
+    let (texts, kinds): (Vec<_>, Vec<_>) =
+        columns.map(|(it, alias)| as_text(it, alias, format)).unzip();
+    let (texts, aliases) = (texts.join(", "), aliases.join(", "));
+    let wrapped = format!(
+        "SELECT CASE WHEN pg_column_size(cells) <= {ROW_BYTES_MAX} THEN cells END \
+         FROM (SELECT ARRAY[{texts}] AS cells FROM ({query}\n) AS q ({aliases}) OFFSET 0) AS r"
+    );
+    let mut rows = std::pin::pin!(client.query_raw(&wrapped, [0_i32; 0]).await?);
+    let progress = spool.progress.clone();
+    let mut writer = RowWriter::new(format, spool);
+    names.iter().try_for_each(|name| writer.column(name).map(drop))?;
+    while let Some(row) = rows.try_next().await? {
+        let texts: Option<Vec<Option<&str>>> = row.try_get(0)?;
+        let texts = texts
+            .ok_or_else(|| Reason::Query.because(format!("a row exceeds {ROW_BYTES_MAX} bytes")))?;
+        let cells = texts.into_iter().zip(&kinds).map(|(text, kind)| match (text, kind) {
+            _ if format == FileFormat::Csv => Cell::Text(text.unwrap_or_default()),
+            (_, Kind::Geometry) => Cell::Geometry(text.unwrap_or("null"), None),
+            (Some(text), Kind::Text | Kind::Date) => Cell::Text(text),
+            _ => serde_json::from_str(text.unwrap_or("null"))
+                .map_or(Cell::Text(text.unwrap_or_default()), Cell::Json),
+        });
+        writer.row(names.iter().copied().zip(cells))?;
+        progress.lock().rows = writer.rows();
+    }
+    let table = writer.finish();
+    let schema = declared(&table, names.into_iter().zip(kinds).collect());
+    Ok((table, schema))
+}
+
+fn declared(table: &Collected, mut columns: Vec<(&str, Kind)>) -> TableSchema {
+    let mut schema = table.schema();
+    schema.status = Status::Declared;
+    // GeoJSON gives a feature's geometry no name of its own.
+    if table.media_type().contains("geo") {
+        match columns.iter_mut().find(|(_, kind)| *kind == Kind::Geometry) {
+            Some((name, _)) => *name = "geometry",
+            None => columns.push(("geometry", Kind::Text)),
+        }
+    }
+    schema.columns.extend(columns.into_iter().map(|(name, kind)| {
+        let mut column = ColumnSchema::default();
+        (column.name, column.kind) = (name.to_owned(), Some(kind));
+        column.decimal_comma = (kind == Kind::Number).then_some(false);
+        column
+    }));
+    schema
+}

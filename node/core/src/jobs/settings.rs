@@ -1,0 +1,117 @@
+//! The `[jobs]` settings: the databases, folders, commands and credentials that jobs may use.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use dela_os::subprocess::Program;
+use serde::{Deserialize, Serialize};
+
+use super::postgres::DatabaseUrl;
+use crate::fetch::{CredentialSettings, Networks, Outbound, read_secret};
+
+/// The settings of jobs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct JobSettings {
+    /// The longest time that a run may fetch.
+    pub(super) timeout_seconds: u32,
+    /// How long a file in a folder must have been unchanged.
+    pub(super) settle_seconds: u32,
+    pub(super) databases: BTreeMap<String, Database>,
+    pub(super) folders: BTreeMap<String, PathBuf>,
+    pub(super) commands: BTreeMap<String, Command>,
+    /// Those of `outbound` are for catalogues, and must not let staff publish a server's data.
+    credentials: Vec<CredentialSettings>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Database {
+    pub(super) url: DatabaseUrl,
+    pub(super) password_file: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct Command {
+    /// The program and its arguments.
+    pub(super) run: Vec<String>,
+    pub(super) env: BTreeMap<String, String>,
+    /// Environment variables whose values are in files.
+    pub(super) secret_files: BTreeMap<String, PathBuf>,
+}
+
+impl Default for JobSettings {
+    fn default() -> Self {
+        Self {
+            timeout_seconds: 3_600,
+            settle_seconds: 30,
+            databases: BTreeMap::new(),
+            folders: BTreeMap::new(),
+            commands: BTreeMap::new(),
+            credentials: Vec::new(),
+        }
+    }
+}
+
+/// Everything that jobs may reach.
+#[derive(Debug)]
+pub struct JobAccess {
+    pub(crate) settings: JobSettings,
+    pub(crate) data: PathBuf,
+    /// The files with the node's secrets, which no job may read.
+    pub(crate) secrets: Vec<PathBuf>,
+    pub(crate) networks: Networks,
+    pub(crate) outbound: Outbound,
+    pub(crate) contact: Option<String>,
+    /// The program that confines commands.
+    pub program: Option<Program>,
+}
+
+impl JobAccess {
+    /// Validates the settings, and adds their credentials and secrets.
+    pub(crate) fn validated(mut self) -> Result<Self, String> {
+        let JobSettings { databases, folders, commands, credentials, .. } = &self.settings;
+        let is_plain =
+            |name: &str| name.chars().all(|it| it.is_alphanumeric() || "-_".contains(it));
+        if let Some(name) =
+            databases.keys().chain(folders.keys()).chain(commands.keys()).find(|it| !is_plain(it))
+        {
+            return Err(format!("the name \"{name}\" may have only letters, digits, - and _"));
+        }
+        if let Some((name, _)) = folders.iter().find(|(_, root)| root.is_relative()) {
+            return Err(format!("the folder {name} needs an absolute path"));
+        }
+        if let Some((name, _)) = commands.iter().find(|(_, command)| command.run.is_empty()) {
+            return Err(format!(
+                "the command {name} needs `run`, a list of the program and its arguments"
+            ));
+        }
+        let passwords = databases
+            .values()
+            .flat_map(|it| &it.password_file)
+            .chain(credentials.iter().map(|it| &it.file));
+        for file in passwords.chain(commands.values().flat_map(|it| it.secret_files.values())) {
+            read_secret(&self.data.join(file))?;
+            self.secrets.push(self.data.join(file));
+        }
+        self.outbound = self.outbound.with_credentials(credentials, &self.data)?;
+        Ok(self)
+    }
+
+    /// Returns the canonical paths of the data folder and the secrets.
+    pub(super) fn hidden(&self) -> std::io::Result<Vec<PathBuf>> {
+        let secrets = self.secrets.iter().filter(|path| path.exists());
+        secrets.chain([&self.data]).map(|path| path.canonicalize()).collect()
+    }
+
+    /// Returns the sources as staff name them.
+    pub(super) fn names(&self) -> Vec<String> {
+        let databases = self.settings.databases.keys().map(|name| format!("database:{name}"));
+        let folders = self.settings.folders.keys().map(|name| format!("folder:{name}"));
+        databases
+            .chain(folders)
+            .chain(self.settings.commands.keys().map(|name| format!("command:{name}")))
+            .collect()
+    }
+}

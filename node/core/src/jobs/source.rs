@@ -1,0 +1,165 @@
+//! Validates the definition of a job, and resolves its source. No request is made.
+
+use std::path::{Component, PathBuf};
+
+use dela_catalogue::vocabulary::{self, Service};
+use dela_protocol::api::NewJob;
+use dela_protocol::edition::{is_bidi_control, is_file_name};
+use dela_tables::collect::{Api, FileFormat, Task};
+
+use super::settings::{Command, Database};
+use super::{JobAccess, JobError, Reason, entry};
+use crate::fetch::check_address;
+use crate::sandbox::collect::pxweb_task;
+
+/// The longest source or query. Longer SQL belongs in a view.
+const TEXT_BYTES_MAX: usize = 16 * 1024;
+
+/// The most requests for a PxWeb table: ten million cells at the default limit of version 2.
+const BLOCKS_MAX: usize = 1_500;
+
+pub(super) enum Source {
+    File(String),
+    Pages(Task),
+    /// `is_defined` is false if staff gave the URL.
+    Database {
+        database: Database,
+        is_defined: bool,
+        query: String,
+        format: FileFormat,
+    },
+    Folder {
+        root: PathBuf,
+        pattern: PathBuf,
+    },
+    Command(String, Command),
+}
+
+/// Returns the format of a table that the node writes itself.
+pub(super) fn format_of(file: &str) -> Result<FileFormat, JobError> {
+    FileFormat::of_name(file).ok_or_else(|| {
+        Reason::FileName.because(format!("the rows cannot be written as \"{file}\""))
+    })
+}
+
+fn is_pxweb(url: &str) -> bool {
+    vocabulary::service(url) == Some(Service::PxWeb)
+}
+
+impl Source {
+    pub(super) fn of(job: &NewJob, access: &JobAccess) -> Result<Self, JobError> {
+        entry::schedule(job)?;
+        if !is_file_name(&job.file) || job.file.contains(is_bidi_control) {
+            return Err(Reason::FileName.because("the file name is empty, too long or invalid"));
+        }
+        let (from, query) = (job.from.trim(), job.query.as_deref().unwrap_or_default().trim());
+        if from.len().max(query.len()) > TEXT_BYTES_MAX {
+            return Err(Reason::Source
+                .because(format!("the source or the query exceeds {TEXT_BYTES_MAX} bytes")));
+        }
+        let unknown = || {
+            let names = Some(access.names().join(", ")).filter(|names| !names.is_empty());
+            let names = names.as_deref().unwrap_or("nothing under `[jobs]`");
+            Reason::Source.because(format!(
+                "the source is no HTTP or PostgreSQL URL, and the operator has defined {names}"
+            ))
+        };
+        let database = |database, is_defined| {
+            let query = query.to_owned();
+            format_of(&job.file).map(|format| Self::Database {
+                database,
+                is_defined,
+                query,
+                format,
+            })
+        };
+        let (scheme, rest) = from.split_once(':').ok_or_else(unknown)?;
+        let (name, settings) = (rest.trim_start_matches('/'), &access.settings);
+        let source = match &*scheme.to_ascii_lowercase() {
+            "http" | "https" => Self::of_url(from, &job.file)?,
+            "database" => {
+                database(settings.databases.get(name).ok_or_else(unknown)?.clone(), true)?
+            }
+            "postgres" | "postgresql" => {
+                let url = from.to_owned().try_into().map_err(|it| Reason::Source.because(it))?;
+                database(Database { url, password_file: None }, false)?
+            }
+            "command" => Self::Command(
+                name.to_owned(),
+                settings.commands.get(name).ok_or_else(unknown)?.clone(),
+            ),
+            "folder" => {
+                let (name, pattern) = name.split_once('/').unwrap_or((name, ""));
+                let pattern = PathBuf::from(if pattern.is_empty() { "*" } else { pattern });
+                if !pattern.components().all(|part| matches!(part, Component::Normal(_))) {
+                    return Err(Reason::Forbidden.because("the pattern leads out of the folder"));
+                }
+                let root = settings.folders.get(name).ok_or_else(unknown)?.clone();
+                Self::Folder { root, pattern }
+            }
+            _ => return Err(unknown()),
+        };
+        match (matches!(source, Self::Database { .. }), query.is_empty()) {
+            (true, true) => Err(Reason::Query.because("a database needs a query")),
+            (false, false) => Err(Reason::Query.because("only a database takes a query")),
+            _ => Ok(source),
+        }
+    }
+
+    fn of_url(url: &str, file: &str) -> Result<Self, JobError> {
+        check_address(url).map_err(|error| Reason::Source.because(error.to_string()))?;
+        if url.split(['?', '&']).skip(1).any(|pair| is_named(pair, &["password", "passwd", "pwd"]))
+        {
+            return Err(Reason::Source.because("the URL contains a password"));
+        }
+        Ok(match Api::of_url(url) {
+            Some(api) => Self::Pages(Task::Pages(api, url.to_owned(), format_of(file)?)),
+            None if is_pxweb(url) => {
+                Self::Pages(pxweb_task(url, BLOCKS_MAX, FileFormat::of_name(file)))
+            }
+            None => Self::File(url.to_owned()),
+        })
+    }
+}
+
+fn is_named(pair: &str, ends: &[&str]) -> bool {
+    pair.split_once('=')
+        .is_some_and(|(name, _)| ends.iter().any(|end| name.to_lowercase().ends_with(end)))
+}
+
+/// Hides the values of parameters that are named like keys.
+pub(super) fn masked(from: &str) -> String {
+    const KEYS: [&str; 6] = ["key", "token", "secret", "sig", "signature", "auth"];
+    let Some((place, query)) = from.split_once('?') else { return from.to_owned() };
+    let pairs = query.split('&').map(|pair| match pair.split_once('=') {
+        Some((name, _)) if is_named(pair, &KEYS) => format!("{name}=…"),
+        _ => pair.to_owned(),
+    });
+    format!("{place}?{}", pairs.collect::<Vec<_>>().join("&"))
+}
+
+/// Suggests a file name: that of the source's file, or of the table in the query.
+pub fn suggested_name(job: &NewJob) -> String {
+    let mut words = job
+        .query
+        .iter()
+        .flat_map(|it| it.split_whitespace())
+        .skip_while(|it| !it.eq_ignore_ascii_case("from"));
+    let place = job
+        .from
+        .split('?')
+        .next()
+        .unwrap_or_default()
+        .trim_end_matches('/')
+        .trim_end_matches("/items");
+    let last =
+        words.nth(1).map_or(place.rsplit(['/', ':']).next(), |table| table.rsplit('.').next());
+    let last =
+        form_urlencoded::parse(last.unwrap_or_default().as_bytes()).next().unwrap_or_default().0;
+    let last = last.replace(|it: char| !it.is_alphanumeric() && !"._- ".contains(it), "");
+    let (stem, end) = last.rsplit_once('.').unwrap_or((&last, "csv"));
+    let end =
+        if is_pxweb(&job.from) { "px" } else { Api::of_url(&job.from).map_or(end, |_| "csv") };
+    let stem = stem.trim_matches(['-', '_', '.', ' ']);
+    format!("{:.60}.{end:.10}", if stem.is_empty() { "data" } else { stem })
+}

@@ -1,0 +1,39 @@
+//! Problems with jobs. A held file is reported as an edition instead.
+
+use super::{Problem, quoted};
+use crate::jobs::{Jobs, Reason};
+use crate::ops::health::Localiser;
+
+pub(crate) const KIND: &str = "job";
+
+pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
+    let failing = jobs.list().jobs.into_iter().filter_map(|job| {
+        let last = job.last_run.unwrap_or_default();
+        let (reason, detail) = match &*job.state {
+            "paused" => return None,
+            "removed" => (Reason::Removed, None),
+            _ => (Reason::from_code(&last.reason?)?, last.message),
+        };
+        let (name, title) = (quoted(&job.definition.file), quoted(&job.title));
+        let cause = say.of(
+            format!("{name} i ”{title}” uppdateras inte av sitt jobb."),
+            format!("{name} in \"{title}\" is not being updated by its job."),
+        );
+        let problem = Problem::new(KIND, &job.id, cause, reason.remedy().text(say.0).to_owned());
+        let problem = problem.urgent_if(reason != Reason::Removed).with_detail(detail);
+        Some(problem.about(job.definition.dataset.parse().ok()?))
+    });
+    let unreadable = jobs.unreadable().map(|path| {
+        let name = quoted(&path.file_name().unwrap_or_default().to_string_lossy());
+        let cause = say.of(
+            "Ett jobb körs inte, eftersom dess fil är skadad.",
+            "A job is not running, because its file is damaged.",
+        );
+        let remedy = say.of(
+            format!("Lägg till jobbet igen. Ta sedan bort `jobs/{name}` i datamappen."),
+            format!("Add the job again. Then delete `jobs/{name}` in the data folder."),
+        );
+        Problem::new(KIND, &name, cause, remedy).urgent()
+    });
+    failing.chain(unreadable).collect()
+}

@@ -1,0 +1,131 @@
+//! API endpoints for jobs. Reading needs a token too, because sources and queries are internal.
+
+use core::time::Duration;
+
+use axum::Json;
+use axum::http::StatusCode;
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::app::App;
+use crate::error::ApiResult;
+use crate::request::{JsonBody, NoParameters, Segment, blocking};
+
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(list_jobs, add_job))
+        .routes(routes!(get_job, change_job, remove_job))
+        .routes(routes!(run_job))
+        .routes(routes!(job_log))
+}
+
+/// List the jobs
+#[utoipa::path(
+    get,
+    path = "/api/v1/jobs",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    responses((status = 200, body = JobList, description = "The jobs"))
+)]
+async fn list_jobs(app: App, _: NoParameters) -> ApiResult<Json<JobList>> {
+    Ok(Json(app.jobs()?.list()))
+}
+
+/// Add a job
+///
+/// Its first run starts at once, and publishes the file unless that has a finding.
+#[utoipa::path(
+    post,
+    path = "/api/v1/jobs",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    request_body = NewJob,
+    responses((status = 201, body = Job, description = "The job"))
+)]
+async fn add_job(
+    app: App,
+    _: NoParameters,
+    JsonBody(new): JsonBody<NewJob>,
+) -> ApiResult<(StatusCode, Json<Job>)> {
+    let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
+    Ok((StatusCode::CREATED, Json(app.jobs()?.add(new, dataset, false).await?)))
+}
+
+/// Get a job
+#[utoipa::path(
+    get,
+    path = "/api/v1/jobs/{id}",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    params(("id" = String, Path, description = "The job's id")),
+    responses((status = 200, body = Job, description = "The job"))
+)]
+async fn get_job(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Json<Job>> {
+    Ok(Json(app.jobs()?.get(&id)?))
+}
+
+/// Change, pause or resume a job
+#[utoipa::path(
+    patch,
+    path = "/api/v1/jobs/{id}",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The job's id")),
+    request_body = JobChange,
+    responses((status = 200, body = Job, description = "The job"))
+)]
+async fn change_job(
+    app: App,
+    Segment(id): Segment,
+    _: NoParameters,
+    JsonBody(change): JsonBody<JobChange>,
+) -> ApiResult<Json<Job>> {
+    let jobs = app.jobs()?;
+    blocking(move || jobs.change(&id, change)).await.map(Json)
+}
+
+/// Remove a job
+///
+/// Its file stays published.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/jobs/{id}",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The job's id")),
+    responses((status = 200, body = Job, description = "The job"))
+)]
+async fn remove_job(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Json<Job>> {
+    let jobs = app.jobs()?;
+    blocking(move || jobs.remove(&id)).await.map(Json)
+}
+
+/// Run a job now
+///
+/// The response comes when the run ends, or after two seconds. While `state` is `running`, get the
+/// job again to follow its `progress`. Then `last_run` has the outcome.
+#[utoipa::path(
+    post,
+    path = "/api/v1/jobs/{id}/run",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("id" = String, Path, description = "The job's id")),
+    responses((status = 200, body = Job, description = "The job"))
+)]
+async fn run_job(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Json<Job>> {
+    Ok(Json(app.jobs()?.run_now(&id, Duration::from_secs(2)).await?))
+}
+
+/// List a job's latest runs
+#[utoipa::path(
+    get,
+    path = "/api/v1/jobs/{id}/log",
+    tag = "publishing",
+    security(("token" = ["read"])),
+    params(("id" = String, Path, description = "The job's id")),
+    responses((status = 200, body = JobLog, description = "The runs"))
+)]
+async fn job_log(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Json<JobLog>> {
+    Ok(Json(app.jobs()?.log(&id)?))
+}

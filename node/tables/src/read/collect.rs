@@ -1,0 +1,121 @@
+//! Collects all pages of a table from an API, and writes them as one file.
+//!
+//! [`Api`] recognises a URL, `pager` has each protocol's rules, and [`RowWriter`] writes the rows.
+//! The caller makes the requests, through [`Server`].
+//!
+//! Invariants: a table is collected whole or not at all. The same rows give the same bytes. Only one
+//! page is in memory at a time, beside a hash of each row that has an id.
+
+mod api;
+mod gml;
+mod page;
+mod pager;
+mod writer;
+
+use core::time::Duration;
+use std::io::Write;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::api::Api;
+pub use self::writer::{Cell, Collected, FileFormat, RowWriter};
+
+/// The size limit of a page: a thousand detailed polygons.
+pub const PAGE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// A table to collect.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Task {
+    /// The rows behind a URL, in a format.
+    Pages(Api, String, FileFormat),
+    /// A PxWeb table.
+    PxWeb {
+        /// The URLs of the table, its description, its numbers and its server's limits.
+        urls: [String; 4],
+        /// The most requests for numbers.
+        requests_max: usize,
+        /// The format, unless it is PC-Axis, which alone keeps the units and notes.
+        format: Option<FileFormat>,
+    },
+}
+
+/// A request to the source.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PageRequest {
+    /// The URL.
+    pub url: String,
+    /// The `Accept` header.
+    pub accept: String,
+    /// The JSON to post, or `None` for a GET request.
+    pub body: Option<String>,
+    /// The pause before it that the server demands.
+    pub pause: Duration,
+    /// The number of rows so far, and of all rows if it is known.
+    pub progress: (u64, Option<u64>),
+}
+
+/// Why a table was not collected.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Failure {
+    /// The last request failed, with this HTTP status if there was a response.
+    Request(Option<u16>),
+    /// The responses are not a whole table, for this reason.
+    Content(String),
+}
+
+impl Failure {
+    pub(super) fn new(reason: impl Into<String>) -> Self {
+        Self::Content(reason.into())
+    }
+}
+
+impl From<std::io::Error> for Failure {
+    fn from(error: std::io::Error) -> Self {
+        Self::new(error.to_string())
+    }
+}
+
+/// Makes a request, and returns the URL after redirects and the body.
+pub type Server<'a> = &'a mut dyn FnMut(&PageRequest) -> Result<(String, Vec<u8>), Failure>;
+
+/// Returns `None` if the server lacks a route or a parameter that is not essential.
+pub(super) fn optional<T>(response: Result<T, Failure>) -> Result<Option<T>, Failure> {
+    match response {
+        Err(Failure::Request(Some(400..=406 | 501))) => Ok(None),
+        response => response.map(Some),
+    }
+}
+
+/// Collects a table into `spool`, from which [`Collected::assemble`] makes the file.
+pub fn collect(
+    task: &Task,
+    server: Server<'_>,
+    spool: &mut dyn Write,
+) -> Result<Collected, Failure> {
+    match task {
+        Task::Pages(api, url, format) => {
+            pager::collect(*api, url, server, RowWriter::new(*format, spool))
+        }
+        Task::PxWeb { urls, requests_max, format } => {
+            let (file, rows) = super::pxweb::whole::fetch(urls, *requests_max, server)?;
+            let Some(format) = format else {
+                spool.write_all(&file)?;
+                return Ok(Collected { rows, ..Collected::default() });
+            };
+            let table = super::px::read(&String::from_utf8_lossy(&file))
+                .ok()
+                .filter(|it| it.rows() as u64 == rows);
+            let table =
+                table.ok_or_else(|| Failure::new("the table can be saved only as a .px file"))?;
+            let mut writer = RowWriter::new(*format, spool);
+            for row in 0..table.rows() {
+                writer
+                    .row(table.columns().iter().map(|it| (it.key(), Cell::Text(it.value(row)))))?;
+            }
+            Ok(writer.finish())
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Converts an Esri JSON feature set, as ArcGIS returns it, to GeoJSON in the same system.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+use serde_json::value::RawValue;
+
+use super::raw::Members;
+use crate::read::geometry::{System, list, object, position};
+use crate::text::date::{DAY, year_month_day};
+
+/// The most vertices that are compared to find the polygons of a shape's holes. After that, a hole
+/// goes to the last polygon, where ArcGIS usually has it.
+const COMPARISONS_MAX: usize = 10_000_000;
+
+type Ring = Vec<Vec<Option<f64>>>;
+
+/// Returns `None` if the document is no feature set.
+pub(in crate::read) fn to_geojson(root: &Members<'_>) -> Option<String> {
+    let features = root.find("type").is_none().then(|| root.items("features"))?;
+    let first = Members::of(features.first()?)?;
+    Members::of(first.find("attributes")?)?;
+    let (dates, has_z) = (date_fields(root), root.text("hasZ") == "true");
+    let features = list(features.iter().map(|feature| {
+        let feature = Members::of(feature)?;
+        let cells = feature.object("attributes").0.into_iter().map(|(name, value)| {
+            let time = dates.contains(&*name).then(|| moment(value)).flatten();
+            format!("{}:{}", json!(name), time.as_deref().unwrap_or(value).get())
+        });
+        let cells = cells.collect::<Vec<_>>().join(",");
+        // Curves keep their text.
+        let shape = feature.find("geometry").map(|shape| {
+            format!(r#","geometry":{}"#, geometry(shape, has_z).as_deref().unwrap_or(shape.get()))
+        });
+        Some(format!(
+            r#"{{"type":"Feature","properties":{{{cells}}}{}}}"#,
+            shape.unwrap_or_default()
+        ))
+    }))?;
+    let crs = system(root).or_else(|| system(&first.object("geometry")));
+    let (crs, is_cut) = (json!(crs), root.text("exceededTransferLimit") == "true");
+    Some(format!(
+        r#"{{"type":"FeatureCollection","crs":{crs},"exceededTransferLimit":{is_cut},"features":{features}}}"#
+    ))
+}
+
+fn system(owner: &Members<'_>) -> Option<String> {
+    let reference = owner.object("spatialReference");
+    if let Some(code) = reference.first_text(&["latestWkid", "wkid"]) {
+        return Some(code.into_owned());
+    }
+    let System::Other(crs, name) = System::from_wkt(&reference.first_text(&["wkt"])?) else {
+        return None;
+    };
+    Some(crs.name().map_or(name, |_| crs.to_string()))
+}
+
+/// Returns the names of the fields that hold times, in a feature set or the description of a layer.
+pub(in crate::read) fn date_fields(root: &Members<'_>) -> BTreeSet<String> {
+    let fields = root.items("fields").into_iter().filter_map(Members::of);
+    fields
+        .filter(|it| it.text("type") == "esriFieldTypeDate")
+        .map(|it| it.text("name").into())
+        .collect()
+}
+
+/// Converts milliseconds since 1970 to ISO 8601.
+pub(in crate::read) fn moment(value: &RawValue) -> Option<Box<RawValue>> {
+    let millis = value.get().parse::<i64>().ok().filter(|it| it.unsigned_abs() < 1 << 48)?;
+    let (seconds, rest) = (millis.div_euclid(1_000), millis.rem_euclid(1_000));
+    let ((year, month, day), time) =
+        (year_month_day(seconds.div_euclid(DAY)), seconds.rem_euclid(DAY));
+    let time = format!("{:02}:{:02}:{:02}.{rest:03}", time / 3600, time / 60 % 60, time % 60);
+    let time = time.trim_end_matches(".000");
+    RawValue::from_string(format!("\"{year:04}-{month:02}-{day:02}T{time}Z\"")).ok()
+}
+
+fn geometry(shape: &RawValue, has_z: bool) -> Option<String> {
+    let shape = Members::of(shape)?;
+    let has_z = has_z || shape.text("hasZ") == "true";
+    let line = |ring: &Ring| {
+        list(ring.iter().map(|it| {
+            let (x, y) = point(it)?;
+            position(x, y, it.get(2).copied().flatten().filter(|_| has_z))
+        }))
+    };
+    let (kind, parts): (_, Vec<_>) = if shape.find("x").is_some() {
+        let [x, y, z] = ["x", "y", "z"].map(|axis| shape.text(axis).parse().ok());
+        ("Point", x.zip(y).and_then(|(x, y)| position(x, y, z)).into_iter().map(Some).collect())
+    } else if let Some(points) = shape.find("points") {
+        ("MultiPoint", vec![line(&serde_json::from_str(points.get()).ok()?)])
+    } else if let Some(paths) = shape.find("paths") {
+        (
+            "LineString",
+            serde_json::from_str::<Vec<Ring>>(paths.get()).ok()?.iter().map(line).collect(),
+        )
+    } else {
+        let polygons = polygons(serde_json::from_str(shape.find("rings")?.get()).ok()?);
+        ("Polygon", polygons.iter().map(|rings| list(rings.iter().map(line))).collect())
+    };
+    Some(match parts.as_slice() {
+        [] => "null".to_owned(),
+        [only] => object(kind, only.as_ref()?),
+        _ => object(&format!("Multi{kind}"), &list(parts.into_iter())?),
+    })
+}
+
+fn point(numbers: &[Option<f64>]) -> Option<(f64, f64)> {
+    (*numbers.first()?).zip(*numbers.get(1)?)
+}
+
+fn edges(ring: &Ring) -> impl Iterator<Item = ((f64, f64), (f64, f64))> {
+    let points = ring.iter().filter_map(|it| point(it));
+    points.clone().zip(points.skip(1))
+}
+
+/// Groups rings into polygons. An outer ring runs clockwise, and a hole anticlockwise.
+fn polygons(rings: Vec<Ring>) -> Vec<Vec<Ring>> {
+    let is_outer =
+        |ring: &Ring| edges(ring).map(|(a, b)| (b.0 - a.0) * (a.1 + b.1)).sum::<f64>() >= 0.0;
+    let (outer, holes): (Vec<_>, Vec<_>) = rings.into_iter().partition(is_outer);
+    let mut polygons: Vec<Vec<Ring>> = outer.into_iter().map(|ring| vec![ring]).collect();
+    let mut compared = 0;
+    for hole in holes {
+        let (x, y) = hole.first().and_then(|it| point(it)).unwrap_or_default();
+        let mut contains = |ring: &Ring| {
+            compared += ring.len() + 1;
+            let crossed = edges(ring).filter(|(a, b)| {
+                (a.1 > y) != (b.1 > y) && x < a.0 + (y - a.1) * (b.0 - a.0) / (b.1 - a.1)
+            });
+            compared > COMPARISONS_MAX || crossed.count() % 2 == 1
+        };
+        match polygons.iter_mut().rfind(|rings| rings.first().is_some_and(&mut contains)) {
+            Some(polygon) => polygon.push(hole),
+            None => polygons.push(vec![hole]),
+        }
+    }
+    polygons
+}

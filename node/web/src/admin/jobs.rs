@@ -1,0 +1,253 @@
+//! The admin pages for jobs: the list, and one job with its log and settings.
+
+use core::time::Duration;
+
+use axum::Router;
+use axum::http::StatusCode;
+use axum::routing::{get, post};
+use dela_core::jobs::{JobError, Reason};
+use dela_http::App;
+use dela_protocol::api::{Job, JobChange, JobLog, JobProgress, JobRun, NewJob};
+use dela_protocol::time::Timestamp;
+use maud::{Markup, html};
+
+use super::auth::{self, SignedIn, Submitted, run_blocking};
+use super::field::{Fields, Line};
+use super::files::Chosen;
+use super::findings::technical;
+use super::health::problems::plain;
+use super::layout::redirect;
+use super::{AdminUi, held};
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{general, jobs as msg};
+use crate::page::{PageResult, with_status};
+use crate::public::dataset::files::rows;
+use crate::public::dataset::size;
+
+pub(super) mod connect;
+
+pub(super) const PATH: &str = "/share/jobs";
+const RUN_PATH: &str = "/share/jobs/run";
+const CHANGE_PATH: &str = "/share/jobs/change";
+const REMOVE_PATH: &str = "/share/jobs/remove";
+
+/// The jobs on one page, which keeps it below 100 kB.
+const LISTED: usize = 40;
+
+/// How long a request waits for a run before the page shows its progress.
+const WAIT: Duration = Duration::from_secs(3);
+
+pub(super) fn routes() -> Router<App> {
+    Router::new()
+        .route(PATH, get(page))
+        .route(connect::PATH, get(connect::page).post(connect::begin))
+        .route(connect::WAIT_PATH, get(connect::wait))
+        .route(RUN_PATH, post(run))
+        .route(CHANGE_PATH, post(change))
+        .route(REMOVE_PATH, post(remove))
+}
+
+async fn page(app: App, signed: SignedIn) -> PageResult {
+    let (jobs, id) = (app.jobs()?, signed.param("id"));
+    let first: usize = signed.param("from").parse().unwrap_or_default();
+    let make = move |_: &_, ui: &AdminUi<'_>| {
+        Ok(if id.is_empty() {
+            list(ui, &jobs.list().jobs, first)
+        } else {
+            one(ui, &jobs.get(&id)?, &jobs.log(&id)?, None)
+        })
+    };
+    Ok(signed.show(app, make).await)
+}
+
+fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
+    let next = first.saturating_add(LISTED);
+    let main = html! {
+        h1 { (ui.text(msg::NAME)) }
+        p { (ui.text(msg::TEXT)) }
+        @if ui.may_open(connect::PATH) { p { (connect::link(ui.frame, Chosen::Draft(""))) } }
+        @if jobs.is_empty() { p { (ui.text(msg::NONE)) } } @else {
+            ul.own { @for job in jobs.iter().skip(first).take(LISTED) { li {
+                div { (summary(ui, job)) }
+                (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.definition.file))
+            } } }
+        }
+        @if jobs.len() > next {
+            p { a href=(ui.path_with(PATH, [("from", &*next.to_string())])) { (ui.text(msg::MORE)) } }
+        }
+    };
+    ui.around(ui.text(msg::NAME), PATH, &main)
+}
+
+fn time(at: Timestamp) -> Markup {
+    html! { time datetime=(at) { (format!("{:.16} UTC", at.to_string().replace('T', " "))) } }
+}
+
+fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
+    let NewJob { dataset, file, .. } = &job.definition;
+    html! {
+        a href=(ui.path(&format!("/dataset/{dataset}"))) { (job.title) } ": " (file)
+        div {
+            strong.bad[job.state == "failed"] { (ui.text(msg::state(&job.state))) }
+            span.quiet {
+                " · " (interval(ui.frame, &job.definition))
+                @if let Some(at) = job.next_at { " · " (ui.text(msg::NEXT)) " " (time(at)) }
+            }
+        }
+        @if let Some(so_far) = &job.progress { (progress(ui, so_far)) }
+        @else if job.state == "removed" { (failure(ui, Reason::Removed, None)) }
+        @else if job.state == "held" && ui.may_open(held::PATH) {
+            p { a href=(ui.path(held::PATH)) { (ui.text(held::NAME)) } }
+        } @else if let Some(JobRun { reason: Some(code), message, .. }) = &job.last_run {
+            (failure(ui, Reason::from_code(code).unwrap_or(Reason::Node), message.as_deref()))
+        }
+    }
+}
+
+fn progress(ui: &AdminUi<'_>, so_far: &JobProgress) -> Markup {
+    html! {
+        p role="status" {
+            progress aria-label=(ui.text(msg::FETCHING)) max=[so_far.rows_total]
+                value=[so_far.rows_total.map(|_| so_far.rows)] {} " "
+            @if so_far.rows > 0 { (rows(ui.frame, so_far.rows)) " " }
+            (size(ui.language(), &so_far.bytes.to_string()).unwrap_or_default())
+        }
+    }
+}
+
+fn failure(ui: &AdminUi<'_>, reason: Reason, message: Option<&str>) -> Markup {
+    html! {
+        p { (plain(ui.text(reason.remedy()))) }
+        @if let Some(message) = message { (technical::english(ui.language(), [message])) }
+    }
+}
+
+fn refusal(ui: &AdminUi<'_>, error: Option<&JobError>) -> Markup {
+    html! {
+        @if let Some(error) = error {
+            div.errors role="alert" {
+                h2 { (ui.text(msg::FAILED)) }
+                (failure(ui, error.reason, Some(&error.message)))
+            }
+        }
+    }
+}
+
+fn interval(frame: &Frame, job: &NewJob) -> String {
+    let minutes = job.every_minutes.unwrap_or(1_440);
+    let named = msg::INTERVALS.iter().find(|(value, _)| value.parse() == Ok(minutes));
+    let other =
+        || format!("{} {}", frame.language.number(minutes.into()), frame.text(msg::MINUTES));
+    named.map_or_else(other, |(_, name)| frame.text(*name).to_owned())
+}
+
+/// States that publishing the file under review also adds its job.
+pub(super) fn notice(frame: &Frame, job: &NewJob) -> Markup {
+    html! { p.notice role="note" { (frame.text(msg::SCHEDULED)) " " (interval(frame, job).to_lowercase()) "." } }
+}
+
+fn controls(ui: &AdminUi<'_>) -> Fields<'static> {
+    Fields { language: ui.language(), faults: &[], kept: &[] }
+}
+
+fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Markup {
+    let (every, current) =
+        (job.every_minutes.unwrap_or(1_440).to_string(), interval(ui.frame, job));
+    let mut options = msg::INTERVALS.map(|(value, name)| (value, ui.text(name))).to_vec();
+    if options.iter().all(|(value, _)| *value != every) {
+        options.push((&every, &current));
+    }
+    html! {
+        (controls(ui).select(Line::new("every", msg::EVERY, &every), &options))
+        (controls(ui).line(Line::new("at", msg::AT, job.at.as_deref().unwrap_or_default()).hint(msg::AT_HINT)))
+    }
+}
+
+fn query_field(ui: &AdminUi<'_>, job: &NewJob) -> Markup {
+    let line = Line::new("query", msg::QUERY, job.query.as_deref().unwrap_or_default());
+    controls(ui).area(line.hint(msg::QUERY_HINT).required(), 5)
+}
+
+fn typed(fields: &auth::Fields) -> NewJob {
+    let text =
+        |name| Some(fields.one(name).trim().replace("\r\n", "\n")).filter(|it| !it.is_empty());
+    let mut job = NewJob::default();
+    (job.from, job.file) = (text("from").unwrap_or_default(), text("file").unwrap_or_default());
+    (job.query, job.at, job.every_minutes) =
+        (text("query"), text("at"), fields.one("every").parse().ok());
+    job
+}
+
+fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Markup {
+    let (id, file) = (&job.id, &job.definition.file);
+    let shown = refused.map_or(&job.definition, |(typed, _)| typed);
+    let is_removed =
+        job.last_run.as_ref().is_some_and(|it| it.reason.as_deref() == Some("removed"));
+    let pauses = job.next_at.is_some() && !is_removed;
+    let main = html! {
+        h1 { (file) }
+        (refusal(ui, refused.map(|(_, error)| error)))
+        (summary(ui, job))
+        @if job.state == "running" { p { a href=(ui.path_with(PATH, [("id", &**id)])) { (ui.text(msg::UPDATE)) } } }
+        @if ui.may_open(CHANGE_PATH) {
+            div.buttons {
+                (ui.form(RUN_PATH, &[("id", id)], &ui.button(msg::RUN, file)))
+                (ui.form(CHANGE_PATH, &[("id", id), ("paused", &pauses)],
+                    &ui.button(if pauses { msg::PAUSE } else { msg::RESUME }, file)))
+            }
+            h2 { (ui.text(msg::SETTINGS)) }
+            (ui.form(CHANGE_PATH, &[("id", id)], &html! {
+                (controls(ui).line(Line::new("from", msg::SOURCE, &shown.from).required()))
+                @if job.definition.query.is_some() || shown.from.starts_with("database:") { (query_field(ui, shown)) }
+                (schedule_fields(ui, shown))
+                (ui.submit_or_cancel(general::SAVE, PATH))
+            }))
+            details {
+                summary { (ui.text(msg::REMOVE)) }
+                p { (ui.text(msg::REMOVE_TEXT)) }
+                (ui.form(REMOVE_PATH, &[("id", id)], &ui.button(msg::REMOVE, file)))
+            }
+        }
+        @if !log.runs.is_empty() {
+            h2 { (ui.text(msg::LOG)) }
+            ul { @for run in &log.runs { li {
+                (time(run.started_at)) ": " (ui.text(msg::state(&run.outcome)))
+                @if let Some(count) = run.rows { ", " (rows(ui.frame, count)) }
+                @if let Some(message) = &run.message { (technical::english(ui.language(), [&**message])) }
+            } } }
+        }
+    };
+    ui.around(file, PATH, &main)
+}
+
+async fn run(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let job = app.jobs()?.run_now(fields.one("id"), WAIT).await?;
+    redirect(signed.language(), PATH, [("id", &*job.id)], "")
+}
+
+async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let (jobs, id, typed) = (app.jobs()?, fields.one("id").to_owned(), typed(&fields));
+    let mut change = JobChange::default();
+    change.is_paused = fields.one("paused").parse().ok();
+    if change.is_paused.is_none() {
+        let NewJob { from, query, every_minutes, at, .. } = typed.clone();
+        (change.from, change.every_minutes) = (Some(from), every_minutes);
+        (change.query, change.at) = (Some(query.unwrap_or_default()), Some(at.unwrap_or_default()));
+    }
+    let changed =
+        run_blocking(move || Ok((jobs.change(&id, change), jobs.get(&id)?, jobs.log(&id)?)));
+    match changed.await? {
+        (Ok(job), ..) => redirect(signed.language(), PATH, [("id", &*job.id)], ""),
+        (Err(error), job, log) => {
+            let page =
+                signed.show(app, move |_, ui| Ok(one(ui, &job, &log, Some(&(typed, error)))));
+            Ok(with_status(page.await, StatusCode::UNPROCESSABLE_ENTITY))
+        }
+    }
+}
+
+async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    run_blocking(move || Ok(app.jobs()?.remove(fields.one("id"))?)).await?;
+    redirect(signed.language(), PATH, [], "")
+}

@@ -1,0 +1,168 @@
+//! The form for a new job, whose first run ends in the review that uploads get.
+//!
+//! Invariant: the job is added only when its first file is published.
+
+use axum::http::{HeaderValue, StatusCode};
+use dela_core::jobs::{Fetched, JobError, RunHandle, suggested_name};
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_protocol::api::NewJob;
+use dela_protocol::id::EntityId;
+use maud::{Markup, html};
+use tokio::sync::watch;
+
+use super::{WAIT, controls, progress, query_field, refusal, schedule_fields, typed};
+use crate::admin::auth::{Fields, SignedIn, Submitted};
+use crate::admin::field::Line;
+use crate::admin::files::{Chosen, destination, gone, show_review};
+use crate::admin::layout::redirect;
+use crate::admin::waiting::{Arrival, WaitingFile};
+use crate::admin::{AdminUi, Workspaces as _};
+use crate::components::layout::Frame;
+use crate::i18n::jobs as msg;
+use crate::page::{PageResult, with_status};
+
+pub(super) const PATH: &str = "/share/jobs/new";
+pub(super) const WAIT_PATH: &str = "/share/jobs/fetching";
+
+/// A run for review. It is cancelled when its last clone is dropped.
+#[derive(Debug, Clone)]
+pub(in crate::admin) struct FirstRun {
+    form: Fields,
+    handle: RunHandle,
+    result: watch::Receiver<Option<Result<WaitingFile, JobError>>>,
+}
+
+fn target(form: &Fields) -> Chosen<'_> {
+    Chosen::from_fields(form.one("dataset"), form.one("draft"))
+}
+
+/// Links to the form, beside a file chooser.
+pub(in crate::admin) fn link(frame: &Frame, target: Chosen<'_>) -> Markup {
+    let href = dela_http::url::with_query(PATH, [target.pair(), ("lang", frame.language.tag())]);
+    html! { a.button.second href=(href) { (frame.text(msg::CONNECT)) } }
+}
+
+pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
+    let form = Fields::from_query(&signed.request.query);
+    show_form(app, signed, form, None).await
+}
+
+async fn show_form(
+    app: App,
+    signed: SignedIn,
+    fields: Fields,
+    error: Option<JobError>,
+) -> PageResult {
+    let sources = app.jobs().map(|jobs| jobs.list().sources).unwrap_or_default();
+    let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let page = signed.show(app, move |_, ui| Ok(form(ui, &sources, &fields, error.as_ref())));
+    Ok(with_status(page.await, status))
+}
+
+fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&JobError>) -> Markup {
+    let (job, (field, id)) = (typed(fields), target(fields).pair());
+    let chosen = fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
+    let name = |source: &str| match source.split_once(':') {
+        Some(("database", name)) => format!("{}: {name}", ui.text(msg::DATABASE)),
+        Some(("folder", name)) => format!("{}: {name}", ui.text(msg::FOLDER)),
+        Some((_, name)) => format!("{}: {name}", ui.text(msg::COMMAND)),
+        None => ui.text(msg::URL).to_owned(),
+    };
+    let from =
+        |label, hint| controls(ui).line(Line::new("from", label, &job.from).hint(hint).required());
+    let main = html! {
+        h1 { (ui.text(msg::CONNECT)) }
+        p { (ui.text(msg::LEAD)) }
+        (refusal(ui, error))
+        @if sources.is_empty() { p.quiet { (ui.text(msg::NO_SOURCES)) } } @else {
+            nav.buttons aria-label=(ui.text(msg::SOURCE)) {
+                @for source in sources.iter().map(String::as_str).chain([""]) {
+                    a.button.second[source != chosen] aria-current=[(source == chosen).then_some("true")]
+                        href=(ui.path_with(PATH, [(field, id), ("source", source)])) { (name(source)) }
+                }
+            }
+        }
+        (ui.form(PATH, &[(field, &id), ("source", &chosen)], &html! {
+            @if chosen.is_empty() { (from(msg::URL, msg::URL_HINT)) }
+            @if chosen.starts_with("folder:") { (from(msg::PATTERN, msg::PATTERN_HINT)) }
+            @if chosen.starts_with("database:") { (query_field(ui, &job)) }
+            (controls(ui).line(Line::new("file", msg::FILE, &job.file)))
+            (schedule_fields(ui, &job))
+            (ui.submit_or_cancel(msg::FETCH, "/share"))
+        }))
+    };
+    ui.around(ui.text(msg::CONNECT), super::PATH, &main)
+}
+
+/// Starts the first run.
+pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let (jobs, publisher, mut job) = (app.jobs()?, app.publisher.clone(), typed(&fields));
+    job.from = match fields.one("source") {
+        "" => job.from,
+        folder if folder.starts_with("folder:") => format!("{folder}/{}", job.from),
+        named => named.to_owned(),
+    };
+    if job.file.is_empty() {
+        job.file = suggested_name(&job);
+    }
+    let (dataset, placement) =
+        destination(&app, target(&fields), &job.file, signed.language()).await?;
+    if let Err(error) = jobs.check(&job, dataset) {
+        return show_form(app, signed, fields, Some(error)).await;
+    }
+    let ((sender, result), handle) = (watch::channel(None), jobs.handle());
+    let (run, stop) =
+        (FirstRun { form: fields, handle: handle.clone(), result }, handle.stop.clone());
+    app.with_workspace(&signed.key, |workspace| workspace.first_run = Some(run));
+    let read = async move {
+        let Fetched { received, declared, is_paged, .. } =
+            jobs.preview(job.clone(), handle).await?;
+        let about = Arrival { media_type: None, declared, is_paged, job: Some(job.clone()) };
+        Ok(WaitingFile::from_upload(&publisher, received, (&job.file, about), dataset, placement)
+            .await?)
+    };
+    tokio::spawn(async move {
+        tokio::select! {
+            result = stop.run_until_cancelled(Box::pin(read)) => drop(sender.send(result)),
+            () = sender.closed() => {}
+        }
+    });
+    redirect(signed.language(), WAIT_PATH, [], "")
+}
+
+/// Shows the progress of the first run, and then leads to its review or back to the form.
+pub(super) async fn wait(app: App, signed: SignedIn) -> PageResult {
+    let run = app.with_workspace(&signed.key, |workspace| workspace.first_run.clone());
+    let mut run = run.flatten().ok_or_else(|| gone(signed.language()))?;
+    tokio::time::timeout(WAIT, run.result.changed()).await.ok();
+    let result = run.result.borrow().clone();
+    match result {
+        Some(Ok(file)) => {
+            app.with_workspace(&signed.key, |workspace| workspace.first_run = None);
+            show_review(&app, &signed, target(&run.form), file).await
+        }
+        Some(Err(error)) => show_form(app, signed, run.form, Some(error)).await,
+        None => {
+            let make = move |_: &_, ui: &AdminUi<'_>| {
+                let main = html! { h1 #fetching { (ui.text(msg::FETCHING)) } (progress(ui, &run.handle.progress())) };
+                Ok(ui.around(ui.text(msg::FETCHING), super::PATH, &main))
+            };
+            let mut page = signed.show(app, make).await;
+            page.headers_mut().insert("refresh", HeaderValue::from_static("1"));
+            Ok(page)
+        }
+    }
+}
+
+/// Adds the job of a file that has just been published.
+pub(in crate::admin) async fn schedule(
+    app: &App,
+    job: Option<NewJob>,
+    dataset: EntityId,
+) -> Result<(), ApiError> {
+    if let Some(job) = job {
+        app.jobs()?.add(job, dataset, true).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,100 @@
+//! Texts about jobs and e-mail.
+
+use dela_catalogue::language::{Words, words};
+
+pub(crate) const NAME: Words = words("Jobb", "Jobs");
+pub(crate) const TEXT: Words = words(
+    "Ett jobb hämtar en fil enligt ett schema. Om något ser fel ut ligger den förra utgåvan \
+     kvar.",
+    "A job fetches a file on a schedule. If something looks wrong, the previous edition stays \
+     public.",
+);
+pub(crate) const CONNECT: Words =
+    words("Hämta från en adress, databas eller mapp", "Fetch from a URL, database or folder");
+pub(crate) const LEAD: Words = words(
+    "Du får granska resultatet innan något publiceras. Sedan håller noden filen aktuell.",
+    "You review the result before anything is published. The node then keeps the file up to \
+     date.",
+);
+pub(crate) const NONE: Words = words("Det finns inga jobb.", "There are no jobs.");
+pub(crate) const NO_SOURCES: Words = words(
+    "Be IT att ställa in de databaser och mappar som ni vill hämta från.",
+    "Ask IT to set up the databases and folders that you want to fetch from.",
+);
+pub(crate) const URL: Words = words("Webbadress", "URL");
+pub(crate) const URL_HINT: Words = words(
+    "En fil, eller en tabell i RowStore, CKAN, PxWeb, OData, WFS, ArcGIS eller OGC API.",
+    "A file, or a table in RowStore, CKAN, PxWeb, OData, WFS, ArcGIS or OGC API.",
+);
+pub(crate) const DATABASE: Words = words("Databas", "Database");
+pub(crate) const FOLDER: Words = words("Mapp", "Folder");
+pub(crate) const COMMAND: Words = words("Export", "Export");
+pub(crate) const SOURCE: Words = words("Källa", "Source");
+pub(crate) const QUERY: Words = words("SQL-fråga", "SQL query");
+pub(crate) const QUERY_HINT: Words = words(
+    "Välj bara kolumner som får vara offentliga, till exempel: SELECT namn, adress FROM skolor",
+    "Select only columns that may be public, for example: SELECT name, address FROM schools",
+);
+pub(crate) const PATTERN: Words = words("Fil i mappen", "File in the folder");
+pub(crate) const PATTERN_HINT: Words = words(
+    "Till exempel fakturor-*.csv. Den senaste filen som passar hämtas.",
+    "For example, invoices-*.csv. The newest matching file is fetched.",
+);
+pub(crate) const FILE: Words = words("Filnamn (valfritt)", "File name (optional)");
+pub(crate) const EVERY: Words = words("Hur ofta", "How often");
+pub(crate) const MINUTES: Words = words("minuter mellan körningarna", "minutes between runs");
+pub(crate) const AT: Words = words("Klockslag i UTC (valfritt)", "Time of day in UTC (optional)");
+pub(crate) const AT_HINT: Words = words(
+    "Till exempel 05:30. Annars körs dagliga jobb mellan 03:00 och 04:00 UTC.",
+    "For example, 05:30. Otherwise daily jobs run between 03:00 and 04:00 UTC.",
+);
+pub(crate) const FETCH: Words = words("Hämta och granska", "Fetch and review");
+pub(crate) const FETCHING: Words = words("Hämtar", "Fetching");
+pub(crate) const UPDATE: Words = words("Visa hur det går", "Show the progress");
+pub(crate) const FAILED: Words = words("Det gick inte.", "That did not work.");
+pub(crate) const SCHEDULED: Words = words(
+    "När du publicerar startar ett jobb som håller filen aktuell:",
+    "When you publish, a job starts to keep this file up to date:",
+);
+pub(crate) const NEXT: Words = words("Nästa körning", "Next run");
+pub(crate) const RUN: Words = words("Hämta nu", "Fetch now");
+pub(crate) const PAUSE: Words = words("Pausa", "Pause");
+pub(crate) const RESUME: Words = words("Återuppta", "Resume");
+pub(crate) const OPEN: Words = words("Logg och inställningar", "Log and settings");
+pub(crate) const LOG: Words = words("Senaste körningar", "Latest runs");
+pub(crate) const SETTINGS: Words = words("Inställningar", "Settings");
+pub(crate) const REMOVE: Words = words("Ta bort jobbet", "Remove the job");
+pub(crate) const REMOVE_TEXT: Words = words(
+    "Filen ligger kvar, men uppdateras inte längre.",
+    "The file stays published, but is no longer updated.",
+);
+pub(crate) const MORE: Words = words("Fler jobb", "More jobs");
+pub(crate) const MAIL: Words = words("E-post om problem", "E-mail about problems");
+pub(crate) const MAIL_TO: Words = words("Skickas till", "Sent to");
+pub(crate) const NO_MAIL: Words = words(
+    "Noden skickar ingen e-post. Be IT att ställa in en e-postserver och mottagare.",
+    "The node sends no e-mail. Ask IT to set a mail server and recipients.",
+);
+pub(crate) const TEST_MAIL: Words = words("Skicka ett testmeddelande", "Send a test message");
+pub(crate) const MAIL_SENT: Words =
+    words("E-postservern har tagit emot meddelandet.", "The mail server has accepted the message.");
+
+pub(crate) const INTERVALS: [(&str, Words); 4] = [
+    ("1440", words("Varje morgon", "Every morning")),
+    ("10080", words("Varje vecka", "Every week")),
+    ("60", words("Varje timme", "Every hour")),
+    ("15", words("Varje kvart", "Every 15 minutes")),
+];
+
+/// Names the state of a job or the outcome of a run.
+pub(crate) fn state(state: &str) -> Words {
+    match state {
+        "running" => FETCHING,
+        "published" => words("Publicerad", "Published"),
+        "unchanged" => words("Oförändrad", "Unchanged"),
+        "held" => words("Stoppad för granskning", "Held for review"),
+        "failed" => words("Misslyckades", "Failed"),
+        "paused" | "removed" => words("Pausat", "Paused"),
+        _ => words("Schemalagt", "Scheduled"),
+    }
+}

@@ -1,0 +1,138 @@
+//! API types for jobs, which fetch tables on a schedule, for fetching links, and for e-mail.
+
+use serde::{Deserialize, Serialize};
+
+use crate::time::Timestamp;
+
+/// `POST /api/v1/jobs`: the definition of a job.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+#[serde(deny_unknown_fields)]
+pub struct NewJob {
+    /// The dataset: its id, a prefix of that, or its IRI.
+    pub dataset: String,
+    /// The name of the file that the job publishes.
+    pub file: String,
+    /// An HTTP or PostgreSQL URL, `database:NAME`, `folder:NAME/PATTERN` or `command:NAME`.
+    pub from: String,
+    /// The SQL query, for a database.
+    pub query: Option<String>,
+    /// The interval between runs. The default is a day.
+    pub every_minutes: Option<u32>,
+    /// The time of day in UTC, as `HH:MM`, for an interval of whole days. The default is between
+    /// 03:00 and 04:00.
+    pub at: Option<String>,
+}
+
+/// `PATCH /api/v1/jobs/{id}`: the settings to change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+#[serde(deny_unknown_fields)]
+pub struct JobChange {
+    /// The source.
+    pub from: Option<String>,
+    /// The query. An empty text removes it.
+    pub query: Option<String>,
+    /// The interval.
+    pub every_minutes: Option<u32>,
+    /// The time of day. An empty text restores the default.
+    pub at: Option<String>,
+    /// Whether the job is paused. `false` also resumes it after its file was removed.
+    pub is_paused: Option<bool>,
+}
+
+/// A job and its state.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Job {
+    /// Its id.
+    pub id: String,
+    /// Its definition, with the dataset's whole id. Keys in the URL are masked.
+    pub definition: NewJob,
+    /// The title of its dataset at the last run.
+    pub title: String,
+    /// `new`, `running`, `paused`, `removed`, or the outcome of its last run.
+    pub state: String,
+    /// When it runs next, unless it is paused.
+    pub next_at: Option<Timestamp>,
+    /// The progress of the current run, once it has started.
+    pub progress: Option<JobProgress>,
+    /// The last run that has ended.
+    pub last_run: Option<JobRun>,
+}
+
+/// How much a run has fetched.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobProgress {
+    /// The rows so far, or 0 if the source is a file.
+    pub rows: u64,
+    /// The number of rows that the source states.
+    pub rows_total: Option<u64>,
+    /// The bytes so far.
+    pub bytes: u64,
+}
+
+/// A run that has ended.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobRun {
+    /// When it started.
+    pub started_at: Timestamp,
+    /// When it ended.
+    pub ended_at: Timestamp,
+    /// `published`, `unchanged`, `held` or `failed`.
+    pub outcome: String,
+    /// The rows of the table, if it was read.
+    pub rows: Option<u64>,
+    /// The kind of failure, such as `incomplete` or `database`.
+    pub reason: Option<String>,
+    /// Why it failed or was held.
+    pub message: Option<String>,
+    /// What to do about that.
+    pub hint: Option<String>,
+}
+
+/// `GET /api/v1/jobs`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobList {
+    /// The jobs, with those that need attention first.
+    pub jobs: Vec<Job>,
+    /// The databases, folders and commands that the operator has defined.
+    pub sources: Vec<String>,
+}
+
+/// `GET /api/v1/jobs/{id}/log`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobLog {
+    /// The latest runs, newest first.
+    pub runs: Vec<JobRun>,
+}
+
+/// `POST /api/v1/links/fetch`: the links to fetch now.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+#[serde(deny_unknown_fields)]
+pub struct LinkSelection {
+    /// The URL of a link, or the id or IRI of a dataset. The default is all links.
+    pub link: Option<String>,
+}
+
+/// `POST /api/v1/mail/test`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct MailReport {
+    /// The addresses for which the mail server accepted the message.
+    pub recipients: Vec<String>,
+}
