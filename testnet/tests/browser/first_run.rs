@@ -40,9 +40,17 @@ pub(super) struct NewNode {
 
 impl NewNode {
     pub(super) fn start() -> Self {
+        Self::with_settings("")
+    }
+
+    fn with_settings(settings: &str) -> Self {
         let (folder, ports) = (tempfile::tempdir().unwrap(), free_ports(2).unwrap());
         let log = folder.path().join("delad.log");
+        let config = folder.path().join("delad.toml");
+        fs::write(&config, settings).unwrap();
         let process = delad(folder.path())
+            .arg("--config")
+            .arg(config)
             .args(["--http", &format!("127.0.0.1:{}", ports[0])])
             .args(["--listen", &format!("/ip4/127.0.0.1/tcp/{}", ports[1])])
             .stdin(Stdio::piped())
@@ -294,4 +302,38 @@ fn a_name_that_is_entered_while_applying_reaches_the_council() {
     clerk.fill_in("#agency-name", AGENCY);
     clerk.follow("#save-agency");
     cluster.wait_for(0, "the application with the name", |_| has_applicant(AGENCY)).unwrap();
+}
+
+#[test]
+fn a_clerk_schedules_a_dataset_from_a_configured_source() {
+    let folder = workbook().with_file_name("");
+    let settings = format!("[jobs]\nsettle_seconds = 0\nfolders.ut = '{}'", folder.display());
+    let node = NewNode::with_settings(&settings);
+    let clerk = Clerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
+    clerk.browser.go(&node.sign_in_link());
+    clerk.follow("main form button");
+    clerk.fill_in("#agency-name", &agency_details());
+    clerk.follow("#save-agency");
+    clerk.follow("a[href^='/share/jobs/new']");
+    clerk.fill_in("#from", "biblioteksbesok-*.xlsx");
+    clerk.count(1);
+    clerk.browser.follow("form[action^='/share/jobs/new'] button");
+    // On a busy machine, a page with the progress comes first, and reloads itself.
+    let begun = Instant::now();
+    while clerk.browser.address().contains("/fetching") {
+        assert!(begun.elapsed() < TIMEOUT, "the file is not fetched");
+        sleep(POLL);
+    }
+    clerk.click("input[name=licence][value='CC0-1.0']");
+    clerk.follow(".dataset-form .buttons button");
+    clerk.expect("main", "varje morgon");
+    clerk.follow("form[action^='/share/dataset/publish'] button");
+    assert!(clerk.clicks.get() <= CLICKS_MAX, "it took {} clicks", clerk.clicks.get());
+
+    clerk.wait_for(&format!("{}/share/jobs", node.http), "ul.own");
+    clerk.expect("ul.own", "Varje morgon");
+    clerk.follow("ul.own a[href^='/share/jobs?']");
+    clerk.follow("form[action^='/share/jobs/run'] button");
+    clerk.wait_for(&clerk.browser.address(), "main li time");
+    clerk.expect("main", "Oförändrad");
 }
