@@ -76,7 +76,7 @@ impl Simulation {
         let has_honest_hub =
             |index: &usize| self.linked(*index).iter().any(|it| self.is_honest(*it));
         let served: Vec<usize> = (0..self.honest).filter(has_honest_hub).collect();
-        // A leaf fetches four catalogues at a time from a hub, so its time grows with their number.
+        // A hub with many leaves gets some records late, by when those leaves have backed off.
         for _ in 1..self.nodes.len().div_ceil(AGENCIES_PER_HEALING) {
             if self.check_served(&served).is_err() {
                 self.run_until(self.now.after(self.faults.healing), None)?;
