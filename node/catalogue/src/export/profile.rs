@@ -238,8 +238,12 @@ fn datatype(predicate: &str, text: &str) -> Option<&'static str> {
 
 /// Returns the XML Schema date type that text looks like.
 fn date(text: &str) -> Option<&'static str> {
-    // Only the pattern matters here, so every digit becomes a zero: `0000-00-00`.
+    // Every digit becomes a zero: `0000-00-00`.
     let shape: String = text.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
+    let month_and_day = text.get(4..text.len().min(10))?;
+    // Timestamps begin in 1970, so a year of the same kind stands in.
+    let year: u32 = text.get(..4)?.parse().ok()?;
+    crate::vocabulary::moment(&format!("{}{month_and_day}", 2000 + year % 400))?;
     match shape.as_str() {
         "0000" => Some("gYear"),
         "0000-00" => Some("gYearMonth"),
@@ -265,6 +269,9 @@ mod tests {
             ("2024-05-06T07:08:09", Some("dateTime")),
             ("2024-05-06T07:08:09.123Z", Some("dateTime")),
             ("2024-05-06T07:08:09+02:00", Some("dateTime")),
+            ("1904-02-29", Some("date")),
+            ("2026-13-45", None),
+            ("2025-02-29", None),
             ("i maj", None),
             ("2024-5-6", None),
         ] {
