@@ -127,7 +127,13 @@ impl Bulk {
     }
 
     fn is_far_from(&self, position: Position) -> bool {
-        self.rows >= BULK_ROWS_MIN && self.distance(position) > STRAY_DISTANCE.max(self.sides().0)
+        // One locality shows its extent in fewer rows, and one wrong digit is far from it.
+        let (rows, distance) = if self.is_local() {
+            (BULK_ROWS_MIN / 2, STRAY_DISTANCE / 2.0)
+        } else {
+            (BULK_ROWS_MIN, STRAY_DISTANCE.max(self.sides().0))
+        };
+        self.rows >= rows && self.distance(position) > distance
     }
 }
 
@@ -171,7 +177,7 @@ impl Survey {
             (Habit::Swapped, Bulk::of(with(Verdict::Swapped).map(turn)))
         } else if is_at_sea && let Some(repair) = REPAIRS.into_iter().find(explains) {
             (Habit::Mistaken(repair), Bulk::of(pairs.iter().copied().map(repair)))
-        } else if offshore > right + swapped && !is_other_grid {
+        } else if offshore > (right + swapped).max(1) && !is_other_grid {
             (Habit::Marine, Bulk::of(with(Verdict::Offshore).filter(|pair| is_valid(*pair))))
         } else {
             (Habit::Ordinary, Bulk::of(with(Verdict::Right)))
@@ -187,7 +193,7 @@ impl Survey {
     pub(super) fn place(&self, written: Position) -> Outcome {
         let (x, y) = written;
         let is_whole = is_same(x, x.round()) && is_same(y, y.round());
-        if (is_same(x, 0.0) && is_same(y, 0.0)) || (self.is_other_grid && is_whole) {
+        if x.hypot(y) < 0.01 || (self.is_other_grid && is_whole) {
             return IMPLAUSIBLE;
         }
         if matches!(self.habit, Habit::Ordinary) && self.bulk.is_some_and(|bulk| bulk.is_band()) {
