@@ -134,9 +134,36 @@ fn impossible_aggregates_are_refused() {
 fn the_number_of_groups_is_limited() {
     let cells = |row: usize| format!("a{};b{}\n", row / 1_000, row % 1_000);
     let file = stored(&format!("Ett;Två\n{}", (0..=GROUPS_MAX).map(cells).collect::<String>()));
-    assert!(refusal(&file, "Ett__groupby&Två__groupby").contains("more than 250000 groups"));
+    assert!(
+        refusal(&file, "Ett__groupby&Två__groupby&_limit=250001")
+            .contains("more than 250000 groups")
+    );
     let fewer = request(&file, "Ett__groupby&Två__groupby&Ett__differs=a250");
     assert_eq!(file.run(&fewer).unwrap().total(), GROUPS_MAX);
+}
+
+#[test]
+fn the_limit_applies_to_the_page_and_not_to_the_groups_behind_it() {
+    let lines: String =
+        (0..=GROUPS_MAX).map(|row| ["F", &row.to_string(), ";1\n"].concat()).collect();
+    let file = stored(&format!("Faktura;Belopp\n{lines}F7 ;9\nF200000;5\nF31;7\nF8;\n"));
+    let sums = |rest: &str| format!("Faktura__groupby&Belopp__sum&{rest}");
+    let top = sums("_sort_desc=Belopp__sum&_after=1&_limit=3");
+    assert_eq!(rows(&file, &top), ["F31|8", "F200000|6", "F0|1"]);
+    assert_eq!(rows(&file, &sums("Belopp__sum__greater=8&_limit=999999")), ["F7|10", "F31|8"]);
+    let cursor = file.run(&request(&file, &top)).unwrap();
+    assert_eq!((cursor.total(), cursor.next_after()), (GROUPS_MAX + 1, Some(4)));
+    assert!(cursor.warnings().iter().any(|it| it.message.english.contains("1 of 250005 rows")));
+}
+
+#[test]
+fn parentheses_and_a_trailing_minus_are_negative_only_among_amounts() {
+    let cells = "a;2 000,50\nb;(1 200,25)\nc;300-\nd;7\ne;8\nf;100,-\ng;1\n";
+    assert_eq!(
+        rows(&stored(&format!("Ort;Belopp\n{cells}")), "Belopp__sum&Belopp__min"),
+        ["516,25|(1 200,25)"]
+    );
+    assert_eq!(rows(&stored(&format!("Ort;Höjd\n{cells}")), "Höjd__sum"), ["2016,50"]);
 }
 
 #[test]

@@ -7,6 +7,7 @@
 use core::cmp::{Ordering, Reverse};
 use core::hint::black_box;
 use core::ops::Range;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use crate::model::crs::Crs;
@@ -194,8 +195,19 @@ impl Column {
 
     /// Parses a text as a value of the column's kind. A number may have the column's unit.
     pub(crate) fn parse(&self, text: &str, writing: Writing) -> Option<f64> {
+        rank(&self.bare(text), self.kind, writing)
+    }
+
+    /// Returns a number without the column's unit, and with its sign first.
+    #[inline]
+    pub(crate) fn bare<'t>(&self, text: &'t str) -> Cow<'t, str> {
         let unit = self.unit().filter(|_| self.kind == Kind::Number);
-        rank(number::without_unit(text, unit), self.kind, writing)
+        let bare = number::without_unit(text, unit);
+        if self.notation.is_accounting {
+            number::without_unit(&number::with_leading_minus(bare), unit).to_owned().into()
+        } else {
+            bare.into()
+        }
     }
 
     /// Returns whether a cell is odd, as `<0,5` is among numbers: it is neither a value of the
@@ -246,8 +258,8 @@ impl Column {
         let is_number = self.kind == Kind::Number
             && !self.is_stated_missing(text)
             && (self.odd == 0 || !self.is_odd(text));
-        let bare = is_number.then(|| number::without_unit(text, self.unit()))?;
-        number::plain(bare, self.writing.decimal_comma)
+        let bare = is_number.then(|| self.bare(text))?;
+        number::plain(&bare, self.writing.decimal_comma)
     }
 
     /// Returns its distinct values, in the column's order.
@@ -300,10 +312,14 @@ impl Column {
 
     /// Counts the cells of each kind, reading numbers without this unit.
     pub(crate) fn tally(&self, unit: Option<&str>) -> Tally {
-        let mut tally = Tally::default();
+        let (mut tally, is_money) = (Tally::default(), self.is_money());
         for (_, text, rows) in self.used() {
             if !self.is_stated_missing(text) {
-                tally.add(text, unit, rows);
+                let signed =
+                    is_money.then(|| number::with_leading_minus(number::without_unit(text, unit)));
+                let signed = signed.filter(|it| matches!(it, Cow::Owned(_)));
+                tally.is_accounting |= signed.is_some();
+                tally.add(signed.as_deref().unwrap_or(text), unit, rows);
             }
         }
         tally

@@ -42,8 +42,7 @@ impl Exact {
 impl Column {
     /// Parses a number, which may have the column's unit.
     pub(crate) fn exact(&self, text: &str, writing: Writing) -> Option<Exact> {
-        let bare = number::without_unit(text, self.unit());
-        Exact::parse(&number::plain(bare, writing.decimal_comma)?)
+        Exact::parse(&number::plain(&self.bare(text), writing.decimal_comma)?)
     }
 }
 

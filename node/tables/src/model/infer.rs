@@ -38,6 +38,9 @@ pub(crate) struct Notation {
     pub(crate) month_first: Option<bool>,
     /// Whether the numbers have a percent sign.
     pub(crate) is_percent: bool,
+    /// Whether parentheses and a trailing minus make a number negative.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(crate) is_accounting: bool,
     pub(crate) doubt: Option<Doubt>,
 }
 
@@ -183,6 +186,8 @@ struct MarkUse {
 /// How many rows of a column have values of each form.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
+    /// Whether a cell was rewritten with a leading minus.
+    pub(crate) is_accounting: bool,
     /// Rows with a value.
     rows: usize,
     /// Numbers with either decimal mark.
@@ -363,7 +368,12 @@ impl Tally {
         let is_percent = self.percents * 2 > self.numbers;
         let other_scale = self.percents.min(self.numbers - self.percents);
         let fitting = self.numbers_with(decimal_comma == Some(true)).saturating_sub(other_scale);
-        let notation = Notation { decimal_comma, is_percent, ..Notation::default() };
+        let notation = Notation {
+            decimal_comma,
+            is_percent,
+            is_accounting: self.is_accounting,
+            ..Notation::default()
+        };
         (Typing { kind: Kind::Number, notation }, fitting + self.bounds)
     }
 

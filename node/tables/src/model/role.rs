@@ -390,6 +390,14 @@ impl Column {
         self.mentions(AMOUNTS)
     }
 
+    /// Returns whether its name or unit shows amounts of money.
+    pub(crate) fn is_money(&self) -> bool {
+        const MONEY: &str = "belopp amount summa kostnad kostnader cost intäkt intäkter utgift utgifter \
+                             utfall budget saldo moms netto brutto kr sek tkr mkr mnkr eur usd gbp";
+        self.mentions(MONEY)
+            || self.unit().is_some_and(|unit| is_listed(&unit.to_lowercase(), MONEY))
+    }
+
     pub(crate) fn is_named_quantity(&self) -> bool {
         self.has_unit()
             || self.named_period().is_some()

@@ -149,7 +149,7 @@ impl Column {
     fn decimal(&self, text: &str) -> Option<(i128, u8)> {
         let comma = self.writing.decimal_comma;
         simple_decimal(text, if comma { b',' } else { b'.' })
-            .or_else(|| decimal(&number::plain(number::without_unit(text, self.unit()), comma)?))
+            .or_else(|| decimal(&number::plain(&self.bare(text), comma)?))
     }
 
     /// Returns the amount of a ranked cell in a column of numbers of this type.

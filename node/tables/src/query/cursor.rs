@@ -95,12 +95,23 @@ impl Cursor {
         let (matching_rows, left_out) = (rows.count(), scan.count_left_out(&before)?);
         let mut warnings = file.outline().warnings.clone();
         let table_warnings = warnings.len();
-        let (source, selection, fields);
+        let (source, mut selection, fields);
         if request.is_grouped() {
-            let Grouped { table, fields: all, cautions } = group::run(file, scan, request, &rows)?;
+            let (Grouped { table, fields: all, cautions }, total) =
+                match group::run(file, scan, request, &rows) {
+                    Ok(grouped) => (grouped, 0),
+                    Err(refusal) => {
+                        let select = |groups: &Table| {
+                            Selection::through_page(groups, &request.query, &after)
+                        };
+                        group::partitions::group(file, scan, request, &rows, select)?
+                            .ok_or(refusal)?
+                    }
+                };
             warnings.extend(cautions);
             let groups = Scan::in_memory(&table);
             selection = Selection::of_query(&groups, &request.query, groups.matching(&after)?)?;
+            selection.total = selection.total.max(total);
             (source, fields) = (Source::Grouped(Box::new(table)), selection.fields(&all));
         } else {
             selection = Selection::of_query(scan, &request.query, rows)?;
@@ -214,6 +225,21 @@ impl Selection {
             query.sort.as_ref().map(|(name, descends)| SortColumn::new(name, *descends, false));
         let order = sort.map(|sort| Order::new(scan, &[sort], false)).transpose()?;
         Ok(Self::new(rows, columns, order, query.after..query.after.saturating_add(query.limit)))
+    }
+
+    /// Returns the rows that pass `filters` up to the end of a query's page, and how many pass in all.
+    fn through_page(
+        table: &Table,
+        query: &Query,
+        filters: &Query,
+    ) -> Result<(Vec<u32>, usize), Unanswerable> {
+        let scan = Scan::in_memory(table);
+        let mut selection = Self::of_query(&scan, query, scan.matching(filters)?)?;
+        selection.position = 0;
+        while selection.found.len() < selection.end {
+            selection.find_more(&scan, selection.end - selection.found.len());
+        }
+        Ok((selection.found, selection.total))
     }
 
     /// Selects some columns of the rows at the positions in `page`.

@@ -3,13 +3,15 @@
 //! Rows are first grouped by their codes, in one pass. Groups that differ only in spelling, such as
 //! `1,5` and `1,50`, are then merged.
 //!
-//! Invariant: the result has all groups, in the order of their values, or it is refused.
+//! Invariant: the result has all groups, in the order of their values, or it is refused. The caller
+//! may then find one page of it through `partitions`.
 
 mod aggregate;
 mod cautions;
 mod key;
 pub(crate) mod measure;
 pub(crate) mod numbering;
+pub(crate) mod partitions;
 
 use aggregate::Accumulator;
 use cautions::Checks;
@@ -67,7 +69,7 @@ pub(crate) fn run<'s>(
     if columns > FILTERS_MAX {
         return Err(too_many(FILTERS_MAX, "grupper och beräkningar", "groups and aggregates"));
     }
-    let groups_max = GROUPS_MAX.min(GROUP_CELLS_MAX / columns.max(1));
+    let groups_max = groups_max(request);
     let levels = levels(file, scan, request)?;
     let mut accumulators = accumulators(file, scan, request)?;
     let mut checks = Checks::new(file, scan, &accumulators, &levels);
@@ -89,6 +91,10 @@ pub(crate) fn run<'s>(
     let mut table = file.outline().with_columns(columns, merging.groups);
     (table.primary_key, table.chart) = (Vec::new(), ChartChoice::Automatic);
     Ok(Grouped { table, fields, cautions })
+}
+
+fn groups_max(request: &Request) -> usize {
+    GROUPS_MAX.min(GROUP_CELLS_MAX / (request.groups.len() + request.aggregates.len()).max(1))
 }
 
 fn levels<'s>(

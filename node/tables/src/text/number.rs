@@ -6,6 +6,7 @@
 mod usual;
 
 use crate::text::sentence::trim;
+use std::borrow::Cow;
 use usual::Usual;
 
 /// Thousands separators other than the point and the comma.
@@ -163,6 +164,23 @@ pub(crate) fn without_unit<'a>(text: &'a str, unit: Option<&str>) -> &'a str {
         None
     };
     bare.unwrap_or(text)
+}
+
+/// Rewrites the negative amounts of accounting, `(1 200)` and `1 200-`, with a leading minus.
+#[inline]
+pub(crate) fn with_leading_minus(text: &str) -> Cow<'_, str> {
+    let inner = match text.trim_end().as_bytes().last() {
+        Some(b')') => trim(text).strip_prefix('(').and_then(|it| it.strip_suffix(')')),
+        // `100:-` and `100,-` are whole kronor.
+        Some(b'-') => {
+            trim(text).strip_suffix('-').filter(|it| it.trim_end().ends_with(char::is_numeric))
+        }
+        _ => None,
+    };
+    inner
+        .map(trim)
+        .filter(|it| it.starts_with(char::is_numeric))
+        .map_or(text.into(), |it| format!("-{it}").into())
 }
 
 /// Returns the currency of an amount such as `1 200 kr` or `$5`.

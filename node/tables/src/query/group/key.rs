@@ -120,6 +120,11 @@ enum Identity<'a> {
     Pair(i64, i64),
 }
 
+/// Returns a hash that is equal for the cells of one group.
+pub(super) fn hash(state: &RandomState, column: &Column, code: u32, text: &str) -> u32 {
+    (core::hash::BuildHasher::hash_one(state, identify(column, code, text, None).0) >> 32) as u32
+}
+
 /// Returns the identity of a cell's group, and the group's name.
 fn identify<'a>(
     column: &Column,

@@ -1,0 +1,84 @@
+//! Finds a page of a result whose groups do not fit in memory together.
+//!
+//! The rows are partitioned by a hash of their group. Each partition is grouped alone, and nominates
+//! the groups that would be on its own pages. The rows of all nominees are then grouped once more.
+//!
+//! Invariants: a group is never split. Beside one partition, memory is four bytes for each row and for
+//! each value of one column.
+
+use std::collections::HashSet;
+
+use foldhash::fast::RandomState;
+
+use super::{Grouped, groups_max, key, levels, run};
+use crate::model::table::Table;
+use crate::query::Request;
+use crate::store::bits::Bits;
+use crate::store::scan::{BLOCK, Cells, Scan};
+use crate::store::{TableFile, Unanswerable};
+
+/// The most partitions, each of which is a pass over the table.
+const PARTITIONS_MAX: usize = 100;
+
+/// Returns the groups among which the page is, and the size of the whole result, or `None` if even
+/// those are too many. `select` returns the nominees among some groups, and how many pass the filters.
+pub(crate) fn group<'s>(
+    file: &'s TableFile,
+    scan: &'s Scan<'s>,
+    request: &Request,
+    rows: &Bits,
+    select: impl Fn(&Table) -> Result<(Vec<u32>, usize), Unanswerable>,
+) -> Result<Option<(Grouped, usize)>, Unanswerable> {
+    let (levels, state) = (levels(file, scan, request)?, RandomState::default());
+    let bound =
+        levels.iter().map(|it| it.key().width).fold(1, usize::saturating_mul).min(rows.count());
+    let partitions = bound.div_ceil((groups_max(request) / 2).max(1));
+    if !(2..=PARTITIONS_MAX).contains(&partitions) {
+        return Ok(None);
+    }
+    // The warnings must be about all rows.
+    let whole = run(file, scan, &Request { groups: Vec::new(), ..request.clone() }, rows)?;
+    let keys = || levels.iter().enumerate().filter(|(_, level)| level.period.is_none());
+    let of_rows = hashes(&state, file.rows(), keys().map(|(_, level)| level.input.cells));
+    let group_where = |test: &dyn Fn(u32) -> bool| {
+        let mut some = Bits::none(file.rows());
+        (0..).zip(&of_rows).filter(|(_, hash)| test(**hash)).for_each(|(row, _)| some.insert(row));
+        some.intersect(rows);
+        run(file, scan, request, &some)
+    };
+    let (mut nominees, mut total) = (HashSet::with_hasher(RandomState::default()), 0);
+    for partition in 0..partitions as u64 {
+        let table =
+            group_where(&|hash| (u64::from(hash) * partitions as u64) >> 32 == partition)?.table;
+        let ((chosen, count), groups) = (select(&table)?, Scan::in_memory(&table));
+        let of_groups = hashes(&state, table.rows, keys().filter_map(|(at, _)| groups.column(at)));
+        nominees.extend(chosen.into_iter().filter_map(|row| of_groups.get(row as usize).copied()));
+        total += count;
+        if nominees.len() > groups_max(request) {
+            return Ok(None);
+        }
+    }
+    let mut grouped = group_where(&|hash| nominees.contains(&hash))?;
+    for (field, of_all) in grouped.fields.iter_mut().skip(levels.len()).zip(&whole.fields) {
+        field.cells_left_out = of_all.cells_left_out;
+    }
+    Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))
+}
+
+/// Hashes the group of each row.
+fn hashes<'s>(state: &RandomState, rows: usize, keys: impl Iterator<Item = Cells<'s>>) -> Vec<u32> {
+    let (mut hashes, mut codes) = (vec![0_u32; rows], Vec::new());
+    for cells in keys {
+        let mut values = Vec::with_capacity(cells.len() as usize);
+        cells.each(0..cells.len(), |code, text| {
+            values.push(key::hash(state, cells.column, code, text));
+        });
+        for (block, start) in hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
+            cells.codes(start..start + block.len(), &mut codes);
+            for (hash, code) in block.iter_mut().zip(&codes) {
+                *hash = hash.rotate_left(5) ^ values.get(*code as usize).unwrap_or(&0);
+            }
+        }
+    }
+    hashes
+}
