@@ -93,6 +93,9 @@ struct CombinedArgs {
     /// Wait for all files of a combined table, and fail if it is still partial
     #[arg(long, conflicts_with_all = ["file", "table"])]
     complete: bool,
+    /// Fail if the result has a warning, other than about licences; implies --complete
+    #[arg(long)]
+    strict: bool,
     /// Fail unless a combined table has this version
     #[arg(long, value_name = "HASH", conflicts_with_all = ["file", "table"])]
     table_version: Option<String>,
@@ -203,7 +206,7 @@ impl RowsArgs {
         let format = self.download_format(output)?;
         let client = global.client();
         let (DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset;
-        let CombinedArgs { spec, complete, table_version } = &self.combined;
+        let CombinedArgs { spec, complete, table_version, .. } = &self.combined;
         if !(*spec || *complete || table_version.is_some()) {
             let id = self.dataset.resolve(&client);
             match id.and_then(|id| self.query(&client, TableName::Dataset(&id), format, output)) {
@@ -266,6 +269,7 @@ impl RowsArgs {
         let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
         parameters.extend(numbers.chain(texts));
         parameters.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
+        parameters.extend(self.combined.strict.then(|| ("_strict", "true".to_owned())));
         parameters
     }
 

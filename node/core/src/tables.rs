@@ -57,6 +57,9 @@ pub enum TableError {
         /// The version in the request, unchecked.
         requested: String,
     },
+    /// A result has these warnings, and a strict one was requested.
+    #[error("the result is doubtful: {0}")]
+    Doubtful(String),
     /// A combined table lacks rows, and a complete one was requested.
     #[error("{message}")]
     Partial {

@@ -15,6 +15,8 @@ mod digest;
 mod duplicates;
 mod headings;
 mod merger;
+mod profile;
+mod repeats;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -34,6 +36,8 @@ use crate::store::{QueryError, TableFile};
 use crate::text::sentence::{Refusal, say};
 
 pub use digest::rows_digest;
+#[doc(hidden)]
+pub use {profile::Profile, repeats::EqualRows};
 
 /// One file's share of a combined table.
 #[derive(Debug, Clone)]
@@ -70,6 +74,9 @@ pub struct Combined {
     /// For each part, how many of its rows repeat the key of an earlier row from the same agency
     /// and publisher.
     pub duplicates: Vec<u64>,
+    /// For each part, how many of its rows are equal to another.
+    #[doc(hidden)]
+    pub equal_rows: Vec<EqualRows>,
 }
 
 /// Writes the rows of all parts, in their order, as one stored table.
@@ -126,8 +133,9 @@ fn write(
     let mut outline = outline(title, &blank);
     outline.rows = merger.rows();
     outline.is_cut = parts.iter().any(|part| !part.table.outline().is_whole());
+    let equal_rows = repeats::count(core::mem::take(&mut merger.hashes), parts);
     merger.finish(&outline)?;
-    Ok(Combined { rows: outline.rows as u64, duplicates })
+    Ok(Combined { rows: outline.rows as u64, duplicates, equal_rows })
 }
 
 /// Returns which parts fit within the limits of a combined table together. The parts that take the

@@ -12,7 +12,9 @@
 mod aliases;
 mod cell;
 mod conform;
+mod context;
 mod coordinates;
+mod events;
 mod export;
 mod import;
 mod mapping;
@@ -37,6 +39,8 @@ pub use crate::limits::DEFINITION_BYTES_MAX;
 pub use conform::Conformed;
 pub use mapping::{Mapping, Matched, MatchedBy};
 pub use report::{Deviation, Example, Report};
+#[doc(hidden)]
+pub use units::mentioned_units;
 
 /// The columns of a specification, and the rules for their cells.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -24,6 +24,7 @@ use super::requests::ok;
 use super::{Answer, get, send, write};
 
 mod responses;
+mod sums;
 
 const IRI: &str = "https://spec.example/ledger";
 const JOINS: &str = "; dct:conformsTo <https://spec.example/ledger>";

@@ -70,7 +70,7 @@ pub struct MissingRows {
     /// The name of the file, unless the whole dataset is missing.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub file: Option<String>,
-    /// `no-file`, `not-public`, `pending`, `unreachable`, `unreadable`, `other-columns`,
+    /// `no-file`, `linked-only`, `not-public`, `pending`, `unreachable`, `unreadable`, `other-columns`,
     /// `too-large` or `partial-table`. Later versions may add reasons.
     pub reason: String,
     /// The reason, in English.

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use blake3::Hash;
 use dela_tables::PARTIAL_TABLE;
+use dela_tables::combine::EqualRows;
 
 use super::folder::SealedFile;
 use super::parts::{Outcome, Part, PartTable};
@@ -39,7 +40,6 @@ pub(super) struct Included {
     /// Its part, and its place in that.
     pub(super) file: SealedFile,
     pub(super) range: Range<u64>,
-    pub(super) digest: [u8; 16],
 }
 
 /// The tables to merge, and those that are left out.
@@ -138,11 +138,12 @@ impl<'a> FilesByOutcome<'a> {
             self.absent.push((file, Absence::TooLarge));
         } else if part.tables.is_empty() || lacks_member {
             self.absent.push((file, Absence::Unreadable));
-        } else if !has_rows {
+        } else if !has_rows || file.loses_events {
             self.absent.push((file, Absence::OtherColumns));
         }
-        let others =
-            tables().filter(|(_, it)| has_rows && matches!(it, Err(Absence::OtherColumns)));
+        let others = tables().filter(|(_, it)| {
+            has_rows && !file.loses_events && matches!(it, Err(Absence::OtherColumns))
+        });
         self.other_sheets.extend(others.map(|(index, _)| (file, index)));
     }
 }
@@ -173,10 +174,12 @@ impl Choice {
                 name: &file.name,
                 day: time.get(..10).unwrap_or_default(),
                 rows: table.report.rows,
-                digest: u128::from_le_bytes(table.digest),
+                digest: u128::from_le_bytes(table.profile.digest),
                 period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
             });
-        let (verdicts, mut names) = (repeated(&candidates.collect::<Vec<_>>()), BTreeSet::new());
+        let (mut verdicts, mut names) =
+            (repeated(&candidates.collect::<Vec<_>>()), BTreeSet::new());
+        mark_contained(sorted, &mut verdicts);
         for file in partial_files(sorted, &verdicts) {
             self.add_missing(participant, Some(file), Absence::PartialTable);
         }
@@ -204,7 +207,9 @@ impl Choice {
                 Absence::Unreadable | Absence::OtherColumns if twin.is_some() => false,
                 // One of twelve monthly files is not a code list because its header is wrong.
                 Absence::OtherColumns => {
-                    has_no_rows || names.iter().any(|name| series(name) == series(&file.name))
+                    has_no_rows
+                        || file.loses_events
+                        || names.iter().any(|name| series(name) == series(&file.name))
                 }
                 _ => true,
             };
@@ -216,6 +221,36 @@ impl Choice {
         }
         if names.is_empty() && self.missing.len() == missing_before {
             self.add_missing(participant, None, Absence::NoFile);
+        } else if let Some(link) = unshared_link(participant, sorted) {
+            self.add_missing(participant, Some(link), Absence::LinkedOnly);
+        }
+    }
+}
+
+/// Returns the first linked table that is neither fetched nor uploaded, in any format.
+fn unshared_link<'p>(
+    participant: &'p Participant,
+    sorted: &FilesByOutcome<'_>,
+) -> Option<&'p String> {
+    let files = sorted.conformed.iter().map(|it| it.0).chain(sorted.absent.iter().map(|it| it.0));
+    let key = |name: &str| stem(name).replace(|it: char| !it.is_alphanumeric(), "");
+    let shared: BTreeSet<String> = files.map(|file| key(&file.name)).collect();
+    participant.links.iter().filter(|link| format_rank(link).is_some()).find(|link| {
+        let without_host = link.split_once('_').map_or("", |(_, name)| name);
+        !shared.contains(&key(link)) && !shared.contains(&key(without_host))
+    })
+}
+
+/// Leaves out a table whose months are all in a larger one, such as a quarter beside its year.
+fn mark_contained<'a>(sorted: &FilesByOutcome<'a>, verdicts: &mut [Option<Repeated<'a>>]) {
+    let mut order: Vec<usize> = (0..verdicts.len()).filter(|at| verdicts[*at].is_none()).collect();
+    order.sort_by_key(|at| Reverse(sorted.conformed[*at].3.report.rows));
+    let mut larger: Vec<(&str, &PartTable)> = Vec::new();
+    for at in order {
+        let (file, .., table) = sorted.conformed[at];
+        match larger.iter().take(WHOLES_MAX).find(|it| table.profile.is_within(&it.1.profile)) {
+            Some(&(same_as, _)) => verdicts[at] = Some(Repeated { same_as, differs: false }),
+            None => larger.push((&file.name, table)),
         }
     }
 }
@@ -247,9 +282,11 @@ fn included(
         issued_at: file.issued_at,
         report: Arc::clone(&table.report),
         duplicates: 0,
+        profile: Arc::clone(&table.profile),
+        equal_rows: EqualRows::default(),
     };
     let (instructions, range) = (file.instructions.clone(), table.range.clone());
-    Included { source, instructions, file: part.file.clone(), range, digest: table.digest }
+    Included { source, instructions, file: part.file.clone(), range }
 }
 
 fn format_rank(name: &str) -> Option<usize> {

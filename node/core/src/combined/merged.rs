@@ -12,18 +12,19 @@ use std::sync::{Arc, OnceLock};
 use blake3::Hash;
 use dela_files::{CheckedFile, ChecksumWriter};
 use dela_tables::TableFile;
-use dela_tables::combine::{self, Source};
+use dela_tables::combine::{self, EqualRows, Source};
 use serde::{Deserialize, Serialize};
 
 use super::choice::{Choice, Included};
 use super::folder::{Folder, MERGED, SealedFile};
 use super::plan::Plan;
+use super::repeats::Repeats;
 use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
 use super::{CombineError, Services, hash_of, warnings};
 use crate::query::specifications::Specification;
 use crate::sandbox::trailer;
 
-/// The most bytes of a trailer, which has about 100 for each part.
+/// The most bytes of a trailer, which has about 200 for each part.
 const TRAILER_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
 /// The size of the writes.
@@ -36,8 +37,8 @@ const VERSION_DIGITS: usize = 32;
 struct Trailer {
     /// The key of each chosen table's part.
     parts: Vec<[u8; 32]>,
-    /// The number of duplicates in each chosen table, or `None` if the table did not fit.
-    duplicates: Vec<Option<u64>>,
+    /// The duplicate keys and equal rows in each chosen table, or `None` if the table did not fit.
+    duplicates: Vec<Option<(u64, EqualRows)>>,
 }
 
 /// An open merged table.
@@ -45,7 +46,7 @@ struct Trailer {
 pub(super) struct Merged {
     pub(super) file: SealedFile,
     table: TableFile,
-    duplicates: Vec<Option<u64>>,
+    duplicates: Vec<Option<(u64, EqualRows)>>,
 }
 
 /// Hashes everything that determines the rows of these tables, which is the same on every node.
@@ -100,11 +101,14 @@ impl Merged {
         let (parts, draft) = (parts.collect::<Vec<_>>(), folder.draft()?);
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
-        let mut counts =
-            combine::combine(definition, title, &parts, &mut out)?.duplicates.into_iter();
+        let combined = combine::combine(definition, title, &parts, &mut out)?;
+        let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let trailer = Trailer {
             parts: choice.included.iter().map(|included| included.file.key.into()).collect(),
-            duplicates: fits.iter().map(|fits| fits.then(|| counts.next().unwrap_or(0))).collect(),
+            duplicates: fits
+                .iter()
+                .map(|fits| fits.then(|| counts.next().unwrap_or_default()))
+                .collect(),
         };
         trailer::write(&trailer, out)?;
         services.merges.fetch_add(1, Ordering::Relaxed);
@@ -117,7 +121,7 @@ impl Merged {
         let mut included = Vec::new();
         for (mut one, duplicates) in chosen.into_iter().zip(&self.duplicates) {
             if let Some(duplicates) = duplicates {
-                one.source.duplicates = *duplicates;
+                (one.source.duplicates, one.source.equal_rows) = *duplicates;
                 included.push(one);
             } else {
                 let IncludedFile { participant, file, .. } = one.source;
@@ -130,12 +134,14 @@ impl Merged {
         }
         let mut version = rows_hash(&specification, included.iter()).to_string();
         version.truncate(VERSION_DIGITS);
-        let (warnings, repeats) = warnings::about(&included, &missing, &differing);
+        let sources: Vec<_> = included.into_iter().map(|one| one.source).collect();
+        let repeats = Repeats::of(&sources);
+        let warnings = warnings::about(&sources, &repeats, &missing, &differing);
         CombinedTable {
             specification,
             table: self.table.clone(),
             version,
-            sources: included.into_iter().map(|one| one.source).collect(),
+            sources,
             missing,
             skipped,
             warnings,

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use blake3::Hash;
 use dela_files::{Contents, Files, Instructions};
+use dela_tables::combine::Profile;
 use dela_tables::specification::{Definition, Report};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -44,7 +45,7 @@ const REPORT_BYTES_MAX: u64 = 64 * 1024 * 1024;
 #[derive(Debug, Clone)]
 pub(super) struct PartTable {
     pub(super) range: Range<u64>,
-    pub(super) digest: [u8; 16],
+    pub(super) profile: Arc<Profile>,
     pub(super) report: Arc<Report>,
 }
 
@@ -61,8 +62,8 @@ impl Part {
     fn read(file: SealedFile) -> io::Result<Self> {
         let (outcomes, report_bytes) = read_outcomes(file.path()).inspect_err(|_| file.remove())?;
         let tables = outcomes.into_iter().map(|outcome| match outcome {
-            TableOutcome::Conformed { range, digest, report } => {
-                Ok(PartTable { range, digest, report: report.into() })
+            TableOutcome::Conformed { range, profile, report } => {
+                Ok(PartTable { range, profile: profile.into(), report: report.into() })
             }
             TableOutcome::OtherColumns => Err(Absence::OtherColumns),
             TableOutcome::TooLarge => Err(Absence::TooLarge),

@@ -101,6 +101,8 @@ pub(super) struct PlannedFile {
     pub(super) bytes: u64,
     pub(super) issued_at: Timestamp,
     pub(super) content: Content,
+    /// Whether it has dated amounts in a table that does not fit the specification.
+    pub(super) loses_events: bool,
     /// The key of the instructions that it is read by.
     pub(super) instructions: String,
     /// The hash of everything that determines its part.
@@ -325,6 +327,7 @@ fn planned_file(
         bytes: edition.bytes,
         issued_at: edition.issued_at,
         content,
+        loses_events: schemas.iter().any(|schema| definition.loses_events_of(schema)),
         key: super::hash_of(&(inputs, &instructions)),
         instructions,
     }
@@ -343,6 +346,7 @@ mod tests {
             bytes,
             issued_at: Timestamp::default(),
             content: Content::Tables(1),
+            loses_events: false,
             instructions: String::new(),
             key: crate::combined::hash_of(&(agency, name)),
         }

@@ -13,11 +13,13 @@ use dela_files::Draft;
 use dela_protocol::api::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
+use dela_tables::combine::{EqualRows, Profile};
 use dela_tables::specification::Report;
 use dela_tables::{PARTIAL_TABLE, Request, Sentence, TableFile, Warning};
 
 use super::folder::SealedFile;
-use super::warnings::{Repeats, sentence};
+use super::repeats::Repeats;
+use super::warnings::sentence;
 use crate::query::specifications::{Participant, Specification};
 
 /// The rows of all datasets that follow a specification.
@@ -63,6 +65,8 @@ pub struct IncludedFile {
     pub report: Arc<Report>,
     /// The number of its rows that are marked as duplicates.
     pub duplicates: u64,
+    pub(super) equal_rows: EqualRows,
+    pub(super) profile: Arc<Profile>,
 }
 
 /// A dataset that follows the specification, or one of its files, whose rows are not included.
@@ -110,6 +114,8 @@ pub enum Absence {
     TooLarge,
     /// The file is included, but states that it has only some of its source's rows.
     PartialTable,
+    /// The dataset shares some files, but only links to this one.
+    LinkedOnly,
 }
 
 impl Absence {
@@ -124,12 +130,13 @@ impl Absence {
             Self::OtherColumns => "other-columns",
             Self::TooLarge => "too-large",
             Self::PartialTable => PARTIAL_TABLE,
+            Self::LinkedOnly => "linked-only",
         }
     }
 
     /// Returns whether it makes a table partial: rows are publicly shared, but not included.
     pub const fn makes_partial(self) -> bool {
-        !matches!(self, Self::NoFile | Self::NotPublic)
+        !matches!(self, Self::NoFile | Self::NotPublic | Self::LinkedOnly)
     }
 
     /// Returns the reason as a sentence for display.
@@ -138,6 +145,10 @@ impl Absence {
             Self::NoFile => (
                 "Datamängden har ingen delad fil med en tabell.",
                 "The dataset shares no file with a table.",
+            ),
+            Self::LinkedOnly => (
+                "Datamängden har minst en tabell som bara är länkad.",
+                "The dataset has at least one table that is only linked.",
             ),
             Self::NotPublic => ("Datamängden är inte offentlig.", "The dataset is not public."),
             Self::Unreachable => {
@@ -176,6 +187,15 @@ pub fn origin(participant: &Participant) -> DataOrigin {
 }
 
 impl IncludedFile {
+    pub(super) fn publisher(&self) -> &str {
+        &self.participant.publisher
+    }
+
+    /// Returns whether its rows are single transactions, which are not equal by chance.
+    pub(super) fn has_transactions(&self) -> bool {
+        self.report.period.is_some() && self.report.mapping.matched.len() > 3
+    }
+
     /// Returns it as the API lists it.
     pub fn view(&self) -> CombinedEdition {
         let origin = origin(&self.participant);
@@ -239,7 +259,7 @@ impl CombinedTable {
     /// Returns the warnings about the table, after those about the aggregates of a request. Reads
     /// the disk.
     pub fn warnings_for(&self, request: &Request) -> Vec<Warning> {
-        let about_sums = self.repeats.warning_for(&self.table, request);
+        let about_sums = super::sums::warnings(self, request);
         about_sums.into_iter().chain(self.warnings.iter().cloned()).collect()
     }
 

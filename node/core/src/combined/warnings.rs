@@ -1,16 +1,14 @@
-//! The warnings about a combined table: missing rows, rows that may be there twice, and licences.
+//! The warnings about a combined table: missing rows, rows that may be there twice, units and licences.
 //!
 //! Invariant: there is at most one warning of each kind, and it names only a few publishers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use dela_tables::specification::columns;
-use dela_tables::{
-    BETWEEN, Function, Query, Request, Sentence, TableFile, Warning, is_grouping_parameter,
-};
+use dela_tables::specification::mentioned_units;
+use dela_tables::{Sentence, Warning};
 
-use super::choice::Included;
-use super::table::{MissingData, SkippedFile};
+use super::repeats::Repeats;
+use super::table::{Absence, IncludedFile, MissingData, SkippedFile};
 
 /// How many publishers, files or licences a warning names.
 const NAMED_MAX: usize = 5;
@@ -22,16 +20,8 @@ pub(super) fn sentence(swedish: impl Into<String>, english: impl Into<String>) -
     Sentence { swedish: swedish.into(), english: english.into() }
 }
 
-/// The rows that may be in a table twice.
-#[derive(Debug, Default)]
-pub(super) struct Repeats {
-    /// The publishers whose files overlap in time, or have the same rows.
-    publishers: BTreeSet<String>,
-    has_duplicates: bool,
-}
-
 /// Returns a warning about some names, if there are any. `{}` in the texts stands for them.
-fn naming<S: AsRef<str>>(
+pub(super) fn naming<S: AsRef<str>>(
     code: &str,
     names: impl IntoIterator<Item = S>,
     (swedish, english): (&str, &str),
@@ -48,29 +38,30 @@ fn naming<S: AsRef<str>>(
     Some(Warning::new(code, message))
 }
 
-/// Returns the warnings about a table, and the rows that may be in it twice.
+/// Returns the warnings about a table.
 pub(super) fn about(
-    included: &[Included],
+    included: &[IncludedFile],
+    repeats: &Repeats,
     missing: &[MissingData],
     differing: &[SkippedFile],
-) -> (Vec<Warning>, Repeats) {
-    let (overlapping, repeating) = overlaps(included);
-    let sources = || included.iter().map(|one| &one.source);
-    let duplicated = sources().filter(|source| source.duplicates > 0);
-    let duplicated: Vec<&str> = duplicated.map(|it| it.participant.publisher.as_str()).collect();
+) -> Vec<Warning> {
     let differing =
         differing.iter().map(|it| format!("{} ({})", it.file, it.participant.publisher));
     let mut warnings = about_absence(missing);
     warnings.extend([
-        naming("overlapping-periods", &overlapping, (
+        naming("overlapping-periods", &repeats.overlapping, (
             "Flera filer från {} täcker samma dagar, så rader kan finnas med två gånger.",
             "Several files from {} cover the same days, so rows may be included twice.",
         )),
-        naming("repeated-rows", &repeating, (
-            "Flera datamängder från {} har samma rader, så de finns med två gånger.",
-            "Several datasets from {} have the same rows, so they are included twice.",
+        naming("repeated-rows", &repeats.repeating, (
+            "Samma rader förekommer flera gånger hos {}, och alla är med.",
+            "The same rows occur more than once at {}, and all are included.",
         )),
-        naming("duplicates", &duplicated, (
+        naming("shared-rows", &repeats.sharing, (
+            "Samma rader verkar finnas hos flera utgivare, och alla är med: {}.",
+            "Several publishers appear to have the same rows, and all are included: {}.",
+        )),
+        naming("duplicates", &repeats.duplicated, (
             "Rader från {} har samma nyckel som en tidigare rad. Se kolumnen duplicate.",
             "Rows from {} have the same key as an earlier row. The column duplicate marks them.",
         )),
@@ -79,16 +70,67 @@ pub(super) fn about(
             "{} is left out as another format of an included file, but their cells differ.",
         )),
     ].into_iter().flatten());
+    warnings.extend(about_units(included).into_iter().flatten());
     warnings.extend(about_files(included));
     warnings.extend(about_licences(included));
-    let publishers = overlapping.union(&repeating).map(|name| (*name).to_owned()).collect();
-    (warnings, Repeats { publishers, has_duplicates: !duplicated.is_empty() })
+    warnings
+}
+
+/// Returns the warnings about amounts that have another unit, or may have one.
+fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
+    /// Öre are a hundred times kronor, so this leaves a margin.
+    const RATIO_MAX: f64 = 50.0;
+    let publishers = |test: &dyn Fn(&IncludedFile) -> bool| -> Vec<&str> {
+        included.iter().filter(|it| test(it)).map(IncludedFile::publisher).collect()
+    };
+    let warns = |file: &IncludedFile, code| file.report.warnings.iter().any(|it| it.code == code);
+    let is_contradicted = |file: &IncludedFile| {
+        file.profile.assumed_unit.as_ref().is_some_and(|assumed| {
+            mentioned_units(&file.file).union(&file.participant.units).any(|it| it != assumed)
+        })
+    };
+    let median = |file: &IncludedFile| file.profile.median.filter(|_| file.has_transactions());
+    let mut medians: Vec<f64> = included.iter().filter_map(median).collect();
+    medians.sort_by(f64::total_cmp);
+    // Of two files that differ, either may be the wrong one.
+    let usual =
+        &medians[medians.len().saturating_sub(1) / 2..medians.len().min(medians.len() / 2 + 1)];
+    let is_far = |own: f64| usual.iter().any(|it| (own / it).max(it / own) > RATIO_MAX);
+    let is_unusual = |file: &IncludedFile| {
+        file.profile.assumed_unit.is_some() && median(file).is_some_and(is_far)
+    };
+    [
+        naming(
+            "other-unit",
+            publishers(&|it| warns(it, "other-unit")),
+            (
+                "Tal från {} har en annan enhet och ingår inte i summor.",
+                "Numbers from {} have another unit, and are left out of sums.",
+            ),
+        ),
+        naming(
+            "unit-doubtful",
+            publishers(&|it| warns(it, "unit-doubtful") || is_contradicted(it)),
+            (
+                "En fil eller beskrivning från {} nämner en annan enhet. Beloppen är inte omräknade.",
+                "A file or description from {} mentions another unit. The amounts are not converted.",
+            ),
+        ),
+        naming(
+            "unusual-amounts",
+            publishers(&is_unusual),
+            (
+                "Belopp från {} är mycket större eller mindre än andra, och kan ha en annan enhet.",
+                "Amounts from {} are far larger or smaller than others, and may have another unit.",
+            ),
+        ),
+    ]
 }
 
 fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
     let publishers = |is_partial: bool| {
         let some = missing.iter().filter(move |it| it.reason.makes_partial() == is_partial);
-        some.map(|it| &it.participant.publisher)
+        some.filter(|it| it.reason != Absence::LinkedOnly).map(|it| &it.participant.publisher)
     };
     let partial = naming(
         "partial",
@@ -106,15 +148,23 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
             "Datasets from {} share no public table, so they are not included.",
         ),
     );
-    partial.into_iter().chain(not_shared).collect()
+    let linked = missing.iter().filter(|it| it.reason == Absence::LinkedOnly);
+    let linked = naming(
+        "linked-only",
+        linked.map(|it| &it.participant.publisher),
+        (
+            "Vissa tabeller från {} är bara länkade, så rader kan saknas.",
+            "Some tables from {} are only linked, so rows may be missing.",
+        ),
+    );
+    partial.into_iter().chain(not_shared).chain(linked).collect()
 }
 
 /// Returns a warning if a file's own warnings can affect results, such as a guessed header.
-fn about_files(included: &[Included]) -> Option<Warning> {
+fn about_files(included: &[IncludedFile]) -> Option<Warning> {
     const HARMLESS: [&str; 3] = ["duplicate-key", "patterns-not-applied", "times-left-out"];
     let is_serious = |warning: &Warning| !HARMLESS.contains(&warning.code.as_str());
-    let sources = included.iter().map(|one| &one.source);
-    let doubtful = sources.filter(|source| source.report.warnings.iter().any(is_serious));
+    let doubtful = included.iter().filter(|source| source.report.warnings.iter().any(is_serious));
     let texts = (
         "Filer från {} har egna varningar, som visas under deltagare.",
         "Files from {} have warnings of their own, which the coverage lists.",
@@ -122,8 +172,8 @@ fn about_files(included: &[Included]) -> Option<Warning> {
     naming("file-warnings", doubtful.map(|source| &source.participant.publisher), texts)
 }
 
-fn about_licences(included: &[Included]) -> Vec<Warning> {
-    let participants = || included.iter().map(|one| &one.source.participant);
+fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
+    let participants = || included.iter().map(|one| &one.participant);
     let licences: BTreeSet<&String> = participants().flat_map(|it| &it.licences).collect();
     let several = naming(
         "several-licences",
@@ -143,68 +193,6 @@ fn about_licences(included: &[Included]) -> Vec<Warning> {
         ),
     );
     several.into_iter().chain(none).collect()
-}
-
-/// Returns the publishers whose tables overlap in time, and those with the same rows twice. Two
-/// agencies may share one publisher's data, so publishers are compared by name.
-fn overlaps(included: &[Included]) -> (BTreeSet<&str>, BTreeSet<&str>) {
-    let (mut periods, mut digests) = (BTreeMap::<&str, Vec<_>>::new(), BTreeSet::new());
-    let mut repeating = BTreeSet::new();
-    for Included { source, digest, .. } in included.iter().filter(|it| it.source.report.rows > 0) {
-        let publisher = source.participant.publisher.as_str();
-        if digests.insert((publisher, digest)) {
-            periods.entry(publisher).or_default().extend(source.report.period.as_ref());
-        } else {
-            repeating.insert(publisher);
-        }
-    }
-    let overlapping = periods.into_iter().filter_map(|(publisher, mut periods)| {
-        periods.sort();
-        let mut pairs = periods.iter().zip(periods.iter().skip(1));
-        pairs.any(|(earlier, later)| later.0 <= earlier.1).then_some(publisher)
-    });
-    (overlapping.collect(), repeating)
-}
-
-impl Repeats {
-    /// Returns a warning if a request adds up rows that may be there twice. Reads the disk.
-    pub(super) fn warning_for(&self, table: &TableFile, request: &Request) -> Option<Warning> {
-        let mut functions = request.aggregates.iter().map(|aggregate| aggregate.function);
-        if !functions.any(|it| matches!(it, Function::Sum | Function::Count | Function::Avg)) {
-            return None;
-        }
-        let publishers: Vec<&str> = self.publishers.iter().map(String::as_str).collect();
-        // `in` would split a single name at its commas.
-        let comparison = if publishers.len() == 1 { "exact" } else { "in" };
-        let of_publishers = format!("{}__{comparison}", columns::PUBLISHER);
-        let names = publishers.join(String::from(BETWEEN).as_str());
-        let is_affected = (self.has_duplicates
-            && matches_any(table, request, (columns::DUPLICATE, "true")))
-            || (!publishers.is_empty() && matches_any(table, request, (&of_publishers, &names)));
-        let message = sentence(
-            "Resultatet omfattar rader som kan finnas med två gånger, så summor och antal kan vara \
-             för höga. Gruppera efter source_file eller duplicate för att kontrollera det.",
-            "The result covers rows that may be included twice, so sums and counts may be too \
-             high. Group by source_file or duplicate to check.",
-        );
-        is_affected.then(|| Warning::new("may-count-twice", message))
-    }
-}
-
-/// Returns whether any row that the request selects also matches `filter`. Returns true without
-/// checking if the request selects all rows, and also if the query fails.
-fn matches_any(table: &TableFile, request: &Request, filter: (&str, &str)) -> bool {
-    let asked = request.query.filters.iter();
-    let asked =
-        asked.filter(|it| !is_grouping_parameter(&it.column) || table.field(&it.column).is_some());
-    let asked: Vec<_> = asked.cloned().collect();
-    if asked.is_empty() && request.query.search.is_empty() {
-        return true;
-    }
-    let Ok(mut query) = Query::parse([filter]) else { return true };
-    query.filters.extend(asked);
-    query.search.clone_from(&request.query.search);
-    table.run(&Request::from(query)).map_or(true, |cursor| cursor.total() > 0)
 }
 
 #[cfg(test)]

@@ -106,6 +106,9 @@ pub struct DatasetKey {
     pub dataset: EntityId,
 }
 
+/// How many of a dataset's links are compared with its files: twenty years of months.
+const LINKS_MAX: usize = 240;
+
 /// A dataset that has joined a specification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Participant {
@@ -121,6 +124,10 @@ pub struct Participant {
     pub title: Vec<Text>,
     /// The keys of its licences, such as `CC0-1.0`.
     pub licences: Vec<String>,
+    /// The units of money that its titles and descriptions mention.
+    pub(crate) units: BTreeSet<&'static str>,
+    /// The names that its linked files have if they are shared.
+    pub(crate) links: Arc<[String]>,
 }
 
 /// The reason that a name does not identify a specification.
@@ -312,7 +319,24 @@ fn participant(named: DatasetKey, agency_name: String, resource: Resource) -> Pa
     let (publisher, publisher_iri) = name.unwrap_or_else(|| {
         (agency_name.clone(), resource.publisher.iter().find_map(|agent| agent.iri.clone()))
     });
-    Participant { named, agency_name, publisher, publisher_iri, title: resource.title, licences }
+    let texts = resource.title.iter().chain(&resource.description);
+    let units =
+        texts.flat_map(|it| dela_tables::specification::mentioned_units(&it.text)).collect();
+    let links = dela_catalogue::links::links(&resource)
+        .into_iter()
+        .take(LINKS_MAX)
+        .map(|it| it.file_name)
+        .collect();
+    Participant {
+        named,
+        agency_name,
+        publisher,
+        publisher_iri,
+        title: resource.title,
+        licences,
+        units,
+        links,
+    }
 }
 
 fn words_of(text: &str) -> Vec<String> {

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use dela_files::{CheckedFile, ChecksumWriter, Contents, Draft, verify_checksums};
 use dela_os::subprocess::{Role, WorkerExit};
-use dela_tables::combine::rows_digest;
+use dela_tables::combine::Profile;
 use dela_tables::limits::TABLES_MAX;
 use dela_tables::specification::{Definition, Report};
 use dela_tables::{QueryError, Storage, TableFile};
@@ -31,7 +31,7 @@ const OUTCOMES_BYTES_MAX: u64 = 4 * 1024 * 1024;
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum TableOutcome {
     /// The table is conformed. `range` is its place in the output.
-    Conformed { range: Range<u64>, digest: [u8; 16], report: Box<Report> },
+    Conformed { range: Range<u64>, profile: Box<Profile>, report: Box<Report> },
     /// It is another kind of table.
     OtherColumns,
     /// It exceeds a limit.
@@ -84,9 +84,9 @@ fn conform(
             continue;
         }
         outcomes.push(match conform_table(definition, &table, &mut to) {
-            Ok((bytes, digest, report)) => {
+            Ok((bytes, profile, report)) => {
                 written += bytes;
-                TableOutcome::Conformed { range: written - bytes..written, digest, report }
+                TableOutcome::Conformed { range: written - bytes..written, profile, report }
             }
             Err(QueryError::Refused(_)) => TableOutcome::TooLarge,
             Err(error) => return Err(io::Error::other(error)),
@@ -108,19 +108,19 @@ fn unread_tables(table: &TableFile, count: usize) -> Option<TableOutcome> {
     }
 }
 
-/// Writes a conformed table, and returns its length, the digest of its rows and the report.
+/// Writes a conformed table, and returns its length, its profile and the report.
 fn conform_table(
     definition: &Definition,
     table: &TableFile,
     to: &mut impl Write,
-) -> Result<(u64, [u8; 16], Box<Report>), QueryError> {
+) -> Result<(u64, Box<Profile>, Box<Report>), QueryError> {
     let conformed = definition.conform(table)?;
     let encoded = Arc::new(conformed.part.encode());
-    drop(conformed.part);
     let bytes = encoded.len() as u64;
-    let digest = rows_digest(&TableFile::open(Arc::<Vec<u8>>::clone(&encoded), 0..bytes)?)?;
+    let stored = TableFile::open(Arc::<Vec<u8>>::clone(&encoded), 0..bytes)?;
+    let profile = Box::new(Profile::of(definition, &conformed, &stored)?);
     to.write_all(&encoded).map_err(QueryError::Storage)?;
-    Ok((bytes, digest, Box::new(conformed.report)))
+    Ok((bytes, profile, Box::new(conformed.report)))
 }
 
 /// Runs the worker.

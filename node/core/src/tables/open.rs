@@ -3,7 +3,9 @@
 use core::ops::Deref;
 use std::sync::Arc;
 
-use dela_tables::{Cursor, PARTIAL_TABLE, QueryError, Request, TableFile, Warning};
+use dela_tables::{
+    Aggregate, Cursor, Function, PARTIAL_TABLE, QueryError, Request, TableFile, Warning,
+};
 
 use super::TableError;
 use crate::combined::{Absence, CombinedTable};
@@ -80,6 +82,27 @@ impl OpenTable {
             Origin::Edition(..) => Vec::new(),
             Origin::Combined(combined) => combined.warnings_for(request),
         }
+    }
+
+    /// Returns the error for a strict request, if its result or a sum of its rows has a warning. It
+    /// reads the disk.
+    pub fn doubt(&self, request: &Request) -> Result<Option<TableError>, QueryError> {
+        /// `may-count-twice` stands for the first four, if they concern the selected rows.
+        const HARMLESS: [&str; 6] = [
+            "duplicates",
+            "overlapping-periods",
+            "repeated-rows",
+            "shared-rows",
+            "several-licences",
+            "no-licence",
+        ];
+        let mut counted = request.clone();
+        counted.aggregates.push(Aggregate::new("", Function::Count));
+        let all = [&self.source_warnings(&counted), self.file.run(request)?.warnings()].concat();
+        let doubts = all.iter().filter(|it| !HARMLESS.contains(&&*it.code));
+        let doubts: Vec<_> =
+            doubts.map(|it| format!("{} ({})", it.message.english, it.code)).collect();
+        Ok((!doubts.is_empty()).then(|| TableError::Doubtful(doubts.join(" "))))
     }
 
     /// Returns whether the table is known to lack rows of its sources.

@@ -22,9 +22,9 @@ use super::rows::{ConditionParameters, Format, RowParameters, VERSION};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
+use crate::request::Segment;
 use crate::request::openapi::SpecificationPath;
 use crate::request::table::TableRequest;
-use crate::request::{Segment, word};
 use crate::response::openapi::{MatchingRows, ParquetTable};
 use crate::tables::combined_path;
 use crate::url;
@@ -56,12 +56,9 @@ fn take_conditions(question: &mut TableRequest) -> ApiResult<Conditions> {
         let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
         return Err(ApiError::bad_request(detail, hint));
     }
-    let mut take = |name| question.take(name).filter(|value| !value.is_empty());
-    let is_complete = match take(COMPLETE) {
-        Some(value) => word(COMPLETE, &value, &[("true", true), ("false", false)])?,
-        None => false,
-    };
-    Ok(Conditions { is_complete, version: take(VERSION) })
+    let is_complete = question.flag(COMPLETE)? || question.flag(rows::STRICT)?;
+    question.take(COMPLETE);
+    Ok(Conditions { is_complete, version: question.take(VERSION).filter(|it| !it.is_empty()) })
 }
 
 /// Adds the headers that every format has, since CSV and JSON Lines have no place for these facts.

@@ -136,16 +136,26 @@ pub(crate) async fn parquet(
     Box::pin(respond(app, table, question, Some(format), &here, parts)).await
 }
 
+/// The parameter that requests an error instead of a result with a warning.
+pub(crate) const STRICT: &str = "_strict";
+
 /// Responds with a download in `format`, or else with a page of JSON.
 pub(crate) async fn respond(
     app: App,
     table: OpenTable,
-    question: TableRequest,
+    mut question: TableRequest,
     format: Option<Format>,
     here: &PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
+    let is_strict = question.flag(STRICT)?;
+    question.take(STRICT);
     let mut request = question.request(&table)?;
+    if is_strict {
+        let (table, request) = (table.clone(), request.clone());
+        blocking_query(move || table.doubt(&request)?.map_or(Ok(()), |it| Err(ApiError::from(it))))
+            .await?;
+    }
     let (path, query) = paging(table.origin(), &parts.uri);
     let path_after = move |after: usize| format!("{path}?{}", with_after(&query, after));
     let url_after = {

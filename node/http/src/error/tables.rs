@@ -131,6 +131,11 @@ impl From<TableError> for ApiError {
                 let hint = "start again without _version; `editions` lists the files of a version";
                 Self::new(Kind::Gone, error.to_string(), hint)
             }
+            TableError::Doubtful(_) => Self::new(
+                Kind::Partial,
+                detail,
+                "omit _strict (--strict) to get it with its warnings",
+            ),
             TableError::Partial { specification, is_temporary, .. } => {
                 let hint = format!(
                     "omit _complete (--complete) to get the other rows; \

@@ -60,8 +60,17 @@ impl TableRequest {
 
     /// Parses the remaining parameters as a query on `table`, which may group its rows.
     pub fn request(&self, table: &TableFile) -> ApiResult<Request> {
-        let asked = self.non_empty_pairs().filter(|(name, _)| *name != EDITION);
+        let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let asked = pairs.filter(|(name, _)| *name != EDITION);
         table.request(asked).map_err(|error| refused(&error.0))
+    }
+
+    /// Returns the value of a parameter that is `true` or `false`.
+    pub(crate) fn flag(&self, name: &str) -> ApiResult<bool> {
+        let given = self.non_empty_pairs().filter(|(one, _)| *one == name).last();
+        given.map_or(Ok(false), |(_, value)| {
+            super::word(name, value, &[("true", true), ("false", false)])
+        })
     }
 
     /// Returns the hash of the requested edition, if one is given.

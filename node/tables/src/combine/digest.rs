@@ -6,7 +6,7 @@
 
 use crate::model::column::Column;
 use crate::specification::columns;
-use crate::store::scan::BLOCK;
+use crate::store::scan::{BLOCK, Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
 use crate::text::sentence::trim;
@@ -15,8 +15,19 @@ use crate::text::sentence::trim;
 /// workbook that have the same rows, in any order.
 pub fn rows_digest(part: &TableFile) -> Result<[u8; 16], QueryError> {
     let scan = part.scan();
-    let (mut rows, mut codes) = (vec![0_u64; part.rows()], Vec::new());
-    for cells in scan.columns().take_while(|cells| cells.column.key() != columns::ROW) {
+    let rows = row_hashes(part.rows(), terms(&scan));
+    scan.finish(Ok(digest_of(&rows)))
+}
+
+/// Returns the specification's columns in a part.
+pub(super) fn terms<'s>(scan: &'s Scan<'_>) -> impl Iterator<Item = Cells<'s>> {
+    scan.columns().take_while(|cells| cells.column.key() != columns::ROW)
+}
+
+/// Hashes each row's cells in some columns.
+pub(super) fn row_hashes<'s>(rows: usize, columns: impl Iterator<Item = Cells<'s>>) -> Vec<u64> {
+    let (mut rows, mut codes) = (vec![0_u64; rows], Vec::new());
+    for cells in columns {
         let mut hashes = Vec::new();
         cells.each(0..cells.len(), |code, text| hashes.push(hash_cell(cells.column, code, text)));
         for (block, start) in rows.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
@@ -26,8 +37,12 @@ pub fn rows_digest(part: &TableFile) -> Result<[u8; 16], QueryError> {
             }
         }
     }
-    let widened = rows.into_iter().map(|row| (u128::from(mix(row)) << 64) | u128::from(row));
-    scan.finish(Ok(widened.fold(0, u128::wrapping_add).to_le_bytes()))
+    rows
+}
+
+pub(super) fn digest_of(rows: &[u64]) -> [u8; 16] {
+    let widened = rows.iter().map(|row| (u128::from(mix(*row)) << 64) | u128::from(*row));
+    widened.fold(0, u128::wrapping_add).to_le_bytes()
 }
 
 fn hash_cell(column: &Column, code: u32, text: &str) -> u64 {
@@ -50,7 +65,7 @@ fn hash_bytes(bytes: &[u8]) -> u64 {
 }
 
 /// One step of the generator `SplitMix64`, a permutation in which every bit affects every other.
-fn mix(number: u64) -> u64 {
+pub(super) fn mix(number: u64) -> u64 {
     let number = number.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let number = (number ^ (number >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let number = (number ^ (number >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

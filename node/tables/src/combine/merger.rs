@@ -8,7 +8,7 @@ use std::io;
 use super::dictionary::{self, Collector};
 use super::duplicates::Keys;
 use super::survey::Survey;
-use super::{Part, Source};
+use super::{Part, Source, repeats};
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::store::bits::Bits;
@@ -21,6 +21,8 @@ pub(super) struct Merger<'a, 'w> {
     /// The parts that have rows.
     parts: &'a [&'a Part],
     writer: TableWriter<'w>,
+    /// The hash of each row's cells in the specification's columns so far.
+    pub(super) hashes: Vec<u64>,
 }
 
 /// Divides rows into blocks.
@@ -29,8 +31,8 @@ fn blocks(rows: usize) -> impl Iterator<Item = Range<usize>> {
 }
 
 impl<'a, 'w> Merger<'a, 'w> {
-    pub(super) const fn new(parts: &'a [&'a Part], writer: TableWriter<'w>) -> Self {
-        Self { parts, writer }
+    pub(super) fn new(parts: &'a [&'a Part], writer: TableWriter<'w>) -> Self {
+        Self { parts, writer, hashes: vec![0; parts.iter().map(|part| part.table.rows()).sum()] }
     }
 
     pub(super) fn rows(&self) -> usize {
@@ -59,8 +61,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         let parts = self.parts;
         let scans: Vec<Scan<'_>> = parts.iter().map(|part| part.table.scan()).collect();
         let cells: Option<Vec<Cells<'_>>> = scans.iter().map(|scan| scan.column(index)).collect();
-        let survey = Survey::new(blank, self.rows(), is_term);
-        let written = self.write_cells(blank, &cells.ok_or(Damaged::Content)?, survey, keys);
+        let written = self.write_cells(blank, &cells.ok_or(Damaged::Content)?, is_term, keys);
         if let Some(fault) = scans.into_iter().find_map(Scan::into_fault) {
             return Err(fault);
         }
@@ -76,9 +77,10 @@ impl<'a, 'w> Merger<'a, 'w> {
         &mut self,
         blank: &Column,
         cells: &[Cells<'_>],
-        mut survey: Survey,
+        is_term: bool,
         mut keys: Option<&mut Keys>,
     ) -> io::Result<(Survey, usize)> {
+        let mut survey = Survey::new(blank, self.rows(), is_term);
         let merged = dictionary::merge(blank, cells, |piece| {
             survey.add(piece);
             if let Some(keys) = &mut keys {
@@ -88,12 +90,15 @@ impl<'a, 'w> Merger<'a, 'w> {
         })?;
         self.writer.end_values()?;
         let (odd, mut odd_cells, mut codes) = (survey.column.odd_codes(), 0, Vec::new());
-        let mut ranked = Vec::new();
+        let (mut ranked, mut hashes) = (Vec::new(), self.hashes.iter_mut());
         for ((part, cells), merged) in self.parts.iter().zip(cells).zip(merged) {
             for block in blocks(part.table.rows()) {
                 cells.codes(block, &mut codes);
                 for code in &mut codes {
                     *code = *merged.get(*code as usize).ok_or(Damaged::Content)?;
+                }
+                if is_term {
+                    repeats::add(&mut hashes, &codes);
                 }
                 odd_cells += codes.iter().filter(|code| odd.contains(code)).count();
                 if let Some(keys) = &mut keys {

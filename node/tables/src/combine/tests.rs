@@ -235,7 +235,7 @@ fn only_repeated_keys_of_one_publisher_are_duplicates() {
     let later = "id;supplier;amount\nA2;Prov;10\nA3;Prov;11\n";
     let parts = conformed(&ledger(), &[("Provby", file), ("Åvik", later), ("Provby", later)]);
     let (table, counts) = combined(&ledger(), &parts);
-    assert_eq!(counts, Combined { rows: 13, duplicates: vec![1, 0, 1] });
+    assert_eq!((counts.rows, counts.duplicates), (13, vec![1, 0, 1]));
     let (rows, _) = query(&table, "duplicate=true&_columns=source_edition,source_row,id");
     assert_eq!(rows, ["0000|3|A1", "0002|1|A2"]);
 }

@@ -112,6 +112,9 @@ impl Request {
                     }
                     request.groups.push(GroupBy::new(column, period));
                 }
+                None if value.is_empty() && is_unknown_function(table, name) => {
+                    return Err(no_function(name));
+                }
                 None if value.is_empty() && !name.ends_with("null") && !name.ends_with("blank") => {
                 }
                 None => others.push((name, value)),
@@ -120,6 +123,19 @@ impl Request {
         request.query = Query::parse(others)?;
         Ok(request)
     }
+}
+
+fn is_unknown_function(table: &Table, name: &str) -> bool {
+    let is_known = |word| word == "sort" || super::WORDS.iter().any(|(known, _)| *known == word);
+    table.column(name).is_none() && name.rsplit_once("__").is_some_and(|(_, word)| !is_known(word))
+}
+
+fn no_function(name: &str) -> Unanswerable {
+    let (name, all) = (excerpt(name), Function::ALL.map(Function::word).join(", "));
+    Unanswerable(Refusal::with_hint(
+        sentence!("{name} är inte en känd beräkning.", "{name} is not a known aggregate"),
+        sentence!("Välj bland {all}.", "the functions are {all}"),
+    ))
 }
 
 fn takes_no_value(name: &str, value: &str) -> Unanswerable {

@@ -1,5 +1,6 @@
 //! Checks one cell against its term, and returns it in the canonical form.
 
+use crate::text::number::with_leading_minus;
 use std::borrow::Cow;
 
 use super::patterns::{Budget, Pattern};
@@ -176,6 +177,7 @@ pub(super) struct Style {
     /// The unit of its numbers.
     pub(super) unit: Option<String>,
     pub(super) is_coordinate: bool,
+    pub(super) is_money: bool,
 }
 
 /// Checks the cells of one column.
@@ -287,7 +289,11 @@ impl<'a, 'd> Checker<'a, 'd> {
             return notation::coordinate(text, self.style.decimal_comma);
         }
         let own = self.style.unit.as_deref().or(self.term.unit.as_deref());
-        let (bare, unit) = units::split_cell(text, own);
+        let signed =
+            |text| if self.style.is_money { with_leading_minus(text) } else { text.into() };
+        let text = signed(text);
+        let (bare, unit) = units::split_cell(&text, own);
+        let bare = &*signed(bare);
         let plain = notation::number(bare, self.style.decimal_comma, self.term.decimal_comma)?;
         // Without a stated unit, 50 % could be 50 or 0.5, and 5 EUR could stand among kronor.
         let is_accepted = |unit| self.expected.accepts(unit) && !self.expected.is_unchecked(unit);

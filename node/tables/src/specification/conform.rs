@@ -9,7 +9,7 @@ use super::notation::{self, Order};
 use super::patterns::Budget;
 use super::report::Marks;
 use super::spellings::{Spellings, clean};
-use super::{Definition, Report, Term, columns, coordinates, totals, units};
+use super::{Definition, Report, Term, columns, context, coordinates, totals, units};
 use crate::limits::CELLS_MAX;
 use crate::map::coordinates::{Written, locate_stated};
 use crate::model::column::{Column, Heading, Values};
@@ -33,6 +33,8 @@ pub struct Conformed {
     pub part: Table,
     /// The deviations and warnings.
     pub report: Report,
+    /// The unit that amounts of money are taken to have, if their column states none.
+    pub(crate) assumed_unit: Option<&'static str>,
 }
 
 /// A term, and its column in the file.
@@ -62,6 +64,7 @@ struct Work<'d, 'f> {
     /// The order of day and month that the file's columns agree on.
     order: Order,
     warnings: Vec<Warning>,
+    assumed_unit: Option<&'static str>,
 }
 
 /// The reader's warnings that rows may be lost or misread, which concern the combined table too.
@@ -107,10 +110,15 @@ impl Definition {
             totals: totals::rows(table, &scan, &sources),
             order: orders.fold(Order::Open, Order::and),
             warnings: Vec::new(),
+            assumed_unit: None,
         };
         let built: Option<Vec<Column>> = sources.iter().map(|it| work.column(it)).collect();
         let mut built = built.ok_or_else(too_large)?;
 
+        if sources.iter().any(Source::is_measure) {
+            let left_out = mapping.unmatched.iter().filter_map(|name| scan.named(name).ok());
+            work.warnings.extend(context::doubts(table.outline(), left_out, work.assumed_unit));
+        }
         let mut report = Report { rows: rows as u64, ..Report::default() };
         let mut placed = Vec::new();
         if let Some((north, east)) = self.coordinates() {
@@ -139,7 +147,11 @@ impl Definition {
         built.extend(placed);
         scan.finish(Ok(()))?;
         report.mapping = mapping;
-        Ok(Conformed { part: self.part(built, rows, table.outline().is_cut), report })
+        Ok(Conformed {
+            part: self.part(built, rows, table.outline().is_cut),
+            report,
+            assumed_unit: work.assumed_unit,
+        })
     }
 
     fn source<'d, 's>(&self, term: &'d Term, cells: Option<Cells<'s>>) -> Source<'d, 's> {
@@ -161,25 +173,8 @@ impl Definition {
 
     /// Returns the first and the last day, if the rows are amounts that a column dates.
     fn period(&self, built: &[Column]) -> Option<(String, String)> {
-        /// Words for dates that describe a record or a term of validity, not an event.
-        const OTHER_DATES: [&str; 14] = [
-            "update", "uppdat", "modif", "ändrad", "creat", "skapad", "added", "start", "slut",
-            "end", "giltig", "valid", "due", "förfall",
-        ];
-        let all = || self.columns.iter().zip(built);
-        let is_amount = |(term, column): (&Term, &Column)| match term.meaning.summing {
-            Summing::Never => {
-                term.kind == Kind::Number && self.position.is_none() && column.is_named_amount()
-            }
-            _ => true,
-        };
-        let is_event = |(term, _): &(&Term, &Column)| {
-            let is_other = |word: &String| OTHER_DATES.iter().any(|it| word.starts_with(it));
-            term.kind == Kind::Date && !coordinates::words(&term.name).iter().any(is_other)
-        };
-        let dates = all().filter(is_event);
-        let (_, column) =
-            dates.min_by_key(|(term, _)| (term.meaning.role.is_none(), !term.is_required))?;
+        let (date, _) = self.event_columns()?;
+        let column = built.iter().find(|it| it.key == date)?;
         let span = |code| crate::text::date::span(column.values.text(code), false);
         let day = |seconds: i64| {
             let (year, month, day) =
@@ -187,7 +182,7 @@ impl Definition {
             format!("{year:04}-{month:02}-{day:02}")
         };
         let (first, last) = (span(0)?, span(column.ranked.checked_sub(1)?)?);
-        all().any(is_amount).then(|| (day(first.start), day(last.start + last.length - 1)))
+        Some((day(first.start), day(last.start + last.length - 1)))
     }
 
     /// Returns a warning if rows repeat a key. An empty or placeholder key is not compared.
@@ -234,8 +229,7 @@ impl<'d> Work<'d, '_> {
             column.set_type(typing(term));
             return Some(named(column, term));
         };
-        let (style, blank) =
-            (self.style(source, cells), build(term, Values::default(), Vec::new()));
+        let (style, blank) = (self.style(source, cells), blank(term));
         let mut checker =
             Checker::new((term, cells.column), style, &mut self.shared, &mut self.budget);
         let (mut results, mut fits) = (Vec::with_capacity(cells.len() as usize), true);
@@ -283,7 +277,7 @@ impl<'d> Work<'d, '_> {
         fits.then(|| build(term, values, codes))
     }
 
-    fn style(&self, source: &Source<'_, '_>, cells: Cells<'_>) -> Style {
+    fn style(&mut self, source: &Source<'_, '_>, cells: Cells<'_>) -> Style {
         let term = source.term;
         let month_first = source.order.settle(self.order, term);
         let mut style =
@@ -299,6 +293,12 @@ impl<'d> Work<'d, '_> {
                     .any(|it| term.name.to_lowercase().contains(it)),
             };
             style.unit = units::of_column(cells.column, self.file.outline(), is_money);
+            style.is_money = is_money || blank(term).is_money();
+            if style.is_money && style.unit.is_none() {
+                self.assumed_unit = self
+                    .assumed_unit
+                    .or(units::money(units::Expected::of(term).unit().unwrap_or("kr")));
+            }
         }
         style
     }
@@ -491,6 +491,10 @@ fn typing(term: &Term) -> Typing {
 
 fn named(column: Column, term: &Term) -> Column {
     Column { key: term.name.clone(), title: term.title.clone(), ..column }
+}
+
+pub(super) fn blank(term: &Term) -> Column {
+    build(term, Values::default(), Vec::new())
 }
 
 /// Makes a term's column of values that may be in any order, and repeated.

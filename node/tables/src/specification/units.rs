@@ -1,16 +1,20 @@
 //! Recognises and compares units. No number is ever converted from one unit to another.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
 use super::Term;
 use crate::model::column::Column;
 use crate::model::table::{Table, fold_name};
 
 /// The spellings of each unit, the usual one first.
-const UNITS: [&str; 24] = [
+const UNITS: [&str; 25] = [
     "kr|kr.|sek|kronor|:-",
-    "tkr|tkr.|ksek|tsek|kkr|tusental kronor|tusentals kronor|tusen kronor|1000 kr|1 000 kr",
+    "tkr|tkr.|ksek|tsek|kkr|tusental kronor|tusentals kronor|tusen kronor|1000 kr|1 000 kr|tusental kr|tusentals kr",
     "mkr|mnkr|msek|miljoner kronor|milj kr", // typos: svenska
     "mdkr|mdr|miljarder kronor",             // typos: svenska
     "tusental|tusentals|thousands|1000-tal",
+    "öre|ören",
     "eur|euro|€",
     "usd|$",
     "gbp|£",
@@ -32,6 +36,11 @@ const UNITS: [&str; 24] = [
     "mwh",
 ];
 
+static SPELLINGS: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
+    let pairs = |all: &'static str| all.split('|').zip(all.split('|').take(1).cycle());
+    UNITS.into_iter().flat_map(pairs).collect()
+});
+
 /// The units that multiply a number, so that they differ from a term without a unit too.
 const SCALED: [&str; 4] = ["tkr", "mkr", "mdkr", "tusental"];
 
@@ -39,7 +48,7 @@ const SCALED: [&str; 4] = ["tkr", "mkr", "mdkr", "tusental"];
 fn known(unit: &str) -> Option<&'static str> {
     let unit = fold_name(unit);
     let unit = unit.strip_prefix("i ").or_else(|| unit.strip_prefix("in ")).unwrap_or(&unit);
-    UNITS.iter().find(|all| all.split('|').any(|one| one == unit))?.split('|').next()
+    SPELLINGS.get(unit).copied()
 }
 
 /// Splits a name such as `Belopp (tkr)` or `belopp_tkr` into the name and a known unit.
@@ -67,6 +76,36 @@ fn stated_in(text: &str) -> Option<&'static str> {
     });
     let unit = units.next()?;
     units.all(|other| other == unit).then_some(unit)
+}
+
+/// Returns the usual spelling of a currency, or of a multiple of one.
+pub(super) fn money(unit: &str) -> Option<&'static str> {
+    known(unit)
+        .filter(|it| it.ends_with("kr") || ["eur", "usd", "gbp", "nok", "dkk", "öre"].contains(it))
+}
+
+/// Returns the units of money that a text or a file name mentions, apart from those in an amount such
+/// as `over 5 tkr`.
+#[doc(hidden)]
+pub fn mentioned_units(text: &str) -> BTreeSet<&'static str> {
+    const WORDS_MAX: usize = 2_000;
+    let words = text.split(|it: char| !it.is_alphanumeric()).filter(|it| !it.is_empty());
+    let words: Vec<String> = words.take(WORDS_MAX).map(str::to_lowercase).collect();
+    let (mut found, mut before, mut rest) = (BTreeSet::new(), "", words.as_slice());
+    while let [word, ..] = rest {
+        let is_stated = ["i", "in"].contains(&before);
+        let phrase = |count: usize| Some((count, money(&rest.get(..count)?.join(" "))?));
+        let unit = (1..=3).rev().find_map(phrase);
+        let unit =
+            unit.or_else(|| (is_stated && known(word) == Some("tusental")).then_some((1, "tkr")));
+        let is_number =
+            |word: &str| word.parse::<u64>().is_ok_and(|it| !(1990..2100).contains(&it));
+        if !is_number(before) && (is_stated || !is_number(word)) {
+            found.extend(unit.map(|(_, unit)| unit));
+        }
+        (before, rest) = (word, rest.get(unit.map_or(1, |(count, _)| count)..).unwrap_or_default());
+    }
+    found
 }
 
 /// The unit that a term's numbers must have.
@@ -139,4 +178,24 @@ pub(super) fn split_cell<'t>(text: &'t str, own: Option<&str>) -> (&'t str, Opti
     };
     let found = suffix.filter(is_unit).or_else(|| prefix.filter(is_unit));
     found.map_or((text, None), |(number, unit)| (number.trim(), Some(unit)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_is_found_in_prose_and_names_but_not_in_an_amount() {
+        for (text, expected) in [
+            ("Alla belopp anges i tusental kronor (tkr).", "tkr"),
+            ("Belopp i 1 000 kr, före moms", "tkr"),
+            ("Amounts in thousands", "tkr"),
+            ("reskontra_2025_KSEK.csv", "tkr"),
+            ("Belopp i öre", "öre"),
+            ("Fakturor över 5 tkr eller 1 000 kr", ""),
+            ("Tusentals fakturor från Örebro", ""),
+        ] {
+            assert_eq!(mentioned_units(text).into_iter().collect::<String>(), expected, "{text}");
+        }
+    }
 }

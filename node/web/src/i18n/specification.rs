@@ -131,6 +131,10 @@ pub(crate) const BY_NAME: Words = words("Sortera efter namn", "Sort by name");
 pub(crate) const BY_SIZE: Words = words("Visa de största först", "Show the largest first");
 pub(crate) const PERIOD: Words = words("Period:", "Period:");
 pub(crate) const NO_PERIOD: Words = words("okänd period", "period unknown");
+pub(crate) const NOT_ALL_SHARED: Words = words(
+    "Data som bara är länkade eller inte offentliga är inte med, så rader kan saknas från",
+    "Data that is only linked or not public is not included, so rows may be missing from",
+);
 pub(crate) const PERIODS_DIFFER: Words = words(
     "Utgivarnas filer gäller olika perioder, så talen går inte att jämföra rakt av. Perioden står \
      vid varje namn.",

@@ -8,7 +8,6 @@ pub(crate) mod comparison;
 pub(crate) mod coverage;
 pub(crate) mod list;
 pub(crate) mod participant;
-mod periods;
 pub(crate) mod related;
 
 use std::collections::BTreeSet;
@@ -151,8 +150,8 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
     let lost = missing().filter(|(_, reason)| reason.makes_partial()).map(|(name, _)| name);
     let lost: BTreeSet<&str> = lost.collect();
     let absent = missing().map(|(name, _)| name);
-    let absent: BTreeSet<&str> =
-        absent.filter(|name| !included.contains(name) && !lost.contains(name)).collect();
+    let (lacking, absent): (BTreeSet<&str>, BTreeSet<&str>) =
+        absent.filter(|name| !lost.contains(name)).partition(|name| included.contains(name));
     let why = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
     html! {
         @if let Some(text) = &source.specification.description {
@@ -171,6 +170,12 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
             }
             @if !absent.is_empty() {
                 " " a href=(why) { (frame.text(msg::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
+            }
+        }
+        @if !lacking.is_empty() {
+            p.warning.doubts role="note" {
+                span aria-hidden="true" { "⚠ " } (frame.text(msg::NOT_ALL_SHARED)) " "
+                (names(frame, &lacking)) ". " a href=(why) { (frame.text(msg::SEE_WHY)) }
             }
         }
         @if source.is_partial() {

@@ -46,6 +46,9 @@ pub(crate) struct RowParameters {
     /// csv-semicolon always does
     #[param(rename = "_escape_formulas", required = false)]
     escape_formulas: bool,
+    /// Return an error instead of a result that has a warning, other than about licences
+    #[param(rename = "_strict", required = false)]
+    strict: bool,
 }
 
 /// The conditions that a request can set for a combined table.

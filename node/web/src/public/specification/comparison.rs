@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use dela_core::combined::CombinedTable;
+use dela_core::combined::periods::{self, Periods};
 use dela_core::tables::Rows;
 use dela_tables::schema::{ColumnRole, Summing};
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
@@ -14,7 +15,6 @@ use dela_tables::{
 };
 use maud::{Markup, html};
 
-use super::periods::{self, Periods};
 use super::{Layout, Tab, invitation, lead, listed, publishers};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::stretch;
@@ -137,40 +137,18 @@ impl Figures {
         let Rows { mut cursor, source_warnings, .. } = sheet.table.query(&request)?;
         let mut warnings = cursor.warnings().to_vec();
         warnings.extend(page_warnings(source_warnings));
+        // This page shows each period beside its bar.
+        warnings.retain(|warning| warning.code != "unequal-periods");
         let field = cursor.fields().iter().find(|it| it.aggregate() == Some(measure)).cloned();
         let mut bars = Vec::new();
         while let Some((field, batch)) = field.as_ref().zip(cursor.next_batch()?) {
             bars.extend((0..batch.table().rows()).map(|row| Bar::read(sheet, field, &batch, row)));
         }
-        let time = time_column(source)?;
-        let on_time = request.query.filters.iter().filter(|filter| {
-            time.is_some() && sheet.table.field(&filter.column).map(Field::key) == time.as_deref()
-        });
-        let files = source.sources.iter().filter_map(|file| {
-            let (first, last) = file.report.period.as_ref()?;
-            Some((file.participant.publisher.as_str(), first.as_str(), last.as_str()))
-        });
-        let periods = Periods::new(files, periods::selected(on_time));
+        let time = source.specification.definition.event_columns().map(|(date, _)| date.to_owned());
+        let periods = Periods::of(source, &request);
         let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
         Ok(Self { bars, matching_rows, left_out, warnings, time, periods })
     }
-}
-
-/// Returns the column that dates the rows: the one that begins when the files' periods do.
-fn time_column(source: &CombinedTable) -> Result<Option<String>, QueryError> {
-    let starts = source.sources.iter().filter_map(|file| file.report.period.as_ref());
-    let Some(start) = starts.map(|(first, _)| first.as_str()).min() else { return Ok(None) };
-    let terms = source.specification.definition.columns.iter();
-    let mut dates: Vec<_> = terms.filter(|term| term.kind == Kind::Date).collect();
-    dates.sort_by_key(|term| (term.meaning.role.is_none(), !term.is_required));
-    for field in dates.into_iter().filter_map(|term| source.table.field(&term.name)) {
-        let is_start =
-            |it: &String| !it.is_empty() && (it.starts_with(start) || start.starts_with(it));
-        if source.table.values(field.key(), 1)?.iter().any(is_start) {
-            return Ok(Some(field.key().to_owned()));
-        }
-    }
-    Ok(None)
 }
 
 impl Bar {

@@ -92,8 +92,8 @@ pub(crate) const MAY_COUNT_TWICE: &str = "may-count-twice";
 /// Adapts a table's warnings to its pages, which show missing rows, duplicates and licences in
 /// places of their own.
 pub(crate) fn page_warnings(mut warnings: Vec<Warning>) -> Vec<Warning> {
-    const SHOWN_ELSEWHERE: [&str; 5] =
-        ["partial", "not-shared", "duplicates", "several-licences", "no-licence"];
+    const SHOWN_ELSEWHERE: [&str; 6] =
+        ["partial", "not-shared", "linked-only", "duplicates", "several-licences", "no-licence"];
     warnings.retain(|warning| !SHOWN_ELSEWHERE.contains(&warning.code.as_str()));
     // The API's message names technical columns.
     for warning in warnings.iter_mut().filter(|warning| warning.code == MAY_COUNT_TWICE) {

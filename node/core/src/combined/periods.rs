@@ -4,20 +4,22 @@
 
 use std::collections::BTreeMap;
 
-use dela_tables::{Comparison, Filter};
+use dela_tables::{Comparison, Field, Filter, Request};
+
+use super::table::{CombinedTable, IncludedFile};
 
 /// A month, counted from January of year 0.
 type Month = u32;
 
 /// The first and the last month of an unbroken period.
-pub(super) type Span = (Month, Month);
+pub type Span = (Month, Month);
 
 /// The most unbroken periods of one publisher that are written out.
 const SPANS_SHOWN: usize = 3;
 
 /// The periods of each publisher that has any, in order and apart from each other.
 #[derive(Debug, Default)]
-pub(super) struct Periods(BTreeMap<String, Vec<Span>>);
+pub struct Periods(BTreeMap<String, Vec<Span>>);
 
 /// Returns the months of a text that begins with an ISO month, or that is a year.
 fn months(text: &str) -> Option<Span> {
@@ -31,12 +33,12 @@ fn months(text: &str) -> Option<Span> {
 }
 
 /// Writes a month as `2025-01`.
-pub(super) fn month_text(month: Month) -> String {
+pub fn month_text(month: Month) -> String {
     format!("{:04}-{:02}", month / 12, month % 12 + 1)
 }
 
 /// Writes a period as `2025-01 – 2025-06`.
-pub(super) fn span_text((first, last): Span) -> String {
+pub fn span_text((first, last): Span) -> String {
     if first == last {
         month_text(first)
     } else {
@@ -45,7 +47,7 @@ pub(super) fn span_text((first, last): Span) -> String {
 }
 
 /// Returns the months that pass the filters on the column that dates the rows.
-pub(super) fn selected<'a>(filters: impl Iterator<Item = &'a Filter>) -> Span {
+fn selected<'a>(filters: impl Iterator<Item = &'a Filter>) -> Span {
     filters.fold((0, Month::MAX), |(from, to), filter| {
         let Some((first, last)) = months(&filter.value) else { return (from, to) };
         match filter.comparison {
@@ -57,16 +59,41 @@ pub(super) fn selected<'a>(filters: impl Iterator<Item = &'a Filter>) -> Span {
     })
 }
 
+/// Returns the months that have rows. In a sparse file, a month may be empty by chance.
+fn spans_of(file: &IncludedFile) -> Vec<Span> {
+    const ROWS_A_MONTH_MIN: u64 = 8;
+    let with_rows = file.profile.months.range(1..Month::MAX).map(|(month, _)| (*month, *month));
+    let with_rows: Vec<Span> = with_rows.collect();
+    if !with_rows.is_empty() && file.report.rows >= ROWS_A_MONTH_MIN * with_rows.len() as u64 {
+        return with_rows;
+    }
+    Vec::from_iter(
+        file.report
+            .period
+            .as_ref()
+            .and_then(|(first, last)| Some((months(first)?.0, months(last)?.1))),
+    )
+}
+
 impl Periods {
-    /// Collects the periods of files, each with its publisher and its first and last day, as far
-    /// as they are within `selected`.
-    pub(super) fn new<'a>(
-        files: impl Iterator<Item = (&'a str, &'a str, &'a str)>,
-        selected: Span,
-    ) -> Self {
+    /// Returns the periods within a request's filters on dates.
+    pub fn of(combined: &CombinedTable, request: &Request) -> Self {
+        let time = combined.specification.definition.event_columns().map(|(date, _)| date);
+        let on_time = request
+            .query
+            .filters
+            .iter()
+            .filter(|it| combined.table.field(&it.column).map(Field::key) == time);
+        let files = combined
+            .sources
+            .iter()
+            .flat_map(|file| spans_of(file).into_iter().map(|span| (file.publisher(), span)));
+        Self::new(files, selected(on_time))
+    }
+
+    fn new<'a>(files: impl Iterator<Item = (&'a str, Span)>, selected: Span) -> Self {
         let mut all: BTreeMap<String, Vec<Span>> = BTreeMap::new();
-        for (publisher, first, last) in files {
-            let Some(((first, _), (_, last))) = months(first).zip(months(last)) else { continue };
+        for (publisher, (first, last)) in files {
             let (first, last) = (first.max(selected.0), last.min(selected.1));
             if first <= last {
                 all.entry(publisher.to_owned()).or_default().push((first, last));
@@ -85,14 +112,40 @@ impl Periods {
         Self(all)
     }
 
+    pub(super) fn retain(&mut self, test: impl Fn(&str) -> bool) {
+        self.0.retain(|publisher, _| test(publisher));
+    }
+
+    fn labelled(&self, publisher: &str) -> Option<String> {
+        Some(format!("{publisher:.40} ({})", self.text(publisher)?))
+    }
+
+    /// Describes one publisher for each distinct period.
+    pub(super) fn examples(&self) -> impl Iterator<Item = String> {
+        let distinct: BTreeMap<_, _> = self.0.iter().map(|(name, spans)| (spans, name)).collect();
+        distinct.into_values().filter_map(|name| self.labelled(name))
+    }
+
+    /// Describes the publishers that lack months. Quarterly and yearly rows lack none.
+    pub(super) fn with_gaps(&self) -> impl Iterator<Item = String> {
+        let has_gap = |spans: &[Span]| {
+            spans.len() > 1
+                && spans.iter().any(|it| it.0 < it.1 || !(it.0 - spans[0].0).is_multiple_of(3))
+        };
+        self.0
+            .iter()
+            .filter(move |(_, spans)| has_gap(spans))
+            .filter_map(|(name, _)| self.labelled(name))
+    }
+
     /// Returns whether two publishers cover different months.
-    pub(super) fn differ(&self) -> bool {
+    pub fn differ(&self) -> bool {
         let first = self.0.values().next();
         self.0.values().any(|spans| Some(spans) != first)
     }
 
     /// Writes a publisher's periods.
-    pub(super) fn text(&self, publisher: &str) -> Option<String> {
+    pub fn text(&self, publisher: &str) -> Option<String> {
         let spans = self.0.get(publisher)?;
         let mut parts: Vec<String> = spans.iter().copied().map(span_text).collect();
         if parts.len() > SPANS_SHOWN {
@@ -102,12 +155,12 @@ impl Periods {
     }
 
     /// Writes the periods that all publishers have, if they are the same.
-    pub(super) fn shared_text(&self) -> Option<String> {
+    pub fn shared_text(&self) -> Option<String> {
         self.text(self.0.keys().next()?).filter(|_| !self.differ())
     }
 
     /// Returns the longest unbroken period that every publisher covers.
-    pub(super) fn common(&self) -> Option<Span> {
+    pub fn common(&self) -> Option<Span> {
         let overlaps = |common: Vec<Span>, own: Vec<Span>| -> Vec<Span> {
             let pairs =
                 common.iter().flat_map(|a| own.iter().map(|b| (a.0.max(b.0), a.1.min(b.1))));
@@ -133,9 +186,15 @@ mod tests {
         ("Beby", "2025-01-07", "2025-12-19"),
     ];
 
+    fn files() -> impl Iterator<Item = (&'static str, Span)> {
+        FILES
+            .into_iter()
+            .map(|(name, first, last)| (name, (months(first).unwrap().0, months(last).unwrap().1)))
+    }
+
     #[test]
     fn a_missing_month_is_a_difference_and_other_days_are_not() {
-        let year = Periods::new(FILES.into_iter(), (0, Month::MAX));
+        let year = Periods::new(files(), (0, Month::MAX));
         assert!(year.differ());
         assert_eq!(year.text("Aby").unwrap(), "2025-01 – 2025-06, 2025-08 – 2025-12");
         assert_eq!(year.common().map(span_text).unwrap(), "2025-01 – 2025-06");
@@ -150,7 +209,7 @@ mod tests {
             value: value.to_owned(),
         };
         let filters = [filter(Comparison::Greater, "2025"), filter(Comparison::Less, "2025-06-30")];
-        let spring = Periods::new(FILES.into_iter(), selected(filters.iter()));
+        let spring = Periods::new(files(), selected(filters.iter()));
         assert_eq!(spring.shared_text().unwrap(), "2025-01 – 2025-06");
         for other in ["", "25", "2025-13", "2025/01", "ååå"] {
             assert_eq!(months(other), None, "{other}");

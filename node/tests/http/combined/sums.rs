@@ -1,0 +1,172 @@
+//! A sum across publishers is right, or has a warning that names the cause.
+
+use futures::StreamExt as _;
+use oorandom::Rand32;
+use serde_json::json;
+
+use super::{CC0, IRI, JOINS, Ledgers, each, empty_node, get, ok, write};
+
+const HEADER: &str = "id;datum;leverantör;belopp";
+
+/// An invoice's number, which gives its date, and its amount in kronor.
+type Invoice = (u32, i64);
+
+/// Returns a year with twenty invoices a month, of which some are credits.
+fn year(random: &mut Rand32) -> Vec<Invoice> {
+    (0..240)
+        .map(|number| (number, 1_000 * (i64::from(random.rand_range(1..90_000)) - 9_000)))
+        .collect()
+}
+
+fn csv(header: &str, invoices: &[Invoice], unit: i64) -> String {
+    let line = |(number, amount): &Invoice| {
+        let amount = match (amount / unit, number % 3) {
+            (credit @ ..0, 0) => format!("({})", -credit),
+            (credit @ ..0, 1) => format!("{}-", -credit),
+            (amount, _) => amount.to_string(),
+        };
+        let (month, day) = (1 + number / 20, 1 + number % 20 / 2);
+        format!("F{number};2025-{month:02}-{day:02};Firma {};{amount}\n", number % 7)
+    };
+    format!("{header}\n{}", invoices.iter().map(line).collect::<String>())
+}
+
+fn total(invoices: &[Invoice]) -> i64 {
+    invoices.iter().map(|it| it.1).sum()
+}
+
+impl Ledgers {
+    /// Starts with a specification that has no key, and allows sums of kronor.
+    async fn in_kronor() -> Self {
+        let amount = json!({ "name": "belopp", "type": "number", "dela:unit": "kr", "dela:summing": "always" });
+        let fields = json!([{ "name": "id" }, { "name": "datum", "type": "date" }, { "name": "leverantör" }, amount]);
+        let new = json!({ "title": "Ledger", "iris": [IRI], "schema": { "fields": fields } });
+        let node = empty_node();
+        let added =
+            write(&node, "POST", "/api/v1/specifications", "application/json", &new.to_string())
+                .await;
+        Self { id: ok(&added)["id"].as_str().unwrap().to_owned(), node }
+    }
+
+    async fn join(&self, name: &str, more: &str) {
+        self.describe(name, name, &format!("{JOINS} {CC0} {more}")).await;
+    }
+
+    async fn codes(&self, query: &str) -> Vec<String> {
+        each(&ok(&self.get(&format!("rows?belopp__sum&{query}")).await)["warnings"], "code")
+    }
+}
+
+const FAULTS: u64 = 15;
+
+/// Shares a publisher's year in three files, with a fault. Returns the warning that it must cause.
+async fn split(
+    ledgers: &Ledgers,
+    name: &str,
+    all: &[Invoice],
+    fault: u64,
+    random: &mut Rand32,
+) -> Option<&'static str> {
+    let [from, to, some] = [41..90, 140..200, 1..20].map(|it| random.rand_range(it) as usize);
+    let (part, put) =
+        (&all[from..to], async |file, text: String| ledgers.put(name, file, text).await);
+    let link = "; <http://www.w3.org/ns/dcat#distribution> [ <http://www.w3.org/ns/dcat#downloadURL> <https://data.example/b.csv> ]";
+    let more = match fault {
+        0 | 1 => link,
+        2 => "; dct:description \"Belopp i tusental kronor.\"",
+        _ => "",
+    };
+    ledgers.join(name, more).await;
+    put("a.csv", csv(HEADER, &all[..from], 1)).await;
+    put("c.csv", csv(HEADER, &all[to..], 1)).await;
+    let (file, text, warning) = match fault {
+        1 => return Some("linked-only"),
+        2 => ("b.csv", csv(HEADER, part, 1_000), Some("unit-doubtful")),
+        3 => ("b-tkr.csv", csv(HEADER, part, 1_000), Some("unit-doubtful")),
+        4 => ("b.csv", csv(HEADER, part, 1_000) + "\nAlla belopp i tkr\n", Some("unit-doubtful")),
+        5 => ("b.csv", csv(HEADER, part, 1_000), Some("unusual-amounts")),
+        6 => ("b.csv", csv(&format!("{HEADER} (tkr)"), part, 1_000), Some("other-unit")),
+        7 => ("b.csv", csv("Ver;Bokförd;Företag;Summa", part, 1), Some("partial")),
+        8 => return Some("missing-months"),
+        9 => ("b.csv", csv(HEADER, &all[from - some..to], 1), Some("repeated-rows")),
+        10 => ("b.csv", csv(HEADER, &[part, &part[..some]].concat(), 1), Some("repeated-rows")),
+        _ => ("b.csv", csv(HEADER, part, 1), None),
+    };
+    put(file, text).await;
+    let copy = match fault {
+        11 => csv(HEADER, &part[..some], 1),
+        12 => csv(HEADER, part, 1).replace("Firma", "AB"),
+        13 => {
+            put("januari.csv", csv(HEADER, &all[..20], 1)).await;
+            return None;
+        }
+        14 => {
+            put("konton.csv", "Konto;Namn;Giltig från\n4010;Mat;2020-01-01\n".into()).await;
+            return None;
+        }
+        _ => return warning,
+    };
+    ledgers.join("Region", "").await;
+    ledgers.put("Region", &format!("{name}.csv"), copy).await;
+    Some("shared-rows")
+}
+
+#[tokio::test]
+async fn a_ledger_that_is_split_at_random_has_the_right_sum_or_a_warning_with_the_cause() {
+    let check = async |seed| {
+        let (ledgers, mut random) = (Ledgers::in_kronor().await, Rand32::new(seed));
+        let second = if seed < FAULTS { 0 } else { u64::from(random.rand_u32()) % FAULTS };
+        let (mut right, mut causes) = (0, Vec::new());
+        for (name, fault) in [("Aby", seed % FAULTS), ("Beby", second)] {
+            let all = year(&mut random);
+            right += total(&all);
+            causes.extend(split(&ledgers, name, &all, fault, &mut random).await);
+        }
+        let (codes, strict) =
+            (ledgers.codes("").await, ledgers.get("rows?belopp__sum&_strict=true").await);
+        assert!(
+            causes.iter().all(|it| codes.iter().any(|code| code == it)),
+            "seed {seed}: {causes:?} {codes:?}"
+        );
+        if causes.is_empty() {
+            assert_eq!(codes, [""; 0], "seed {seed}");
+            assert_eq!(ok(&strict)["rows"][0]["belopp__sum"], right, "seed {seed}");
+        } else {
+            assert_eq!(strict.status, 409, "seed {seed}");
+            assert_eq!(ledgers.get("rows.parquet?_strict=true").await.status, 409, "seed {seed}");
+        }
+        let complete = ledgers.get("rows?_complete=true").await;
+        assert_eq!(complete.status == 409, causes.contains(&"partial"), "seed {seed}");
+    };
+    // Each node mostly waits for its search index.
+    futures::stream::iter(0..2 * FAULTS).for_each_concurrent(6, check).await;
+}
+
+#[tokio::test]
+async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
+    let (ledgers, mut random) = (Ledgers::in_kronor().await, Rand32::new(1));
+    let (whole, other) = (year(&mut random), year(&mut random));
+    for (name, invoices) in [("Aby", &whole[..]), ("Beby", &other[..120]), ("Region", &whole)] {
+        ledgers.join(name, "").await;
+        ledgers.put(name, "a.csv", csv(HEADER, invoices, 1)).await;
+    }
+    for (query, expected) in [
+        ("", "may-count-twice shared-rows"),
+        ("source_publisher=Aby", "shared-rows"),
+        ("source_publisher__groupby", "may-count-twice unequal-periods shared-rows"),
+        ("source_publisher__groupby&datum__less=2025-06", "may-count-twice shared-rows"),
+        ("source_publisher__groupby&datum__groupby=month", "may-count-twice shared-rows"),
+        (
+            "source_publisher__groupby&source_publisher__differs=Region",
+            "unequal-periods shared-rows",
+        ),
+    ] {
+        assert_eq!(ledgers.codes(query).await.join(" "), expected, "{query}");
+    }
+    assert!(ledgers.get("rows?belopp__total").await.text().contains("not a known aggregate"));
+
+    let alone = format!("/api/v1/datasets/{}/rows?belopp__sum", ledgers.dataset("Aby"));
+    assert_eq!(ok(&get(&ledgers.node, &alone).await)["rows"][0]["belopp__sum"], total(&whole));
+    let strict = get(&ledgers.node, &format!("{alone}&_strict=true")).await;
+    assert!(strict.status == 409 && strict.text().contains("sum-unconfirmed"));
+}
