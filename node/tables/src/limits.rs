@@ -222,8 +222,8 @@ pub const CHART_FIXED_MAX: usize = 16;
 pub const CHART_COLUMNS_EXAMINED: usize = 200;
 
 /// The most groups that a chart of a stored table keeps apart, such as distinct timestamps or the
-/// bars from which the largest are chosen. Each takes about 100 bytes.
-pub(crate) const CHART_GROUPS_MAX: usize = 2_000_000;
+/// bars from which the largest are chosen. Each takes about 130 bytes.
+pub(crate) const CHART_GROUPS_MAX: usize = 1_000_000;
 
 /// The most cells that are examined for one axis of a default chart, which takes a tenth of a
 /// second.
