@@ -74,14 +74,20 @@ impl Listing {
         });
         request.query.limit = step;
         // The chart needs all groups, and the page is then a part of them.
-        let needs_all = !request.groups.is_empty();
+        let mut needs_all = !request.groups.is_empty();
         let mut first = request.clone();
         if needs_all {
             (first.query.after, first.query.limit) = (0, usize::MAX);
         }
         let combined = sheet.combined().filter(|_| !request.is_grouped());
         let added = combined.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
-        let mut cursor = table.run(&first)?;
+        let mut cursor = match table.run(&first) {
+            // One page of groups may be within the limits, without a chart.
+            Err(QueryError::Refused(_)) if core::mem::take(&mut needs_all) => {
+                table.run(&request)?
+            }
+            cursor => cursor?,
+        };
         let shown = cursor.fields().len().saturating_sub(added).min(COLUMNS_SHOWN);
         let mut listing = Self {
             fields: cursor.fields().iter().take(shown).cloned().collect(),
