@@ -110,17 +110,14 @@ impl App {
 
     /// Sends a test message to the recipients of e-mail.
     pub async fn test_mail(&self) -> ApiResult<MailReport> {
-        let failure = |detail: &str| {
-            ApiError::new(
-                Kind::BadSource,
-                detail,
-                "check `[mail]` in delad.toml, and reload the node",
-            )
-        };
-        let mailer = self.mailer.clone().ok_or_else(|| failure("no mail server is set"))?;
+        const HINT: &str = "check `[mail]` in delad.toml, and reload the node";
+        let unset = || ApiError::new(Kind::NotFound, "no mail server is set", HINT);
+        let mailer = self.mailer.clone().ok_or_else(unset)?;
         let mut report = MailReport::default();
         report.recipients = mailer.recipients();
-        tokio::task::spawn_blocking(move || mailer.test()).await?.map_err(|it| failure(&it))?;
+        tokio::task::spawn_blocking(move || mailer.test())
+            .await?
+            .map_err(|it| ApiError::new(Kind::BadSource, it, HINT))?;
         Ok(report)
     }
 
