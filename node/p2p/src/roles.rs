@@ -50,6 +50,16 @@ pub(crate) struct PeerRole {
 }
 
 impl PeerRole {
+    /// Takes a new message. Each has its own stream and may be overtaken, so a value that is known
+    /// never becomes unknown again.
+    fn update(&mut self, mut report: Option<RoleMessage>) {
+        if let Some((new, held)) = report.as_mut().zip(self.report.as_ref()) {
+            new.is_hub = new.is_hub.or(held.is_hub);
+            new.has_reached = new.has_reached.or(held.has_reached);
+        }
+        (self.is_old, self.report) = (report.is_none(), report);
+    }
+
     pub(crate) fn is_leaf(&self) -> bool {
         self.report.as_ref().is_some_and(|report| report.is_hub == Some(false))
     }
@@ -149,8 +159,8 @@ impl Network {
             _ => return,
         };
         let Some(link) = self.links.get_mut(&peer) else { return };
-        self.book.note_role(&peer, report.as_ref());
-        (link.role.is_old, link.role.report) = (report.is_none(), report);
+        link.role.update(report);
+        self.book.note_role(&peer, link.role.report.as_ref());
         self.known_nodes.invalidate();
     }
 
@@ -185,5 +195,27 @@ impl Network {
         self.dialler.is_bootstrapped = false;
         self.known_nodes.invalidate();
         self.send_role_to_all();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_greeting_that_arrives_late_does_not_undo_the_result_of_a_test() {
+        let mut role = PeerRole::default();
+        for (is_hub, has_reached) in [(Some(true), Some(false)), (None, None)] {
+            role.update(Some(RoleMessage {
+                is_hub,
+                addresses: Vec::new(),
+                has_reached,
+                machine: None,
+            }));
+        }
+        assert_eq!(
+            role.report.map(|it| (it.is_hub, it.has_reached)),
+            Some((Some(true), Some(false)))
+        );
     }
 }
