@@ -94,7 +94,7 @@ pub struct JobRun {
     pub reason: Option<String>,
     /// Why it failed or was held.
     pub message: Option<String>,
-    /// What to do about that.
+    /// The remedy.
     pub hint: Option<String>,
 }
 

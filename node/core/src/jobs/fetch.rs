@@ -101,7 +101,7 @@ impl Jobs {
         previous: Previous,
         mut run: RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
-        // The thread may be stuck in a read, so it is told to stop, and is not awaited.
+        // The thread may be stuck in a read, so it is cancelled and not awaited.
         let (jobs, outer) = (self.clone(), run.stop);
         run.stop = outer.child_token();
         let _stop = run.stop.clone().drop_guard();

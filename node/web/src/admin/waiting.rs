@@ -30,7 +30,7 @@ enum Origin {
     Shared(EntityId),
 }
 
-/// What is known about new bytes, beside their name.
+/// The metadata of an uploaded or fetched file.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Arrival {
     pub(super) media_type: Option<String>,
