@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
 use super::{Options, Outcome, Report};
@@ -33,10 +33,12 @@ pub fn play(options: &Options, shape: Shape, report: &mut Report) -> anyhow::Res
     for (hub, (dataset, content)) in files.iter().enumerate() {
         report.say(format_args!("downloading everywhere without the publisher and hub {hub}"));
         nodes.cluster.member(hub)?.kill()?;
-        for index in nodes.running().into_iter().rev() {
+        // The hub that has just returned comes first, since it may have no connection yet.
+        for index in hub.checked_sub(1).into_iter().chain(nodes.running().into_iter().rev()) {
             let http = nodes.cluster.member(index)?.http.clone();
             let url = format!("{http}/dataset/{dataset}/file/prov.bin");
-            ensure!(get(&url)? == *content, "{url} has other bytes");
+            let bytes = get(&url).with_context(|| format!("node {index} has no source"))?;
+            ensure!(bytes == *content, "{url} has other bytes");
             if index < nodes.hubs {
                 let export =
                     String::from_utf8(get(&format!("{http}/catalog.ttl?agency={agency}"))?)?;

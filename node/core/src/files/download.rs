@@ -47,6 +47,11 @@ const BACKGROUND_PER_MINUTE_OLD: usize = 768;
 /// The pause before a request is repeated that the peer's rate limit may have dropped.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
+/// How long after a restart a visitor's download waits for sources, and how often it looks for them.
+/// The node serves its catalogue before it has connected to anyone, or has loaded the offers.
+const RECONNECTED_WITHIN: Duration = Duration::from_secs(10);
+const RECONNECTING_PAUSE: Duration = Duration::from_millis(250);
+
 /// Nodes that are tried early because they claim to be the publisher's. Any node can claim that.
 const CLAIMANTS_FIRST: usize = 2;
 
@@ -97,11 +102,14 @@ struct Shared {
     background_bytes: AtomicU64,
     visitor_bytes: AtomicU64,
     wrong_pieces: AtomicU64,
+    /// The start of a node that had other agencies' catalogues already.
+    restarted_at: Option<Instant>,
 }
 
 impl Downloader {
     pub(super) fn new(index: Index, commands: mpsc::Sender<Command>) -> Self {
         Self(Erased::new(Shared {
+            restarted_at: (index.reader().catalogues_through().0.len() > 1).then(Instant::now),
             index,
             commands,
             offers: Mutex::default(),
@@ -168,10 +176,19 @@ impl Downloader {
         key: FileKey,
         bytes: u64,
         part: Arc<File>,
-        on_progress: impl Fn(u64) + Send,
+        on_progress: impl Fn(u64) + Send + Sync,
     ) -> Result<Leaves, DownloadError> {
         let _visit = self.0.throttle.visit();
-        Runner::new(self, key, bytes, part, Priority::Visitor).run(on_progress).await
+        loop {
+            let is_early = self.0.restarted_at.is_some_and(|at| at.elapsed() < RECONNECTED_WITHIN);
+            let runner = Runner::new(self, key, bytes, Arc::clone(&part), Priority::Visitor);
+            match runner.run(&on_progress).await {
+                Err(DownloadError::NoSource) if is_early && part.metadata()?.len() == 0 => {
+                    sleep(RECONNECTING_PAUSE).await;
+                }
+                result => return result,
+            }
+        }
     }
 
     /// Returns the other nodes that may have a file, the likeliest first: the publisher's, those
