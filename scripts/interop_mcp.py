@@ -88,8 +88,8 @@ async def check(url: str, mode: str) -> list[str]:
     expected = sorted(expected_sums().items(), key=lambda pair: pair[1], reverse=True)
     checks = {
         f"the revision is {REVISIONS[mode]}": revision == REVISIONS[mode],
-        "there are seven read-only tools": [t.annotations.read_only_hint for t in tools]
-        == [True] * 7,
+        "there are eight read-only tools": [t.annotations.read_only_hint for t in tools]
+        == [True] * 8,
         "the overview has three agencies": overview["untrusted_data"]["agency_count"] == 3,
         "nonsense has no hits": nonsense["total"] == 0,
         "the amount is a number": types.get(AMOUNT) == "number",

@@ -23,6 +23,7 @@ mod rows;
 mod schemas;
 mod sources;
 mod specifications;
+mod sql;
 mod statistics;
 mod status;
 mod token;

@@ -33,6 +33,7 @@ mod session;
 mod show;
 mod sources;
 mod spec;
+mod sql;
 mod status;
 mod tables;
 mod token;
@@ -54,6 +55,7 @@ pub(crate) enum Command {
     Search(search::SearchArgs),
     Show(show::ShowArgs),
     Rows(rows::RowsArgs),
+    Sql(sql::SqlArgs),
     Get(get::GetArgs),
     Schema(schema::SchemaArgs),
     Spec(spec::SpecArgs),
@@ -98,6 +100,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Search(args) => args.run(global, output),
         Command::Show(args) => args.run(global, output),
         Command::Rows(args) => args.run(global, output),
+        Command::Sql(args) => args.run(global, output),
         Command::Get(args) => args.run(global, output),
         Command::Schema(args) => args.run(global, output),
         Command::Spec(args) => args.run(global, output),

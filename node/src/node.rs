@@ -127,7 +127,7 @@ impl Node {
         let (listener, address) =
             before.map_or_else(|| listen(config.base.http), Handover::resume)?;
         let (jobs, mailer) = (config.job_access()?, config.mailer(address)?);
-        let (combined, hub, config) = (config.combined, config.hub, config.base);
+        let FullConfig { combined, hub, sql, population, base: config, .. } = config;
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
         record_address(&config.data, address);
@@ -161,12 +161,12 @@ impl Node {
         let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
         let withdrawals = wiring.start_withdrawals(publisher.clone());
-        let access = access(&config, &identity, address)?;
-        let app = App::new(index, publisher, access, Metrics::new(), stop.clone());
+        let (access, metrics) = (access(&config, &identity, address)?, Metrics::new());
+        let app = App::new(index, publisher, access, metrics, stop.clone()).with_oidc(oidc);
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
-        let app = app.with_links(links).with_usage_counter(counting.clone());
-        let app = app.with_combined_settings(combined).with_site(site).with_oidc(oidc);
+        let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
+        let app = app.with_combined_settings(combined).with_analysis(sql, population);
         let app = wiring.complete(app.with_mailer(mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));

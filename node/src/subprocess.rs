@@ -18,6 +18,7 @@ pub fn begin() -> Result<Program, ExitCode> {
         Role::RobotsReader => sandbox::serve_robots(arguments),
         Role::Conformer => sandbox::serve_conforming(arguments),
         Role::Collector => sandbox::serve_collector(),
+        Role::Sql => sandbox::serve_sql(dela_sql::run),
         Role::Command => subprocess::command::serve(arguments),
         Role::Examiner => dela_store::examine(arguments),
         Role::Compactor => dela_store::serve_compaction(arguments),

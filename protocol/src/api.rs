@@ -34,6 +34,7 @@ mod removals;
 mod replicas;
 mod sources;
 mod specifications;
+mod sql;
 mod status;
 mod token;
 mod trash;
@@ -102,6 +103,7 @@ pub use specifications::{
     ColumnDeviation, DatasetSpecifications, FileConformance, NewDatasetDetails,
     SpecificationColumn, SpecificationList, SpecificationSummary, SpecificationView,
 };
+pub use sql::{SqlQuery, SqlSource, SqlTable};
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
 pub use token::{
     Deed, MadeToken, NamedToken, NewToken, Role, SessionList, TokenFile, TokenList, Trace,

@@ -91,11 +91,13 @@ pub struct Arguments {
     // Ten times the maximum is a file of nearly 1 GiB, the most that can be shared.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(500..=550_000))]
     table_rows: Option<u64>,
-    /// Combine the ledgers of this many municipalities, with 10,000 rows each (default 290)
-    // The maximum makes a single table of nearly 1 GiB, the most that can be shared.
+    /// Combine the ledgers of this many municipalities (default 290)
     #[arg(long, value_name = "N", conflicts_with = "quick")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=500))]
     municipalities: Option<u64>,
+    /// Give each of those ledgers this many rows (default 10,000)
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(100..=690_000))]
+    municipality_rows: Option<u64>,
     /// Use this many files in movement and replica-idle (default 10,000), and a hundred times as
     /// many in replica-planner
     // A hundred times the maximum is the most that a planner lists.
@@ -151,6 +153,8 @@ enum Measurement {
     Pages,
     /// CPU time to share and query large tables, beside DuckDB
     Tables,
+    /// CPU time to read, group, download and run SQL on two kinds of ledger, beside DuckDB
+    Analysis,
     /// CPU time to share and query a table with ten times the columns
     WideTables,
     /// Peak memory while ten visitors query large tables and two download
@@ -204,6 +208,7 @@ impl Measurement {
             Self::Import => import::measure(settings),
             Self::Pages => pages::measure(settings),
             Self::Tables => tables::measure(settings),
+            Self::Analysis => tables::analysis::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
             Self::Combined => tables::combined::measure(settings),
@@ -229,6 +234,7 @@ impl Measurement {
             Self::Import => import::NAME,
             Self::Pages => pages::NAME,
             Self::Tables => tables::NAME,
+            Self::Analysis => tables::analysis::NAME,
             Self::WideTables => tables::wide::NAME,
             Self::TableVisitors => tables::visitors::NAME,
             Self::Combined => tables::combined::NAME,
@@ -256,7 +262,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         records: arguments.records.map_or(Ok(default), usize::try_from)?,
         table_rows: arguments.table_rows.unwrap_or(table_rows),
         municipalities: arguments.municipalities.unwrap_or(municipalities),
-        municipality_rows,
+        municipality_rows: arguments.municipality_rows.unwrap_or(municipality_rows),
         files: arguments.files.map_or(Ok(files), usize::try_from)?,
         idle: Duration::from_secs(arguments.idle_seconds.unwrap_or(idle_seconds)),
         leaves_idle: arguments.idle_seconds.map_or(hubs::IDLE, Duration::from_secs),
@@ -279,9 +285,11 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let is_chosen = |measurement: &Measurement| {
         (arguments.only.is_empty() || arguments.only.contains(measurement))
             && !arguments.skip.contains(measurement)
+// Both need DuckDB.
+&& !(*measurement == Measurement::Analysis && arguments.skip.contains(&Measurement::Tables))
     };
     // A missing baseline is reported at once, not after the other benchmarks have run.
-    if is_chosen(&Measurement::Tables) {
+    if is_chosen(&Measurement::Tables) || is_chosen(&Measurement::Analysis) {
         tables::check_duckdb(&settings)?;
     }
     for measurement in Measurement::value_variants().iter().copied().filter(is_chosen) {

@@ -11,10 +11,10 @@ use clap::Args;
 use dela_protocol::api::CombinedSources;
 use dela_tables::is_grouping_parameter;
 
-use self::download::Format;
+pub(super) use self::download::Format;
 use self::grouping::Grouping;
 use crate::args::Global;
-use crate::client::{Answer, Client, ClientError, RowPage, TableName};
+use crate::client::{Answer, Client, ClientError, RowColumn, RowPage, TableName};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Cut, Output, Right, Table, clean, count, localised, number, shorten, width};
@@ -305,33 +305,7 @@ impl RowsArgs {
                 values.map(|value| shown(value.map_or("null", |value| value.get()))).collect()
             })
             .collect();
-        let headings: Vec<String> = page
-            .columns
-            .iter()
-            .enumerate()
-            .map(|(index, column)| {
-                let cells = rows.iter().filter_map(|row| row.get(index));
-                let widest = cells.map(|cell| width(cell)).max().unwrap_or_default();
-                shorten(&clean(&column.name), widest.max(HEADING_COLUMNS_MAX)).into_owned()
-            })
-            .collect();
-        let columns = headings.iter().zip(&page.columns).map(|(heading, column)| {
-            if column.kind == "number" { Right(heading) } else { Cut(heading) }
-        });
-        let mut table = Table::new(columns.collect::<Vec<_>>());
-        for row in rows {
-            table.row(row);
-        }
-        let left_out = output.wide_table(table)?;
-        if left_out > 0 {
-            let more = count(left_out as u64, "column", "columns");
-            let names = page.columns.iter().rev().take(left_out).rev();
-            let names: Vec<_> = names.map(|column| clean(&column.name)).collect();
-            output.say(&format!(
-                "{more} not shown: {}",
-                shorten(&names.join(", "), 2 * CELL_COLUMNS_MAX)
-            ));
-        }
+        print_table(&page.columns, rows, output)?;
         self.print_summary(page, output);
         Ok(())
     }
@@ -352,8 +326,43 @@ impl RowsArgs {
     }
 }
 
+/// Prints rows in as many columns as fit, and names the others.
+pub(super) fn print_table(
+    all: &[RowColumn],
+    rows: Vec<Vec<String>>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let headings: Vec<String> = all
+        .iter()
+        .enumerate()
+        .map(|(index, column)| {
+            let cells = rows.iter().filter_map(|row| row.get(index));
+            let widest = cells.map(|cell| width(cell)).max().unwrap_or_default();
+            shorten(&clean(&column.name), widest.max(HEADING_COLUMNS_MAX)).into_owned()
+        })
+        .collect();
+    let columns = headings.iter().zip(all).map(|(heading, column)| {
+        if column.kind == "number" { Right(heading) } else { Cut(heading) }
+    });
+    let mut table = Table::new(columns.collect::<Vec<_>>());
+    for row in rows {
+        table.row(row);
+    }
+    let left_out = output.wide_table(table)?;
+    if left_out > 0 {
+        let more = count(left_out as u64, "column", "columns");
+        let names = all.iter().rev().take(left_out).rev();
+        let names: Vec<_> = names.map(|column| clean(&column.name)).collect();
+        output.say(&format!(
+            "{more} not shown: {}",
+            shorten(&names.join(", "), 2 * CELL_COLUMNS_MAX)
+        ));
+    }
+    Ok(())
+}
+
 /// Returns whether a name refers to a specification, even a withdrawn or ambiguous one.
-fn is_specification(client: &Client, name: &str) -> bool {
+pub(super) fn is_specification(client: &Client, name: &str) -> bool {
     client.specification(name).err().is_none_or(|error| matches!(error.status(), Some(409 | 410)))
 }
 
@@ -367,7 +376,7 @@ fn with_query<T>(
 }
 
 /// Formats a JSON value as a table cell. Numbers keep their digits exactly.
-fn shown(json: &str) -> String {
+pub(super) fn shown(json: &str) -> String {
     let text = match json {
         "null" => String::new(),
         _ => serde_json::from_str(json).unwrap_or_else(|_| json.to_owned()),

@@ -5,6 +5,8 @@
 //! file is an error that lists the valid keys. An unknown variable is ignored with a warning,
 //! because container platforms set `DELA_*` variables of their own.
 
+use crate::tables::sql::SqlSettings;
+use dela_tables::specification::PopulationTable;
 use std::env;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -108,7 +110,7 @@ pub struct Config {
 }
 
 /// The keys of the tables that [`Config`] does not have.
-const LATER_TABLES: [&str; 10] = [
+const LATER_TABLES: [&str; 12] = [
     "outbound",
     "replicas",
     "search",
@@ -119,6 +121,8 @@ const LATER_TABLES: [&str; 10] = [
     "hub",
     "jobs",
     "mail",
+    "sql",
+    "population",
 ];
 
 /// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
@@ -148,6 +152,10 @@ pub struct FullConfig {
     pub jobs: JobSettings,
     /// E-mail about problems.
     pub mail: MailSettings,
+    /// The limits of SQL queries.
+    pub sql: SqlSettings,
+    /// The population table of comparisons, in place of those that specifications name.
+    pub population: PopulationTable,
 }
 
 /// The `[hub]` settings.
@@ -179,6 +187,8 @@ impl FullConfig {
             jobs: table(&sources, "jobs")?,
             mail: table(&sources, "mail")?,
             combined: table(&sources, "combined")?,
+            sql: table(&sources, "sql")?,
+            population: table(&sources, "population")?,
             map: table(&sources, "map")?,
             oidc: table(&sources, "oidc")?,
             accessibility: table(&sources, "accessibility")?,

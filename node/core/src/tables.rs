@@ -6,9 +6,12 @@
 //! Methods that read the disk say so. Callers run them on a blocking thread, within the limits of
 //! their client.
 
+pub mod comparison;
 mod exports;
 mod open;
+pub mod population;
 mod provenance;
+pub mod sql;
 
 use std::sync::Arc;
 

@@ -153,7 +153,7 @@ impl CheckedFile {
     }
 
     /// Wraps an open file that is at `path`, or is about to be moved there.
-    pub(crate) fn new(file: File, path: &Path) -> io::Result<Self> {
+    pub fn new(file: File, path: &Path) -> io::Result<Self> {
         let raw = |offset, buffer: &mut [u8]| file.read_exact_at(buffer, offset);
         let content_bytes = content_bytes(&raw, file.metadata()?.len())?;
         Ok(Self { file, path: path.to_owned(), content_bytes, is_damaged: AtomicBool::new(false) })
@@ -174,11 +174,13 @@ impl CheckedFile {
         ContentReader { file: self, position: 0 }
     }
 
-    pub(crate) fn is_damaged(&self) -> bool {
+    /// Returns whether a read has found damage.
+    pub fn is_damaged(&self) -> bool {
         self.is_damaged.load(Ordering::Relaxed)
     }
 
-    pub(crate) const fn file(&self) -> &File {
+    /// Returns the file, which is open only for reading.
+    pub const fn file(&self) -> &File {
         &self.file
     }
 
@@ -216,6 +218,10 @@ impl CheckedFile {
 }
 
 impl Storage for CheckedFile {
+    fn as_any(&self) -> Option<&dyn core::any::Any> {
+        Some(self)
+    }
+
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         if offset.saturating_add(buffer.len() as u64) > self.content_bytes {
             return Err(io::ErrorKind::UnexpectedEof.into());

@@ -64,12 +64,22 @@ impl Contents {
 
     /// Writes this header, the tables, and the checksums of both.
     pub fn write(&self, tables: &[Vec<u8>], to: &mut impl Write) -> io::Result<()> {
+        self.write_with(to, |to| tables.iter().try_for_each(|table| to.write_all(table)))
+    }
+
+    /// Like [`Self::write`], with a function that writes the tables.
+    #[doc(hidden)]
+    pub fn write_with(
+        &self,
+        to: &mut impl Write,
+        tables: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> io::Result<()> {
         let head = serde_json::to_vec(self)?;
         let length = u32::try_from(head.len()).map_err(io::Error::other)?;
         let mut to = ChecksumWriter::new(to);
         to.write_all(&length.to_be_bytes())?;
         to.write_all(&head)?;
-        tables.iter().try_for_each(|table| to.write_all(table))?;
+        tables(&mut to)?;
         to.finish()
     }
 }

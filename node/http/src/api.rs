@@ -34,6 +34,7 @@ pub(crate) mod rows;
 pub(crate) mod schemas;
 pub(crate) mod sources;
 pub(crate) mod specifications;
+pub(crate) mod sql;
 pub(crate) mod statistics;
 pub(crate) mod status;
 pub(crate) mod tokens;

@@ -4,6 +4,8 @@ mod services;
 
 use core::convert::Infallible;
 use core::ops::Deref;
+use dela_core::tables::sql::SqlSettings;
+use dela_tables::specification::PopulationTable;
 use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
@@ -94,6 +96,8 @@ pub struct AppState {
     pub council: Option<Council>,
     pub(crate) file_cache: Option<FileCache>,
     pub tables: Tables,
+    pub sql: SqlSettings,
+    pub population: PopulationTable,
     pub replicas: Option<Replicas>,
     pub links: Option<Links>,
     pub(crate) jobs: Option<Jobs>,
@@ -135,6 +139,8 @@ impl App {
             withdrawals: None,
             council: None,
             file_cache: None,
+            sql: SqlSettings::default(),
+            population: PopulationTable::default(),
             replicas: None,
             links: None,
             jobs: None,
@@ -225,6 +231,13 @@ impl App {
         let (index, stop) = (self.index.clone(), self.stop.clone());
         let files = EditionFiles::new(self.publisher.clone(), self.file_cache.clone());
         self.changed(|state| state.tables = Tables::new(index, files, settings, stop))
+    }
+
+    /// Sets the limits of SQL, and the operator's population table.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_analysis(self, sql: SqlSettings, population: PopulationTable) -> Self {
+        self.changed(|state| (state.sql, state.population) = (sql, population))
     }
 
     /// Returns the service that builds combined tables.

@@ -155,6 +155,8 @@ pub struct Limits {
     pub(crate) queries: ConcurrencyLimit,
     /// Validations of untrusted files. Each may use a gigabyte in the sandboxed parser.
     pub(crate) checks: ConcurrencyLimit,
+    /// SQL queries, each in a worker process with the memory of the `[sql]` settings.
+    pub(crate) sql: ConcurrencyLimit,
     /// Kibibytes of request bodies, from the first byte until the request is handled. The limit is
     /// one and a half files of the maximum size.
     pub(crate) request_memory: ConcurrencyLimit,
@@ -176,6 +178,7 @@ impl Default for Limits {
             large: ConcurrencyLimit::new(1, 1),
             queries: ConcurrencyLimit::new(4, 2),
             checks: ConcurrencyLimit::new(2, 1),
+            sql: ConcurrencyLimit::new(2, 1),
             request_memory: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             response_memory: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             followers: ConcurrencyLimit::new(256, 64),

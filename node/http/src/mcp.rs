@@ -15,6 +15,7 @@ mod search;
 mod server;
 mod source;
 mod specification;
+mod sql;
 mod table;
 
 use std::sync::Arc;

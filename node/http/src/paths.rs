@@ -4,6 +4,9 @@
 use axum::http::Method;
 use dela_protocol::api::Role;
 
+/// The path of SQL queries.
+pub const SQL: &str = "/api/v1/sql";
+
 /// The path of the MCP endpoint, which only reads although it takes POST.
 pub const MCP: &str = "/mcp";
 
@@ -75,10 +78,10 @@ pub fn required_role(method: &Method, path: &str) -> Role {
     }
 }
 
-/// Returns whether a path is a CKAN action. These change nothing, so other sites may call them with
-/// POST.
-pub(crate) fn is_ckan_action(path: &str) -> bool {
-    path.starts_with("/api/3/action/") || path.starts_with("/api/action/")
+/// Returns whether a path is SQL or a CKAN action. These change nothing, so other sites may call them
+/// with POST.
+pub(crate) fn only_reads(path: &str) -> bool {
+    path == SQL || path.starts_with("/api/3/action/") || path.starts_with("/api/action/")
 }
 
 /// Returns whether a path receives file uploads, which are streamed to the disk.

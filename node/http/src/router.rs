@@ -145,6 +145,7 @@ fn shared_files() -> OpenApiRouter<App> {
         .merge(removals::routes())
         .routes(routes!(rows::rows))
         .routes(routes!(rows::parquet))
+        .routes(routes!(crate::api::sql::get, crate::api::sql::post))
         .merge(crate::api::combined::routes())
         .routes(routes!(editions::changes))
         .routes(routes!(schemas::get, schemas::set))

@@ -26,6 +26,7 @@ use crate::request::{blocking, blocking_large};
 use crate::url;
 
 pub mod response;
+pub mod sql;
 
 /// The largest file that a visit to its dataset's page fetches, and the largest stored table that
 /// it loads. Either takes some milliseconds.

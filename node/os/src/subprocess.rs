@@ -13,6 +13,7 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::process::{Command, ExitStatus};
 
 pub mod command;
+pub mod descriptors;
 mod seccomp;
 
 pub use seccomp::{Limits, confine, limit_output};
@@ -41,10 +42,12 @@ pub enum Role {
     Collector,
     /// To become the command of a job.
     Command,
+    /// To run an SQL query.
+    Sql,
 }
 
 impl Role {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Reader,
         Self::TableReader,
         Self::StatisticsReader,
@@ -54,6 +57,7 @@ impl Role {
         Self::Compactor,
         Self::Collector,
         Self::Command,
+        Self::Sql,
     ];
 
     /// Returns the command-line argument that selects this role.
@@ -68,6 +72,7 @@ impl Role {
             Self::Compactor => "compact-store",
             Self::Collector => "collect-pages",
             Self::Command => "run-command",
+            Self::Sql => "run-sql",
         }
     }
 }

@@ -8,7 +8,8 @@
 //! - The same parts in the same order give the same bytes.
 //! - Parts come from a process that has parsed malicious files. Only their cells are used, and a
 //!   damaged part gives an error.
-//! - Memory use is a few bytes for each row. No whole dictionary is held.
+//! - With a temporary file, memory use is a few bytes for each row of one publisher. No whole
+//!   dictionary is held.
 
 mod dictionary;
 mod digest;
@@ -21,13 +22,16 @@ mod survey;
 #[cfg(test)]
 mod tests;
 
-use std::io::{BufWriter, Write};
+use crate::store::spool::Scratch;
+use std::collections::BTreeMap;
+use std::io::{BufWriter, Cursor, Read, Seek, Write};
 
 use self::duplicates::Keys;
 use self::headings::{Origin, outline};
 use self::merger::Merger;
 use crate::limits::{
-    CELLS_MAX, COMBINED_LONGEST_BYTES_MAX, COMBINED_PARTS_MAX, COMBINED_ROWS_MAX, VALUE_BYTES_MAX,
+    COMBINED_CELLS_MAX, COMBINED_LONGEST_BYTES_MAX, COMBINED_PARTS_MAX,
+    COMBINED_PUBLISHER_ROWS_MAX, COMBINED_ROWS_MAX,
 };
 use crate::specification::{Definition, columns};
 use crate::store::format::Damaged;
@@ -88,7 +92,25 @@ pub fn combine(
     parts: &[Part],
     out: &mut impl Write,
 ) -> Result<Combined, QueryError> {
-    write(definition, title, parts, &mut BufWriter::with_capacity(256 * 1024, out))
+    combine_on_disk(definition, title, parts, Cursor::new(Vec::new()), out)
+}
+
+/// Like [`combine`], with a temporary file, which takes up to 16 bytes for each row.
+#[doc(hidden)]
+pub fn combine_on_disk(
+    definition: &Definition,
+    title: &str,
+    parts: &[Part],
+    scratch: impl Read + Write + Seek + 'static,
+    out: &mut impl Write,
+) -> Result<Combined, QueryError> {
+    write(
+        definition,
+        title,
+        parts,
+        &Scratch::new(scratch),
+        &mut BufWriter::with_capacity(256 * 1024, out),
+    )
 }
 
 /// Does the work of [`combine`]. It is not generic, so it is optimised with this crate.
@@ -96,6 +118,7 @@ fn write(
     definition: &Definition,
     title: &str,
     parts: &[Part],
+    scratch: &Scratch,
     out: &mut dyn Write,
 ) -> Result<Combined, QueryError> {
     let blank = headings::blank_part(definition)?;
@@ -106,8 +129,8 @@ fn write(
         return Err(too_large());
     }
     let filled: Vec<&Part> = parts.iter().filter(|part| part.table.rows() > 0).collect();
-    let mut merger = Merger::new(&filled, TableWriter::new(out)?);
-    let mut keys = Keys::new(&filled, definition.key.len());
+    let mut merger = Merger::new(&filled, TableWriter::new(out, scratch)?, scratch);
+    let mut keys = Keys::new(&filled, definition.key.len(), scratch);
     let mut duplicates = vec![0; parts.len()];
     for (column, origin) in headings::plan(definition, &blank) {
         match origin {
@@ -118,7 +141,7 @@ fn write(
             Origin::Added(index) => merger.merge(&column, index, false, None)?,
             Origin::Source(text) => merger.repeat(&column, text)?,
             Origin::Duplicate => {
-                let rows = core::mem::take(&mut keys).into_duplicates(merger.rows());
+                let rows = keys.take_duplicates()?;
                 merger.mark(&column, &rows)?;
                 let (mut rows, mut end) = (rows.iter_from(0).peekable(), 0);
                 for (part, count) in parts.iter().zip(&mut duplicates) {
@@ -133,7 +156,7 @@ fn write(
     let mut outline = outline(title, &blank);
     outline.rows = merger.rows();
     outline.is_cut = parts.iter().any(|part| !part.table.outline().is_whole());
-    let equal_rows = repeats::count(core::mem::take(&mut merger.hashes), parts);
+    let equal_rows = repeats::count(parts, scratch)?;
     merger.finish(&outline)?;
     Ok(Combined { rows: outline.rows as u64, duplicates, equal_rows })
 }
@@ -143,8 +166,8 @@ fn write(
 pub fn fitting(definition: &Definition, parts: &[Part]) -> Vec<bool> {
     let width = (definition.columns.len() + columns::ALL.len()) as u64;
     let limits = [
-        COMBINED_ROWS_MAX.min(CELLS_MAX as u64 / width),
-        VALUE_BYTES_MAX as u64,
+        COMBINED_ROWS_MAX.min(COMBINED_CELLS_MAX / width),
+        u32::MAX.into(),
         COMBINED_LONGEST_BYTES_MAX,
     ];
     let mut sizes: Vec<[u64; 3]> = parts.iter().map(|part| size(part, false)).collect();
@@ -158,28 +181,31 @@ pub fn fitting(definition: &Definition, parts: &[Part]) -> Vec<bool> {
             .max()
     };
     let mut fits = vec![false; parts.len()];
-    let mut order: Vec<_> = sizes.iter().zip(&mut fits).collect();
+    let mut order: Vec<_> = sizes.iter().zip(fits.iter_mut().zip(parts)).collect();
     order.sort_by_key(|(size, _)| share(size));
     let (mut room, mut count) = (limits, 0);
-    for (size, fits) in order {
-        *fits =
-            count < COMBINED_PARTS_MAX && size.iter().zip(room).all(|(size, room)| *size <= room);
+    let mut publishers = BTreeMap::<_, u64>::new();
+    for (size @ [rows, ..], (fits, Part { source, .. })) in order {
+        let own = publishers.entry((&source.agency_id, &source.publisher)).or_default();
+        *fits = count < COMBINED_PARTS_MAX
+            && *own + rows <= COMBINED_PUBLISHER_ROWS_MAX
+            && size.iter().zip(room).all(|(size, room)| *size <= room);
         if *fits {
             room.iter_mut().zip(size).for_each(|(room, size)| *room -= size);
-            count += 1;
+            (count, *own) = (count + 1, *own + rows);
         }
     }
     fits
 }
 
-/// Returns a part's rows, its bytes of text, and the length of its longest cell. Unless that is
-/// `measured`, it is an upper bound that needs no reading.
+/// Returns a part's rows, the text of its largest column, and the length of its longest cell. Unless
+/// that is `measured`, it is an upper bound that needs no reading.
 fn size(part: &Part, measured: bool) -> [u64; 3] {
     let scan = part.table.scan();
     let (mut text, mut longest) = (0, 0);
     for cells in scan.columns() {
         let bytes = cells.text_bytes() as u64;
-        text += bytes;
+        text = bytes.max(text);
         if bytes > longest {
             // No value is read, and a column that cannot be read fails the merge later.
             longest = if measured { longest.max(cells.longest().into()) } else { bytes };

@@ -75,6 +75,8 @@ mod query;
 mod read;
 pub mod schema;
 pub mod specification;
+#[doc(hidden)]
+pub mod sql;
 mod store;
 mod text;
 mod write;
@@ -96,8 +98,6 @@ pub use query::{
     BETWEEN, Batch, Comparison, Cursor, Filter, GroupBy, Page, Period, Query, Request, RowSet,
     SortColumn, is_grouping_parameter, searchable,
 };
-#[doc(hidden)]
-pub use read::collect;
 pub use read::{
     Hint, Unreadable, pxweb, read, read_cells, read_text, read_with, unpacked_bytes_max,
 };
@@ -111,4 +111,9 @@ pub use write::{
     Csv, Export, ExportFormat, check_export_size, check_text_size, csv_field, decimal_to_float,
     export_type, plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json,
     write_json_lines, write_json_value, write_spreadsheet_csv,
+};
+#[doc(hidden)]
+pub use {
+    privacy::PrivacyCheck, read::collect, read::input::Input, read::read_input,
+    store::format::encoder::Encoder,
 };

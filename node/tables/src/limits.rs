@@ -9,8 +9,8 @@ pub const FILE_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// The most columns, which is the limit of an Excel sheet.
 pub const COLUMNS_MAX: usize = 16_384;
 
-/// The most cells in the tables of a file, up to the last value of each column. They take 4 bytes
-/// each while the file is read, which is as much as the longest file.
+/// The most cells in the tables of a file, up to the last value of each column. They take up to 4
+/// bytes each while the file is read, which is as much as the longest file.
 pub const CELLS_MAX: usize = 256 * 1024 * 1024;
 
 /// The most bytes of distinct values in the tables of a file. It leaves room for legacy encodings
@@ -311,8 +311,14 @@ pub const LOADED_BYTES_MAX: u64 = 72 * 1024 * 1024;
 /// The most files in a combined table: a year of monthly files from each of 290 municipalities.
 pub const COMBINED_PARTS_MAX: usize = 4_000;
 
-/// The most rows of a combined table. Merging takes up to 20 bytes of memory for each.
-pub const COMBINED_ROWS_MAX: u64 = 10_000_000;
+/// The most rows of a combined table. A year of all municipalities' ledgers has 150 million.
+pub const COMBINED_ROWS_MAX: u64 = 200_000_000;
+
+/// The most cells of a combined table, with the columns that it adds.
+pub(crate) const COMBINED_CELLS_MAX: u64 = 32 * COMBINED_ROWS_MAX;
+
+/// The most rows of one publisher in a combined table. Merging takes up to 20 bytes of memory for each.
+pub(crate) const COMBINED_PUBLISHER_ROWS_MAX: u64 = 10_000_000;
 
 /// The most bytes in the longest cell of each file of a combined table, added up over the files.
 /// Merging holds at least one cell of every file.
@@ -363,3 +369,6 @@ pub const GROUP_CELLS_MAX: usize = 1_000_000;
 
 /// The most text in the names of the groups of a result, and in its minima and maxima.
 pub const GROUP_TEXT_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// The most values that the medians and distinct counts of one request hold, in about 64 MB.
+pub(crate) const LISTED_VALUES_MAX: usize = 8_000_000;

@@ -4,6 +4,7 @@
 
 pub(crate) mod aggregate;
 pub(crate) mod apply_schema;
+pub(crate) mod codes;
 pub(crate) mod column;
 pub(crate) mod coordinate_names;
 pub(crate) mod crs;

@@ -25,8 +25,8 @@ mod walk;
 
 use crate::model::table::Table;
 use crate::privacy::identity_number::candidates;
-use crate::read::{Hint, Unreadable, read};
-use crate::schema::Status;
+use crate::read::{Hint, Unreadable, input::Input, read_input};
+use crate::schema::{Dialect, Status, TableSchema};
 use crate::text::sentence::Sentence;
 pub use findings::{Finding, findings};
 
@@ -65,23 +65,67 @@ pub fn check_privacy(
     name: &str,
     tables: &Result<Vec<Table>, Unreadable>,
 ) -> PrivacyReport {
-    let given = tables.as_deref().unwrap_or_default();
-    let (mut in_tables, cells) = findings::in_tables(given);
-    let mut log = walk::search(bytes, name, given, &cells);
-    if given.iter().any(may_differ_from_inference) {
-        let inferred = read(bytes, Hint { name: Some(name), media_type: None });
-        add_missed(&inferred.unwrap_or_default(), &cells, &mut in_tables, &mut log);
+    PrivacyCheck::start(&bytes.into(), name, None).finish(tables)
+}
+
+/// A check that starts before a file's tables are read, so that two readings of them are not in memory
+/// together.
+pub struct PrivacyCheck<'a> {
+    input: &'a Input<'a>,
+    name: &'a str,
+    has_schemas: bool,
+    /// The findings in the tables as they are read without a schema.
+    inferred: Option<(Vec<Finding>, Judged)>,
+}
+
+impl core::fmt::Debug for PrivacyCheck<'_> {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("PrivacyCheck").finish_non_exhaustive()
     }
-    if let Err(Unreadable(refusal)) = tables {
-        log.add_refusal(refusal);
+}
+
+impl<'a> PrivacyCheck<'a> {
+    /// Starts the check. `schemas` are those that the file will be read by, if they are known.
+    pub fn start(input: &'a Input<'a>, name: &'a str, schemas: Option<&[TableSchema]>) -> Self {
+        let check = Self {
+            input,
+            name,
+            has_schemas: schemas.is_none_or(|it| !it.is_empty()),
+            inferred: None,
+        };
+        let may_differ = schemas
+            .into_iter()
+            .flatten()
+            .any(|it| may_differ_from_inference(it.status, &it.dialect));
+        Self { inferred: may_differ.then(|| check.infer()), ..check }
     }
-    log.into_report(in_tables)
+
+    fn infer(&self) -> (Vec<Finding>, Judged) {
+        let hint = Hint { name: Some(self.name), media_type: None };
+        findings::in_tables(&read_input(self.input, hint, &[]).unwrap_or_default())
+    }
+
+    /// Checks the tables, and the rest of the file.
+    pub fn finish(mut self, tables: &Result<Vec<Table>, Unreadable>) -> PrivacyReport {
+        let given = tables.as_deref().unwrap_or_default();
+        let (mut in_tables, cells) = findings::in_tables(given);
+        let mut log = walk::search(self.input, self.name, given, &cells);
+        if self.has_schemas
+            && given.iter().any(|it| may_differ_from_inference(it.status, &it.dialect))
+        {
+            let inferred = self.inferred.take().unwrap_or_else(|| self.infer());
+            add_missed(inferred, &cells, &mut in_tables, &mut log);
+        }
+        if let Err(Unreadable(refusal)) = tables {
+            log.add_refusal(refusal);
+        }
+        log.into_report(in_tables)
+    }
 }
 
 /// Returns whether a schema may have left rows out of a table or changed its column names.
-fn may_differ_from_inference(table: &Table) -> bool {
-    let dialect = &table.dialect;
-    table.status == Status::Confirmed
+fn may_differ_from_inference(status: Status, dialect: &Dialect) -> bool {
+    status == Status::Confirmed
         || dialect.header_rows.as_ref().is_some_and(|rows| *rows != [1])
         || dialect.unit_row.is_some()
         || dialect.first_row.is_some_and(|row| row > 2)
@@ -90,8 +134,12 @@ fn may_differ_from_inference(table: &Table) -> bool {
 
 /// Reports the hidden content and the numbers that only the inferred tables reveal. A column's
 /// name can be the only evidence that its values are identity numbers.
-fn add_missed(inferred: &[Table], cells: &Judged, findings: &mut Vec<Finding>, log: &mut Log) {
-    let (found, judged) = findings::in_tables(inferred);
+fn add_missed(
+    (found, judged): (Vec<Finding>, Judged),
+    cells: &Judged,
+    findings: &mut Vec<Finding>,
+    log: &mut Log,
+) {
     for finding in found.into_iter().filter(|finding| finding.column.is_none()) {
         if findings.iter().all(|known| known.message != finding.message) {
             findings.push(Finding { table: 0, ..finding });

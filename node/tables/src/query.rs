@@ -9,9 +9,9 @@
 //! The parameter names follow data.gouv.fr, with those of Datasette where they differ, so that
 //! users of either can write queries here.
 
-mod batch;
+pub(crate) mod batch;
 mod columns;
-mod compare;
+pub(crate) mod compare;
 mod cursor;
 mod expression;
 mod filter;

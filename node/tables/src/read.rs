@@ -11,6 +11,7 @@ mod documentation;
 mod footnotes;
 mod geometry;
 pub(crate) mod geopackage;
+pub(crate) mod input;
 pub(crate) mod json;
 pub(crate) mod layout;
 mod parquet;
@@ -30,6 +31,7 @@ use crate::schema::{Dialects, TableSchema};
 use crate::text::sentence::{Refusal, Sentence, beginning, say, sentence};
 
 pub(crate) use archive::may_be_table;
+use input::Input;
 use zip::UnpackBudget;
 
 /// The name and media type that were given for a file.
@@ -66,12 +68,28 @@ pub fn read_with(
     hint: Hint<'_>,
     schemas: &[TableSchema],
 ) -> Result<Vec<Table>, Unreadable> {
-    if bytes.len() > FILE_BYTES_MAX {
+    read_input(&bytes.into(), hint, schemas)
+}
+
+/// Like [`read_with`]. A large CSV or Parquet file is never in memory as a whole.
+pub fn read_input(
+    input: &Input<'_>,
+    hint: Hint<'_>,
+    schemas: &[TableSchema],
+) -> Result<Vec<Table>, Unreadable> {
+    if input.length > FILE_BYTES_MAX {
         return Err(too_large().into());
     }
     let read_by = |schemas: &[TableSchema]| {
+        let dialects = Dialects::new(schemas);
+        if input.is_streamed() && parquet::is_parquet(&input.ends()) {
+            return Ok(vec![parquet::read(input, false)?]);
+        }
+        if let Some(table) = separated::read_pieces(input, &dialects.of("")) {
+            return Ok(vec![table]);
+        }
         let mut tables =
-            file(bytes, hint, false, &UnpackBudget::of(bytes.len()), &Dialects::new(schemas))?;
+            file(input.whole(), hint, false, &UnpackBudget::of(input.length), &dialects)?;
         tables.truncate(TABLES_MAX);
         Ok::<_, Refusal>(tables)
     };
@@ -118,7 +136,7 @@ fn file(
     } else if bytes.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
         workbook::xls::read(bytes, dialects)
     } else if parquet::is_parquet(bytes) {
-        Ok(vec![parquet::read(bytes, was_packed)?])
+        Ok(vec![parquet::read(&bytes.into(), was_packed)?])
     } else if bytes.starts_with(geopackage::database::SIGNATURE) {
         geopackage::read(bytes)
     } else if bytes.starts_with(shape::SIGNATURE) {
@@ -206,6 +224,17 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
         decoded.record_in(table);
     }
     Ok(tables)
+}
+
+/// Returns whether the beginning of a file without NUL bytes leaves no other format than delimited text.
+fn is_delimited(bytes: &[u8], text: &str) -> bool {
+    let begin = text.trim_start();
+    known_form(bytes).is_none()
+        && bytes.iter().take(8).all(|it| *it >= b'\t')
+        && !begin.is_empty()
+        && !begin.starts_with(['{', '[', '<', '`'])
+        && !px::is_px(begin)
+        && !json::is_json(begin)
 }
 
 fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {

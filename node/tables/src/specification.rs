@@ -58,6 +58,27 @@ pub struct Definition {
     /// See [`Definition::coordinates`].
     #[serde(skip_serializing_if = "is_default")]
     position: Option<(String, String)>,
+    /// The population table that the author has chosen for comparisons.
+    #[serde(skip_serializing_if = "is_default")]
+    pub population: PopulationTable,
+}
+
+/// The property of a schema file that names a [`PopulationTable`].
+const POPULATION: &str = "dela:population";
+
+/// A table in the federation with the number of inhabitants of each place. Empty texts are defaults.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct PopulationTable {
+    /// The id or IRI of its dataset.
+    pub dataset: String,
+    /// The name of the file, if the dataset has several.
+    pub file: String,
+    /// The column with the inhabitants, if several have numbers.
+    pub column: String,
+    /// The values that the rows must have in other columns, such as the total of both sexes.
+    pub filters: BTreeMap<String, String>,
 }
 
 /// One column of a specification.

@@ -12,6 +12,7 @@ pub(crate) mod field;
 pub(crate) mod format;
 mod quantity;
 pub(crate) mod scan;
+pub(crate) mod spool;
 
 use core::fmt::Debug;
 use core::ops::Range;
@@ -33,6 +34,12 @@ use crate::text::sentence::{Refusal, say};
 pub trait Storage: Debug + Send + Sync {
     /// Fills `buffer` with the bytes from `offset` on. It is an error if there are too few.
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()>;
+
+    /// Returns the storage itself, if its owner needs to recognise it.
+    #[doc(hidden)]
+    fn as_any(&self) -> Option<&dyn core::any::Any> {
+        None
+    }
 }
 
 impl Storage for &[u8] {
@@ -65,12 +72,19 @@ impl Storage for Vec<u8> {
 pub struct TableFile {
     layout: Arc<Layout>,
     storage: Arc<dyn Storage>,
+    range: Range<u64>,
 }
 
 impl TableFile {
     /// Opens the table that takes this range of the storage. Only its head is read.
     pub fn open(storage: Arc<dyn Storage>, range: Range<u64>) -> io::Result<Self> {
-        Ok(Self { layout: Arc::new(Layout::read(&*storage, range)?), storage })
+        Ok(Self { layout: Arc::new(Layout::read(&*storage, range.clone())?), storage, range })
+    }
+
+    /// Returns the arguments that it was opened with.
+    #[doc(hidden)]
+    pub fn place(&self) -> (&dyn Storage, Range<u64>) {
+        (&*self.storage, self.range.clone())
     }
 
     /// Stores a table in memory.

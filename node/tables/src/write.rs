@@ -19,7 +19,7 @@ mod parquet;
 #[cfg(test)]
 mod tests;
 mod text;
-mod typed;
+pub(crate) mod typed;
 
 use std::borrow::Cow;
 use std::io::{self, Write};

@@ -27,6 +27,7 @@ pub(super) mod search;
 pub(super) mod setup;
 pub(super) mod sign_in;
 pub(super) mod specification;
+pub(super) mod sql;
 pub(super) mod start;
 pub(super) mod table;
 pub(super) mod uses;

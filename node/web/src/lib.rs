@@ -20,6 +20,7 @@ mod page;
 mod public;
 mod routes;
 mod specification_page;
+mod sql_page;
 mod table_page;
 
 use page::{PageRequest, respond, visible};

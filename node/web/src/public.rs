@@ -13,6 +13,7 @@ pub(crate) mod schema_org;
 pub(crate) mod search;
 pub(crate) mod sources;
 pub(crate) mod specification;
+pub(crate) mod sql;
 pub(crate) mod start;
 pub(crate) mod statistics;
 pub(crate) mod table;

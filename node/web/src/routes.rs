@@ -7,7 +7,7 @@ use dela_http::{App, WebUi};
 
 use crate::page::{PageRequest, not_found};
 use crate::public::handlers;
-use crate::{admin, assets, chart_download, error_page, specification_page, table_page};
+use crate::{admin, assets, chart_download, error_page, specification_page, sql_page, table_page};
 
 /// Returns the router of the whole server: the web UI, the APIs and the feeds.
 pub fn router(app: App) -> Router {
@@ -30,6 +30,7 @@ fn pages() -> Router<App> {
         .route("/dataset/{id}/changes", get(handlers::changes))
         .route("/dataset/{id}/chart.svg", get(chart_download::chart_image))
         .merge(specification_pages())
+        .route("/sql", get(sql_page::page))
         .route("/notes", get(handlers::notes))
         .route("/note/{id}", get(handlers::note))
         .route("/agencies", get(handlers::agency_list))

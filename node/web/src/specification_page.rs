@@ -21,7 +21,7 @@ use super::components::layout::Frame;
 use super::components::map::MapState;
 use super::components::visualisation::Picture;
 use super::page::{PageResult, PathId};
-use super::public::specification::comparison::{self, Comparison};
+use super::public::specification::comparison::{self, Comparison, Relation};
 use super::public::specification::{self, Tab, about, coverage, list, participant};
 use super::public::table::Contents;
 use super::public::table::grouping::Choice;
@@ -72,8 +72,9 @@ async fn show_comparison(app: App, id: PathId, mut request: PageRequest) -> Page
     MapState::take(&mut question)?;
     let source = app.combined(&id?.0).await?;
     let (mut sheet, frame) = open(&app, &mut request, &source, Tab::Comparison, question).await?;
+    let relation = Box::pin(Relation::take(&app, &source, &mut sheet)).await?;
     let render = move || {
-        let compared = Comparison::new(&mut sheet, &source)?;
+        let compared = Comparison::new(&mut sheet, &source, relation)?;
         Ok::<_, QueryError>(comparison::page(&frame, &source, &sheet, &compared))
     };
     Ok(respond(blocking_query(render).await, &request))

@@ -59,7 +59,8 @@ pub(crate) async fn table(app: App, id: PathId, mut request: PageRequest) -> Pag
 pub(super) async fn frame_of(app: &App, request: &PageRequest) -> Result<Frame, ApiError> {
     let (app, masthead) = (app.clone(), Masthead::from(request));
     let look_up = move || {
-        let frame = Frame::new(&app.index, masthead)?;
+        let mut frame = Frame::new(&app.index, masthead)?;
+        frame.has_sql = app.sql.enabled;
         Ok::<_, ApiError>(frame.with_sources(app.reporter().sources_status()))
     };
     blocking(look_up).await

@@ -42,6 +42,16 @@ pub(super) fn of_process(process: u32) -> Option<Duration> {
     Some(Duration::from_millis(ticks * 10))
 }
 
+/// Returns the running children of a process.
+pub(super) fn children(parent: u32) -> impl Iterator<Item = u32> {
+    fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(move |entry| {
+        let process: u32 = entry.file_name().to_str()?.parse().ok()?;
+        let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
+        (stat.rsplit_once(')')?.1.split_whitespace().nth(1)?.parse() == Ok(parent))
+            .then_some(process)
+    })
+}
+
 /// Waits until a process is idle, and returns its CPU time. The search index keeps merging segments
 /// after everything is searchable.
 pub(super) fn cpu_time_when_idle(process: u32) -> Duration {

@@ -3,6 +3,7 @@
 //! Invariants: both sides read the same files and run the same queries in turn, and a difference
 //! between their results is an error. No two queries are equal, so no cache can answer one.
 
+pub(super) mod analysis;
 pub(super) mod combined;
 mod duckdb;
 mod ledger;
@@ -37,6 +38,9 @@ const PARQUET_QUERIES: u64 = 5;
 /// The measured tasks, each with its target relative to DuckDB.
 const TASKS: [(&str, f64); 3] =
     [("filtered, sorted page", 1.0), ("grouped sum", 1.0), ("reading the CSV file", 2.0)];
+
+/// Writes a ledger of so many rows, from a seed.
+type Generator = fn(&Path, u64, u64) -> io::Result<()>;
 
 /// The CPU time of one task on both sides, in milliseconds.
 #[derive(Debug, Clone, Copy)]
@@ -105,7 +109,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         for (size, times) in sizes.into_iter().zip(&mut times) {
             progress(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
             let mut run = Run::start(settings, size)?;
-            let reading = run.read()?;
+            let reading = run.read(ledger::write)?.0;
             let [page, sum] = [run.query(sorted_page)?, run.query(grouped_sum)?];
             times.push([page, sum, reading]);
             if repeat == settings.repeats {
@@ -165,15 +169,16 @@ impl Run {
         })
     }
 
-    /// Shares a ledger on the node and loads it into DuckDB.
-    fn read(&mut self) -> anyhow::Result<Times> {
+    /// Shares a ledger on the node and loads it into DuckDB. Also returns the peak memory.
+    fn read(&mut self, write: Generator) -> anyhow::Result<(Times, f64)> {
         let path = self.node.scratch("ledger.csv");
+        let mut peak = 0.0;
         let mut duckdb = 0.0;
         let cost = self.node.cost(|seed| {
-            ledger::write(&path, self.rows, seed)?;
+            write(&path, self.rows, seed)?;
             self.csv_bytes = fs::metadata(&path)?.len();
             let before = self.node.file_bytes()?;
-            self.dataset = self.node.share(&path, self.rows)?;
+            (self.dataset, peak) = self.node.with_workers(|| self.node.share(&path, self.rows))?;
             self.stored_bytes = self.node.file_bytes()?.saturating_sub(before + self.csv_bytes);
             // Amounts would otherwise be floating-point numbers, whose sums are not exact.
             duckdb += self.duckdb.execute(&format!(
@@ -184,7 +189,7 @@ impl Run {
             Ok(())
         })?;
         fs::remove_file(&path)?;
-        Ok(Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) })
+        Ok((Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) }, peak))
     }
 
     /// Runs queries of one kind on both sides.

@@ -26,7 +26,7 @@ const READ_BYTES: usize = 256 * 1024;
 
 /// The format of a download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(super) enum Format {
+pub(crate) enum Format {
     /// CSV with commas and decimal points, for programs
     Csv,
     /// CSV with semicolons, decimal commas and escaped formulas, for Swedish spreadsheets
@@ -42,7 +42,7 @@ pub(super) enum Format {
 }
 
 impl Format {
-    const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Csv => "csv",
             Self::CsvSemicolon => "csv-semicolon",
@@ -62,6 +62,40 @@ impl Format {
         matches!(self, Self::Csv | Self::CsvSemicolon | Self::Jsonl)
     }
 
+    /// Returns the stated format, or else that of the file to write.
+    pub(crate) fn choose(
+        stated: Option<Self>,
+        path: Option<&Path>,
+        output: &Output,
+    ) -> Result<Option<Self>, Error> {
+        let format = match (stated, path) {
+            (Some(format), _) => format,
+            (None, Some(path)) => Self::from_path(path)?,
+            (None, None) => return Ok(None),
+        };
+        if !format.is_text() && to_file(path).is_none() && output.is_terminal() {
+            let name = format.name();
+            return Err(Error::usage(format!("{name} cannot be shown in a terminal"))
+                .hint(format!("save it with `-o rows.{name}`")));
+        }
+        Ok(Some(format))
+    }
+
+    /// Writes a download to a file, or to stdout.
+    pub(crate) fn write(
+        self,
+        body: impl Read,
+        path: Option<&Path>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let Some(path) = to_file(path) else {
+            let is_json = matches!(self, Self::Jsonl | Self::Geojson);
+            return Ok(if is_json { output.json_lines(body) } else { output.stream(body) }?);
+        };
+        let hint = "choose a path in an existing folder, on a disk with free space";
+        write_file(path, body).map(drop).map_err(|error| Error::cannot_save(path, error, hint))
+    }
+
     fn from_path(path: &Path) -> Result<Self, Error> {
         let extension = path.extension().unwrap_or_default().to_string_lossy().to_lowercase();
         match extension.as_str() {
@@ -76,27 +110,21 @@ impl Format {
     }
 }
 
+fn to_file(path: Option<&Path>) -> Option<&Path> {
+    path.filter(|path| *path != Path::new("-"))
+}
+
 impl RowsArgs {
     /// Returns the download format that the flags select, or `None` to show a table.
     pub(super) fn download_format(&self, output: &Output) -> Result<Option<Format>, Error> {
         let flags = [(self.csv, Format::Csv), (self.jsonl, Format::Jsonl)];
         let flagged = flags.into_iter().find_map(|(is_set, format)| is_set.then_some(format));
-        let format = match (self.format.or(flagged), &self.output) {
-            (Some(format), _) => format,
-            (None, Some(path)) => Format::from_path(path)?,
-            (None, None) => return Ok(None),
-        };
-        if !format.is_text() && self.path().is_none() && output.is_terminal() {
-            let name = format.name();
-            return Err(Error::usage(format!("{name} cannot be shown in a terminal"))
-                .hint(format!("save it with `-o rows.{name}`")));
-        }
-        Ok(Some(format))
+        Format::choose(self.format.or(flagged), self.output.as_deref(), output)
     }
 
     /// Returns the file to write; `-` is stdout.
     fn path(&self) -> Option<&Path> {
-        self.output.as_deref().filter(|path| *path != Path::new("-"))
+        to_file(self.output.as_deref())
     }
 
     /// Downloads all rows, or as many as are requested.
@@ -125,7 +153,7 @@ impl RowsArgs {
         };
         let (body, next) = (stream.body, stream.next);
         let all = AllPages { pages, body, after: offset, next, total, meter, bar: bar.clone() };
-        let written = self.write(BufReader::with_capacity(READ_BYTES, all), format, output);
+        let written = format.write(BufReader::with_capacity(READ_BYTES, all), self.path(), output);
         bar.finish_and_clear();
         written?;
         self.require_rows(table, if caveats.has_no_rows() { 0 } else { total.unwrap_or(1) })?;
@@ -161,15 +189,6 @@ impl RowsArgs {
             "The table has changed since the download began; repeat it to get its sources.",
         );
         Ok(Caveats::default())
-    }
-
-    fn write(&self, body: impl Read, format: Format, output: &mut Output) -> Result<(), Error> {
-        let Some(path) = self.path() else {
-            let is_json = matches!(format, Format::Jsonl | Format::Geojson);
-            return Ok(if is_json { output.json_lines(body) } else { output.stream(body) }?);
-        };
-        let hint = "choose a path in an existing folder, on a disk with free space";
-        write_file(path, body).map(drop).map_err(|error| Error::cannot_save(path, error, hint))
     }
 }
 

@@ -26,6 +26,12 @@ pub(super) struct Grouping {
     /// Add the highest value of this column, as `COLUMN__max` (can be repeated)
     #[arg(long, value_name = "COLUMN", value_parser = |name: &str| aggregate(name, "max"))]
     max: Vec<Parameter>,
+    /// Add the median of this column, as `COLUMN__median` (can be repeated)
+    #[arg(long, value_name = "COLUMN", value_parser = |name: &str| aggregate(name, "median"))]
+    median: Vec<Parameter>,
+    /// Add the number of distinct values in this column, as `COLUMN__distinct` (can be repeated)
+    #[arg(long, value_name = "COLUMN", value_parser = |name: &str| aggregate(name, "distinct"))]
+    distinct: Vec<Parameter>,
     /// Add the number of rows, as `__count`, or the number of values in a column (can be repeated)
     #[arg(long, value_name = "COLUMN", num_args = 0..=1, default_missing_value = "")]
     #[arg(value_parser = |name: &str| Ok::<_, String>(Parameter::new(name, "count", SET)))]
@@ -35,7 +41,16 @@ pub(super) struct Grouping {
 impl Grouping {
     /// Returns the parameters of the API.
     pub(super) fn parameters(&self) -> impl Iterator<Item = (&str, String)> {
-        let all = [&self.group_by, &self.sum, &self.avg, &self.min, &self.max, &self.count];
+        let all = [
+            &self.group_by,
+            &self.sum,
+            &self.avg,
+            &self.min,
+            &self.max,
+            &self.median,
+            &self.distinct,
+            &self.count,
+        ];
         all.into_iter().flatten().map(|one| (one.name.as_str(), one.value.to_owned()))
     }
 }

@@ -101,7 +101,8 @@ impl Merged {
         let (parts, draft) = (parts.collect::<Vec<_>>(), folder.draft()?);
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
-        let combined = combine::combine(definition, title, &parts, &mut out)?;
+        let scratch = tempfile::tempfile_in(draft.path().with_file_name(""))?;
+        let combined = combine::combine_on_disk(definition, title, &parts, scratch, &mut out)?;
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let trailer = Trailer {
             parts: choice.included.iter().map(|included| included.file.key.into()).collect(),

@@ -52,6 +52,9 @@ fn selected<'a>(filters: impl Iterator<Item = &'a Filter>) -> Span {
         let Some((first, last)) = months(&filter.value) else { return (from, to) };
         match filter.comparison {
             Comparison::Greater | Comparison::StrictlyGreater => (from.max(first), to),
+            Comparison::StrictlyLess if filter.value.trim().get(7..) == Some("-01") => {
+                (from, to.min(last.saturating_sub(1)))
+            }
             Comparison::Less | Comparison::StrictlyLess => (from, to.min(last)),
             Comparison::Exact => (from.max(first), to.min(last)),
             _ => (from, to),
@@ -136,6 +139,19 @@ impl Periods {
             .iter()
             .filter(move |(_, spans)| has_gap(spans))
             .filter_map(|(name, _)| self.labelled(name))
+    }
+
+    /// Returns the first and the last month of all publishers.
+    pub fn extent(&self) -> Option<Span> {
+        self.0.values().flatten().copied().reduce(|all, one| (all.0.min(one.0), all.1.max(one.1)))
+    }
+
+    /// Returns whether a publisher has the same months in `earlier`, this many months before.
+    pub(crate) fn repeats(&self, earlier: &Self, months: Month, publisher: &str) -> bool {
+        let both = self.0.get(publisher).zip(earlier.0.get(publisher));
+        both.is_some_and(|(now, then)| {
+            then.iter().map(|it| (it.0 + months, it.1 + months)).eq(now.iter().copied())
+        })
     }
 
     /// Returns whether two publishers cover different months.

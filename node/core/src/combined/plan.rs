@@ -27,8 +27,8 @@ use crate::query::specifications::{Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
 
 /// The most bytes of files in one combined table, all of which the node fetches and reads. The
-/// ledgers of 290 municipalities for a year have about 3 GiB.
-const SOURCE_BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
+/// ledgers of 290 municipalities for a year have about 25 GiB.
+const SOURCE_BYTES_MAX: u64 = 40 * 1024 * 1024 * 1024;
 
 /// The minimum size that a table counts as, so at most 8,192 are conformed. That is more than a
 /// combined table holds, because a dataset may have its rows in several formats.

@@ -16,7 +16,7 @@ use super::warnings::{naming, sentence};
 pub(super) fn warnings(combined: &CombinedTable, request: &Request) -> Vec<Warning> {
     let has = |function| request.aggregates.iter().any(|it| it.function == function);
     let is_total = has(Function::Sum) || has(Function::Count);
-    if !is_total && !has(Function::Avg) {
+    if !is_total && !has(Function::Avg) && !has(Function::Median) {
         return Vec::new();
     }
     let (table, repeats) = (&combined.table, &combined.repeats);

@@ -59,9 +59,9 @@ impl Allowance {
         }
     }
 
-    /// Returns the limit on the stored tables, which can take three times as much as their file.
+    /// Returns the limit on the stored tables, which can take four times as much as their file.
     pub(super) fn output_bytes(self) -> u64 {
-        4 * self.unpacked_bytes.max(SMALL_FILE_BYTES_MAX)
+        5 * self.unpacked_bytes.max(SMALL_FILE_BYTES_MAX)
     }
 }
 

@@ -7,13 +7,17 @@
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read as _, Write};
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
 use dela_files::{CheckedFile, Contents, Draft, EditionSchema, Instructions};
 use dela_os::disk::Disk;
 use dela_os::subprocess::{Program, Role, WorkerExit, confine, limit_output};
-use dela_tables::{Hint, PrivacyReport, Refusal, Sentence, Table, about, check_privacy};
+use dela_tables::{
+    Encoder, Hint, Input, PrivacyCheck, PrivacyReport, Refusal, Sentence, Storage, about,
+};
 
 use super::allowance::Allowance;
 use super::outline::outlines;
@@ -29,23 +33,41 @@ fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport, how: &Instructi
     Contents { findings, warnings, about, refusal, schema, key, ..Contents::default() }
 }
 
+/// A data file, which is read in parts.
+#[derive(Debug)]
+struct DataFile(File);
+
+impl Storage for DataFile {
+    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+        self.0.read_exact_at(buffer, offset)
+    }
+}
+
 /// Reads a file, and writes its contents and tables.
 fn read(
-    file: &[u8],
+    (file, bytes): (&dyn Storage, u64),
     (name, media_type): (&str, &str),
     how: &Instructions,
     to: &mut impl Write,
 ) -> io::Result<()> {
     let some = |text| Some(text).filter(|text: &&str| !text.is_empty());
     let hint = Hint { name: some(name), media_type: some(media_type) };
-    let tables = schemas::read(file, hint, how);
-    let privacy = check_privacy(file, name, &tables);
+    let input = Input::new(file, usize::try_from(bytes).unwrap_or(usize::MAX));
+    let known = match how {
+        Instructions::Supplied(it) | Instructions::Carried(it) | Instructions::Signed(it) => {
+            Some(&it[..])
+        }
+        Instructions::Outlined(_) => None,
+    };
+    let check = PrivacyCheck::start(&input, name, known);
+    let tables = schemas::read(&input, hint, how);
+    let privacy = check.finish(&tables);
+    input.finish()?;
     let tables = match tables {
         Ok(tables) => tables,
         Err(unreadable) => return refused(unreadable.0, name, privacy, how).write(&[], to),
     };
-    let packed: Vec<Vec<u8>> = tables.iter().map(Table::encode).collect();
-    let lengths = packed.iter().map(|table| u64::try_from(table.len()).unwrap_or(u64::MAX));
+    let encoders: Vec<_> = tables.iter().map(Encoder::new).collect();
     let (schema, is_complete) = schemas::describe(&tables);
     let (key, schema) = schemas::outcome(how, schema, is_complete);
     let contents = Contents {
@@ -57,9 +79,9 @@ fn read(
         is_interrupted: false,
         schema,
         key,
-        lengths: lengths.collect(),
+        lengths: encoders.iter().map(Encoder::bytes).collect(),
     };
-    contents.write(&packed, to)
+    contents.write_with(to, |to| encoders.iter().try_for_each(|it| it.write(to)))
 }
 
 /// Runs the worker that parses tables.
@@ -76,7 +98,12 @@ pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -
         .next()
         .map_or(Ok(Allowance::SMALL), |json| serde_json::from_str(&json.to_string_lossy()));
     let Ok(allowance) = allowance else { return ExitCode::FAILURE };
-    serve_owned(allowance, |file, mut to| read(&file, (&name, &media_type), &how, &mut to))
+    let open = || {
+        let file = File::from(io::stdin().as_fd().try_clone_to_owned()?);
+        io::Result::Ok((file.metadata()?.len(), DataFile(file)))
+    };
+    let Ok((bytes, file)) = open() else { return ExitCode::FAILURE };
+    serve_confined(allowance, |mut to| read((&file, bytes), (&name, &media_type), &how, &mut to))
 }
 
 /// Reads the small file that is this process's input, and writes the result of `make`.
@@ -89,16 +116,25 @@ pub(super) fn serve_owned(
     allowance: Allowance,
     make: impl FnOnce(Vec<u8>, &mut dyn Write) -> io::Result<()>,
 ) -> ExitCode {
-    std::panic::set_hook(Box::new(worker::end));
-    let work = || {
-        limit_output(allowance.output_bytes())?;
-        confine(allowance.limits())?;
+    serve_confined(allowance, |to| {
         // A buffer that grows would need the memory twice.
         let mut file =
             Vec::with_capacity(usize::try_from(allowance.file_bytes).unwrap_or_default());
         io::stdin().lock().read_to_end(&mut file)?;
+        make(file, to)
+    })
+}
+
+fn serve_confined(
+    allowance: Allowance,
+    make: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> ExitCode {
+    std::panic::set_hook(Box::new(worker::end));
+    let work = || {
+        limit_output(allowance.output_bytes())?;
+        confine(allowance.limits())?;
         let mut to = io::BufWriter::new(io::stdout().lock());
-        make(file, &mut to)?;
+        make(&mut to)?;
         to.flush()
     };
     work().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
@@ -197,8 +233,15 @@ impl Sandbox {
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let Some(program) = self.program else {
             let (name, media_type, how) = (name.to_owned(), media_type.to_owned(), how.clone());
-            let work = move |bytes: Vec<u8>| read(&bytes, (&name, &media_type), &how, &mut output);
-            run_on_thread(input, work).await?;
+            let work = move || {
+                read(
+                    (&DataFile(input), allowance.file_bytes),
+                    (&name, &media_type),
+                    &how,
+                    &mut output,
+                )
+            };
+            on_thread(work).await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
             return Ok((written(to).map_err(not_started)?, None));
         };
         // Instructions can be longer than an argument may be.
@@ -296,7 +339,7 @@ mod tests {
 
     fn contents(file: &[u8], name: &str) -> Contents {
         let mut written = Vec::new();
-        read(file, (name, ""), &Instructions::INFER, &mut written).unwrap();
+        read((&file, file.len() as u64), (name, ""), &Instructions::INFER, &mut written).unwrap();
         Contents::read(&mut written.as_slice()).unwrap()
     }
 

@@ -6,7 +6,9 @@
 
 use dela_protocol::edition::TableOutline;
 use dela_tables::schema::{ChartChoice, TableSchema};
-use dela_tables::{Column, Hint, Sentence, Table, Unreadable, Warning, read_with};
+use dela_tables::{
+    Column, Hint, Input, Sentence, Table, Unreadable, Warning, read_input, read_with,
+};
 
 use super::outline::cut;
 use super::schemas::MISFIT;
@@ -16,11 +18,11 @@ const NAMES_LISTED: usize = 6;
 
 /// Reads the tables of a file so that they have the signed names and order.
 pub(super) fn read(
-    file: &[u8],
+    file: &Input<'_>,
     hint: Hint<'_>,
     outlines: &[TableOutline],
 ) -> Result<Vec<Table>, Unreadable> {
-    let mut tables = read_with(file, hint, &[])?;
+    let mut tables = read_input(file, hint, &[])?;
     let (places, missing) = in_signed_order(&mut tables, outlines);
     let mut schemas: Vec<TableSchema> = tables.iter().map(Table::schema).collect();
     let mut doubts = Vec::new();
@@ -37,7 +39,7 @@ pub(super) fn read(
     }
     if !doubts.is_empty() {
         drop(tables);
-        tables = read_with(file, hint, &schemas)?;
+        tables = read_input(file, hint, &schemas)?;
     }
     for (index, doubt) in doubts {
         if let Some(table) = tables.get_mut(index) {
@@ -100,7 +102,7 @@ fn has_signed_names(table: &Table, outline: &TableOutline) -> bool {
 
 /// Finds the schema by which a table has the signed names above the signed first row.
 fn signed_schema(
-    file: &[u8],
+    file: &Input<'_>,
     hint: Hint<'_>,
     table: &Table,
     outline: &TableOutline,
@@ -124,7 +126,7 @@ fn signed_schema(
         schema.columns.clear();
         (schema.dialect.header_rows, schema.dialect.unit_row) = (Some(header_rows), None);
         schema.dialect.first_row = head.get(place).map(|row| row.number);
-        let tables = read_with(file, hint, &[schema]).ok()?;
+        let tables = read_input(file, hint, &[schema]).ok()?;
         renamed(tables.first().filter(|it| is_same_row(it.row(0), first))?, outline)
     })
 }

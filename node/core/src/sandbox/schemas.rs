@@ -5,7 +5,7 @@
 
 use dela_files::{EditionSchema, Instructions};
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
-use dela_tables::{Hint, Sentence, Table, Unreadable, Warning, read_with};
+use dela_tables::{Hint, Input, Sentence, Table, Unreadable, Warning, read_input};
 
 use super::outlined;
 
@@ -20,16 +20,16 @@ const SCHEMA_BYTES_MAX: usize = 300 * 1024;
 const CHART_BYTES_MAX: usize = 100 * 1024;
 
 pub(super) fn read(
-    file: &[u8],
+    file: &Input<'_>,
     hint: Hint<'_>,
     how: &Instructions,
 ) -> Result<Vec<Table>, Unreadable> {
     match how {
-        Instructions::Supplied(schemas) => read_with(file, hint, schemas),
+        Instructions::Supplied(schemas) => read_input(file, hint, schemas),
         Instructions::Carried(schemas) => carried(file, hint, schemas),
         Instructions::Outlined(outlines) => outlined::read(file, hint, outlines),
         Instructions::Signed(schemas) => {
-            let mut tables = read_with(file, hint, schemas)?;
+            let mut tables = read_input(file, hint, schemas)?;
             for table in &mut tables {
                 if let Some(schema) = schemas.iter().find(|one| one.source == table.source()) {
                     // This node's own warnings are kept in addition to the signed ones.
@@ -43,8 +43,12 @@ pub(super) fn read(
 }
 
 /// Reads a new edition by the confirmed schemas of an earlier one.
-fn carried(file: &[u8], hint: Hint<'_>, old: &[TableSchema]) -> Result<Vec<Table>, Unreadable> {
-    let mut tables = read_with(file, hint, old)?;
+fn carried(
+    file: &Input<'_>,
+    hint: Hint<'_>,
+    old: &[TableSchema],
+) -> Result<Vec<Table>, Unreadable> {
+    let mut tables = read_input(file, hint, old)?;
     let moved: Vec<bool> = tables.iter().zip(old).map(|(new, old)| skips_data(new, old)).collect();
     if moved.contains(&true) {
         drop(tables);
@@ -72,7 +76,7 @@ fn carried(file: &[u8], hint: Hint<'_>, old: &[TableSchema]) -> Result<Vec<Table
     });
     let revised: Vec<TableSchema> = revised.collect();
     drop(tables);
-    let mut tables = read_with(file, hint, &revised)?;
+    let mut tables = read_input(file, hint, &revised)?;
     for (table, mut warnings) in tables.iter_mut().zip(found).filter(|(_, it)| !it.is_empty()) {
         warnings.insert(0, no_longer_fits());
         warnings.extend(table.warnings().iter().filter(|one| one.code != MISFIT).cloned());
@@ -89,7 +93,7 @@ fn skips_data(table: &Table, old: &TableSchema) -> bool {
 
 /// Reads a file by schemas, but infers where the rows are in the tables that have `moved`.
 fn with_inferred_rows(
-    file: &[u8],
+    file: &Input<'_>,
     hint: Hint<'_>,
     old: &[TableSchema],
     moved: &[bool],
@@ -100,7 +104,7 @@ fn with_inferred_rows(
         (rows.header_rows, rows.unit_row) = (None, None);
         (rows.first_row, rows.footer_rows) = (None, None);
     }
-    let mut tables = read_with(file, hint, &schemas)?;
+    let mut tables = read_input(file, hint, &schemas)?;
     for (table, _) in tables.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
         let message = Sentence {
             swedish: "Rader som tidigare inte hörde till tabellen ser nu ut att ha data."

@@ -1,5 +1,6 @@
 //! An open table, of one edition or combined from many, and the results of queries on it.
 
+use super::sql::SqlOrigin;
 use core::ops::Deref;
 use std::sync::Arc;
 
@@ -21,6 +22,8 @@ pub enum Origin {
     Edition(Box<SharedEdition>, usize),
     /// All datasets that follow a specification.
     Combined(Arc<CombinedTable>),
+    /// An SQL query.
+    Sql(Arc<SqlOrigin>),
 }
 
 /// A stored table with its origin. It dereferences to the table, for its columns and schema.
@@ -66,6 +69,10 @@ impl OpenTable {
         Self { origin: Origin::Edition(Box::new(shared.clone()), index), file }
     }
 
+    pub(super) fn of_sql(origin: SqlOrigin, file: TableFile) -> Self {
+        Self { origin: Origin::Sql(origin.into()), file }
+    }
+
     /// Returns the origin of the rows.
     pub const fn origin(&self) -> &Origin {
         &self.origin
@@ -81,6 +88,7 @@ impl OpenTable {
         match &self.origin {
             Origin::Edition(..) => Vec::new(),
             Origin::Combined(combined) => combined.warnings_for(request),
+            Origin::Sql(sql) => sql.warnings.clone(),
         }
     }
 
@@ -99,7 +107,9 @@ impl OpenTable {
         let mut counted = request.clone();
         counted.aggregates.push(Aggregate::new("", Function::Count));
         let all = [&self.source_warnings(&counted), self.file.run(request)?.warnings()].concat();
-        let doubts = all.iter().filter(|it| !HARMLESS.contains(&&*it.code));
+        // The rows of an SQL query cannot be traced to their sources.
+        let harmless = &HARMLESS[if matches!(self.origin, Origin::Sql(_)) { 4 } else { 0 }..];
+        let doubts = all.iter().filter(|it| !harmless.contains(&&*it.code));
         let doubts: Vec<_> =
             doubts.map(|it| format!("{} ({})", it.message.english, it.code)).collect();
         Ok((!doubts.is_empty()).then(|| TableError::Doubtful(doubts.join(" "))))
@@ -112,6 +122,7 @@ impl OpenTable {
                 self.file.outline().warnings().iter().any(|it| it.code == PARTIAL_TABLE)
             }
             Origin::Combined(combined) => combined.is_partial(),
+            Origin::Sql(sql) => sql.sources.iter().any(|it| it.rows.partial),
         }
     }
 
@@ -119,6 +130,7 @@ impl OpenTable {
     pub fn source_bytes(&self) -> u64 {
         match &self.origin {
             Origin::Edition(shared, _) => shared.edition.bytes,
+            Origin::Sql(_) => self.file.loaded_bytes(),
             Origin::Combined(combined) => {
                 combined.sources.iter().map(|source| source.bytes).fold(0, u64::saturating_add)
             }
@@ -128,6 +140,7 @@ impl OpenTable {
     /// Returns the name of a download, without its extension.
     pub fn download_stem(&self) -> String {
         let stem = match &self.origin {
+            Origin::Sql(_) => "query".to_owned(),
             Origin::Edition(shared, _) => {
                 shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem).to_owned()
             }

@@ -2,7 +2,9 @@
 //!
 //! Invariant: it does not depend on the node or on the time, so the same rows give the same file.
 
+use super::sql::SqlOrigin;
 use dela_catalogue::language::{Language, Words, words};
+use dela_protocol::api::CombinedEdition;
 use dela_protocol::dcat::Text;
 use dela_tables::{Request, Sentence, Warning};
 use serde_json::json;
@@ -48,6 +50,7 @@ impl Tables {
         match table.origin() {
             Origin::Edition(shared, at) => source.facts = of_edition(&self.index, shared, *at)?,
             Origin::Combined(combined) => source.add_combined(combined),
+            Origin::Sql(sql) => source.add_sql(sql, table.is_partial()),
         }
         let parameters = parameters.map(|(name, value)| match value {
             "" => name.to_owned(),
@@ -85,7 +88,29 @@ impl Provenance {
             let line = Sentence { swedish: line(&reason.swedish), english: line(&reason.english) };
             self.lines.push((words("Saknas", "Missing"), line));
         }
-        for one in view.editions {
+        self.add_editions(view.editions);
+    }
+
+    fn add_sql(&mut self, SqlOrigin { query, sources, .. }: &SqlOrigin, is_partial: bool) {
+        self.facts =
+            vec![("sql", words("En besökares fråga", "A visitor's query"), query.sql.clone())];
+        self.lists = vec![
+            ("partial", is_partial.to_string()),
+            ("sources", json!(sources).to_string()),
+            ("source_warnings", json!(self.warnings).to_string()),
+        ];
+        for source in sources {
+            let line = format!("{}: {}", source.name, source.title);
+            self.lines.push((
+                words("Tabell", "Table"),
+                Sentence { swedish: line.clone(), english: line },
+            ));
+            self.add_editions(source.rows.editions.clone());
+        }
+    }
+
+    fn add_editions(&mut self, editions: Vec<CombinedEdition>) {
+        for one in editions {
             let (issued, edition) = (one.issued_at.to_string(), one.edition.to_string());
             let facts = [one.origin.publisher, one.file, issued, one.licences.join(" "), edition];
             let line = facts.into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join(", ");

@@ -30,9 +30,9 @@ use crate::tables::combined_path;
 use crate::url;
 
 /// The parameter that requests an error instead of a partial result.
-const COMPLETE: &str = "_complete";
+pub(super) const COMPLETE: &str = "_complete";
 
-const PARTIAL_HEADER: HeaderName = HeaderName::from_static("x-table-partial");
+pub(super) const PARTIAL_HEADER: HeaderName = HeaderName::from_static("x-table-partial");
 const VERSION_HEADER: HeaderName = HeaderName::from_static("x-table-version");
 const MISSING_HEADER: HeaderName = HeaderName::from_static("x-table-missing");
 const LICENCES_HEADER: HeaderName = HeaderName::from_static("x-table-licences");

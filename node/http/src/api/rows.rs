@@ -5,6 +5,7 @@ mod download;
 mod parameters;
 mod parquet_file;
 
+use std::borrow::Cow;
 use std::io::Write as _;
 use std::sync::Arc;
 
@@ -14,7 +15,10 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
 use dela_core::tables::{OpenTable, Origin, Rows};
-use dela_tables::{Csv, Cursor, ExportFormat, Request, TableFile, Warning, write_json};
+use dela_tables::{
+    Batch, Csv, Cursor, ExportFormat, Field, Request, TableFile, Value, Warning, write_json,
+    write_json_value,
+};
 use serde_json::json;
 
 use self::download::Download;
@@ -81,7 +85,8 @@ pub(crate) fn take_parquet(question: &mut TableRequest) -> ApiResult<Format> {
 /// page.
 ///
 /// `Plats__groupby` groups the rows, and `Datum__groupby=month` groups dates by year, quarter, month
-/// or day. `Halt__sum`, `Halt__avg`, `Halt__min`, `Halt__max`, `Halt__count` and `__count` each add
+/// or day. `Halt__sum`, `Halt__avg`, `Halt__min`, `Halt__max`, `Halt__median`, `Halt__count`,
+/// `Halt__distinct` (the number of distinct values) and `__count` each add
 /// a result column of that name, which can be sorted and filtered: `Halt__sum__greater=5`. `total`
 /// is then the number of groups, and `matching_rows` the number of rows in them.
 ///
@@ -162,26 +167,39 @@ pub(crate) async fn respond(
         let (here, path_after) = (here.clone(), path_after.clone());
         move |after: usize| here.of(&path_after(after))
     };
+    let is_sql = matches!(table.origin(), Origin::Sql(_));
+    if (is_sql || format.is_some())
+        && !question.non_empty_pairs().any(|(name, _)| matches!(name, "_limit" | "_size"))
+    {
+        request.query.limit = usize::MAX;
+    }
     let Some(format) = format else {
         let page = move || {
-            request.query.limit = request.query.limit.min(rows_max(width(&table, &request)));
+            if !is_sql {
+                request.query.limit = request.query.limit.min(rows_max(width(&table, &request)));
+            }
             let rows = table.query(&request)?;
             let (summary, after) =
                 (Summary::of(&rows.cursor, &rows.source_warnings), rows.cursor.next_after());
             // A combined table's body is the same on every node, so it has no absolute URL.
             let (next, fields) = match table.origin() {
                 Origin::Edition(..) => (after.map(&url_after), None),
-                Origin::Combined(it) => (after.map(path_after), Some(it.sources_json())),
+                Origin::Combined(it) => (after.map(path_after), Some(Cow::from(it.sources_json()))),
+                Origin::Sql(it) => (
+                    after.map(path_after),
+                    Some(
+                        json!({ "partial": table.is_partial(), "sources": it.sources })
+                            .to_string()
+                            .into(),
+                    ),
+                ),
             };
-            let body = json_page(&table, &request, rows, next.as_deref(), fields)?;
+            let body = json_page(&table, &request, rows, next.as_deref(), fields.as_deref())?;
             let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
             Ok::<_, ApiError>(summary.add_to(response, url_after))
         };
         return blocking_query(page).await;
     };
-    if !question.non_empty_pairs().any(|(name, _)| matches!(name, "_limit" | "_size")) {
-        request.query.limit = usize::MAX;
-    }
     let is_whole = question.non_empty_pairs().all(|(name, _)| name == EDITION);
     let language = accepted_language(&parts.headers).unwrap_or(Language::English);
     let download = blocking(move || {
@@ -229,7 +247,7 @@ pub(crate) fn with_after(query: &str, after: usize) -> String {
 /// Returns the result of `request` on `table` as the body of a JSON response. `next` is the URL of
 /// the next page, and `fields` is a JSON object with further fields. It reads the disk.
 fn json_page(
-    table: &TableFile,
+    table: &OpenTable,
     request: &Request,
     rows: Rows,
     next: Option<&str>,
@@ -260,16 +278,37 @@ fn json_page(
     if request.is_grouped() {
         head["matching_rows"] = cursor.matching_rows().into();
     }
+    let as_lists = matches!(table.origin(), Origin::Sql(_)).then(|| cursor.fields().to_vec());
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
     let (head, mut body) = (head.to_string(), Answer::default());
     let open = head.strip_suffix('}').unwrap_or(&head);
     let fields = fields.and_then(|fields| fields.strip_prefix('{')?.strip_suffix('}'));
     let (fields, comma) = fields.map_or(("", ""), |fields| (fields, ","));
     write!(body, "{open},{fields}{comma}\"rows\":")
-        .and_then(|()| write_json(&batch.page(), &mut body))
+        .and_then(|()| match as_lists {
+            Some(fields) => write_lists(&batch, &fields, &mut body),
+            None => write_json(&batch.page(), &mut body),
+        })
         .and_then(|()| body.write_all(b"}"))
         .map_err(|_| too_long("_limit"))?;
     Ok(body.0)
+}
+
+/// Writes rows as a JSON list of lists.
+fn write_lists(batch: &Batch, fields: &[Field], out: &mut Answer) -> std::io::Result<()> {
+    out.write_all(b"[")?;
+    for row in 0..batch.table().rows() {
+        out.write_all(if row > 0 { b",\n[" } else { b"[" })?;
+        for (index, (field, cell)) in fields.iter().zip(batch.table().row(row)).enumerate() {
+            out.write_all(if index > 0 { b"," } else { b"" })?;
+            match field.value(cell) {
+                Value::Boolean(value) => write!(out, "{value}")?,
+                _ => write_json_value(field.column(), cell, out)?,
+            }
+        }
+        out.write_all(b"]")?;
+    }
+    out.write_all(b"]")
 }
 
 /// The facts about a result that every format has in its headers.

@@ -6,7 +6,7 @@ use dela_core::combined::CombineError;
 use dela_core::publish::HINT_DISK;
 use dela_core::publish::edition_files::EditionError;
 use dela_core::query::specifications::SpecificationError;
-use dela_core::sandbox::NOT_STARTED_HINT;
+use dela_core::sandbox::{NOT_STARTED_HINT, SqlFailure};
 use dela_core::tables::TableError;
 use dela_tables::{QueryError, Refusal};
 
@@ -147,6 +147,29 @@ impl From<TableError> for ApiError {
                     hint,
                 )
             }
+        }
+    }
+}
+
+impl From<SqlFailure> for ApiError {
+    fn from(failure: SqlFailure) -> Self {
+        match failure {
+            SqlFailure::Refused(error) => {
+                let mut refused =
+                    refused(&error.refusal).at_line(error.place.map(|(line, _)| line.into()));
+                if let Some((line, column)) = error.place {
+                    refused.problem.detail =
+                        format!("line {line}, column {column}: {}", refused.problem.detail);
+                }
+                refused.because(Cause::Table(error.refusal))
+            }
+            SqlFailure::Off => Self::new(
+                Kind::NotFound,
+                failure.to_string(),
+                "use another node, or run DuckDB on the tables' Parquet URLs",
+            ),
+            SqlFailure::Busy => Self::unavailable(failure.to_string(), "retry in a few seconds"),
+            SqlFailure::Io(error) => QueryError::Storage(error).into(),
         }
     }
 }

@@ -34,7 +34,7 @@ pub(crate) async fn robots(
     // parameter.
     let text = format!(
         "User-agent: *\nDisallow: /search\nDisallow: /?\nAllow: /?lang=sv$\nAllow: /?lang=en$\n\
-         Disallow: /api/\n\nSitemap: {sitemap}\n"
+         Disallow: /sql\nDisallow: /api/\n\nSitemap: {sitemap}\n"
     );
     let version = Version::of("robots").with(&text);
     version.answer(&request, "text/plain; charset=utf-8", || Ok(text.into_bytes()))

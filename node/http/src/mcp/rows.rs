@@ -112,7 +112,7 @@ pub(super) fn query_properties() -> Value {
         "period": word(&Period::ALL.map(Period::word), "For dates: the period to group by."),
     });
     let aggregate = json!({
-        "function": word(&Function::ALL.map(Function::word), "The function to compute."),
+        "function": word(&Function::words(), "The function to compute. distinct counts distinct values."),
         "column": string_schema(
             "The column. Omit it with count to count rows instead of non-empty cells.",
         ),

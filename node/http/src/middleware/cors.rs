@@ -27,15 +27,15 @@ enum CorsPolicy {
     /// Allows GET and HEAD.
     Plain,
     /// Also allows POST and an API key header, which CKAN clients use.
-    Ckan,
+    Post,
     /// Allows no cross-origin access. The path is for signed-in users or local clients.
     SameOriginOnly,
 }
 
 impl CorsPolicy {
     fn of(path: &str) -> Self {
-        if paths::is_ckan_action(path) {
-            Self::Ckan
+        if paths::only_reads(path) {
+            Self::Post
         } else if paths::is_admin_path(path) || matches!(path, "/api/v1/token-file" | "/metrics") {
             Self::SameOriginOnly
         } else {
@@ -46,7 +46,7 @@ impl CorsPolicy {
     fn allows(self, method: &Method) -> bool {
         match self {
             Self::Plain => [Method::GET, Method::HEAD].contains(method),
-            Self::Ckan => [Method::GET, Method::HEAD, Method::POST].contains(method),
+            Self::Post => [Method::GET, Method::HEAD, Method::POST].contains(method),
             Self::SameOriginOnly => false,
         }
     }
@@ -78,7 +78,7 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
 /// Returns the response to a preflight request.
 fn preflight_response(policy: CorsPolicy) -> Response {
     let (methods, headers) = match policy {
-        CorsPolicy::Ckan => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),
+        CorsPolicy::Post => ("GET, HEAD, POST", "content-type, x-ckan-api-key, authorization"),
         CorsPolicy::Plain | CorsPolicy::SameOriginOnly => (
             "GET, HEAD",
             "content-type, if-none-match, if-modified-since, range, last-event-id, if-range, \

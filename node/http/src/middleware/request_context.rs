@@ -111,7 +111,7 @@ pub(crate) async fn limit_per_client(
 /// a file. The web UI's forms and the MCP endpoint check the origin themselves.
 fn needs_csrf_check(request: &Parts) -> bool {
     let path = request.uri.path();
-    let is_exempt = paths::is_ckan_action(path) || paths::is_admin_path(path) || path == paths::MCP;
+    let is_exempt = paths::only_reads(path) || paths::is_admin_path(path) || path == paths::MCP;
     !request.method.is_safe() && !is_exempt
 }
 

@@ -7,6 +7,7 @@
 //! Invariant: the merged values are distinct and in order, whatever the parts contain. If a part's
 //! order makes that impossible, the merge fails.
 
+use crate::store::spool::{Scratch, Spool};
 use core::cmp::Ordering;
 use core::hash::BuildHasher as _;
 use std::collections::BinaryHeap;
@@ -36,8 +37,8 @@ const BUFFERED_BYTES: u32 = 8 * 1024 * 1024;
 struct Reader<'a> {
     column: &'a Column,
     cells: Cells<'a>,
-    /// The merged code of each value that has been taken.
-    merged: &'a mut Vec<u32>,
+    /// The index of its part.
+    part: usize,
     /// Some values, beginning with the code `first`. Those before `next` have been taken.
     buffer: Values,
     first: u32,
@@ -134,18 +135,19 @@ impl Collector {
 
 /// Calls `visit` with consecutive pieces of the merged dictionary. Returns, for each part, the
 /// merged code of each of its values.
-pub(super) fn merge(
+pub(super) fn merge<'s>(
     blank: &Column,
     parts: &[Cells<'_>],
+    scratch: &'s Scratch,
     mut visit: impl FnMut(&Column) -> io::Result<()>,
-) -> io::Result<Vec<Vec<u32>>> {
+) -> io::Result<Vec<Spool<'s>>> {
     let count = u32::try_from(parts.len()).unwrap_or(u32::MAX).max(1);
     let size = ((BUFFERED_VALUES / count).max(PART_VALUES_MIN), BUFFERED_BYTES / count);
-    let mut merged: Vec<_> = parts.iter().map(|it| Vec::with_capacity(it.len() as usize)).collect();
+    let mut merged: Vec<_> = parts.iter().map(|_| Spool::new(scratch)).collect();
     let mut waiting = BinaryHeap::new();
-    for (cells, merged) in parts.iter().copied().zip(&mut merged) {
+    for (part, cells) in parts.iter().copied().enumerate() {
         let buffer = Values::default();
-        let mut reader = Reader { column: blank, cells, merged, buffer, first: 0, next: 0 };
+        let mut reader = Reader { column: blank, cells, part, buffer, first: 0, next: 0 };
         if reader.refill(size)? {
             waiting.push(reader);
         }
@@ -167,7 +169,10 @@ pub(super) fn merge(
         visit(&piece)?;
         let mut codes = piece.codes.iter().map(|code| base + code);
         for (mut reader, count) in readers.into_iter().zip(counts) {
-            reader.merged.extend(codes.by_ref().take(count as usize));
+            merged
+                .get_mut(reader.part)
+                .ok_or(Damaged::Content)?
+                .extend(codes.by_ref().take(count as usize))?;
             reader.next += count;
             if reader.refill(size)? {
                 waiting.push(reader);
@@ -176,7 +181,6 @@ pub(super) fn merge(
         base += piece.values.len();
         last = Some(piece.values.text(piece.values.len() - 1).to_owned());
     }
-    drop(waiting);
     Ok(merged)
 }
 

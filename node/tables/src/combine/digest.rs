@@ -26,6 +26,15 @@ pub(super) fn terms<'s>(scan: &'s Scan<'_>) -> impl Iterator<Item = Cells<'s>> {
 
 /// Hashes each row's cells in some columns.
 pub(super) fn row_hashes<'s>(rows: usize, columns: impl Iterator<Item = Cells<'s>>) -> Vec<u64> {
+    hash_rows(rows, columns, hash_cell)
+}
+
+/// Like [`row_hashes`], with a function that hashes a cell.
+pub(super) fn hash_rows<'s>(
+    rows: usize,
+    columns: impl Iterator<Item = Cells<'s>>,
+    hash_cell: impl Fn(&Column, u32, &str) -> u64,
+) -> Vec<u64> {
     let (mut rows, mut codes) = (vec![0_u64; rows], Vec::new());
     for cells in columns {
         let mut hashes = Vec::new();

@@ -5,10 +5,12 @@
 //!
 //! Invariant: a row with an empty cell or a placeholder in its key is never a duplicate.
 
+use crate::store::spool::{Scratch, Spool};
 use core::ops::Range;
 use std::collections::BTreeMap;
+use std::io;
 
-use super::Part;
+use super::{Part, Source};
 use crate::model::column::Column;
 use crate::store::bits::Bits;
 use crate::text::kind::is_missing;
@@ -40,99 +42,111 @@ const PLACEHOLDERS: [&str; 18] = [
 ];
 
 /// The keys of all rows, as far as their columns have been merged.
-#[derive(Default)]
-pub(super) struct Keys {
-    /// The rows of each agency and publisher.
-    publishers: Vec<Vec<Range<usize>>>,
-    /// The number of each row's key. Empty before the first key column.
-    numbers: Vec<u32>,
+pub(super) struct Keys<'s> {
+    scratch: &'s Scratch,
+    /// By agency and publisher. Only one is in memory at a time.
+    publishers: BTreeMap<(String, String), Publisher<'s>>,
     /// Whether the key has one column. Zero is then a placeholder, and otherwise a line number.
     is_simple: bool,
-    /// For the current column, whether each merged value is a placeholder.
-    placeholders: Vec<bool>,
-    /// For the current column, the merged code of each row so far, or [`NO_KEY`].
-    codes: Vec<u32>,
+    rows: usize,
+    /// For the current column, the number of merged values so far, and the placeholders among them.
+    values: u32,
+    placeholders: Bits,
 }
 
-impl Keys {
-    pub(super) fn new(parts: &[&Part], key_columns: usize) -> Self {
-        let (mut publishers, mut start) = (BTreeMap::<_, Vec<_>>::new(), 0);
+struct Publisher<'s> {
+    rows: Vec<Range<usize>>,
+    /// The number of each row's key, after the first key column.
+    numbers: Option<Spool<'s>>,
+    /// For the current column, the merged code of each row so far, or [`NO_KEY`].
+    codes: Spool<'s>,
+}
+
+fn name(source: &Source) -> (String, String) {
+    (source.agency_id.clone(), source.publisher.clone())
+}
+
+impl<'s> Keys<'s> {
+    pub(super) fn new(parts: &[&Part], key_columns: usize, scratch: &'s Scratch) -> Self {
+        let (mut publishers, mut rows) = (BTreeMap::new(), 0);
         for Part { table, source } in parts.iter().copied() {
-            let rows = publishers.entry((&source.agency_id, &source.publisher)).or_default();
-            rows.push(start..start + table.rows());
-            start += table.rows();
+            let new = Publisher { rows: Vec::new(), numbers: None, codes: Spool::new(scratch) };
+            publishers.entry(name(source)).or_insert(new).rows.push(rows..rows + table.rows());
+            rows += table.rows();
         }
         Self {
-            publishers: publishers.into_values().collect(),
-            numbers: Vec::new(),
+            scratch,
+            publishers,
             is_simple: key_columns == 1,
-            placeholders: Vec::new(),
-            codes: Vec::new(),
+            rows,
+            values: 0,
+            placeholders: Bits::none(rows),
         }
     }
 
     /// Notes the next piece of a key column's dictionary.
     pub(super) fn add_values(&mut self, piece: &Column) {
-        let missing = piece.odd_codes().end;
         for (code, text) in (0..).zip(piece.different()) {
-            self.placeholders.push(code >= missing || is_placeholder(text, self.is_simple));
+            if code >= piece.odd_codes().end || is_placeholder(text, self.is_simple) {
+                self.placeholders.insert(self.values + code);
+            }
         }
+        self.values += piece.values.len();
     }
 
     /// Notes the merged codes of the next rows of a key column.
-    pub(super) fn add_codes(&mut self, codes: &[u32]) {
-        let is_key = |code: u32| self.placeholders.get(code as usize) == Some(&false);
-        self.codes.extend(codes.iter().map(|code| if is_key(*code) { *code } else { NO_KEY }));
+    pub(super) fn add_codes(&mut self, source: &Source, codes: &[u32]) -> io::Result<()> {
+        let codes =
+            codes.iter().map(|code| if self.placeholders.contains(*code) { NO_KEY } else { *code });
+        self.publishers.get_mut(&name(source)).map_or(Ok(()), |it| it.codes.extend(codes))
     }
 
     /// Makes the current column a part of the keys.
-    pub(super) fn end_column(&mut self) {
-        self.placeholders = Vec::new();
-        let codes = core::mem::take(&mut self.codes);
-        if self.numbers.is_empty() {
-            self.numbers = codes;
-            return;
-        }
-        for ranges in &self.publishers {
-            let keyed = numbered(ranges, &self.numbers)
-                .filter_map(|(number, row)| Some((number, *codes.get(row as usize)?, row)));
-            let mut rows = Vec::with_capacity(ranges.iter().map(Range::len).sum());
-            rows.extend(keyed);
-            rows.sort_unstable();
-            let keys = rows.chunk_by(|one, next| (one.0, one.1) == (next.0, next.1));
-            for (equal, number) in keys.zip(0..) {
-                for (_, code, row) in equal {
-                    if let Some(slot) = self.numbers.get_mut(*row as usize) {
-                        *slot = if *code == NO_KEY { NO_KEY } else { number };
-                    }
-                }
+    pub(super) fn end_column(&mut self) -> io::Result<()> {
+        (self.values, self.placeholders) = (0, Bits::none(self.rows));
+        for publisher in self.publishers.values_mut() {
+            let mut codes = core::mem::replace(&mut publisher.codes, Spool::new(self.scratch));
+            if let Some(numbers) = publisher.numbers.take() {
+                let refined = refine(numbers.into_vec()?, codes.into_vec()?);
+                codes = Spool::new(self.scratch);
+                codes.extend(refined)?;
             }
+            publisher.numbers = Some(codes);
         }
+        Ok(())
     }
 
-    /// Returns the duplicates among this many rows.
-    pub(super) fn into_duplicates(self, rows: usize) -> Bits {
-        let mut duplicates = Bits::none(rows);
-        // For each number, the last publisher that had it, counted from 1.
-        let bound = self.numbers.iter().filter(|it| **it != NO_KEY).max();
-        let mut seen_by = vec![0_u16; bound.map_or(0, |bound| *bound as usize + 1)];
-        for (ranges, publisher) in self.publishers.iter().zip(1..=u16::MAX) {
-            for (number, row) in numbered(ranges, &self.numbers) {
-                let seen = seen_by.get_mut(number as usize);
-                if seen.is_some_and(|seen| core::mem::replace(seen, publisher) == publisher) {
-                    duplicates.insert(row);
-                }
+    /// Returns the duplicates, and forgets the keys.
+    pub(super) fn take_duplicates(&mut self) -> io::Result<Bits> {
+        let mut duplicates = Bits::none(self.rows);
+        for Publisher { rows, numbers, .. } in core::mem::take(&mut self.publishers).into_values() {
+            let Some(numbers) = numbers else { continue };
+            let rows = rows.into_iter().flatten().filter_map(|row| u32::try_from(row).ok());
+            let mut keyed: Vec<_> =
+                numbers.into_vec()?.into_iter().zip(rows).filter(|it| it.0 != NO_KEY).collect();
+            keyed.sort_unstable();
+            for (_, row) in
+                keyed.chunk_by(|one, next| one.0 == next.0).flat_map(|equal| equal.iter().skip(1))
+            {
+                duplicates.insert(*row);
             }
         }
-        duplicates
+        Ok(duplicates)
     }
 }
 
-/// Returns the number and the position of those of the rows that have a key.
-fn numbered(ranges: &[Range<usize>], numbers: &[u32]) -> impl Iterator<Item = (u32, u32)> {
-    let rows = ranges.iter().cloned().flatten();
-    let numbered = rows.filter_map(|row| Some((*numbers.get(row)?, u32::try_from(row).ok()?)));
-    numbered.filter(|(number, _)| *number != NO_KEY)
+/// Gives rows equal numbers if both their numbers and their codes are equal.
+fn refine(mut numbers: Vec<u32>, codes: Vec<u32>) -> Vec<u32> {
+    let mut rows: Vec<((u32, u32), u32)> = numbers.iter().copied().zip(codes).zip(0..).collect();
+    rows.sort_unstable();
+    for (equal, new) in rows.chunk_by(|one, next| one.0 == next.0).zip(0..) {
+        for ((number, code), row) in equal {
+            if let Some(slot) = numbers.get_mut(*row as usize) {
+                *slot = if *number == NO_KEY || *code == NO_KEY { NO_KEY } else { new };
+            }
+        }
+    }
+    numbers
 }
 
 fn is_placeholder(text: &str, is_zero_one: bool) -> bool {

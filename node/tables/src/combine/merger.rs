@@ -2,13 +2,14 @@
 //!
 //! Invariant: a part that cannot be read fails the column that is being written.
 
+use crate::store::spool::Scratch;
 use core::ops::Range;
 use std::io;
 
 use super::dictionary::{self, Collector};
 use super::duplicates::Keys;
 use super::survey::Survey;
-use super::{Part, Source, repeats};
+use super::{Part, Source};
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::store::bits::Bits;
@@ -21,8 +22,7 @@ pub(super) struct Merger<'a, 'w> {
     /// The parts that have rows.
     parts: &'a [&'a Part],
     writer: TableWriter<'w>,
-    /// The hash of each row's cells in the specification's columns so far.
-    pub(super) hashes: Vec<u64>,
+    scratch: &'w Scratch,
 }
 
 /// Divides rows into blocks.
@@ -31,8 +31,12 @@ fn blocks(rows: usize) -> impl Iterator<Item = Range<usize>> {
 }
 
 impl<'a, 'w> Merger<'a, 'w> {
-    pub(super) fn new(parts: &'a [&'a Part], writer: TableWriter<'w>) -> Self {
-        Self { parts, writer, hashes: vec![0; parts.iter().map(|part| part.table.rows()).sum()] }
+    pub(super) fn new(
+        parts: &'a [&'a Part],
+        writer: TableWriter<'w>,
+        scratch: &'w Scratch,
+    ) -> Self {
+        Self { parts, writer, scratch }
     }
 
     pub(super) fn rows(&self) -> usize {
@@ -56,7 +60,7 @@ impl<'a, 'w> Merger<'a, 'w> {
         blank: &Column,
         index: usize,
         is_term: bool,
-        keys: Option<&mut Keys>,
+        keys: Option<&mut Keys<'_>>,
     ) -> io::Result<()> {
         let parts = self.parts;
         let scans: Vec<Scan<'_>> = parts.iter().map(|part| part.table.scan()).collect();
@@ -78,10 +82,10 @@ impl<'a, 'w> Merger<'a, 'w> {
         blank: &Column,
         cells: &[Cells<'_>],
         is_term: bool,
-        mut keys: Option<&mut Keys>,
+        mut keys: Option<&mut Keys<'_>>,
     ) -> io::Result<(Survey, usize)> {
         let mut survey = Survey::new(blank, self.rows(), is_term);
-        let merged = dictionary::merge(blank, cells, |piece| {
+        let merged = dictionary::merge(blank, cells, self.scratch, |piece| {
             survey.add(piece);
             if let Some(keys) = &mut keys {
                 keys.add_values(piece);
@@ -90,19 +94,18 @@ impl<'a, 'w> Merger<'a, 'w> {
         })?;
         self.writer.end_values()?;
         let (odd, mut odd_cells, mut codes) = (survey.column.odd_codes(), 0, Vec::new());
-        let (mut ranked, mut hashes) = (Vec::new(), self.hashes.iter_mut());
+        let mut ranked = Vec::new();
         for ((part, cells), merged) in self.parts.iter().zip(cells).zip(merged) {
+            let merged = merged.into_vec()?;
             for block in blocks(part.table.rows()) {
                 cells.codes(block, &mut codes);
                 for code in &mut codes {
                     *code = *merged.get(*code as usize).ok_or(Damaged::Content)?;
                 }
-                if is_term {
-                    repeats::add(&mut hashes, &codes);
-                }
+
                 odd_cells += codes.iter().filter(|code| odd.contains(code)).count();
                 if let Some(keys) = &mut keys {
-                    keys.add_codes(&codes);
+                    keys.add_codes(&part.source, &codes)?;
                 }
                 self.writer.add_codes(&codes)?;
             }
@@ -110,7 +113,7 @@ impl<'a, 'w> Merger<'a, 'w> {
             ranked.push(u32::try_from(count).unwrap_or(u32::MAX));
         }
         if let Some(keys) = keys {
-            keys.end_column();
+            keys.end_column()?;
         }
         if let Some(width) = survey.amount_width() {
             self.write_amounts(&survey, cells.iter().zip(ranked), width)?;
@@ -158,9 +161,9 @@ impl<'a, 'w> Merger<'a, 'w> {
     pub(super) fn repeat(&mut self, blank: &Column, text: fn(&Source) -> &str) -> io::Result<()> {
         let parts = self.parts;
         let column = self.add_texts(blank, parts.iter().map(|part| text(&part.source)))?;
-        for (part, code) in parts.iter().zip(&column.codes) {
+        for (part, code) in parts.iter().zip(column.codes.iter()) {
             for block in blocks(part.table.rows()) {
-                self.writer.add_codes(&vec![*code; block.len()])?;
+                self.writer.add_codes(&vec![code; block.len()])?;
             }
         }
         self.end_texts(&column);

@@ -1,15 +1,18 @@
 //! Counts the rows that are equal to another in all of the specification's columns.
 //!
-//! Rows are compared by a hash of their merged codes. A collision can only cause a needless warning.
+//! Rows are compared by a 64-bit hash of their cells. A collision can only cause a needless warning.
 
+use core::hash::BuildHasher as _;
+use foldhash::quality::RandomState;
 use serde::{Deserialize, Serialize};
+use std::io;
 
 use super::Part;
-use super::digest::mix;
-use crate::limits::COMBINED_PARTS_MAX;
+use super::digest::{hash_rows, terms};
+use crate::store::spool::{Scratch, Spool};
 
-/// The bits of a row's hash that give way to the index of its part.
-const PART: u64 = COMBINED_PARTS_MAX.next_power_of_two() as u64 - 1;
+/// About this many rows are compared in memory at a time.
+const BUCKET_ROWS: usize = if cfg!(test) { 64 } else { 256 * 1024 };
 
 /// How many rows of a part occur again in each place.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,37 +26,52 @@ pub struct EqualRows {
     pub elsewhere: u64,
 }
 
-/// Adds one column's codes to the hashes of their rows.
-pub(super) fn add<'h>(hashes: impl Iterator<Item = &'h mut u64>, codes: &[u32]) {
-    for (code, hash) in codes.iter().zip(hashes) {
-        *hash = mix(*hash ^ u64::from(*code));
+/// Returns the counts for each part.
+pub(super) fn count(parts: &[Part], scratch: &Scratch) -> io::Result<Vec<EqualRows>> {
+    let rows: usize = parts.iter().map(|part| part.table.rows()).sum();
+    let mut buckets: Vec<_> = (0..=rows / BUCKET_ROWS).map(|_| Spool::new(scratch)).collect();
+    let state = RandomState::default();
+    for (part, index) in parts.iter().zip(0..) {
+        let scan = part.table.scan();
+        let mut hashes =
+            hash_rows(part.table.rows(), terms(&scan), |_, _, text| state.hash_one(text));
+        scan.into_fault().map_or(Ok(()), Err)?;
+        // Equal rows become one entry, so that no bucket is much larger than the others.
+        hashes.sort_unstable();
+        for equal in hashes.chunk_by(u64::eq) {
+            let hash = equal.first().copied().unwrap_or_default();
+            let bucket = (((hash >> 32) * buckets.len() as u64) >> 32) as usize;
+            let entry = [
+                (hash >> 32) as u32,
+                (hash & 0xffff_ffff) as u32,
+                index,
+                u32::try_from(equal.len()).unwrap_or(u32::MAX),
+            ];
+            buckets.get_mut(bucket).map_or(Ok(()), |it| it.extend(entry))?;
+        }
     }
-}
-
-/// Returns the counts for each part, given the hashes of all rows.
-pub(super) fn count(mut hashes: Vec<u64>, parts: &[Part]) -> Vec<EqualRows> {
-    let indices =
-        (0..).zip(parts).flat_map(|(index, part)| core::iter::repeat_n(index, part.table.rows()));
-    for (hash, index) in hashes.iter_mut().zip(indices) {
-        *hash = (*hash & !PART) | index;
-    }
-    hashes.sort_unstable();
-    let index = |hash: &u64| usize::try_from(hash & PART).unwrap_or_default();
-    let publisher = |hash: &u64| parts.get(index(hash)).map(|it| &it.source.publisher);
+    let hash = |[high, low, ..]: &[u32; 4]| u64::from(*high) << 32 | u64::from(*low);
+    let publisher =
+        |[.., part, _]: &[u32; 4]| parts.get(*part as usize).map(|it| &it.source.publisher);
     let mut counts = vec![EqualRows::default(); parts.len()];
-    for all in hashes.chunk_by_mut(|a, b| a ^ b <= PART).filter(|all| all.len() > 1) {
-        all.sort_by_key(publisher);
-        for own in all.chunk_by(|a, b| publisher(a) == publisher(b)) {
-            for file in own.chunk_by(u64::eq) {
-                let Some(count) = file.first().and_then(|it| counts.get_mut(index(it))) else {
-                    continue;
-                };
-                let rows = |holds: bool| if holds { file.len() as u64 } else { 0 };
-                count.in_file += rows(file.len() > 1);
-                count.at_publisher += rows(own.len() > file.len());
-                count.elsewhere += rows(all.len() > own.len());
+    for bucket in buckets {
+        let mut entries = bucket.into_vec()?;
+        let (entries, _) = entries.as_chunks_mut();
+        entries.sort_unstable_by_key(hash);
+        for all in
+            entries.chunk_by_mut(|a, b| hash(a) == hash(b)).filter(|all| !matches!(all, [[.., 1]]))
+        {
+            all.sort_by_key(publisher);
+            for own in all.chunk_by(|a, b| publisher(a) == publisher(b)) {
+                for [.., part, copies] in own {
+                    let Some(count) = counts.get_mut(*part as usize) else { continue };
+                    let rows = |holds: bool| if holds { u64::from(*copies) } else { 0 };
+                    count.in_file += rows(*copies > 1);
+                    count.at_publisher += rows(own.len() > 1);
+                    count.elsewhere += rows(all.len() > own.len());
+                }
             }
         }
     }
-    counts
+    Ok(counts)
 }

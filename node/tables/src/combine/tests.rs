@@ -303,7 +303,8 @@ fn the_largest_parts_are_left_out_first() {
     let definition = ledger();
     let blank = headings::blank_part(&definition).unwrap();
     let with_rows = |rows: usize| {
-        let empty = |blank| Column { codes: Vec::new(), rest: 0, ..column_of(blank, [""].iter()) };
+        let empty =
+            |blank| Column { codes: Vec::new().into(), rest: 0, ..column_of(blank, [""].iter()) };
         blank.with_columns(blank.columns.iter().map(empty).collect(), rows)
     };
     let parts = stored(&[6_000_000, 5, 4_500_000, 11_000_000, 3_000_000].map(with_rows));

@@ -10,7 +10,7 @@ pub struct Aggregate {
     pub function: Function,
 }
 
-/// An aggregate function. Only a count includes odd cells, and none includes missing ones.
+/// An aggregate function. Only the counts include odd cells, and none includes missing ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Function {
@@ -24,6 +24,10 @@ pub enum Function {
     Min,
     /// The last value in the column's order.
     Max,
+    /// The middle number, or the exact mean of the two in the middle.
+    Median,
+    /// The number of groups that the cells with a value would form.
+    Distinct,
 }
 
 impl Aggregate {
@@ -39,8 +43,22 @@ impl Aggregate {
 }
 
 impl Function {
-    /// All functions.
+    /// The functions of release 0.2.0.
     pub const ALL: [Self; 5] = [Self::Count, Self::Sum, Self::Avg, Self::Min, Self::Max];
+
+    /// All functions.
+    const EVERY: &[Self] =
+        &[Self::Count, Self::Sum, Self::Avg, Self::Min, Self::Max, Self::Median, Self::Distinct];
+
+    /// Returns the function with this name.
+    pub fn named(word: &str) -> Option<Self> {
+        Self::EVERY.iter().copied().find(|it| it.word() == word)
+    }
+
+    /// Returns the names of all functions.
+    pub fn words() -> Vec<&'static str> {
+        Self::EVERY.iter().map(|it| it.word()).collect()
+    }
 
     /// Returns its name in `column__sum`.
     pub const fn word(self) -> &'static str {
@@ -50,6 +68,8 @@ impl Function {
             Self::Avg => "avg",
             Self::Min => "min",
             Self::Max => "max",
+            Self::Median => "median",
+            Self::Distinct => "distinct",
         }
     }
 }

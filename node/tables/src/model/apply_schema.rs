@@ -310,9 +310,9 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
     let mut count = 0;
     for column in columns {
         let mut split = HashMap::new();
-        let cells = groups.iter_mut().zip(&column.codes);
-        for (group, code) in cells.filter(|(_, code)| **code != column.rest) {
-            *group = *split.entry((*group, *code)).or_insert_with(|| {
+        let cells = groups.iter_mut().zip(column.codes.iter());
+        for (group, code) in cells.filter(|(_, code)| *code != column.rest) {
+            *group = *split.entry((*group, code)).or_insert_with(|| {
                 count += 1;
                 count
             });

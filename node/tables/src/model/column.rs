@@ -4,6 +4,7 @@
 //! values, then the missing ones, so rows are sorted and compared by small integers. Each value is
 //! stored exactly as written.
 
+use crate::model::codes::Codes;
 use core::cmp::{Ordering, Reverse};
 use core::hint::black_box;
 use core::ops::Range;
@@ -49,11 +50,11 @@ impl Values {
         number.checked_sub(1).map_or(0, end_of)..end_of(number)
     }
 
-    /// Returns the texts with these numbers, of which none is repeated.
-    fn select(&self, numbers: &[u32]) -> Self {
+    /// Returns the texts with these numbers. Their expected length is `bytes`.
+    pub(crate) fn select(&self, numbers: &[u32], bytes: usize) -> Self {
         /// The texts are far apart in memory. Loading this many at once saves most of the waiting.
         const AT_ONCE: usize = 256;
-        let text = String::with_capacity(self.text.len());
+        let text = String::with_capacity(bytes);
         let mut selected = Self { text, ends: Vec::with_capacity(numbers.len()) };
         let mut ranges = Vec::new();
         for numbers in numbers.chunks(AT_ONCE) {
@@ -94,7 +95,7 @@ pub struct Column {
     pub(crate) values: Values,
     /// The code of each row's value, up to the last row that has one. A few long rows among many
     /// short ones therefore take no memory for the short ones.
-    pub(crate) codes: Vec<u32>,
+    pub(crate) codes: Codes,
     /// The code of the empty value, which all later rows have.
     pub(crate) rest: u32,
     /// How many values have a place in the column's order.
@@ -179,7 +180,7 @@ impl Column {
     /// Returns the code of its value in a row.
     #[inline]
     pub(crate) fn code(&self, row: usize) -> u32 {
-        self.codes.get(row).copied().unwrap_or(self.rest)
+        self.codes.get(row).unwrap_or(self.rest)
     }
 
     /// Returns the sort key of the value with this code: an amount, or seconds since 1970. Odd and
@@ -274,7 +275,7 @@ impl Column {
     pub(crate) fn unsorted(
         heading: Heading,
         values: Values,
-        codes: Vec<u32>,
+        codes: impl Into<Codes>,
         has_empty_tail: bool,
     ) -> Self {
         Self {
@@ -283,7 +284,7 @@ impl Column {
             kind: Kind::Text,
             writing: Writing::default(),
             values,
-            codes,
+            codes: codes.into(),
             rest: if has_empty_tail { 0 } else { NONE },
             ranked: 0,
             odd: 0,
@@ -301,11 +302,11 @@ impl Column {
     /// counts as one row.
     fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
         let mut rows_with = vec![0_u32; self.values.ends.len()];
-        for code in self.codes.iter().chain([&self.rest]) {
-            if let Some(rows) = rows_with.get_mut(*code as usize) {
+        self.codes.iter().chain([self.rest]).for_each(|code| {
+            if let Some(rows) = rows_with.get_mut(code as usize) {
                 *rows += 1;
             }
-        }
+        });
         let used = (0..).zip(rows_with).filter(|(_, rows)| *rows > 0);
         used.map(|(code, rows)| (code, self.values.text(code), rows as usize))
     }
@@ -336,10 +337,10 @@ impl Column {
                 *code = new;
             }
         }
-        for code in self.codes.iter_mut().chain([&mut self.rest]) {
-            *code = new_codes.get(*code as usize).copied().unwrap_or(NONE);
-        }
-        self.values = self.values.select(&order);
+        self.codes.translate(&new_codes, self.values.len());
+        self.rest = new_codes.get(self.rest as usize).copied().unwrap_or(NONE);
+        drop(new_codes);
+        self.values = self.values.select(&order, self.values.text.len());
     }
 
     /// Sets a type that leaves the order of the dictionary as it is.

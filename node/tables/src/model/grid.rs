@@ -7,6 +7,7 @@
 mod block;
 mod index;
 
+use crate::model::codes::Codes;
 use core::ops::Range;
 use std::borrow::Cow;
 
@@ -27,7 +28,7 @@ pub(crate) struct Draft {
     /// The latest values, if they are not in `known` yet.
     run: Option<Run>,
     /// The number of each row's value, up to the last row that has one.
-    pub(crate) codes: Vec<u32>,
+    pub(crate) codes: Codes,
     /// In a format with typed cells: whether a cell of type text begins like a number.
     pub(crate) has_numbers_as_text: bool,
 }
@@ -110,7 +111,7 @@ impl Draft {
     }
 
     pub(crate) fn code(&self, row: usize) -> u32 {
-        self.codes.get(row).copied().unwrap_or(EMPTY)
+        self.codes.get(row).unwrap_or(EMPTY)
     }
 
     pub(crate) fn text(&self, row: usize) -> &str {
@@ -121,14 +122,7 @@ impl Draft {
     /// that have codes.
     pub(crate) fn keep_rows(&mut self, rows: &[usize]) -> bool {
         let (filled, empty) = rows.split_at(rows.partition_point(|row| *row < self.codes.len()));
-        if let (Some(first), Some(last)) = (filled.first(), filled.last())
-            && last + 1 == first + filled.len()
-        {
-            self.codes.truncate(last + 1);
-            self.codes.drain(..*first);
-        } else {
-            self.codes = filled.iter().map(|row| self.code(*row)).collect();
-        }
+        self.codes.keep(filled);
         !empty.is_empty()
     }
 }
@@ -148,6 +142,10 @@ impl GridBudget {
             cells: cells.min(CELLS_MAX),
             bytes: bytes.saturating_add(1 << 20).min(VALUE_BYTES_MAX),
         }
+    }
+
+    pub(crate) fn add_bytes(&mut self, bytes: usize) {
+        self.bytes = (self.bytes + bytes).min(VALUE_BYTES_MAX);
     }
 
     /// Subtracts cells and bytes. Returns whether the budget covered them.
@@ -294,7 +292,7 @@ impl Grid {
             return None;
         }
         if draft.codes.len() != self.rows {
-            draft.codes.resize(self.rows, EMPTY);
+            draft.codes.resize(self.rows);
         }
         draft.codes.push(number);
         Some(number)
@@ -332,8 +330,8 @@ impl Grid {
             self.is_cut = true;
             return false;
         }
-        draft.codes.resize(draft.codes.len().max(rows.end), EMPTY);
-        draft.codes.get_mut(rows).unwrap_or_default().fill(code);
+        draft.codes.resize(draft.codes.len().max(rows.end));
+        draft.codes.repeat_first(rows);
         true
     }
 
@@ -402,7 +400,7 @@ mod tests {
             grid.add([(0, text), (1, "\0\0")].into_iter());
         }
         let [draft] = grid.drafts.as_slice() else { panic!("padding made a column") };
-        assert_eq!((draft.codes.as_slice(), draft.values.text.as_str()), (&[1; 4][..], "Åby"));
+        assert_eq!((&draft.codes, draft.values.text.as_str()), (&vec![1; 4].into(), "Åby"));
     }
 
     #[test]

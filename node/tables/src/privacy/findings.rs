@@ -91,12 +91,12 @@ fn persons(
     let mut flags: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
     let mut left = flags.iter().filter(|flag| **flag).count();
     // Each value is searched once, in the order of the rows.
-    for code in &column.codes {
+    for code in column.codes.iter() {
         if left == 0 {
             break;
         }
-        if flags.get_mut(*code as usize).is_some_and(core::mem::take) {
-            tally.add_sifted(column.values.text(*code), field, *code as usize);
+        if flags.get_mut(code as usize).is_some_and(core::mem::take) {
+            tally.add_sifted(column.values.text(code), field, code as usize);
             left -= 1;
         }
     }
@@ -106,9 +106,9 @@ fn persons(
         reported.push(hit.number);
         flags.get_mut(hit.position).into_iter().for_each(|flag| *flag = true);
     }
-    let is_one = |code: &u32| flags.get(*code as usize).copied().unwrap_or_default();
+    let is_one = |code: u32| flags.get(code as usize).copied().unwrap_or_default();
     let first = column.codes.iter().position(is_one)? + 1;
-    let count = column.codes.iter().filter(|code| is_one(code)).count();
+    let count = column.codes.iter().filter(|code| is_one(*code)).count();
     let key = mask_identity_numbers(column.key());
     let name = excerpt(&key);
     Some(Finding {

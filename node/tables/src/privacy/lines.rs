@@ -8,45 +8,70 @@ use crate::limits::{COLUMNS_MAX, HEAD_ROWS};
 use crate::read::delimited;
 use crate::text::bytes::Finder;
 
-const NO_HEADING: (&str, Sieve) = ("", Sieve::UNNAMED);
-
 /// Adds each cell as a value of its column. Positions are byte offsets.
 pub(super) fn search(text: &str, tally: &mut Tally<'_>) {
-    let delimiter = delimited::delimiter(text).unwrap_or(b'\n');
-    let bytes = text.as_bytes();
-    let mut finder = Finder::new(bytes, [b'\n', b'\r', b'"', delimiter]);
-    let mut headings: Vec<(&str, Sieve)> = Vec::new();
-    let (mut start, mut row, mut index) = (0, 0, 0);
-    let mut is_quoted = false;
-    let mut next = 0;
-    while next <= bytes.len() {
-        let at = finder.next_from(next);
-        let byte = bytes.get(at).copied().unwrap_or(b'\n');
-        next = at + 1;
-        is_quoted ^= byte == b'"';
-        let is_line_end = byte == b'\n' || byte == b'\r';
-        if !is_line_end && (byte != delimiter || is_quoted) {
-            continue;
+    Lines::new(text).search(text, true, tally);
+}
+
+/// A search that goes on from one piece of a text to the next.
+pub(super) struct Lines {
+    delimiter: u8,
+    headings: Vec<(String, Sieve)>,
+    /// The row, the column and the offset of the next cell.
+    next: (usize, usize, usize),
+}
+
+impl Lines {
+    pub(super) fn new(beginning: &str) -> Self {
+        Self {
+            delimiter: delimited::delimiter(beginning).unwrap_or(b'\n'),
+            headings: Vec::new(),
+            next: (0, 0, 0),
         }
-        let cell = text.get(start..at).unwrap_or_default();
-        // A line of prose can be wrapped at the dash of a number.
-        if is_line_end && at < bytes.len() && ends_inside_number(cell) {
-            continue;
+    }
+
+    /// Returns how many bytes were searched. The next piece must begin with the others.
+    pub(super) fn search(&mut self, text: &str, is_last: bool, tally: &mut Tally<'_>) -> usize {
+        let (bytes, delimiter, headings) = (text.as_bytes(), self.delimiter, &mut self.headings);
+        let mut finder = Finder::new(bytes, [b'\n', b'\r', b'"', delimiter]);
+        let (mut start, (mut row, mut index, offset)) = (0, self.next);
+        let mut is_quoted = false;
+        let mut next = 0;
+        while next < bytes.len() + usize::from(is_last) {
+            let at = finder.next_from(next);
+            let byte = bytes.get(at).copied().unwrap_or(b'\n');
+            next = at + 1;
+            is_quoted ^= byte == b'"';
+            let is_line_end = byte == b'\n' || byte == b'\r';
+            if !is_line_end && (byte != delimiter || is_quoted) {
+                continue;
+            }
+            let cell = text.get(start..at).unwrap_or_default();
+            // A line of prose can be wrapped at the dash of a number.
+            if is_line_end && at < bytes.len() && ends_inside_number(cell) {
+                continue;
+            }
+            let (name, sieve) =
+                headings.get(index).map_or(("", Sieve::UNNAMED), |it| (it.0.as_str(), it.1));
+            if sieve.passes(cell) {
+                tally.add_sifted(cell, Field { name, index, is_technical: false }, offset + start);
+            }
+            if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_empty() && is_heading(cell) {
+                headings.resize(headings.len().max(index + 1), (String::new(), Sieve::UNNAMED));
+                headings
+                    .get_mut(index)
+                    .into_iter()
+                    .for_each(|it| *it = (cell.to_owned(), Sieve::of(cell)));
+            }
+            start = next;
+            if is_line_end {
+                (row, index, is_quoted) = (row + 1, 0, false);
+            } else {
+                index += 1;
+            }
         }
-        let (name, sieve) = headings.get(index).copied().unwrap_or(NO_HEADING);
-        if sieve.passes(cell) {
-            tally.add_sifted(cell, Field { name, index, is_technical: false }, start);
-        }
-        if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_empty() && is_heading(cell) {
-            headings.resize(headings.len().max(index + 1), NO_HEADING);
-            headings.get_mut(index).into_iter().for_each(|it| *it = (cell, Sieve::of(cell)));
-        }
-        start = next;
-        if is_line_end {
-            (row, index, is_quoted) = (row + 1, 0, false);
-        } else {
-            index += 1;
-        }
+        self.next = (row, index, offset + start);
+        start
     }
 }
 

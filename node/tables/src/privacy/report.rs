@@ -161,18 +161,29 @@ impl Log {
     }
 
     /// Reports identity numbers. If `text` is given, their positions are byte offsets in it.
-    pub(super) fn add_numbers(&mut self, place: &Place, mut hits: Vec<Hit>, text: Option<&str>) {
+    pub(super) fn add_numbers(&mut self, place: &Place, hits: Vec<Hit>, text: Option<&str>) {
+        self.add_numbers_at(place, hits, |at| {
+            Some(1 + text?.bytes().take(at).filter(|byte| *byte == b'\n').count())
+        });
+    }
+
+    /// Like [`Self::add_numbers`], with a function that finds the line of a position.
+    pub(super) fn add_numbers_at(
+        &mut self,
+        place: &Place,
+        mut hits: Vec<Hit>,
+        line: impl FnOnce(usize) -> Option<usize>,
+    ) {
         let Some(first) = hits.iter().map(|hit| hit.position).min() else { return };
         hits.sort_unstable_by_key(|hit| hit.number);
         hits.dedup_by_key(|hit| hit.number);
         let count = hits.len();
         self.numbers.extend(hits.iter().map(|hit| hit.number));
-        let location = match (&place.section, text) {
+        let location = match (&place.section, line(first)) {
             (Some(section), _) => {
                 say(format!(" i {}", section.swedish), format!(" in {}", section.english))
             }
-            (None, Some(text)) => {
-                let line = 1 + text.bytes().take(first).filter(|byte| *byte == b'\n').count();
+            (None, Some(line)) => {
                 sentence!(", med början på rad {line}", ", starting at line {line}")
             }
             (None, None) if place.part.is_empty() => Sentence::default(),

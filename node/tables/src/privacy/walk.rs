@@ -3,6 +3,7 @@
 //! Invariant: the depth, the number of parts and the unpacked bytes are bounded for the file as a
 //! whole, and reaching a bound is reported.
 
+use crate::read::input::Input;
 use flate2::bufread::GzDecoder;
 
 use super::dbase::DbaseFile;
@@ -40,14 +41,19 @@ const OFFICE_PARTS: [&str; 5] = [
 ];
 
 /// Searches a file and its name. `cells` are the numbers that were judged in its `tables`.
-pub(super) fn search(bytes: &[u8], name: &str, tables: &[Table], cells: &Judged) -> Log {
-    let room = UnpackBudget::of(bytes.len());
+pub(super) fn search(input: &Input<'_>, name: &str, tables: &[Table], cells: &Judged) -> Log {
+    let room = UnpackBudget::of(input.length);
     let mut walk = Walk { room: &room, tables, cells, parts: 0, log: Log::default() };
     if has_identity_number(name) {
         walk.log.add_file_name();
     }
     let place = Place::default();
-    walk.file(bytes, &SearchedFile { name, place, depth: 0, has_cells: true, package: None });
+    let part = SearchedFile { name, place, depth: 0, has_cells: true, package: None };
+    if input.is_streamed() && is_parquet(&input.ends()) {
+        walk.parquet(input, &part);
+    } else if walk.pieces(input, &part).is_none() {
+        walk.file(input.whole(), &part);
+    }
     walk.log
 }
 
@@ -117,8 +123,8 @@ impl<'a> Walk<'a> {
             [0x1f, 0x8b, ..] => Some(Self::gzip),
             [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::compound_file),
             _ if tar::is_tar(bytes) => Some(Self::tar),
-            _ if bytes.starts_with(b"PAR1") && bytes.ends_with(b"PAR1") => {
-                return self.parquet(bytes, part);
+            _ if is_parquet(bytes) => {
+                return self.parquet(&bytes.into(), part);
             }
             _ if bytes.starts_with(database::SIGNATURE) => return self.geopackage(bytes, part),
             _ if is_geometry(bytes, part.name) => return self.strings(bytes, part),
@@ -162,7 +168,7 @@ impl<'a> Walk<'a> {
     fn text(&mut self, text: &str, part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let start = text.trim_start();
-        let is_encoded = ENCODED.iter().any(|signature| start.starts_with(signature));
+        let is_encoded = is_encoded(start);
         if is_markup(start) {
             let head = beginning(start, 1_000).to_ascii_lowercase();
             let is_html = ["<html", "<!doctype html", "<body", "<table", "<div", "<p>"];
@@ -177,10 +183,29 @@ impl<'a> Walk<'a> {
         }
         // Line numbers inside an office document would mean nothing to its author.
         self.log.add_numbers(&part.place, tally.finish(), part.package.is_none().then_some(text));
-        let has_base64 = || memchr::memmem::find(text.as_bytes(), b";base64,").is_some();
-        if is_encoded || (part.package.is_none() && has_base64()) {
+        if is_encoded || (part.package.is_none() && has_base64(text)) {
             self.log.add_unsupported(&part.place);
         }
+    }
+
+    /// Searches a large file of delimited text. Returns `None` if it must be searched whole.
+    fn pieces(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) -> Option<()> {
+        let mut pieces = input.pieces(None).filter(|it| is_readable(&it.text))?;
+        let (mut tally, mut lines) = (self.tally(part), lines::Lines::new(&pieces.text));
+        let mut is_encoded = is_encoded(pieces.text.trim_start());
+        loop {
+            let used = lines.search(&pieces.text, pieces.is_last(), &mut tally);
+            is_encoded |= has_base64(&pieces.text);
+            if pieces.is_last() {
+                break;
+            }
+            pieces.advance(used)?;
+        }
+        self.log.add_numbers_at(&part.place, tally.finish(), |at| input.pieces(None)?.line_at(at));
+        if is_encoded {
+            self.log.add_unsupported(&part.place);
+        }
+        Some(())
     }
 
     fn dbase(&mut self, file: &DbaseFile<'_>, part: &SearchedFile<'_>) {
@@ -193,24 +218,24 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches the cells of a Parquet file, which are compressed, and the text in its footer.
-    fn parquet(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn parquet(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) {
         let own;
         let tables = if part.depth == 0 && !self.tables.is_empty() {
             self.tables
         } else {
-            own = read(bytes, Hint::default()).unwrap_or_default();
+            own = read(input.whole(), Hint::default()).unwrap_or_default();
             &own
         };
-        let [table] = tables else { return self.unknown(bytes, part) };
+        let [table] = tables else { return self.unknown(input.whole(), part) };
         let mut tally = self.tally(part);
         for (index, column) in table.columns().iter().enumerate() {
             let field = Field { name: column.name(), index, is_technical: false };
             column.different().for_each(|value| tally.add(value, field, 0));
         }
         // The file ends with the footer, its length in four bytes, and the signature.
-        let end = bytes.len().saturating_sub(8);
-        let start = end.saturating_sub(place::<4>(bytes, end).unwrap_or(end));
-        let footer = bytes.get(start..end).unwrap_or_default();
+        let end = input.length.saturating_sub(8);
+        let start = end.saturating_sub(place::<4>(&input.ends(), 8).unwrap_or(end));
+        let footer = &input.part(start..end).unwrap_or_default();
         binary::search(footer, Field { is_technical: true, ..Field::default() }, &mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
         // The reader writes binary values in hexadecimal, which hides any text in them.
@@ -363,6 +388,18 @@ impl<'a> Walk<'a> {
             self.log.add_unsupported(&part.place);
         }
     }
+}
+
+fn is_parquet(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"PAR1") && bytes.ends_with(b"PAR1")
+}
+
+fn is_encoded(start: &str) -> bool {
+    ENCODED.iter().any(|signature| start.starts_with(signature))
+}
+
+fn has_base64(text: &str) -> bool {
+    memchr::memmem::find(text.as_bytes(), b";base64,").is_some()
 }
 
 /// Returns whether a part of an office document holds the cells of a workbook.

@@ -21,6 +21,8 @@ struct Located<'s> {
     /// The codes that the rows have in the source, in order and each once.
     used: Vec<u32>,
     spans: Vec<Range<u64>>,
+    /// If the spans are those of the text in row order, the index of each used code's span.
+    by_row: Option<Vec<u32>>,
     /// For each row, the index of its code in `used`.
     codes: Vec<u32>,
 }
@@ -61,11 +63,25 @@ impl Batch {
                 codes.get_mut(*position).into_iter().for_each(|slot| *slot = code);
             }
             let used = renumber(&mut codes, cells.len());
-            let spans = cells.spans(&used);
+            let in_order = cells.by_row(&sorted);
+            let spans = in_order.map_or_else(|| cells.spans(&used), |it| it.spans(&sorted));
+            let by_row = in_order.map(|_| {
+                let mut indices = vec![0; used.len()];
+                for ((_, position), index) in by_row.iter().zip(0..) {
+                    let slot =
+                        codes.get(*position).and_then(|code| indices.get_mut(*code as usize));
+                    if let Some(slot) = slot {
+                        *slot = index;
+                    }
+                }
+                indices
+            });
             for (bytes, code) in row_bytes.iter_mut().zip(&codes) {
-                *bytes += spans.get(*code as usize).map_or(0, |it| it.end.saturating_sub(it.start));
+                let index = by_row.as_ref().and_then(|it| it.get(*code as usize)).unwrap_or(code);
+                *bytes +=
+                    spans.get(*index as usize).map_or(0, |it| it.end.saturating_sub(it.start));
             }
-            located.push(Located { cells, used, spans, codes });
+            located.push(Located { cells: in_order.unwrap_or(cells), used, spans, by_row, codes });
         }
         let mut total = 0;
         let fits = |bytes: &&u64| {
@@ -76,8 +92,12 @@ impl Batch {
         if fitting < rows.len() {
             return Err(fitting);
         }
-        let columns = located.into_iter().map(|Located { cells, used, spans, codes }| {
-            cells.column.with_cells(cells.values(&spans), codes, cells.column.count_classes(&used))
+        let columns = located.into_iter().map(|Located { cells, used, spans, by_row, codes }| {
+            let mut values = cells.values(&spans);
+            if let Some(indices) = by_row {
+                values = values.select(&indices, values.text.len());
+            }
+            cells.column.with_cells(values, codes, cells.column.count_classes(&used))
         });
         let table = scan.table.with_columns(columns.collect(), rows.len());
         Ok(Self { table, places: rows.to_vec() })
@@ -102,12 +122,16 @@ pub(crate) fn renumber(codes: &mut [u32], bound: u32) -> Vec<u32> {
             *code = indices.get(*code as usize).copied().flatten().unwrap_or(0);
         }
     } else {
-        let mut slots: Vec<(u32, &mut u32)> = codes.iter_mut().map(|code| (*code, code)).collect();
-        slots.sort_unstable_by_key(|(code, _)| *code);
-        for (equal, index) in slots.chunk_by_mut(|one, next| one.0 == next.0).zip(0..) {
-            used.extend(equal.first().map(|(code, _)| *code));
-            for (_, slot) in equal {
-                **slot = index;
+        let mut slots: Vec<u64> =
+            codes.iter().zip(0..).map(|(code, at)| u64::from(*code) << 32 | at).collect();
+        slots.sort_unstable();
+        for (equal, index) in slots.chunk_by(|one, next| one >> 32 == next >> 32).zip(0..) {
+            used.extend(equal.first().map(|slot| (slot >> 32) as u32));
+            for slot in equal {
+                codes
+                    .get_mut((slot & 0xffff_ffff) as usize)
+                    .into_iter()
+                    .for_each(|code| *code = index);
             }
         }
     }

@@ -131,7 +131,7 @@ fn side<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
 }
 
 /// Parses the operand for a date column as a day, week, month, quarter or year.
-fn period(column: &Column, operand: &str) -> Option<Span> {
+pub(crate) fn period(column: &Column, operand: &str) -> Option<Span> {
     let operand = (column.kind == Kind::Date).then(|| operand.trim())?;
     if operand.len() == 4 && operand.bytes().all(|byte| byte.is_ascii_digit()) {
         return Span::of_months(operand.parse().ok()?, 1, 12);

@@ -9,6 +9,7 @@
 mod aggregate;
 mod cautions;
 mod key;
+mod listed;
 pub(crate) mod measure;
 pub(crate) mod numbering;
 pub(crate) mod partitions;
@@ -93,6 +94,33 @@ pub(crate) fn run<'s>(
     Ok(Grouped { table, fields, cautions })
 }
 
+/// Returns only the warnings of a request. Most need no groups, and many no pass over the rows.
+pub(crate) fn cautions(
+    file: &TableFile,
+    scan: &Scan<'_>,
+    request: &Request,
+    rows: &Bits,
+) -> Result<Vec<Warning>, Unanswerable> {
+    let (levels, mut accumulators) =
+        (levels(file, scan, request)?, accumulators(file, scan, request)?);
+    let mut checks = Checks::new(file, scan, &accumulators, &levels);
+    if checks.needs_groups()
+        && let Ok(grouped) = run(file, scan, request, rows)
+    {
+        return Ok(grouped.cautions);
+    }
+    let has_gaps = |input: Input<'_>| input.field.column.ranked < input.cells.len();
+    if checks.needs_groups() || accumulators.iter().filter_map(|it| it.input).any(has_gaps) {
+        Numbering::new(rows, &[], 1, |block, positions, ids, count| {
+            for accumulator in &mut accumulators {
+                accumulator.add(block.clone(), positions, ids, count);
+            }
+            checks.add(&block, positions, ids, count);
+        });
+    }
+    Ok(checks.warnings(&accumulators, &Merging { targets: vec![0], groups: 1 }, rows))
+}
+
 fn groups_max(request: &Request) -> usize {
     GROUPS_MAX.min(GROUP_CELLS_MAX / (request.groups.len() + request.aggregates.len()).max(1))
 }
@@ -128,6 +156,8 @@ fn accumulators<'s>(
             accumulators.push(accumulator);
         }
     }
+    let listing = accumulators.iter_mut().filter_map(Accumulator::room).count();
+    accumulators.iter_mut().filter_map(Accumulator::room).for_each(|room| *room /= listing);
     Ok(accumulators)
 }
 

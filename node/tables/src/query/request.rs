@@ -72,7 +72,7 @@ impl Period {
 /// Splits a grouping parameter into its column and its function. `__groupby` has no function.
 fn split(name: &str) -> Option<(&str, Option<Function>)> {
     let (column, word) = name.rsplit_once("__")?;
-    let function = Function::ALL.into_iter().find(|function| function.word() == word);
+    let function = Function::named(word);
     (function.is_some() || word == "groupby").then_some((column, function))
 }
 
@@ -131,7 +131,7 @@ fn is_unknown_function(table: &Table, name: &str) -> bool {
 }
 
 fn no_function(name: &str) -> Unanswerable {
-    let (name, all) = (excerpt(name), Function::ALL.map(Function::word).join(", "));
+    let (name, all) = (excerpt(name), Function::words().join(", "));
     Unanswerable(Refusal::with_hint(
         sentence!("{name} är inte en känd beräkning.", "{name} is not a known aggregate"),
         sentence!("Välj bland {all}.", "the functions are {all}"),

@@ -11,13 +11,12 @@ mod leaf;
 mod thrift;
 mod value;
 
-use std::sync::Arc;
+use super::input::Input;
 
 use ::parquet::basic::LogicalType;
 use ::parquet::file::metadata::{
     ParquetMetaData, ParquetMetaDataOptions, ParquetMetaDataReader, ParquetStatisticsPolicy,
 };
-use bytes::Bytes;
 use serde_json::Value;
 
 use self::leaf::Leaf;
@@ -83,12 +82,12 @@ fn spend(left: &mut usize, amount: usize) -> Result<(), Failure> {
     Ok(())
 }
 
-pub(super) fn read(bytes: &[u8], was_packed: bool) -> Result<Table, Refusal> {
-    table(bytes, &mut Budget::new(bytes.len(), was_packed)).map_err(Failure::into_refusal)
+pub(super) fn read(file: &Input<'_>, was_packed: bool) -> Result<Table, Refusal> {
+    table(file, &mut Budget::new(file.length, was_packed)).map_err(Failure::into_refusal)
 }
 
-fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
-    let metadata = footer(bytes)?;
+fn table(file: &Input<'_>, budget: &mut Budget) -> Result<Table, Failure> {
+    let metadata = footer(file)?;
     let geo = geo_columns(&metadata);
     let mut leaves = leaf::all(metadata.file_metadata().schema_descr(), &geo);
     if leaves.is_empty() {
@@ -99,13 +98,12 @@ fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
     let mut grid = Grid::new(GridBudget::default()).with_columns(leaves.len());
     grid.is_narrowed = is_narrowed;
     let rows_max = budget.cells_max / leaves.len();
-    let file = Arc::new(Bytes::copy_from_slice(bytes));
     for group in metadata.row_groups() {
         let stated = usize::try_from(group.num_rows()).map_err(|_| Failure::Damaged)?;
         let rows = stated.min(rows_max - grid.rows);
         for (index, (leaf, draft)) in leaves.iter().zip(&mut grid.drafts).enumerate() {
             let column = group.columns().get(index).ok_or(Failure::Damaged)?;
-            let found = chunk::read(&file, column, leaf, rows, draft, budget)?;
+            let found = chunk::read(file, column, leaf, rows, draft, budget)?;
             if found < rows || (found > rows && rows == stated) {
                 return Err(Failure::Damaged);
             }
@@ -117,7 +115,6 @@ fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
             break;
         }
     }
-    drop(file);
     let headings = leaves.iter().zip(&grid.drafts).map(|(leaf, draft)| leaf.heading(draft));
     let headings = headings.collect();
     let mut table = Table::declared(grid, headings);
@@ -127,18 +124,19 @@ fn table(bytes: &[u8], budget: &mut Budget) -> Result<Table, Failure> {
     Ok(table)
 }
 
-fn footer(bytes: &[u8]) -> Result<ParquetMetaData, Failure> {
+fn footer(file: &Input<'_>) -> Result<ParquetMetaData, Failure> {
+    let bytes = file.ends();
     if bytes.starts_with(b"PARE") {
         return Err(Failure::Encrypted);
     }
     let before = bytes.strip_suffix(b"PAR1").and_then(<[u8]>::split_last_chunk);
-    let (before, length) = before.ok_or(Failure::CutOff)?;
+    let ((_, length), end) = before.zip(file.length.checked_sub(8)).ok_or(Failure::CutOff)?;
     let length = u32::from_le_bytes(*length) as usize;
-    let start = before.len().checked_sub(length).ok_or(Failure::Damaged)?;
+    let start = end.checked_sub(length).ok_or(Failure::Damaged)?;
     if length > PARQUET_FOOTER_BYTES_MAX {
         return Err(Failure::TooLarge);
     }
-    let footer = before.get(start..).unwrap_or_default();
+    let footer = &file.part(start..end).unwrap_or_default();
     thrift::check_footer(footer).ok_or(Failure::Damaged)?;
     let options = ParquetMetaDataOptions::new()
         .with_column_stats_policy(ParquetStatisticsPolicy::SkipAll)

@@ -6,7 +6,9 @@ mod preamble;
 
 use super::as_other;
 use super::delimited::{self, Rows, Syntax};
+use super::input::Input;
 use super::layout::{self, SheetContext};
+use crate::limits::CELL_LINES_MAX;
 use crate::model::grid::{Block, Grid, GridBudget, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialect;
@@ -22,7 +24,7 @@ const SAMPLE_PARTS: usize = 32;
 
 /// Reads delimited text.
 pub(super) fn read(file: &str, dialect: Dialect) -> Result<Table, Refusal> {
-    let stated = dialect.delimiter.filter(|mark| !['\0', '"', '\n', '\r'].contains(mark));
+    let stated = stated_delimiter(&dialect);
     let parts = preamble::split(file, stated);
     let is_one_column = dialect.delimiter == Some('\0');
     let splits = stated.is_some_and(|mark| delimited::splits(parts.body, mark));
@@ -38,94 +40,166 @@ pub(super) fn read(file: &str, dialect: Dialect) -> Result<Table, Refusal> {
 }
 
 fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
-    let mut warnings = Vec::new();
-    let mut syntax = Syntax::new(choose_delimiter(parts, dialect.delimiter, &mut warnings));
-    syntax.backslash_escapes =
-        choose_escapes(parts.body, syntax, dialect.backslash_escapes, &mut warnings);
-    syntax.skips_spaces = syntax.delimiter.is_some() && delimited::is_spaced(parts.body, syntax);
-    let is_unsplit = syntax.delimiter.is_none() && dialect.delimiter.is_none();
-    let marks = match syntax.delimiter {
-        Some(',') => Marks::PointLikely,
-        Some(';') | None => Marks::CommaLikely,
-        Some(_) => Marks::Unknown,
-    };
-    let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
-    let grid = fill(parts, syntax, &mut around, &mut warnings);
-    let rows = grid.rows.saturating_sub(around.above.len());
-    if rows == 0 || (is_unsplit && parts.body.len() / rows > PROSE_LINE_BYTES) {
-        let message = say("Filen är text utan kolumner.", "the file is text without columns");
-        return Err(Refusal::with_hint(message, as_other()));
-    }
-    if around.dialect.delimiter.is_none() {
-        warnings.extend(delimiter_doubt(parts.body, syntax));
-    }
-    let mut table = layout::table(grid, around)
-        .ok_or_else(|| Refusal::new(say("Filen är tom.", "the file is empty")))?;
-    table.dialect.delimiter = Some(syntax.delimiter.unwrap_or('\0'));
-    table.dialect.backslash_escapes = Some(syntax.backslash_escapes);
-    for warning in warnings {
-        table.warn(warning);
-    }
-    Ok(table)
+    let mut reader = Reader::new(parts, dialect, parts.preamble.len() + parts.body.len());
+    reader.add_rows(parts.body, true);
+    reader.finish()
 }
 
-/// Puts all rows into a grid, and records the comments and the length of each row.
-fn fill(
-    parts: &Parts<'_>,
+/// Reads a large file in pieces. Returns `None` if it must be read whole.
+pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table> {
+    let mut pieces = input.pieces(dialect.encoding.as_deref())?;
+    let parts = preamble::split(&pieces.text, stated_delimiter(dialect));
+    parts.delimiter.filter(|_| parts.preamble.len() < parts.body.len() / 2)?;
+    let (mut reader, mut start) =
+        (Reader::new(&parts, dialect.clone(), input.length), parts.preamble.len());
+    // A legacy encoding grows when it is decoded.
+    reader.grid.left.add_bytes(input.length);
+    loop {
+        let (body, mut doubts) = (pieces.text.get(start..)?.trim_end_matches('\u{1a}'), Vec::new());
+        let escapes = choose_escapes(body, reader.syntax, dialect.backslash_escapes, &mut doubts);
+        if !doubts.is_empty()
+            || escapes != reader.syntax.backslash_escapes && delimited::has_escaped_quote(body)
+        {
+            return None;
+        }
+        let used = core::mem::take(&mut start) + reader.add_rows(body, pieces.is_last());
+        if pieces.is_last() {
+            let mut table = reader.finish().ok()?;
+            pieces.decoded?.record_in(&mut table);
+            return Some(table);
+        }
+        pieces.advance(used)?;
+    }
+}
+
+fn stated_delimiter(dialect: &Dialect) -> Option<char> {
+    dialect.delimiter.filter(|mark| !['\0', '"', '\n', '\r'].contains(mark))
+}
+
+/// A table whose rows are being read.
+struct Reader {
     syntax: Syntax,
-    around: &mut SheetContext,
-    warnings: &mut Vec<Warning>,
-) -> Grid {
-    let mut grid = Grid::new(GridBudget::of(parts.preamble.len() + parts.body.len()));
-    let mut cells = Vec::new();
-    for (_, line) in preamble::lines(parts.preamble) {
-        Rows::new(line, syntax).read(&mut cells);
-        grid.add(cells.iter().map(|cell| &**cell).enumerate());
-        around.above.resize_with(grid.rows, || preamble::comment(line));
-        around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
-    }
-    if let Some(row) = add_rows(parts.body, syntax, &mut grid, &mut around.lengths) {
-        let message = sentence!(
-            "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken.",
-            "A quotation mark in row {row} is never closed; it was read as an ordinary character."
-        );
-        warnings.push(Warning::new("quote-unclosed", message));
-    }
-    grid
+    grid: Grid,
+    around: SheetContext,
+    warnings: Vec<Warning>,
+    delimiter_doubt: Option<Warning>,
+    /// The number of the first row with a quotation mark that is never closed.
+    open_quote: Option<usize>,
+    /// The length of the body, and how much of it has been read.
+    length: usize,
+    read: usize,
+    is_reserved: bool,
 }
 
-/// Adds the rows of a text to a grid, and the length of each to `lengths`. Returns the number of the
-/// first row with a quotation mark that is never closed.
-fn add_rows(body: &str, syntax: Syntax, grid: &mut Grid, lengths: &mut Vec<u16>) -> Option<usize> {
-    let (mut rows, mut cells, mut block) = (Rows::new(body, syntax), Vec::new(), Block::default());
-    let (mut open_quote, mut is_reserved) = (None, false);
-    while rows.read(&mut cells) {
-        let length = cells.len().try_into().unwrap_or(u16::MAX);
-        let opens_quote = rows.has_open_quote && open_quote.is_none();
-        if !opens_quote && block.take(&mut cells) {
-            lengths.push(length);
-            continue;
+impl Reader {
+    /// Chooses the syntax and reads the preamble. `parts` may be only the start of `length` bytes.
+    fn new(parts: &Parts<'_>, dialect: Dialect, length: usize) -> Self {
+        let mut warnings = Vec::new();
+        let mut syntax = Syntax::new(choose_delimiter(parts, dialect.delimiter, &mut warnings));
+        syntax.backslash_escapes =
+            choose_escapes(parts.body, syntax, dialect.backslash_escapes, &mut warnings);
+        syntax.skips_spaces =
+            syntax.delimiter.is_some() && delimited::is_spaced(parts.body, syntax);
+        let marks = match syntax.delimiter {
+            Some(',') => Marks::PointLikely,
+            Some(';') | None => Marks::CommaLikely,
+            Some(_) => Marks::Unknown,
+        };
+        let delimiter_doubt =
+            dialect.delimiter.is_none().then(|| delimiter_doubt(parts.body, syntax)).flatten();
+        let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
+        let (mut grid, mut cells) = (Grid::new(GridBudget::of(length)), Vec::new());
+        for (_, line) in preamble::lines(parts.preamble) {
+            Rows::new(line, syntax).read(&mut cells);
+            grid.add(cells.iter().map(|cell| &**cell).enumerate());
+            around.above.resize_with(grid.rows, || preamble::comment(line));
+            around.lengths.resize(grid.rows, cells.len().try_into().unwrap_or(u16::MAX));
         }
-        if !grid.add_block(&mut block) {
-            break;
-        }
-        if !is_reserved && rows.position() >= body.len() / SAMPLE_PARTS {
-            grid.reserve(body.len(), rows.position());
-            is_reserved = true;
-        }
-        if !opens_quote && block.take(&mut cells) {
-            lengths.push(length);
-        } else if grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
-            lengths.resize(grid.rows, length);
-            open_quote =
-                open_quote.or(opens_quote.then(|| grid.row_number(grid.rows.saturating_sub(1))));
-        } else {
-            break;
+        let length = length - parts.preamble.len();
+        Self {
+            syntax,
+            grid,
+            around,
+            warnings,
+            delimiter_doubt,
+            open_quote: None,
+            length,
+            read: 0,
+            is_reserved: false,
         }
     }
-    grid.add_block(&mut block);
-    lengths.truncate(grid.rows);
-    open_quote
+
+    /// Adds rows, and returns their bytes. It stops before a quoted cell that may end in a later piece.
+    fn add_rows(&mut self, body: &str, is_last: bool) -> usize {
+        let (grid, lengths) = (&mut self.grid, &mut self.around.lengths);
+        let (mut rows, mut cells, mut block) =
+            (Rows::new(body, self.syntax), Vec::new(), Block::default());
+        let certain = if is_last {
+            body.len()
+        } else {
+            memchr::memrchr_iter(b'\n', body.as_bytes()).nth(CELL_LINES_MAX).unwrap_or(0)
+        };
+        let mut used = 0;
+        while rows.read(&mut cells) {
+            let is_open = core::mem::take(&mut rows.has_open_quote);
+            if is_open && rows.position() > certain {
+                break;
+            }
+            used = rows.position();
+            let length = cells.len().try_into().unwrap_or(u16::MAX);
+            let opens_quote = is_open && self.open_quote.is_none();
+            if !opens_quote && block.take(&mut cells) {
+                lengths.push(length);
+                continue;
+            }
+            if !grid.add_block(&mut block) {
+                break;
+            }
+            if !self.is_reserved && self.read + used >= self.length / SAMPLE_PARTS {
+                grid.reserve(self.length, self.read + used);
+                self.is_reserved = true;
+            }
+            if !opens_quote && block.take(&mut cells) {
+                lengths.push(length);
+            } else if grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
+                lengths.resize(grid.rows, length);
+                self.open_quote = self
+                    .open_quote
+                    .or(opens_quote.then(|| grid.row_number(grid.rows.saturating_sub(1))));
+            } else {
+                break;
+            }
+        }
+        grid.add_block(&mut block);
+        lengths.truncate(grid.rows);
+        self.read += used;
+        if grid.is_cut { body.len() } else { used }
+    }
+
+    fn finish(self) -> Result<Table, Refusal> {
+        let Self { syntax, grid, around, mut warnings, .. } = self;
+        if let Some(row) = self.open_quote {
+            let message = sentence!(
+                "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken.",
+                "A quotation mark in row {row} is never closed; it was read as an ordinary character."
+            );
+            warnings.push(Warning::new("quote-unclosed", message));
+        }
+        let rows = grid.rows.saturating_sub(around.above.len());
+        let is_unsplit = syntax.delimiter.is_none() && around.dialect.delimiter.is_none();
+        if rows == 0 || (is_unsplit && self.length / rows > PROSE_LINE_BYTES) {
+            let message = say("Filen är text utan kolumner.", "the file is text without columns");
+            return Err(Refusal::with_hint(message, as_other()));
+        }
+        let mut table = layout::table(grid, around)
+            .ok_or_else(|| Refusal::new(say("Filen är tom.", "the file is empty")))?;
+        table.dialect.delimiter = Some(syntax.delimiter.unwrap_or('\0'));
+        table.dialect.backslash_escapes = Some(syntax.backslash_escapes);
+        for warning in warnings.into_iter().chain(self.delimiter_doubt) {
+            table.warn(warning);
+        }
+        Ok(table)
+    }
 }
 
 /// Returns the delimiter that the schema states, unless the file clearly has another.

@@ -83,7 +83,7 @@ impl Charset {
 }
 
 /// The text of a file, with its encoding and any doubts about it.
-#[derive(Debug)]
+#[derive(Debug, PartialEq)]
 #[expect(clippy::struct_field_names, reason = "the other fields only describe the text")]
 pub(crate) struct Text<'a> {
     pub(crate) text: Cow<'a, str>,
@@ -95,6 +95,13 @@ pub(crate) struct Text<'a> {
 impl<'a> Text<'a> {
     fn new(text: Cow<'a, str>, encoding: &str) -> Self {
         Self { text, encoding: encoding.to_owned(), remark: None, warnings: Vec::new() }
+    }
+
+    /// Drops the text, and returns the encoding if there is no doubt about it.
+    pub(super) fn into_certain(self) -> Option<Text<'static>> {
+        self.warnings
+            .is_empty()
+            .then(|| Text { remark: self.remark, ..Text::new(Cow::Borrowed(""), &self.encoding) })
     }
 
     /// Records the encoding, and any doubt about it, in a table that was read from this text.

@@ -459,7 +459,7 @@ fn too_large() -> QueryError {
 
 fn row_numbers(rows: usize) -> Option<Column> {
     let mut values = Values::default();
-    let codes = (1..=rows).map(|row| values.add(&row.to_string())).collect::<Option<_>>()?;
+    let codes = (1..=rows).map(|row| values.add(&row.to_string())).collect::<Option<Vec<_>>>()?;
     let term = added(columns::ROW, Kind::Number, ColumnRole::Other);
     let mut column = Column::unsorted(heading(&term), values, codes, false);
     column.set_notation(typing(&term));
@@ -512,9 +512,7 @@ fn build(term: &Term, values: Values, codes: Vec<u32>) -> Column {
             merged.push(distinct.len() - 1);
         }
         (column.ranked, column.odd) = column.count_classes(&firsts);
-        for code in &mut column.codes {
-            *code = merged.get(*code as usize).copied().unwrap_or(0);
-        }
+        column.codes.translate(&merged, distinct.len());
         column.values = distinct;
     }
     named(column, term)

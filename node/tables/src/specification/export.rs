@@ -21,6 +21,9 @@ impl Definition {
         // An empty list states that no columns are coordinates.
         let position = self.position.iter().flat_map(|(north, east)| [north, east]);
         schema.insert(COORDINATES.to_owned(), json!(position.collect::<Vec<_>>()));
+        if !self.population.dataset.is_empty() {
+            schema.insert(super::POPULATION.to_owned(), json!(self.population));
+        }
         schema.into()
     }
 }

@@ -9,7 +9,7 @@ mod field;
 
 use serde_json::{Map, Value};
 
-use super::{Definition, Format, Term, aliases, coordinates};
+use super::{Definition, Format, POPULATION, Term, aliases, coordinates};
 use crate::exchange::{self, COORDINATES, VALUE_ALIASES};
 use crate::limits::{ALIAS_FILES_MAX, TERMS_MAX};
 use crate::schema::{ColumnRole, ColumnSchema, Status};
@@ -67,6 +67,7 @@ impl Definition {
             return Err(several_tables(schemas.len()));
         }
         let (mut extras, mut position, mut shared) = (Vec::new(), None, None);
+        let population = schemas.last_mut().and_then(|schema| schema.remove(POPULATION));
         if let Some(schema) = schemas.pop() {
             (position, shared) = (schema.remove(COORDINATES), schema.remove(VALUE_ALIASES));
             extras = field::take_extras(schema);
@@ -93,6 +94,9 @@ impl Definition {
         for (term, extras) in definition.columns.iter_mut().zip(extras) {
             let is_key = definition.key.contains(&term.name);
             Extras::apply(extras, term, is_key, &mut warnings)?;
+        }
+        if let Some(population) = population {
+            definition.population = field::parsed(population, POPULATION)?;
         }
         if let Some(shared) = shared {
             definition.value_aliases = field::parsed(shared, VALUE_ALIASES)?;

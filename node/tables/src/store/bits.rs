@@ -81,6 +81,22 @@ impl Bits {
         members.skip_while(move |member| *member < first)
     }
 
+    /// Returns up to `count` members from `first` on, in order.
+    pub(crate) fn list_from(&self, first: u32, count: usize) -> Vec<u32> {
+        let (mut list, mut mask) = (Vec::with_capacity(count + 64), !below(first as usize % 64));
+        for (index, word) in
+            (first / 64..).zip(self.words.get(first as usize / 64..).unwrap_or_default())
+        {
+            match word & core::mem::replace(&mut mask, u64::MAX) {
+                _ if list.len() >= count => break,
+                u64::MAX => list.extend(index * 64..index * 64 + 64),
+                some => list.extend(members(index, some)),
+            }
+        }
+        list.truncate(count);
+        list
+    }
+
     /// Returns the member that has `count` smaller ones.
     pub(crate) fn nth(&self, mut count: usize) -> Option<u32> {
         for (index, word) in (0..).zip(&self.words) {

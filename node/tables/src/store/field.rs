@@ -2,6 +2,7 @@
 //!
 //! Invariant: the facts hold for the whole column, whichever rows a query returns.
 
+use crate::model::codes::Codes;
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
@@ -193,20 +194,20 @@ fn likely_totals(column: &Column) -> Vec<u32> {
 
 /// Finds a total whatever its label is, as when a spreadsheet's `SUM` stands alone below a column.
 /// `amounts` are exact and in order.
-fn sum_row(codes: &[u32], amounts: &[Amount]) -> Option<u32> {
+fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
     /// Fewer numbers, or a smaller sum, too often add up by chance.
     const PARTS_MIN: usize = 3;
     const SUM_MIN: u128 = 20;
     /// A spreadsheet adds floats, so its sum may be off by one part in this many.
     const ACCURACY: u128 = 1_000_000_000_000;
-    let has_number = |code: &u32| (*code as usize) < amounts.len();
+    let has_number = |code: u32| (code as usize) < amounts.len();
     let is_sum = |row: &usize| {
         // Nearly every column is settled here, without a pass over its rows.
-        let is_extreme = |code: &&u32| **code == 0 || **code as usize + 1 == amounts.len();
-        let own = codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(*code as usize));
+        let is_extreme = |code: &u32| *code == 0 || *code as usize + 1 == amounts.len();
+        let own = codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(code as usize));
         own.is_some_and(|own| {
             let (mut all, mut count): (Amount, usize) = (0, 0);
-            for amount in codes.iter().filter_map(|code| amounts.get(*code as usize)) {
+            for amount in codes.iter().filter_map(|code| amounts.get(code as usize)) {
                 (all, count) = (all.wrapping_add(*amount), count + usize::from(*amount != 0));
             }
             let (size, error) = (own.unsigned_abs(), all.wrapping_sub(*own).abs_diff(*own));

@@ -4,12 +4,16 @@
 //! of those values, the code of each row and, for a column with many distinct numbers, the amount in
 //! each row. Numbers are little-endian and have a fixed width, so any cell can be found by its row.
 //!
+//! A large dictionary whose values are scattered over the rows is followed by the text of each row and
+//! its ends, so that reading many rows is sequential.
+//!
 //! A table that is too large for memory is [streamed](stream) in another order: the head comes last,
 //! and the text of each column precedes its ends.
 //!
 //! Invariant: the bytes may come from a process that has parsed malicious files, so the head is
 //! validated here, and the arrays as they are read.
 
+pub(crate) mod encoder;
 pub(crate) mod stream;
 
 use core::ops::Range;
@@ -26,7 +30,6 @@ use crate::model::column::{Column, Heading, Values};
 use crate::model::crs::Crs;
 use crate::model::infer::{Clues, Notation};
 use crate::model::table::{HeadRow, Hidden, Table};
-use crate::model::value::Amount;
 use crate::schema::{ChartChoice, Dialect, Meaning, Status, TableSchema};
 use crate::store::Storage;
 use crate::store::field::{Facts, Field};
@@ -153,6 +156,9 @@ pub(crate) struct Extent {
     /// width stands for no amount.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) amount_width: u8,
+    /// The length of the text in row order, or 0 if none is stored.
+    #[serde(default, skip_serializing_if = "is_default")]
+    row_text_bytes: u32,
 }
 
 impl Extent {
@@ -181,8 +187,22 @@ impl Extent {
         self.codes_at() + u64::from(self.coded_rows) * u64::from(self.code_width())
     }
 
-    fn end(&self) -> u64 {
+    fn amounts_end(&self) -> u64 {
         self.amounts_at() + u64::from(self.coded_rows) * u64::from(self.amount_width)
+    }
+
+    /// Returns the text in row order, as a dictionary whose codes are the rows.
+    pub(crate) fn by_row(&self) -> Option<Self> {
+        (self.row_text_bytes > 0).then(|| Self {
+            start: self.amounts_end(),
+            values: self.coded_rows,
+            text_bytes: self.row_text_bytes,
+            ..stream::EMPTY
+        })
+    }
+
+    fn end(&self) -> u64 {
+        self.by_row().map_or_else(|| self.amounts_end(), |it| it.codes_at())
     }
 }
 
@@ -203,26 +223,9 @@ pub(crate) struct Layout {
 impl Table {
     /// Writes the table in its stored form, which [`TableFile`](crate::TableFile) queries.
     pub fn encode(&self) -> Vec<u8> {
-        let (columns, amounts): (Vec<_>, Vec<_>) = self.columns.iter().map(ColumnHead::of).unzip();
-        let head =
-            Head { table: FieldsOf(self), schema: self.schema(), columns, part_ends: Vec::new() };
-        let json = serde_json::to_vec(&head).expect("texts and numbers can be written as JSON");
-        let mut bytes = BEGINNING.to_vec();
-        bytes.extend(u64::try_from(json.len()).unwrap_or(u64::MAX).to_le_bytes());
-        bytes.extend(json);
-        let arrays: u64 = head.columns.iter().map(|column| column.extent.end()).sum();
-        bytes.reserve_exact(usize::try_from(arrays).unwrap_or_default());
-        for ((column, head), amounts) in self.columns.iter().zip(&head.columns).zip(amounts) {
-            append::<4, 4>(&mut bytes, &column.values.ends, u32::to_le_bytes);
-            bytes.extend(column.values.text.as_bytes());
-            append_codes(&mut bytes, &column.codes, head.extent.code_width());
-            match head.extent.amount_width {
-                0 => {}
-                4 => append_amounts::<4>(&mut bytes, &column.codes, &amounts),
-                8 => append_amounts::<8>(&mut bytes, &column.codes, &amounts),
-                _ => append_amounts::<16>(&mut bytes, &column.codes, &amounts),
-            }
-        }
+        let encoder = encoder::Encoder::new(self);
+        let mut bytes = Vec::with_capacity(usize::try_from(encoder.bytes()).unwrap_or_default());
+        encoder.write(&mut bytes).expect("writing to memory cannot fail");
         bytes
     }
 
@@ -269,37 +272,7 @@ pub(crate) fn amount_width(greatest: u128) -> u8 {
     }
 }
 
-fn append_amounts<const WIDTH: usize>(bytes: &mut Vec<u8>, codes: &[u32], amounts: &[Amount]) {
-    let none = Amount::MIN >> (128 - 8 * WIDTH);
-    let narrow =
-        |amount: &Amount| amount.to_le_bytes().first_chunk().copied().unwrap_or([0; WIDTH]);
-    // Rows look these up in no order, so a smaller table is much faster.
-    let (narrowed, none): (Vec<_>, _) = (amounts.iter().map(narrow).collect(), narrow(&none));
-    append::<WIDTH, WIDTH>(bytes, codes, |code| *narrowed.get(code as usize).unwrap_or(&none));
-}
-
 impl ColumnHead {
-    /// Describes a column, and returns the amount of each value if amounts are to be stored.
-    fn of(column: &Column) -> (Self, Vec<Amount>) {
-        let (value_type, mut amounts) = column.typed_values();
-        let facts = Facts::of(column, value_type, &amounts);
-        if column.ranked <= PARSED_NUMBERS_MAX {
-            amounts = Vec::new();
-        }
-        let greatest = amounts.iter().map(|amount| amount.unsigned_abs()).max();
-        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let extent = Extent {
-            start: 0,
-            is_text_first: false,
-            values: column.values.len(),
-            text_bytes: count(column.values.text.len()),
-            coded_rows: count(column.codes.len()),
-            rest: column.rest,
-            amount_width: greatest.map_or(0, amount_width),
-        };
-        (Self::new(column, facts, extent), amounts)
-    }
-
     fn new(column: &Column, facts: Facts, extent: Extent) -> Self {
         Self {
             name: column.heading.name.clone(),

@@ -45,7 +45,7 @@ pub(crate) struct Cells<'s> {
     pub(crate) column: &'s Column,
     /// Its position in the table.
     pub(crate) index: usize,
-    pub(super) extent: Option<&'s Extent>,
+    pub(super) extent: Option<Extent>,
     scan: &'s Scan<'s>,
 }
 
@@ -71,7 +71,7 @@ impl<'t> Scan<'t> {
             Some((layout, _)) => Cells {
                 column: &layout.fields.get(index)?.column,
                 index,
-                extent: Some(layout.extents.get(index)?),
+                extent: Some(*layout.extents.get(index)?),
                 scan: self,
             },
             None => {
@@ -186,6 +186,13 @@ impl<'s> Cells<'s> {
         self.extent.map_or_else(|| self.column.values.len(), |extent| extent.values)
     }
 
+    /// Returns the text in row order, as values whose codes are the rows, if it is stored for all of
+    /// these sorted rows.
+    pub(crate) fn by_row(&self, rows: &[u32]) -> Option<Self> {
+        let extent = self.extent?.by_row()?;
+        (*rows.last()? < extent.values).then_some(Self { extent: Some(extent), ..*self })
+    }
+
     /// Returns whether every row has its own value.
     pub(crate) fn is_unique(&self) -> bool {
         self.len() as usize == self.scan.rows
@@ -242,20 +249,11 @@ impl<'s> Cells<'s> {
         };
         let mut bytes = Vec::new();
         let at = |offset: u32| extent.text_at() + u64::from(offset);
-        let is_read =
-            self.scan.read(at(start)..at(*end), &mut bytes).len() == (end - start) as usize;
+        let text = self.scan.read(at(start)..at(*end), &mut bytes);
         for end in &mut ends {
             *end -= start;
         }
-        match String::from_utf8(bytes) {
-            Ok(text) if is_read && ends.iter().all(|end| text.is_char_boundary(*end as usize)) => {
-                Values { text, ends }
-            }
-            _ => {
-                self.scan.fail(Damaged::Content);
-                Values::default()
-            }
-        }
+        self.validated(text, ends)
     }
 
     /// Returns the length of the longest value.
@@ -313,6 +311,12 @@ impl<'s> Cells<'s> {
             let span = |code: &u32| code.checked_sub(1).map_or(0, end).into()..end(*code).into();
             return codes.iter().map(span).collect();
         };
+        if let Some(all) = dense(codes) {
+            let (start, ends) = self.ends(all.clone());
+            let end = |at: u32| ends.get(at as usize).copied().unwrap_or(start);
+            let span = |at: u32| at.checked_sub(1).map_or(start, end).into()..end(at).into();
+            return codes.iter().map(|code| span(code - all.start)).collect();
+        }
         let range = |code: u64| 4 * code.saturating_sub(1)..4 * code + 4;
         let ranges: Vec<_> = codes.iter().map(|code| range(u64::from(*code))).collect();
         let mut spans = Vec::with_capacity(codes.len());
@@ -323,11 +327,29 @@ impl<'s> Cells<'s> {
         spans
     }
 
+    /// Returns the result of `convert` for each of these sorted codes and its value.
+    pub(crate) fn map<T>(&self, codes: &[u32], mut convert: impl FnMut(u32, &str) -> T) -> Vec<T> {
+        let Some(extent) = self.extent else {
+            return codes.iter().map(|code| convert(*code, &self.text(*code))).collect();
+        };
+        let mut results = Vec::with_capacity(codes.len());
+        for block in codes.chunks(BLOCK) {
+            let mut codes = block.iter();
+            self.scan.gather(extent.text_at(), &self.spans(block), |bytes| {
+                results.extend(codes.next().map(|code| convert(*code, self.scan.utf8(bytes))));
+            });
+        }
+        results
+    }
+
     /// Reads the values at these [spans](Cells::spans).
     pub(crate) fn values(&self, spans: &[Range<u64>]) -> Values {
-        let mut values = Values::default();
+        let length: u64 = spans.iter().map(|span| span.end.saturating_sub(span.start)).sum();
+        let mut text = Vec::with_capacity(usize::try_from(length).unwrap_or(0).min(CELL_BYTES_MAX));
+        let mut ends = Vec::with_capacity(spans.len());
         let mut add = |bytes: &[u8]| {
-            values.add(self.scan.utf8(bytes));
+            text.extend_from_slice(bytes);
+            ends.push(u32::try_from(text.len()).unwrap_or(u32::MAX));
         };
         if let Some(extent) = self.extent {
             self.scan.gather(extent.text_at(), spans, add);
@@ -338,7 +360,19 @@ impl<'s> Cells<'s> {
                 add(part(span).unwrap_or_default());
             }
         }
-        values
+        self.validated(&text, ends)
+    }
+
+    fn validated(&self, text: &[u8], ends: Vec<u32>) -> Values {
+        match simdutf8::basic::from_utf8(text) {
+            Ok(text) if ends.iter().all(|end| text.is_char_boundary(*end as usize)) => {
+                Values { text: text.to_owned(), ends }
+            }
+            _ => {
+                self.scan.fail(Damaged::Content);
+                Values::default()
+            }
+        }
     }
 
     /// Replaces `codes` with the codes of these rows.
@@ -346,10 +380,7 @@ impl<'s> Cells<'s> {
         codes.clear();
         codes.reserve(rows.len());
         let Some(extent) = self.extent else {
-            let all = &self.column.codes;
-            codes.extend_from_slice(
-                all.get(rows.start..rows.end.min(all.len())).unwrap_or_default(),
-            );
+            self.column.codes.copy_to(rows.clone(), codes);
             return codes.resize(rows.len(), self.column.rest);
         };
         let (end, width) = (rows.end.min(extent.coded_rows as usize), extent.code_width());
@@ -383,6 +414,17 @@ impl<'s> Cells<'s> {
         let Some(extent) = self.extent else {
             return rows.iter().map(|row| self.column.code(*row as usize)).collect();
         };
+        if let Some(all) = dense(rows) {
+            let mut codes = Vec::new();
+            self.codes(all.start as usize..all.end as usize, &mut codes);
+            if rows.iter().copied().eq(all.clone()) {
+                return codes;
+            }
+            return rows
+                .iter()
+                .map(|row| codes.get((row - all.start) as usize).copied().unwrap_or(extent.rest))
+                .collect();
+        }
         let width = u64::from(extent.code_width());
         let coded = rows.iter().take_while(|row| **row < extent.coded_rows);
         let ranges: Vec<_> =
@@ -421,6 +463,28 @@ impl<'s> Cells<'s> {
         }
     }
 
+    /// Returns the stored amounts of these sorted rows.
+    pub(crate) fn amounts_at(&self, mut rows: &[u32]) -> Vec<Amount> {
+        let (mut all, mut amounts) = (Vec::new(), Vec::new());
+        while let Some(&first) = rows.first() {
+            let near;
+            (near, rows) =
+                rows.split_at(rows.partition_point(|row| ((row - first) as usize) < 4 * BLOCK));
+            let positions: Vec<u32> = near.iter().map(|row| row - first).collect();
+            self.amounts_in(
+                first as usize..near.last().map_or(0, |last| *last as usize + 1),
+                &positions,
+                &mut amounts,
+            );
+            if all.is_empty() {
+                core::mem::swap(&mut all, &mut amounts);
+            } else {
+                all.append(&mut amounts);
+            }
+        }
+        all
+    }
+
     /// Calls `visit` with the code of each of these rows, in the order of the file.
     pub(crate) fn each_code(&self, rows: &Bits, mut visit: impl FnMut(u32)) {
         let mut codes = Vec::new();
@@ -451,6 +515,12 @@ impl<'s> Cells<'s> {
             }
         });
     }
+}
+
+/// Returns the range of some sorted numbers, if reading all of it is quicker than finding each.
+fn dense(sorted: &[u32]) -> Option<Range<u32>> {
+    let all = *sorted.first()?..sorted.last()?.checked_add(1)?;
+    (all.len() <= (16 * sorted.len()).min(64 * BLOCK)).then_some(all)
 }
 
 /// Keeps the items at these ascending positions.

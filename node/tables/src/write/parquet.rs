@@ -1,10 +1,9 @@
 //! Writes batches of rows as Parquet, with the `parquet` crate's column writers.
 //!
-//! Invariants: a column has the type that [`export_type`] gives it, and missing values are null. No
+//! Invariants: a column has the type that [`typed_columns`] gives it, and missing values are null. No
 //! odd cell is lost: it is null in its column, and its text is in a companion column. The same rows
 //! and metadata always give the same bytes.
 
-use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::Arc;
 
@@ -23,7 +22,7 @@ use ::parquet::schema::types::Type;
 use serde_json::json;
 
 use super::export::text_bytes;
-use super::typed::{decimal_to_float, export_type};
+use super::typed::{TypedColumn, typed_columns};
 use crate::limits::EXPORT_ROW_GROUP_BYTES;
 use crate::model::value::{Value, ValueType};
 use crate::query::Batch;
@@ -48,26 +47,12 @@ const VALUES_AT_A_TIME: usize = 4_096;
 /// fixed precision keeps a column's type the same across editions.
 const SHORT_DECIMAL_DIGITS: u8 = 18;
 
-/// The end of the name of the column with another column's odd cells.
-const COMPANION: &str = "__text";
-
-/// A column of the Parquet file.
-#[derive(Debug)]
-struct Leaf {
-    name: String,
-    /// The index of its field.
-    index: usize,
-    value_type: ValueType,
-    /// Whether it holds the odd cells of its field.
-    is_companion: bool,
-}
-
 /// A Parquet file that is being written.
 #[derive(Debug)]
 pub(super) struct ParquetWriter<W: Write> {
     file: SerializedFileWriter<W>,
     fields: Vec<Field>,
-    leaves: Vec<Leaf>,
+    leaves: Vec<TypedColumn>,
     geo: Option<GeoColumn>,
     group: RowGroup,
 }
@@ -89,7 +74,7 @@ impl<W: Write + Send> ParquetWriter<W> {
         geo: Option<GeoColumn>,
         metadata: &[(&str, String)],
     ) -> io::Result<Self> {
-        let leaves = leaves(fields);
+        let leaves = typed_columns(fields);
         let types = leaves.iter().map(|leaf| leaf.parquet_type().map(Arc::new));
         let types = types.chain(geo.iter().map(GeoColumn::parquet_type));
         let schema = Type::group_type_builder("schema").with_fields(types.collect::<Result<_>>()?);
@@ -166,33 +151,8 @@ impl<W: Write + Send> ParquetWriter<W> {
     }
 }
 
-fn has_companion(field: &Field) -> bool {
-    field.odd_cells() > 0 && field.value_type() != ValueType::Text
-}
-
-/// Returns the columns of the file, each with a name of its own.
-fn leaves(fields: &[Field]) -> Vec<Leaf> {
-    let mut taken = BTreeSet::new();
-    let mut unique = |mut name: String| {
-        while !taken.insert(name.clone()) {
-            name.push('_');
-        }
-        name
-    };
-    // The table's own columns choose their names first.
-    let names: Vec<String> = fields.iter().map(|field| unique(field.key().to_owned())).collect();
-    let mut leaves = Vec::new();
-    for (index, (field, name)) in fields.iter().zip(names).enumerate() {
-        let companion = has_companion(field).then(|| unique(format!("{name}{COMPANION}")));
-        leaves.push(Leaf { name, index, value_type: export_type(field), is_companion: false });
-        let value_type = ValueType::Text;
-        leaves.extend(companion.map(|name| Leaf { name, index, value_type, is_companion: true }));
-    }
-    leaves
-}
-
 /// Returns the titles, units and descriptions of the columns as JSON.
-fn describe(fields: &[Field], leaves: &[Leaf]) -> String {
+fn describe(fields: &[Field], leaves: &[TypedColumn]) -> String {
     let described = leaves.iter().filter_map(|leaf| {
         let column = fields.get(leaf.index)?.column();
         Some(if leaf.is_companion {
@@ -210,7 +170,7 @@ fn describe(fields: &[Field], leaves: &[Leaf]) -> String {
     serde_json::Value::Array(described.collect()).to_string()
 }
 
-impl Leaf {
+impl TypedColumn {
     fn parquet_type(&self) -> Result<Type> {
         let of = |physical, logical| {
             Type::primitive_type_builder(&self.name, physical)
@@ -244,7 +204,7 @@ impl Leaf {
 
 /// The cells of one column in a row group.
 struct Cells<'a> {
-    leaf: &'a Leaf,
+    leaf: &'a TypedColumn,
     field: &'a Field,
     batches: &'a [Batch],
 }
@@ -253,7 +213,7 @@ impl Cells<'_> {
     fn write(&self, out: &mut SerializedColumnWriter<'_>) -> Result<()> {
         match self.leaf.value_type {
             ValueType::Text => self.write_as::<ByteArrayType>(out, |value| match value {
-                Value::Text(text) | Value::Odd(text) => Some(ByteArray::from(text)),
+                Value::Text(text) => Some(ByteArray::from(text)),
                 _ => None,
             }),
             ValueType::Decimal { precision, .. } if precision > SHORT_DECIMAL_DIGITS => {
@@ -271,7 +231,7 @@ impl Cells<'_> {
             }
             ValueType::Float => self.write_as::<DoubleType>(out, |value| match value {
                 Value::Float(number) => Some(number),
-                Value::Decimal(unscaled) => Some(decimal_to_float(self.field, unscaled)),
+
                 _ => None,
             }),
             ValueType::Boolean => self.write_as::<BoolType>(out, |value| match value {
@@ -287,9 +247,8 @@ impl Cells<'_> {
 
     /// Returns a cell's value in this column. A value that would be lost is an error.
     fn convert<T>(&self, cell: &str, to: impl Fn(Value<'_>) -> Option<T>) -> Result<Option<T>> {
-        let value = self.field.value(cell);
-        let is_in_companion = matches!(value, Value::Odd(_)) && has_companion(self.field);
-        if matches!(value, Value::Missing) || is_in_companion != self.leaf.is_companion {
+        let value = self.leaf.value(self.field, cell);
+        if value == Value::Missing {
             return Ok(None);
         }
         to(value).map(Some).ok_or_else(|| {

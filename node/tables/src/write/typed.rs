@@ -1,8 +1,9 @@
-//! The types of columns in the formats that have types: Parquet and workbooks.
+//! The types of columns in the formats that have types: Parquet, workbooks and SQL.
 
 use crate::model::aggregate::Function;
-use crate::model::value::ValueType;
+use crate::model::value::{Value, ValueType};
 use crate::store::field::Field;
+use std::collections::BTreeSet;
 
 /// The most decimals of an exact amount. Exchange rates have six and coordinates up to nine. More
 /// are the digits of a binary floating-point number, as in 0.30000000000000004.
@@ -29,4 +30,71 @@ pub fn export_type(field: &Field) -> ValueType {
 /// Returns the floating-point number that is nearest to an unscaled decimal of a column.
 pub fn decimal_to_float(field: &Field, unscaled: i128) -> f64 {
     field.value_type().to_float(unscaled)
+}
+
+/// The end of the name of the column with another column's odd cells.
+const COMPANION: &str = "__text";
+
+/// A column in Parquet or SQL.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct TypedColumn {
+    /// Its unique name.
+    pub name: String,
+    /// The index of its field.
+    pub index: usize,
+    /// The type of its values.
+    pub value_type: ValueType,
+    /// Whether it holds the odd cells of its field.
+    pub is_companion: bool,
+}
+
+impl TypedColumn {
+    /// Returns the value that a cell of its field has in this column.
+    pub(crate) fn value<'c>(&self, field: &Field, cell: &'c str) -> Value<'c> {
+        match field.value(cell) {
+            Value::Odd(text) if self.value_type == ValueType::Text => Value::Text(text),
+            Value::Odd(_) => Value::Missing,
+            _ if self.is_companion => Value::Missing,
+            Value::Decimal(unscaled) if self.value_type == ValueType::Float => {
+                Value::Float(decimal_to_float(field, unscaled))
+            }
+            value => value,
+        }
+    }
+}
+
+fn has_companion(field: &Field) -> bool {
+    field.odd_cells() > 0 && field.value_type() != ValueType::Text
+}
+
+/// Returns the typed columns of some fields, each with a name of its own.
+pub fn typed_columns(fields: &[Field]) -> Vec<TypedColumn> {
+    let mut taken = BTreeSet::new();
+    let mut unique = |mut name: String| {
+        while !taken.insert(name.clone()) {
+            name.push('_');
+        }
+        name
+    };
+    // The table's own columns choose their names first.
+    let names: Vec<String> = fields.iter().map(|field| unique(field.key().to_owned())).collect();
+    let mut columns = Vec::new();
+    for (index, (field, name)) in fields.iter().zip(names).enumerate() {
+        let companion = has_companion(field).then(|| unique(format!("{name}{COMPANION}")));
+        columns.push(TypedColumn {
+            name,
+            index,
+            value_type: export_type(field),
+            is_companion: false,
+        });
+        let value_type = ValueType::Text;
+        columns.extend(companion.map(|name| TypedColumn {
+            name,
+            index,
+            value_type,
+            is_companion: true,
+        }));
+    }
+    columns
 }

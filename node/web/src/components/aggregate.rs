@@ -15,6 +15,8 @@ pub(crate) const fn function_name(function: Function) -> Words {
         Function::Avg => msg::AVERAGE,
         Function::Min => msg::MINIMUM,
         Function::Max => msg::MAXIMUM,
+        Function::Median => msg::MEDIAN,
+        Function::Distinct => msg::DISTINCT,
         _ => msg::COUNT,
     }
 }
@@ -35,7 +37,7 @@ pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate)
     }
     let title = table.field(&aggregate.column).and_then(|field| field.column().title());
     let link = match aggregate.function {
-        Function::Count => msg::IN,
+        Function::Count | Function::Distinct => msg::IN,
         _ => general::OF,
     };
     let (function, link) = (function_name(aggregate.function).text(language), link.text(language));

@@ -74,6 +74,8 @@ pub(crate) struct Frame {
     overview: Overview,
     sources: SourcesStatus,
     preview: LinkPreview,
+    /// Whether tables link to the SQL page.
+    pub(crate) has_sql: bool,
 }
 
 impl Frame {
@@ -89,6 +91,7 @@ impl Frame {
             overview,
             sources: SourcesStatus::default(),
             preview: LinkPreview::default(),
+            has_sql: false,
         })
     }
 

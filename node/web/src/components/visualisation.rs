@@ -57,6 +57,17 @@ impl ChartOptions {
         Self { choices, question: question.clone() }
     }
 
+    /// Takes one more parameter, and returns its value.
+    pub(crate) fn take_also(
+        &mut self,
+        name: &'static str,
+        question: &mut TableRequest,
+    ) -> Option<String> {
+        let value = question.take(name).filter(|it| !it.is_empty())?;
+        self.choices.push((name, value.clone()));
+        Some(value)
+    }
+
     /// Returns the chart's parameters.
     pub(crate) fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
         self.choices.iter().map(|(name, value)| (*name, value.as_str()))

@@ -277,3 +277,36 @@ pub(crate) const API_PARQUET: Words =
 pub(crate) const API_COVERAGE: Words =
     words("Deltagare och avvikelser", "Participants and deviations");
 pub(crate) const API_JOIN: Words = words("Gå med från kommandoraden", "Join from the command line");
+
+// Related figures
+
+pub(crate) const BASIS: Words = words("Visa som", "Show as");
+pub(crate) const TOTAL: Words = words("Totalt", "Total");
+pub(crate) const PER_INHABITANT: Words = words("Per invånare", "Per inhabitant");
+pub(crate) const SHARE: Words = words("Andel av alla", "Share of all");
+pub(crate) const CHANGE: Words = words("Förändring från året före", "Change from the year before");
+pub(crate) const SIMILAR_SIZE: Words = words("Ungefär lika stora som", "Similar in size to");
+pub(crate) const ANY_SIZE: Words = words("Alla storlekar", "Any size");
+pub(crate) const SIMILAR_RULE: Words = words(
+    "de tio närmaste, med hälften till dubbelt så många invånare.",
+    "the ten closest, with half to twice as many inhabitants.",
+);
+pub(crate) const POPULATION: Words = words("Folkmängd:", "Population:");
+pub(crate) const NO_YEAR: Words = words("år ej angivet", "year not stated");
+pub(crate) const INHABITANTS: Words = words("invånare", "inhabitants");
+pub(crate) const NO_INHABITANTS: Words = words("folkmängd saknas", "no population figure");
+pub(crate) const NO_EARLIER: Words =
+    words("jämförbart tal för året före saknas", "no comparable figure for the year before");
+pub(crate) const COMPARED_WITH: Words = words("jämfört med", "compared with");
+pub(crate) const NO_POPULATION: Words = words(
+    "Ingen befolkningstabell är vald, eller så går den inte att hämta just nu.",
+    "No population table is chosen, or it cannot be fetched at the moment.",
+);
+pub(crate) const UNSUITED: Words = words(
+    "Det här måttet kan inte visas så. Välj en summa eller ett antal.",
+    "This measure cannot be shown that way. Choose a sum or a count.",
+);
+pub(crate) const DOWNLOADS_TOTALS: Words = words(
+    "Talen är avrundade. Filerna nedan har totalerna för alla valda rader.",
+    "The figures are rounded. The downloads below have the totals of all selected rows.",
+);

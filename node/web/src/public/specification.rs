@@ -196,7 +196,7 @@ fn publishers(source: &CombinedTable) -> BTreeSet<&str> {
 }
 
 /// Names a few publishers, and counts the others.
-fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
+pub(super) fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
     let named = if all.len() > NAMED_MAX { 3 } else { NAMED_MAX };
     let mut parts: Vec<String> = all.iter().take(named).copied().map(cut).collect();
     if all.len() > named {

@@ -113,6 +113,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
         (filters::form(frame, sheet, &contents.choices))
         @if let Ok(listing) = &contents.listing { (column_chooser::form(frame, sheet, listing)) }
         (grouping::form(frame, sheet))
+        @if let Ok(request) = sheet.request() { (super::sql::edit_link(frame, sheet, &request)) }
         div #result {
             (filters::active(frame, sheet))
             @match &contents.listing {
@@ -126,6 +127,11 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
 
 /// Explains why a query has no result.
 pub(crate) fn refused(frame: &Frame, sheet: &TableView, refusal: &Refusal) -> Markup {
+    html! { (explain(frame, refusal, &html! {})) (grouping::back_to_rows(frame, sheet)) }
+}
+
+/// Shows a refusal, with the `place` of the fault.
+pub(crate) fn explain(frame: &Frame, refusal: &Refusal, place: &Markup) -> Markup {
     let text = |message: &dela_tables::Sentence| match frame.language {
         Language::Swedish => message.swedish.clone(),
         Language::English => sentence(&message.english),
@@ -133,9 +139,9 @@ pub(crate) fn refused(frame: &Frame, sheet: &TableView, refusal: &Refusal) -> Ma
     html! {
         div.errors role="alert" {
             p { (text(&refusal.message)) }
+            (place)
             @if let Some(hint) = &refusal.hint { p { (text(hint)) } }
         }
-        (grouping::back_to_rows(frame, sheet))
     }
 }
 
@@ -160,7 +166,7 @@ fn count(frame: &Frame, sheet: &TableView, listing: &Listing) -> String {
     }
 }
 
-fn result(
+pub(crate) fn result(
     frame: &Frame,
     sheet: &TableView,
     listing: &Listing,

@@ -5,8 +5,8 @@
 
 mod municipalities;
 
-use std::fs::{self, File};
-use std::io::{BufWriter, Write as _};
+use std::fs::File;
+use std::io::{BufWriter, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::node::{Client, Node, Page, rows_path};
 use super::visitors::ADDED_MEMORY_MAX;
 use super::{amount, difference, ledger};
-use crate::bench::table::{Row, Unit, quantile};
+use crate::bench::table::{Row, Unit, figure, quantile};
 use crate::bench::{Settings, progress};
 
 /// The name of this benchmark.
@@ -33,6 +33,9 @@ const DEADLINE: Duration = Duration::from_secs(1_800);
 
 /// The pause between two requests that wait for rows.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
+
+/// The most rows of the single table, whose file then has nearly 1 GiB.
+const SINGLE_ROWS_MAX: u64 = 5_000_000;
 
 const IRI: &str = "https://specifikationer.example/reskontra";
 
@@ -83,9 +86,9 @@ struct Times {
 struct Run {
     node: Node,
     client: Client,
-    /// The API paths of the rows of the combined table and of the single table.
+    /// The API paths of the rows of the combined table and of the single table, if they fit a file.
     combined: String,
-    single: String,
+    single: Option<String>,
     /// The dataset of each municipality.
     datasets: Vec<String>,
     rows_each: u64,
@@ -99,17 +102,33 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     progress(&format!("{NAME}: sharing {count} ledgers of {rows_each} rows ..."));
     let mut run = Run::start(settings)?;
     let (idle, _) = run.node.memory()?;
+    let shared = run.node.data_bytes()?;
 
     progress(&format!("{NAME}: building the combined table ..."));
     let first = run.wait_for_rows(Instant::now())?;
     let what = format!("first build, {count} files of {rows_each} rows");
     let mut rows = vec![Row::new(NAME, what, Unit::Seconds, vec![first])];
+    let disk = vec![figure(run.node.data_bytes()?.saturating_sub(shared)) / 1e6];
+    rows.push(
+        Row::new(NAME, "disk space", Unit::Megabytes, disk)
+            .note(format!("beside {} MB of files and their tables", shared / 1_000_000)),
+    );
 
     progress(&format!("{NAME}: querying ..."));
     for (task, kind) in QUERIES {
+        let Some(single) = &run.single else {
+            let response = run.time(&run.combined, "source_publisher", kind, 0)?.0.response;
+            rows.push(Row::new(
+                NAME,
+                format!("{task}: response time"),
+                Unit::Milliseconds,
+                vec![response],
+            ));
+            continue;
+        };
         let mut repeats = Vec::new();
         for repeat in (0..).take(settings.repeats) {
-            repeats.push(run.compare(kind, repeat * 100_000)?);
+            repeats.push(run.compare(single, kind, repeat * 100_000)?);
         }
         let row = |what: &str, unit: Unit, value: fn(&[Times; 2]) -> f64| {
             Row::new(NAME, format!("{task}: {what}"), unit, repeats.iter().map(value).collect())
@@ -124,6 +143,16 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         ]);
     }
 
+    let sql = format!(
+        "ledger.specification={IRI}&sql=SELECT source_publisher, sum(belopp) FROM ledger GROUP BY 1"
+    );
+    let cost = run.node.cost(|_| run.client.body("/api/v1/sql", &sql).map(drop))?;
+    rows.push(Row::new(
+        NAME,
+        "sum by municipality in SQL: CPU time",
+        Unit::Milliseconds,
+        vec![cost.milliseconds],
+    ));
     progress(&format!("{NAME}: sharing new editions ..."));
     let visible = (1..).take(settings.repeats).map(|edition| run.update(edition));
     let visible = visible.collect::<anyhow::Result<Vec<f64>>>()?;
@@ -147,7 +176,12 @@ impl Run {
         });
         let specification = node.create("specifications", &specification)?;
         let (path, single_path) = (node.scratch("ledger.csv"), node.scratch("single.csv"));
-        let mut single = BufWriter::new(File::create(&single_path)?);
+        let rows = settings.municipalities * settings.municipality_rows;
+        let mut single: Box<dyn Write> = if rows > SINGLE_ROWS_MAX {
+            Box::new(std::io::sink())
+        } else {
+            Box::new(BufWriter::new(File::create(&single_path)?))
+        };
         writeln!(single, "{}", ledger::HEADER)?;
         let (rows_each, mut datasets) = (settings.municipality_rows, Vec::new());
         for number in 0..settings.municipalities {
@@ -157,9 +191,11 @@ impl Run {
             datasets.push(dataset);
         }
         single.flush()?;
-        let rows = settings.municipalities * rows_each;
-        let single = rows_path(&node.share(&single_path, rows)?);
-        fs::remove_file(&single_path)?;
+        let single = single_path
+            .exists()
+            .then(|| node.share(&single_path, rows))
+            .transpose()?
+            .map(|it| rows_path(&it));
         node.restart()?;
         let combined = format!("/api/v1/specifications/{specification}/rows");
         Ok(Self { client: node.client(1), node, combined, single, datasets, rows_each, rows })
@@ -189,9 +225,9 @@ impl Run {
     }
 
     /// Times the queries from `first` on, on the combined table and then on the single one.
-    fn compare(&self, kind: QueryKind, first: u64) -> anyhow::Result<[Times; 2]> {
+    fn compare(&self, single: &str, kind: QueryKind, first: u64) -> anyhow::Result<[Times; 2]> {
         let (combined, ours) = self.time(&self.combined, "source_publisher", kind, first)?;
-        let (single, theirs) = self.time(&self.single, "kopare", kind, first)?;
+        let (single, theirs) = self.time(single, "kopare", kind, first)?;
         for (ours, theirs) in ours.iter().zip(&theirs) {
             ensure!(ours == theirs, "the two tables disagree: {}", difference(ours, theirs));
         }

@@ -73,6 +73,12 @@ impl DuckDb {
         Ok((Page { total, rows }, milliseconds))
     }
 
+    /// Returns the rows of a statement, and its CPU time in milliseconds.
+    pub(super) fn rows(&mut self, statement: &str) -> anyhow::Result<(Vec<Vec<String>>, f64)> {
+        let Reply { milliseconds, mut results } = self.send(&[statement.to_owned()])?;
+        Ok((results.pop().unwrap_or_default(), milliseconds))
+    }
+
     fn send(&mut self, statements: &[String]) -> anyhow::Result<Reply> {
         let input = self.process.stdin.as_mut().context("Python has no stdin")?;
         writeln!(input, "{}", serde_json::to_string(statements)?)?;

@@ -22,7 +22,7 @@ def main() -> None:
         started = time.process_time()
         results = [connection.execute(statement).fetchall() for statement in statements]
         milliseconds = (time.process_time() - started) * 1000
-        texts = [[[str(cell) for cell in row] for row in rows] for rows in results]
+        texts = [[["" if c is None else str(c) for c in row] for row in rows] for rows in results]
         print(json.dumps({"milliseconds": milliseconds, "results": texts}), flush=True)
 
 

@@ -13,7 +13,7 @@ use crate::chance::Chance;
 /// The number of departments, which have equally many rows.
 pub(super) const DEPARTMENTS: u64 = 12;
 
-const SUPPLIERS: u64 = 6_000;
+pub(super) const SUPPLIERS: u64 = 6_000;
 
 /// The first line of a ledger.
 pub(super) const HEADER: &str = "kopare_id;kopare;verifikationsnummer;leverantor;leverantor_id;konto_nr;\
@@ -28,7 +28,7 @@ pub(super) fn write(path: &Path, rows: u64, seed: u64) -> io::Result<()> {
     for row in 0..rows {
         // Squaring a uniform number favours the first suppliers.
         let supplier = (chance.below(1 << 24).pow(2) * SUPPLIERS) >> 48;
-        let supplier_id = organisation_number(599_900_000 + supplier * 7);
+        let supplier_id = supplier_id(supplier);
         let account = chance.below(300);
         let hundredths = chance.below(5_000_000);
         let day = row * 336 / rows;
@@ -47,6 +47,54 @@ pub(super) fn write(path: &Path, rows: u64, seed: u64) -> io::Result<()> {
             chance.below(100_000_000),
             chance.below(800),
             400 + row % 90,
+        )?;
+    }
+    file.flush()
+}
+
+/// Returns the organisation number of a supplier.
+pub(super) fn supplier_id(supplier: u64) -> u64 {
+    organisation_number(599_900_000 + supplier * 7)
+}
+
+/// The buyers of a varied ledger. Their municipal codes count down from 9999.
+pub(super) const BUYERS: [&str; 3] = ["Provby kommun", "Testby kommun", "Skenby kommun"];
+
+/// Writes a ledger of three buyers and two years in no order, with about 200 bytes a row. Its voucher
+/// numbers, invoice numbers and free texts are nearly unique.
+pub(super) fn write_varied(path: &Path, rows: u64, seed: u64) -> io::Result<()> {
+    const WORDS: &str = "hyra städning livsmedel konsultarvode reparation skolskjuts licens utbildning \
+    snöröjning möbler el värme telefoni frakt läromedel tolk drivmedel larm tvätt kopiering för till \
+    avser enligt order förskolan biblioteket äldreboendet idrottshallen stadshuset hemtjänsten parken";
+    let (words, mut chance) = (WORDS.split(' ').collect::<Vec<_>>(), Chance::new(seed));
+    let mut file = BufWriter::with_capacity(1 << 20, File::create(path)?);
+    writeln!(file, "{HEADER}")?;
+    for _ in 0..rows {
+        let supplier = (chance.below(1 << 24).pow(2) * SUPPLIERS) >> 48;
+        let [buyer, hundredths, day, contract] =
+            [3, 5_000_000, 672, 1_000].map(|bound| chance.below(bound));
+        let at = |number: u64| usize::try_from(number).unwrap_or_default();
+        let text = [(); 5].map(|()| words[at(chance.below(words.len() as u64))]).join(" ");
+        writeln!(
+            file,
+            "{};{};V{};Leverantör {supplier} i Provby AB;{};{};{text} {};{}.{:02};{}-{:02}-{:02};\
+             Förvaltning {};F-{:X};R;{};{};{}",
+            organisation_number(299_999_999 - buyer),
+            BUYERS[at(buyer)],
+            chance.below(100_000_000),
+            supplier_id(supplier),
+            4_000 + chance.below(300) * 7,
+            chance.below(100_000),
+            hundredths / 100,
+            hundredths % 100,
+            2024 + day / 336,
+            day / 28 % 12 + 1,
+            day % 28 + 1,
+            chance.below(DEPARTMENTS),
+            chance.below(1 << 32),
+            if contract < 800 { format!("KS-2023-{contract}") } else { String::new() },
+            9_999 - buyer,
+            400 + chance.below(90)
         )?;
     }
     file.flush()

@@ -6,6 +6,7 @@ use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
+use std::sync::mpsc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
@@ -180,6 +181,34 @@ impl Node {
     pub(super) fn file_bytes(&self) -> anyhow::Result<u64> {
         let folder = self.member().data.join("files");
         if folder.exists() { bytes_in(&folder) } else { Ok(0) }
+    }
+
+    /// Runs a task, and returns the peak resident memory of the node and a worker together, in megabytes.
+    pub(super) fn with_workers<T>(
+        &self,
+        task: impl FnOnce() -> anyhow::Result<T>,
+    ) -> anyhow::Result<(T, f64)> {
+        let node = self.member().process_id().context("the node is not running")?;
+        let (done, has_ended) = mpsc::channel::<()>();
+        let watcher = std::thread::spawn(move || {
+            let mut peak = 0;
+            while has_ended.recv_timeout(Duration::from_millis(20))
+                == Err(mpsc::RecvTimeoutError::Timeout)
+            {
+                peak = processor::children(node)
+                    .filter_map(crate::cluster::memory)
+                    .fold(peak, |peak, it| peak.max(it.1));
+            }
+            peak
+        });
+        let result = task();
+        drop(done);
+        Ok((result?, self.memory()?.1 + figure(watcher.join().unwrap_or_default()) / 1e6))
+    }
+
+    /// Returns the disk space of the whole data folder.
+    pub(super) fn data_bytes(&self) -> anyhow::Result<u64> {
+        bytes_in(&self.member().data)
     }
 
     /// Returns the current and the peak resident memory, in megabytes.

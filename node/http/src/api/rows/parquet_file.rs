@@ -32,6 +32,7 @@ pub(super) async fn respond(
     let exports = match table.origin() {
         Origin::Edition(it, _) => Exports::Edition(download.app.shelf(it).await?, it.edition.file),
         Origin::Combined(combined) => Exports::Combined(Arc::clone(combined)),
+        Origin::Sql(_) => return download.respond(&parts).await,
     };
     let file = find_or_write(&download, exports, key).await?;
     let mut response = ranged(file, &format!("\"{key}\""), parts.headers)?;

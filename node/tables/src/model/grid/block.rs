@@ -188,7 +188,7 @@ impl Grid {
             let before = (draft.codes.len(), draft.values.text.len());
             draft.number_all(|| block.column(column), &mut numbers);
             let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
-            draft.codes.resize(self.rows, EMPTY);
+            draft.codes.resize(self.rows);
             draft.codes.extend_from_slice(numbers.get(..=last).unwrap_or_default());
             let cells = draft.codes.len().saturating_sub(before.0);
             self.left.take(cells, draft.values.text.len() - before.1);

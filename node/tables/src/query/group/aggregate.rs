@@ -3,6 +3,7 @@
 //! Invariants: sums and means of decimals are exact. A group without a value has an empty cell,
 //! never a zero.
 
+use super::listed::Listed;
 use core::ops::Range;
 
 use super::key::read_within;
@@ -44,6 +45,7 @@ enum State {
     Approximate(Vec<FloatSum>),
     /// The least or greatest code.
     Extreme(Vec<u32>),
+    Listed(Listed),
 }
 
 /// A sum that keeps its rounding errors, by Neumaier's method.
@@ -71,6 +73,12 @@ impl<'s> Accumulator<'s> {
         let mut by_code = Vec::new();
         let state = match (input, function) {
             (None, _) | (_, Function::Count) => State::Count,
+            (Some(input), Function::Median) if input.field.column.kind != Kind::Number => {
+                return Err(not_numbers(&input.field.column));
+            }
+            (_, Function::Median | Function::Distinct) => {
+                State::Listed(Listed::new(function == Function::Distinct))
+            }
             (Some(Input { field, cells }), Function::Sum | Function::Avg) => {
                 if field.column.kind != Kind::Number {
                     return Err(not_numbers(&field.column));
@@ -139,12 +147,21 @@ impl<'s> Accumulator<'s> {
             State::Approximate(sums) => {
                 fold(counts, sums, amounts, |sum, amount, _| sum.add(float(amount)));
             }
+            State::Listed(listed) if function == Function::Median => {
+                listed.add(counts, below(field.column.ranked));
+            }
+            State::Listed(listed) => listed.add(counts, below(field.column.odd_codes().end)),
             State::Extreme(best) => {
                 fold(counts, best, below(field.column.ranked), |best, code, is_first| {
                     *best = if is_first { code } else { extreme(function, *best, code) };
                 });
             }
         }
+    }
+
+    /// Returns its limit on the values that it holds, if it holds any.
+    pub(super) const fn room(&mut self) -> Option<&mut usize> {
+        if let State::Listed(listed) = &mut self.state { Some(&mut listed.held_max) } else { None }
     }
 
     /// Returns how many cells were included.
@@ -195,6 +212,12 @@ impl<'s> Accumulator<'s> {
                 let values = merged.map(|it| it.map(|(sum, count)| sum.value() / divisor(count)));
                 (floats(&values.collect::<Vec<_>>(), field)?, ValueType::Float)
             }
+            (State::Listed(listed), Some(input)) if function == Function::Median => {
+                medians(&listed.middles(input, merging)?, input.field)?
+            }
+            (State::Listed(listed), Some(input)) => {
+                decimals(&listed.distinct(input, merging)?, (0, 0), None)
+            }
             (State::Extreme(best), Some(input)) => {
                 let merged = merge(&self.counts, best, merging, |a, b| extreme(function, a, b));
                 let codes = merged.map(|it| it.map(|(code, _)| code));
@@ -220,7 +243,7 @@ impl<'s> Accumulator<'s> {
 
 /// Counts each item in its group, and calls `add` with the group's state, the item and whether it
 /// is the group's first.
-fn fold<S: Default + Clone, T>(
+pub(super) fn fold<S: Default + Clone, T>(
     counts: &mut [u32],
     states: &mut Vec<S>,
     items: impl Iterator<Item = (u32, T)>,
@@ -251,6 +274,21 @@ fn merge<S: Copy, F: Fn(S, S) -> S>(
         }
     }
     merged.into_iter()
+}
+
+fn medians(
+    middles: &[Option<(Amount, Amount)>],
+    source: &Field,
+) -> Result<(Column, ValueType), Unanswerable> {
+    let Some(scale) = source.value_type().scale() else {
+        let means =
+            middles.iter().map(|it| it.map(|(lower, upper)| float(lower).midpoint(float(upper))));
+        return Ok((floats(&means.collect::<Vec<_>>(), source)?, ValueType::Float));
+    };
+    let tenths = middles
+        .iter()
+        .map(|it| it.map(|(lower, upper)| lower.saturating_add(upper).saturating_mul(5)));
+    Ok(decimals(&tenths.collect::<Vec<_>>(), (scale, scale + 1), Some(source)))
 }
 
 fn extreme(function: Function, one: u32, other: u32) -> u32 {

@@ -28,17 +28,27 @@ pub(super) struct Checks<'s> {
     part_ends: &'s [u32],
     spreads: Vec<(Input<'s>, Spread<'s>)>,
     with_totals: Vec<Input<'s>>,
+    /// The number of rows that were added.
+    rows: usize,
 }
 
 const fn adds(accumulator: &Accumulator<'_>) -> bool {
     matches!(accumulator.aggregate.function, Function::Sum | Function::Avg)
 }
 
+fn uses_all(accumulator: &Accumulator<'_>) -> bool {
+    adds(accumulator) || accumulator.aggregate.function == Function::Median
+}
+
 /// Returns the columns whose aggregates a total would distort: those that are added, or else the
 /// quantities whose maximum is taken.
 fn measures<'s>(accumulators: &[Accumulator<'s>]) -> Vec<Input<'s>> {
-    if accumulators.iter().any(adds) {
-        return accumulators.iter().filter(|one| adds(one)).filter_map(|one| one.input).collect();
+    if accumulators.iter().any(uses_all) {
+        return accumulators
+            .iter()
+            .filter(|one| uses_all(one))
+            .filter_map(|one| one.input)
+            .collect();
     }
     let maximums = accumulators.iter().filter(|one| one.aggregate.function == Function::Max);
     let is_quantity =
@@ -70,7 +80,7 @@ impl<'s> Checks<'s> {
         levels: &[Level<'_>],
     ) -> Self {
         let table = file.outline();
-        let adds_any = accumulators.iter().any(adds);
+        let adds_any = accumulators.iter().any(uses_all);
         let mut sums = accumulators.iter().filter_map(|one| summing(table, one));
         let watches_time = sums.any(|(_, summing)| summing == Summing::WithinPeriods);
         let has_measures = !measures(accumulators).is_empty();
@@ -91,7 +101,18 @@ impl<'s> Checks<'s> {
                 || !input.field.facts.likely_totals.is_empty()
         };
         let with_totals = inputs.iter().filter(has_totals).take(CHART_FIXED_MAX).copied().collect();
-        Self { table, part_ends: file.part_ends(), spreads: spreads.collect(), with_totals }
+        Self {
+            table,
+            part_ends: file.part_ends(),
+            spreads: spreads.collect(),
+            with_totals,
+            rows: 0,
+        }
+    }
+
+    /// Returns whether the warnings depend on the groups.
+    pub(super) const fn needs_groups(&self) -> bool {
+        !self.spreads.is_empty()
     }
 
     pub(super) fn add(
@@ -101,6 +122,7 @@ impl<'s> Checks<'s> {
         ids: &[u32],
         groups: usize,
     ) {
+        self.rows += ids.len();
         for (_, spread) in &mut self.spreads {
             spread.add(block.clone(), positions, ids, groups);
         }
@@ -128,7 +150,7 @@ impl<'s> Checks<'s> {
         }
         let time = mixed.iter().find(|input| input.field.facts.is_time);
         for accumulator in accumulators {
-            for (code, message) in self.about(accumulator, time, rows.count()) {
+            for (code, message) in self.about(accumulator, time, self.rows) {
                 let warning = Warning::new(code, message).about(&accumulator.aggregate.column);
                 if !warnings.contains(&warning) {
                     warnings.push(warning);
@@ -158,7 +180,8 @@ impl<'s> Checks<'s> {
             _ => {}
         }
         let left_out = rows - accumulator.included();
-        let is_counted = accumulator.aggregate.function == Function::Count;
+        let is_counted =
+            matches!(accumulator.aggregate.function, Function::Count | Function::Distinct);
         if left_out > 0 && !is_counted && field.column.kind.has_ranks() {
             found.push(("cells-left-out", cells_left_out(&name, left_out, rows)));
         }
@@ -170,7 +193,7 @@ impl<'s> Checks<'s> {
 
     /// Returns the warnings about totals among the rows.
     fn about_totals(&self, accumulators: &[Accumulator<'s>], rows: &Bits) -> Vec<Warning> {
-        let (measures, is_added) = (measures(accumulators), accumulators.iter().any(adds));
+        let (measures, is_added) = (measures(accumulators), accumulators.iter().any(uses_all));
         let warning = |input: Input<'_>, total: Sentence| {
             Warning::new("includes-totals", includes_total(&total, is_added))
                 .about(input.field.key())

@@ -121,8 +121,8 @@ enum Identity<'a> {
 }
 
 /// Returns a hash that is equal for the cells of one group.
-pub(super) fn hash(state: &RandomState, column: &Column, code: u32, text: &str) -> u32 {
-    (core::hash::BuildHasher::hash_one(state, identify(column, code, text, None).0) >> 32) as u32
+pub(super) fn hash(state: &RandomState, column: &Column, code: u32, text: &str) -> u64 {
+    core::hash::BuildHasher::hash_one(state, identify(column, code, text, None).0)
 }
 
 /// Returns the identity of a cell's group, and the group's name.
@@ -239,7 +239,7 @@ pub(super) fn columns(
         }
     }
     let columns = columns.into_iter().map(|(mut column, value_type, role)| {
-        column.codes = firsts.iter().map(|group| column.code(*group)).collect();
+        column.codes = firsts.iter().map(|group| column.code(*group)).collect::<Vec<_>>().into();
         // A chart of the result must see its groups as categories, whatever they look like.
         if role != Role::Time {
             column.heading.meaning.role = Some(ColumnRole::Category);

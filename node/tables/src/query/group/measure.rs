@@ -115,8 +115,7 @@ impl<'s> Measure<'s> {
 }
 
 /// Returns the median of ranked cells. `numbers` has the number of each code, in ascending order.
-fn median(mut codes: Vec<u32>, numbers: &[f64]) -> Option<f64> {
-    let middles = [codes.len().checked_sub(1)? / 2, codes.len() / 2];
-    let [lower, upper] = middles.map(|at| numbers.get(*codes.select_nth_unstable(at).1 as usize));
+fn median(codes: Vec<u32>, numbers: &[f64]) -> Option<f64> {
+    let [lower, upper] = super::listed::middle(codes)?.map(|code| numbers.get(code as usize));
     Some(lower?.midpoint(*upper?))
 }

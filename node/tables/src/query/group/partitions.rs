@@ -20,6 +20,9 @@ use crate::store::{TableFile, Unanswerable};
 /// The most partitions, each of which is a pass over the table.
 const PARTITIONS_MAX: usize = 100;
 
+/// The most rows of the table, which bounds the memory.
+const ROWS_MAX: usize = 16_000_000;
+
 /// Returns the groups among which the page is, and the size of the whole result, or `None` if even
 /// those are too many. `select` returns the nominees among some groups, and how many pass the filters.
 pub(crate) fn group<'s>(
@@ -33,7 +36,7 @@ pub(crate) fn group<'s>(
     let bound =
         levels.iter().map(|it| it.key().width).fold(1, usize::saturating_mul).min(rows.count());
     let partitions = bound.div_ceil((groups_max(request) / 2).max(1));
-    if !(2..=PARTITIONS_MAX).contains(&partitions) {
+    if !(2..=PARTITIONS_MAX).contains(&partitions) || file.rows() > ROWS_MAX {
         return Ok(None);
     }
     // The warnings must be about all rows.
@@ -71,7 +74,7 @@ fn hashes<'s>(state: &RandomState, rows: usize, keys: impl Iterator<Item = Cells
     for cells in keys {
         let mut values = Vec::with_capacity(cells.len() as usize);
         cells.each(0..cells.len(), |code, text| {
-            values.push(key::hash(state, cells.column, code, text));
+            values.push((key::hash(state, cells.column, code, text) >> 32) as u32);
         });
         for (block, start) in hashes.chunks_mut(BLOCK).zip((0..).step_by(BLOCK)) {
             cells.codes(start..start + block.len(), &mut codes);

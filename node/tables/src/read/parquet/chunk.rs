@@ -18,7 +18,7 @@ use crate::model::grid::Draft;
 /// Appends the rows of a chunk to a draft, and returns their number. It stops after the first page
 /// that goes beyond `rows`.
 pub(super) fn read(
-    file: &Arc<Bytes>,
+    file: &super::Input<'_>,
     column: &ColumnChunkMetaData,
     leaf: &Leaf,
     rows: usize,
@@ -35,8 +35,11 @@ pub(super) fn read(
     }
     // Some writers mean "no dictionary" by the offset 0.
     let offset = column.dictionary_page_offset().filter(|offset| *offset > 0);
-    let column = column.clone().into_builder().set_dictionary_page_offset(offset).build()?;
-    let page_bytes = bytes_of(file, &column).and_then(thrift::page_bytes);
+    let start = offset.unwrap_or(column.data_page_offset());
+    let bytes = bytes_of(file, start, column.compressed_size()).ok_or(Failure::Damaged)?;
+    let column = column.clone().into_builder().set_dictionary_page_offset(offset.map(|_| 0));
+    let column = column.set_data_page_offset(0).build()?;
+    let page_bytes = thrift::page_bytes(&bytes);
     spend(&mut budget.page_bytes, page_bytes.ok_or(Failure::Damaged)?)?;
     let before = draft.codes.len();
     let mut chunk = Chunk {
@@ -48,7 +51,7 @@ pub(super) fn read(
         cell: String::new(),
         depth: 0,
     };
-    for page in SerializedPageReader::new(Arc::clone(file), &column, rows, None)? {
+    for page in SerializedPageReader::new(Arc::new(Bytes::from(bytes)), &column, rows, None)? {
         chunk.add_page(&page?)?;
         if chunk.draft.codes.len() - before > rows {
             break;
@@ -58,10 +61,9 @@ pub(super) fn read(
     Ok(chunk.draft.codes.len() - before)
 }
 
-fn bytes_of<'a>(file: &'a [u8], column: &ColumnChunkMetaData) -> Option<&'a [u8]> {
-    let start = column.dictionary_page_offset().unwrap_or(column.data_page_offset());
-    let length = usize::try_from(column.compressed_size()).ok()?;
-    file.get(usize::try_from(start).ok()?..)?.get(..length)
+fn bytes_of(file: &super::Input<'_>, start: i64, length: i64) -> Option<Vec<u8>> {
+    let start = usize::try_from(start).ok()?;
+    file.part(start..start.checked_add(length.try_into().ok()?)?)
 }
 
 struct Chunk<'a> {
@@ -132,7 +134,7 @@ impl Chunk<'_> {
         if self.leaf.lists.is_empty() {
             let null = self.draft.number("");
             let codes = definitions.into_iter().map(|level| value(level).unwrap_or(null));
-            self.draft.codes.extend(codes);
+            self.draft.codes.extend_from_slice(&codes.collect::<Vec<_>>());
             return Ok(());
         }
         let lists = u32::try_from(self.leaf.lists.len()).unwrap_or(u32::MAX);

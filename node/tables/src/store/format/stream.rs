@@ -3,7 +3,7 @@
 //! For each column the caller adds the values in order, then the code of each row, then any
 //! amounts. The head follows the last column.
 //!
-//! Invariant: memory use is four bytes for each distinct value of the current column.
+//! Invariant: memory use does not depend on the size of the table.
 
 use std::io::{self, Write};
 
@@ -12,9 +12,9 @@ use crate::limits::STORED_HEAD_BYTES_MAX;
 use crate::model::column::{Column, Values};
 use crate::model::table::Table;
 use crate::store::field::Facts;
-use crate::store::scan::BLOCK;
+use crate::store::spool::{Scratch, Spool};
 
-const EMPTY: Extent = Extent {
+pub(super) const EMPTY: Extent = Extent {
     start: 0,
     is_text_first: true,
     values: 0,
@@ -22,6 +22,7 @@ const EMPTY: Extent = Extent {
     coded_rows: 0,
     rest: u32::MAX,
     amount_width: 0,
+    row_text_bytes: 0,
 };
 
 /// A stored table that is being written.
@@ -32,7 +33,7 @@ pub(crate) struct TableWriter<'w> {
     heads: Vec<ColumnHead>,
     /// The arrays of the current column.
     extent: Extent,
-    ends: Vec<u32>,
+    ends: Spool<'w>,
     buffer: Vec<u8>,
 }
 
@@ -45,11 +46,11 @@ fn grown(count: u32, more: usize) -> io::Result<u32> {
 }
 
 impl<'w> TableWriter<'w> {
-    pub(crate) fn new(out: &'w mut dyn Write) -> io::Result<Self> {
+    pub(crate) fn new(out: &'w mut dyn Write, scratch: &'w Scratch) -> io::Result<Self> {
         out.write_all(BEGINNING)?;
         out.write_all(&STREAMED.to_le_bytes())?;
-        let (columns, heads, ends, buffer) = Default::default();
-        Ok(Self { out, columns, heads, extent: EMPTY, ends, buffer })
+        let (columns, heads, buffer) = Default::default();
+        Ok(Self { out, columns, heads, extent: EMPTY, ends: Spool::new(scratch), buffer })
     }
 
     /// Adds the next values of the current column.
@@ -57,18 +58,13 @@ impl<'w> TableWriter<'w> {
         let before = self.extent.text_bytes;
         self.extent.text_bytes = grown(before, values.text.len())?;
         self.extent.values = grown(self.extent.values, values.ends.len())?;
-        self.ends.extend(values.ends.iter().map(|end| before + end));
+        self.ends.extend(values.ends.iter().map(|end| before + end))?;
         self.out.write_all(values.text.as_bytes())
     }
 
     /// Ends the values of the current column.
     pub(crate) fn end_values(&mut self) -> io::Result<()> {
-        for ends in core::mem::take(&mut self.ends).chunks(BLOCK) {
-            self.buffer.clear();
-            append::<4, 4>(&mut self.buffer, ends, u32::to_le_bytes);
-            self.out.write_all(&self.buffer)?;
-        }
-        Ok(())
+        self.ends.drain(|bytes| self.out.write_all(bytes))
     }
 
     /// Adds the codes of the next rows.
@@ -88,11 +84,7 @@ impl<'w> TableWriter<'w> {
     ) -> io::Result<()> {
         self.extent.amount_width = width;
         self.buffer.clear();
-        match width {
-            4 => look_up(&mut self.buffer, codes, amounts, i32::MIN.to_le_bytes()),
-            8 => look_up(&mut self.buffer, codes, amounts, i64::MIN.to_le_bytes()),
-            _ => look_up(&mut self.buffer, codes, amounts, i128::MIN.to_le_bytes()),
-        }
+        append_amounts(&mut self.buffer, codes, amounts, width);
         self.out.write_all(&self.buffer)
     }
 
@@ -120,6 +112,14 @@ impl<'w> TableWriter<'w> {
         self.out.write_all(&json)?;
         self.out.write_all(&(json.len() as u64).to_le_bytes())?;
         self.out.flush()
+    }
+}
+
+pub(super) fn append_amounts(bytes: &mut Vec<u8>, codes: &[u32], amounts: &[u8], width: u8) {
+    match width {
+        4 => look_up(bytes, codes, amounts, i32::MIN.to_le_bytes()),
+        8 => look_up(bytes, codes, amounts, i64::MIN.to_le_bytes()),
+        _ => look_up(bytes, codes, amounts, i128::MIN.to_le_bytes()),
     }
 }
 

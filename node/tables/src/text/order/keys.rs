@@ -12,6 +12,9 @@ const CHUNK_BYTES: usize = 12;
 /// How much of a key is used. Texts that agree this far are compared in full.
 const KEY_BYTES_MAX: usize = 10 * CHUNK_BYTES;
 
+/// The most texts whose whole keys are in memory together. They then fit the processor's cache.
+const KEPT_KEYS_MAX: usize = if cfg!(test) { 8 } else { 256 * 1024 };
+
 /// A key of 96 bits above a number of 32.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Keyed(u128);
@@ -53,29 +56,69 @@ pub(crate) fn by_rank<K: Ord>(
 
 /// Sorts the codes of texts.
 pub(crate) fn sort_texts<'a>(codes: &mut Vec<u32>, text: impl Fn(u32) -> &'a str) {
-    let mut keys = Keys { bytes: Vec::new(), ends: Vec::with_capacity(codes.len()) };
-    for code in codes.iter() {
-        keys.add(text(*code));
-    }
-    // Every chunk can then be read as one integer.
-    keys.bytes.extend([0; size_of::<u128>()]);
-    let mut entries: Vec<Keyed> = (0..).take(codes.len()).map(Keyed).collect();
-    let code = |index: u32| codes.get(index as usize).copied().unwrap_or_default();
-    keys.sort(&mut entries, 0, &|index| text(code(index)));
-    drop(keys);
-    *codes = entries.iter().map(|entry| code(entry.number())).collect();
+    let mut entries: Vec<Keyed> = codes.drain(..).map(|code| Keyed(code.into())).collect();
+    Keys::default().sort_codes(&mut entries, 0, &text);
+    codes.extend(entries.into_iter().map(Keyed::number));
 }
 
 /// Strings of bytes that have the order of their texts, one after the other.
+#[derive(Default)]
 struct Keys {
     bytes: Vec<u8>,
     ends: Vec<usize>,
 }
 
 impl Keys {
+    /// Replaces the keys with the first `bytes` of those of some codes.
+    fn fill<'a>(&mut self, entries: &[Keyed], bytes: usize, text: &impl Fn(u32) -> &'a str) {
+        self.bytes.clear();
+        self.ends.clear();
+        for entries in entries.chunks(64) {
+            // The texts are far apart in memory, and these loads do not wait for each other.
+            core::hint::black_box(entries.iter().map(|it| text(it.number()).len()).sum::<usize>());
+            for entry in entries {
+                self.add(text(entry.number()), bytes);
+            }
+        }
+        // Every chunk can then be read as one integer.
+        self.bytes.extend([0; size_of::<u128>()]);
+    }
+
+    /// Sorts codes whose keys agree up to `depth`. Many are first split by one chunk of their keys.
+    fn sort_codes<'a>(
+        &mut self,
+        entries: &mut [Keyed],
+        depth: usize,
+        text: &impl Fn(u32) -> &'a str,
+    ) {
+        if entries.len() <= KEPT_KEYS_MAX || depth + CHUNK_BYTES == KEY_BYTES_MAX {
+            self.fill(entries, KEY_BYTES_MAX, text);
+            let codes: Vec<u32> = entries
+                .iter_mut()
+                .zip(0..)
+                .map(|(entry, index)| core::mem::replace(entry, Keyed(index)).number())
+                .collect();
+            let code = |index: u32| codes.get(index as usize).copied().unwrap_or_default();
+            self.sort(entries, depth, &|index| text(code(index)));
+            for entry in entries {
+                *entry = Keyed(code(entry.number()).into());
+            }
+            return;
+        }
+        for block in entries.chunks_mut(1_024) {
+            self.fill(block, depth + CHUNK_BYTES, text);
+            for (entry, index) in block.iter_mut().zip(0..) {
+                *entry = Keyed(self.chunk(index, depth).key() << 32 | u128::from(entry.number()));
+            }
+        }
+        for tie in sort_into_ties(entries) {
+            self.sort_codes(tie, depth + CHUNK_BYTES, text);
+        }
+    }
+
     /// Adds the key of a text. No character's key begins with a zero byte, which marks the end.
-    fn add(&mut self, text: &str) {
-        let (mut rest, limit) = (trim(text).chars(), self.bytes.len() + KEY_BYTES_MAX);
+    fn add(&mut self, text: &str, bytes: usize) {
+        let (mut rest, limit) = (trim(text).chars(), self.bytes.len() + bytes);
         while self.bytes.len() < limit {
             let from_here = rest.as_str();
             let Some(character) = rest.next() else { break };

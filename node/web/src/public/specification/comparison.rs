@@ -3,26 +3,28 @@
 //! Invariants: the title names the operation, all pages of bars have one scale from zero, and a
 //! publisher without matching rows is named rather than drawn as zero.
 
+mod relation;
+
 use std::collections::BTreeSet;
 
 use dela_core::combined::CombinedTable;
-use dela_core::combined::periods::{self, Periods};
-use dela_core::tables::Rows;
+use dela_core::combined::periods;
+use dela_core::tables::comparison::{Basis, Figure, Figures};
+use dela_core::tables::population::Population;
 use dela_tables::schema::{ColumnRole, Summing};
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
-use dela_tables::{
-    Aggregate, Batch, Field, Function, GroupBy, Kind, QueryError, Refusal, Role, Warning,
-};
+use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, QueryError, Refusal, Role};
 use maud::{Markup, html};
 
+pub(crate) use self::relation::Relation;
 use super::{Layout, Tab, invitation, lead, listed, publishers};
-use crate::components::aggregate::{self, plain_number};
-use crate::components::chart::stretch;
+use crate::components::aggregate;
+use crate::components::chart::{amount, stretch};
 use crate::components::layout::Frame;
 use crate::i18n::{files, general, groups, picture, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
-use crate::public::table::cells::aggregate_text;
+use crate::public::table::cells::{aggregate_text, rounded};
 use crate::public::table::combined::{MAY_COUNT_TWICE, page_warnings};
 use crate::public::table::downloads::Downloads;
 use crate::public::table::sheet::{TableView, is_sort};
@@ -40,32 +42,13 @@ const MEASURES_MAX: usize = 20;
 /// The most publishers without matching rows that are named: every municipality.
 const UNMATCHED_MAX: usize = 300;
 
-/// The figure of one publisher.
-struct Bar {
-    publisher: String,
-    value: Option<f64>,
-    /// The value as the page writes it.
-    text: String,
-    rows: u64,
-}
-
-/// The result of a comparison.
-struct Figures {
-    bars: Vec<Bar>,
-    matching_rows: usize,
-    left_out: usize,
-    warnings: Vec<Warning>,
-    /// The key of the column that dates the rows.
-    time: Option<String>,
-    periods: Periods,
-}
-
 /// The results of the queries that the page needs.
 pub(crate) struct Comparison {
     choices: Vec<Option<Vec<String>>>,
     /// `None` if the URL names a measure that the table does not have.
     measure: Option<Aggregate>,
-    figures: Option<Result<Figures, Refusal>>,
+    relation: Relation,
+    figures: Option<Result<(Figures, Population), Refusal>>,
 }
 
 /// Returns the columns of amounts, the likeliest first.
@@ -81,11 +64,16 @@ fn amounts(sheet: &TableView) -> impl Iterator<Item = &Field> {
 }
 
 /// Returns the measures that the form offers.
-fn measures<'a>(fields: impl Iterator<Item = &'a Field>) -> Vec<Aggregate> {
-    let functions = [Function::Sum, Function::Avg, Function::Min, Function::Max];
-    let all =
-        fields.flat_map(|field| functions.map(|function| Aggregate::new(field.key(), function)));
-    [row_count()].into_iter().chain(all).collect()
+fn measures(sheet: &TableView, columns_max: usize) -> Vec<Aggregate> {
+    let functions = [Function::Sum, Function::Avg, Function::Median, Function::Min, Function::Max];
+    let all = amounts(sheet)
+        .take(columns_max)
+        .flat_map(|field| functions.map(|function| Aggregate::new(field.key(), function)));
+    let texts = sheet.fields().filter(|it| {
+        matches!(it.column().kind(), Kind::Text | Kind::Code) && it.key() != PUBLISHER
+    });
+    let counts = texts.take(columns_max).map(|it| Aggregate::new(it.key(), Function::Distinct));
+    [row_count()].into_iter().chain(all).chain(counts).collect()
 }
 
 fn row_count() -> Aggregate {
@@ -96,7 +84,7 @@ fn row_count() -> Aggregate {
 /// of dated events, and otherwise the number of rows.
 fn chosen_measure(sheet: &TableView, source: &CombinedTable) -> Option<Aggregate> {
     if let Some(key) = sheet.chart.wish().measure {
-        return measures(amounts(sheet)).into_iter().find(|measure| measure.key() == key);
+        return measures(sheet, usize::MAX).into_iter().find(|measure| measure.key() == key);
     }
     let has_events = source.sources.iter().any(|file| file.report.period.is_some());
     let summed =
@@ -111,57 +99,53 @@ fn is_by_name(sheet: &TableView) -> bool {
 impl Comparison {
     /// Runs the comparison, which reads the disk. It removes the sheet's parameters that do not
     /// apply to it.
-    pub(crate) fn new(sheet: &mut TableView, source: &CombinedTable) -> Result<Self, QueryError> {
+    pub(crate) fn new(
+        sheet: &mut TableView,
+        source: &CombinedTable,
+        relation: Relation,
+    ) -> Result<Self, QueryError> {
         let mut parameters = core::mem::take(&mut sheet.question.rest);
         parameters.retain(|(name, value)| {
             sheet.selects_rows(name) || name == "_after" || (name == "_sort" && value == PUBLISHER)
         });
         sheet.question.rest = parameters;
         let measure = chosen_measure(sheet, source);
-        let figures = measure.as_ref().map(|it| keep_refusal(Figures::new(sheet, source, it)));
-        Ok(Self { choices: filters::choices(sheet)?, figures: figures.transpose()?, measure })
+        let figures =
+            measure.as_ref().map(|it| keep_refusal(figures(sheet, source, it, &relation)));
+        Ok(Self {
+            choices: filters::choices(sheet)?,
+            figures: figures.transpose()?,
+            measure,
+            relation,
+        })
     }
 }
 
-impl Figures {
-    fn new(
-        sheet: &TableView,
-        source: &CombinedTable,
-        measure: &Aggregate,
-    ) -> Result<Self, QueryError> {
-        let mut request = sheet.request()?;
-        request.groups = vec![GroupBy::new(PUBLISHER, None)];
-        request.aggregates = vec![measure.clone(), row_count()];
-        (request.query.after, request.query.limit) = (0, usize::MAX);
-        request.query.sort.get_or_insert_with(|| (measure.key(), true));
-        let Rows { mut cursor, source_warnings, .. } = sheet.table.query(&request)?;
-        let mut warnings = cursor.warnings().to_vec();
-        warnings.extend(page_warnings(source_warnings));
-        // This page shows each period beside its bar.
-        warnings.retain(|warning| warning.code != "unequal-periods");
-        let field = cursor.fields().iter().find(|it| it.aggregate() == Some(measure)).cloned();
-        let mut bars = Vec::new();
-        while let Some((field, batch)) = field.as_ref().zip(cursor.next_batch()?) {
-            bars.extend((0..batch.table().rows()).map(|row| Bar::read(sheet, field, &batch, row)));
-        }
-        let time = source.specification.definition.event_columns().map(|(date, _)| date.to_owned());
-        let periods = Periods::of(source, &request);
-        let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
-        Ok(Self { bars, matching_rows, left_out, warnings, time, periods })
+/// Returns the figures in the order of the page.
+fn figures(
+    sheet: &TableView,
+    source: &CombinedTable,
+    measure: &Aggregate,
+    relation: &Relation,
+) -> Result<(Figures, Population), QueryError> {
+    if !relation.basis.suits(measure.function) {
+        return Err(relation::refusal(msg::UNSUITED));
     }
-}
-
-impl Bar {
-    fn read(sheet: &TableView, field: &Field, batch: &Batch, row: usize) -> Self {
-        let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
-        let value = cell(field.key());
-        Self {
-            publisher: cell(PUBLISHER).to_owned(),
-            value: plain_number(field, value).and_then(|number| number.parse().ok()),
-            text: aggregate_text(sheet, field, value).unwrap_or_else(|| "–".to_owned()),
-            rows: cell(&row_count().key()).parse().unwrap_or_default(),
-        }
+    let request = sheet.request()?;
+    let population = relation.population(source, &request)?;
+    let mut figures = Figures::new(source, &request, measure, relation.basis, &population)?;
+    if let Some(name) = &relation.similar_to {
+        let similar = population.similar_to(name);
+        figures.all.retain(|it| it.publisher == *name || similar.contains(&*it.publisher));
     }
+    if !is_by_name(sheet) {
+        let size = |it: &Figure| it.value.unwrap_or(f64::NEG_INFINITY);
+        figures.all.sort_by(|one, other| size(other).total_cmp(&size(one)));
+    }
+    figures.warnings = page_warnings(figures.warnings);
+    // This page shows each period beside its bar.
+    figures.warnings.retain(|warning| warning.code != "unequal-periods");
+    Ok((figures, population))
 }
 
 /// Returns the page of a comparison.
@@ -171,18 +155,18 @@ pub(crate) fn page(
     sheet: &TableView,
     comparison: &Comparison,
 ) -> Markup {
-    let specification = &*source.specification;
+    let (specification, relation) = (&*source.specification, &comparison.relation);
     let content = html! {
         @if source.table.rows() == 0 {
             (invitation(frame, specification))
         } @else {
             (filters::search(frame, sheet))
             (filters::form(frame, sheet, &comparison.choices))
-            (form(frame, sheet, comparison.measure.as_ref()))
+            (form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source)))
             div #result {
                 (filters::active(frame, sheet))
                 @match comparison.measure.as_ref().zip(comparison.figures.as_ref()) {
-                    Some((measure, Ok(figures))) => (View { frame, source, sheet, measure, figures }.show()),
+                    Some((measure, Ok((figures, population)))) => (View { frame, source, sheet, measure, figures, relation, population }.show()),
                     Some((_, Err(refusal))) => (table::refused(frame, sheet, refusal)),
                     None => div.errors role="alert" { p { (frame.text(msg::UNKNOWN_MEASURE)) } },
                 }
@@ -193,18 +177,17 @@ pub(crate) fn page(
     Layout { specification, tab: Tab::Comparison, lead, sheet: Some(sheet) }.around(frame, &content)
 }
 
-/// Shows the form that chooses the measure, if there is a choice.
-fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>) -> Markup {
+/// Shows the form that chooses the measure and its relation.
+fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>, relation: &Markup) -> Markup {
     let option = |it: &Aggregate| (it.key(), aggregate::name(frame.language, &sheet.table, it));
-    let options: Vec<_> = measures(amounts(sheet).take(MEASURES_MAX)).iter().map(option).collect();
+    let options: Vec<_> = measures(sheet, MEASURES_MAX).iter().map(option).collect();
     html! {
-        @if options.len() > 1 || chosen.is_none() {
-            div.change.measures {
-                form method="get" action=(format!("{}#result", sheet.path())) {
-                    (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
-                    (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
-                    button.button.second type="submit" { (frame.text(general::SHOW)) }
-                }
+        div.change.measures {
+            form method="get" action=(format!("{}#result", sheet.path())) {
+                (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
+                (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
+                (relation)
+                button.button.second type="submit" { (frame.text(general::SHOW)) }
             }
         }
     }
@@ -217,6 +200,8 @@ struct View<'a> {
     sheet: &'a TableView,
     measure: &'a Aggregate,
     figures: &'a Figures,
+    relation: &'a Relation,
+    population: &'a Population,
 }
 
 impl View<'_> {
@@ -236,7 +221,7 @@ impl View<'_> {
 
     fn show(&self) -> Markup {
         let Self { frame, sheet, figures, .. } = *self;
-        if figures.bars.is_empty() {
+        if figures.all.is_empty() {
             let is_search = !sheet.given("_search").is_empty();
             return html! {
                 h2.count { (frame.text(if is_search { files::NO_ROWS_FOUND } else { files::NO_ROWS })) }
@@ -244,19 +229,27 @@ impl View<'_> {
             };
         }
         let per = sheet.label(PUBLISHER).to_lowercase();
-        let title = format!("{} {} {per}", self.measured(), frame.text(msg::PER));
-        let total = figures.bars.len();
+        let is_plain = self.relation.basis == Basis::Total;
+        let title = if is_plain {
+            format!("{} {} {per}", self.measured(), frame.text(msg::PER))
+        } else {
+            format!("{}: {}", self.measured(), frame.text(self.relation.name).to_lowercase())
+        };
+        let total = figures.all.len();
         let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
-        let is_total = matches!(self.measure.function, Function::Sum | Function::Count);
+        let is_total = is_plain && matches!(self.measure.function, Function::Sum | Function::Count);
         html! {
             h2 { (title) }
             p.quiet.rests {
-                (frame.text(picture::RESTS_ON)) " " (rows(frame, figures.matching_rows as u64)) ". "
-                @if let Some(period) = figures.periods.shared_text() { (frame.text(msg::PERIOD)) " " (period) ". " }
+                (frame.text(picture::RESTS_ON)) " " (rows(frame, figures.all.iter().map(|it| it.rows).sum())) ". "
+                @if let Some([earlier, later]) = figures.compared.map(|it| it.map(periods::span_text)) {
+                    (later) " " (frame.text(msg::COMPARED_WITH)) " " (earlier) ". "
+                } @else if let Some(period) = figures.periods.shared_text() { (frame.text(msg::PERIOD)) " " (period) ". " }
                 @if is_total { (frame.text(msg::NOT_ADJUSTED)) " " }
                 (frame.text(msg::CHOOSE_BAR))
             }
+            (self.relation.source(frame, self.population))
             (self.period_warning())
             (reading::warnings(frame, &figures.warnings))
             (self.without_duplicates())
@@ -266,7 +259,9 @@ impl View<'_> {
             @if total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
             @if self.measure.function == Function::Avg { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
             @if total > 2 { (self.order_link()) }
-            (self.unmatched())
+            @if self.relation.similar_to.is_none() { (self.unmatched()) }
+            (self.sql_link())
+            @if !is_plain || self.relation.similar_to.is_some() { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
             (self.downloads())
         }
     }
@@ -290,7 +285,7 @@ impl View<'_> {
             @if figures.periods.differ() {
                 p.warning.doubts #periods role="note" {
                     span aria-hidden="true" { "⚠ " } (frame.text(msg::PERIODS_DIFFER)) " "
-                    (figures.time.as_deref().zip(figures.periods.common()).map(link).unwrap_or_default())
+                    (self.source.specification.definition.event_columns().map(|it| it.0).zip(figures.periods.common()).map(link).unwrap_or_default())
                 }
             }
         }
@@ -313,12 +308,12 @@ impl View<'_> {
     /// Draws the bars as a table.
     fn bars(&self, title: &str, shown: core::ops::Range<usize>) -> Markup {
         let Self { frame, sheet, figures, .. } = *self;
-        let values = || figures.bars.iter().filter_map(|bar| bar.value);
+        let values = || figures.all.iter().filter_map(|bar| bar.value);
         let (least, greatest) = (values().fold(0.0, f64::min), values().fold(0.0, f64::max));
         let part = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
         let (path, has_periods) =
             (Tab::Rows.path(&self.source.specification), figures.periods.differ());
-        let link = |bar: &Bar| {
+        let link = |bar: &Figure| {
             let is_kept = |name: &str, _: &str| sheet.selects_rows(name) && name != PUBLISHER;
             let link = sheet.link_to(&path, frame, is_kept, [(PUBLISHER, bar.publisher.as_str())]);
             format!("{link}#result")
@@ -327,24 +322,37 @@ impl View<'_> {
             table.comparison #rows aria-label=(title) {
                 thead.hidden { tr {
                     th scope="col" { (sheet.label(PUBLISHER)) }
-                    th scope="col" { (self.measured()) }
+                    th scope="col" { @if self.relation.basis == Basis::Total { (self.measured()) } @else { (title) } }
                 } }
-                tbody { @for bar in figures.bars.get(shown).unwrap_or_default() { tr {
+                tbody { @for bar in figures.all.get(shown).unwrap_or_default() { tr {
                     th scope="row" {
                         a href=(link(bar)) rel="nofollow" { (cut(&bar.publisher)) }
                         @let notes = self.notes(bar, has_periods);
                         @if !notes.is_empty() { " " small { (notes.join(" · ")) } }
                     }
-                    td { (stretch(part(0.0), part(bar.value.unwrap_or_default()))) span { (bar.text) } }
+                    td { (stretch(part(0.0), part(bar.value.unwrap_or_default()))) span { (self.text(bar)) } }
                 } } }
             }
         }
     }
 
     /// Returns the facts beside a publisher's name that its figure must be read with.
-    fn notes(&self, bar: &Bar, has_periods: bool) -> Vec<String> {
+    fn notes(&self, bar: &Figure, has_periods: bool) -> Vec<String> {
         let Self { frame, source, figures, .. } = *self;
         let mut notes = Vec::from_iter(self.has_column().then(|| rows(frame, bar.rows)));
+        if self.relation.needs_population() {
+            notes.push(match self.population.inhabitants.get(&bar.publisher) {
+                Some(count) => format!(
+                    "{} {}",
+                    amount(frame.language, *count, 0),
+                    frame.text(msg::INHABITANTS)
+                ),
+                None => frame.text(msg::NO_INHABITANTS).to_owned(),
+            });
+        }
+        if self.relation.basis == Basis::Change && bar.value.is_none() {
+            notes.push(frame.text(msg::NO_EARLIER).to_owned());
+        }
         if has_periods {
             let period = figures.periods.text(&bar.publisher);
             notes.push(period.unwrap_or_else(|| frame.text(msg::NO_PERIOD).to_owned()));
@@ -365,6 +373,27 @@ impl View<'_> {
         notes
     }
 
+    fn text(&self, bar: &Figure) -> String {
+        let (language, basis) = (self.frame.language, self.relation.basis);
+        let text = bar.value.and_then(|value| match basis {
+            Basis::Total => aggregate_text(self.sheet, self.figures.field.as_ref()?, &bar.cell),
+            Basis::PerInhabitant => Some(rounded(language, &value.to_string())),
+            Basis::Share | Basis::Change => {
+                let sign = if basis == Basis::Change && value > 0.0 { "+" } else { "" };
+                Some(format!("{sign}{}\u{a0}%", amount(language, value, 1)))
+            }
+        });
+        text.unwrap_or_else(|| "–".to_owned())
+    }
+
+    fn sql_link(&self) -> Markup {
+        let mut request = self.sheet.request().unwrap_or_default();
+        (request.groups, request.aggregates) =
+            (vec![GroupBy::new(PUBLISHER, None)], vec![self.measure.clone()]);
+        request.query.sort.get_or_insert_with(|| (self.measure.key(), true));
+        crate::public::sql::edit_link(self.frame, self.sheet, &request)
+    }
+
     fn order_link(&self) -> Markup {
         let Self { frame, sheet, .. } = *self;
         let is_by_name = is_by_name(sheet);
@@ -382,7 +411,7 @@ impl View<'_> {
     /// Names the publishers that take part, but have no matching rows.
     fn unmatched(&self) -> Markup {
         let (frame, mut others) = (self.frame, publishers(self.source));
-        for bar in &self.figures.bars {
+        for bar in &self.figures.all {
             others.remove(bar.publisher.as_str());
         }
         html! {
@@ -404,7 +433,7 @@ impl View<'_> {
         let downloads = Downloads {
             sheet: self.sheet,
             options: &options,
-            rows: self.figures.bars.len(),
+            rows: self.figures.all.len(),
             is_grouped: true,
             has_places: false,
         };

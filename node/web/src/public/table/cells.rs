@@ -1,10 +1,11 @@
 //! The rows or groups of a table page, below headings that sort them.
 //!
-//! Invariant: counts, sums, minimums and maximums have all their digits. Only averages are rounded,
-//! and the page states that.
+//! Invariant: counts, sums, minimums and maximums have all their digits. Only averages and the
+//! quotients of SQL are rounded, and the page states that.
 
 use dela_catalogue::language::Words;
-use dela_tables::{Field, Function, Role};
+use dela_core::tables::Origin;
+use dela_tables::{Field, Function, Role, ValueType, export_type};
 use maud::{Markup, html};
 
 use super::listing::{self, Listing};
@@ -16,7 +17,7 @@ use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
 use crate::i18n::reading::EMPTY;
-use crate::i18n::{general, groups, table as words};
+use crate::i18n::{general, groups, sql, table as words};
 use crate::public::dataset::decimals::localised;
 use crate::public::dataset::reading;
 
@@ -43,6 +44,7 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing) -> Mark
             (reading::odd_legend(frame))
         }
         @if has_average { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
+        @if listing.fields.iter().any(|it| is_quotient(sheet, it)) { p.quiet.rests { (frame.text(sql::ROUNDED)) } }
     }
 }
 
@@ -120,9 +122,16 @@ fn card_tools(frame: &Frame, sheet: &TableView, listing: &Listing, columns: &[Co
     }
 }
 
+fn is_quotient(sheet: &TableView, field: &Field) -> bool {
+    matches!(sheet.table.origin(), Origin::Sql(_)) && export_type(field) == ValueType::Float
+}
+
 /// Formats the number in an aggregate's cell. Returns `None` for any other cell.
 pub(crate) fn aggregate_text(sheet: &TableView, field: &Field, cell: &str) -> Option<String> {
     let language = sheet.language;
+    if is_quotient(sheet, field) {
+        return Some(rounded(language, &plain_number(field, cell)?));
+    }
     let (aggregate, number) = (field.aggregate()?, plain_number(field, cell)?);
     let is_measure =
         || sheet.table.field(&aggregate.column).is_some_and(|it| it.role() == Role::Measure);
@@ -135,7 +144,7 @@ pub(crate) fn aggregate_text(sheet: &TableView, field: &Field, cell: &str) -> Op
 }
 
 /// Rounds an average to two decimals, or to three significant digits if it is below one.
-fn rounded(language: Language, number: &str) -> String {
+pub(crate) fn rounded(language: Language, number: &str) -> String {
     let Ok(value) = number.parse::<f64>() else { return number.to_owned() };
     let mut scaled = value.abs() * 100.0;
     for decimals in 2..=DECIMALS_MAX {

@@ -41,7 +41,7 @@ impl Choice {
         let word = question.take(FUNCTION)?;
         Some(Self {
             groups: GROUPS.iter().filter_map(|name| question.take(name)).collect(),
-            function: Function::ALL.into_iter().find(|function| function.word() == word),
+            function: Function::named(&word),
             column: question.take(COLUMN).filter(|column| !column.is_empty()),
         })
     }
@@ -149,11 +149,22 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
         select(frame, field, &options, chosen.as_ref())
     };
     let function = |function: Function| option(function.word(), function_name(function));
-    let functions = [Function::Sum, Function::Avg, Function::Min, Function::Max, Function::Count];
+    let functions = [
+        Function::Sum,
+        Function::Avg,
+        Function::Median,
+        Function::Min,
+        Function::Max,
+        Function::Count,
+        Function::Distinct,
+    ];
     let functions =
         [option(ROWS_ONLY, general::NUMBER_OF_ROWS)].into_iter().chain(functions.map(function));
     let column = |field: &Field| (field.key().to_owned(), sheet.title(field));
-    let columns: Vec<_> = operands(sheet).into_iter().map(column).collect();
+    // Texts can be counted.
+    let texts = sheet.fields().filter(|it| matches!(it.column().kind(), Kind::Text | Kind::Code));
+    let columns: Vec<_> =
+        operands(sheet).into_iter().chain(texts).take(COLUMNS_SHOWN).map(column).collect();
     let mut aggregates = request.aggregates.iter().filter(|one| !one.column.is_empty());
     let chosen = aggregates
         .find_map(|one| Some((function(one.function), column(table.field(&one.column)?))));

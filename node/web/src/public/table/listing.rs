@@ -102,7 +102,12 @@ impl Listing {
             chart: None,
             request,
         };
-        listing.warnings.extend(combined::page_warnings(table.source_warnings(&listing.request)));
+        let of_sources = table.source_warnings(&listing.request);
+        listing.warnings.extend(if sheet.combined().is_some() {
+            combined::page_warnings(of_sources)
+        } else {
+            of_sources
+        });
         if needs_all {
             if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {
                 let (groups, rows) = ((batch.table(), &*listing.fields), listing.matching_rows);

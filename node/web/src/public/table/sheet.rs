@@ -56,7 +56,7 @@ pub(crate) fn is_sort(name: &str) -> bool {
 }
 
 impl TableView {
-    fn new(
+    pub(crate) fn new(
         path: String,
         table: OpenTable,
         mut question: TableRequest,
@@ -69,7 +69,7 @@ impl TableView {
         }
         let chart = ChartOptions::take(&mut question);
         let hidden = match table.origin() {
-            Origin::Edition(..) => BTreeSet::new(),
+            Origin::Edition(..) | Origin::Sql(_) => BTreeSet::new(),
             Origin::Combined(_) => combined::hidden_columns(&table)?,
         };
         let decimals = Decimals::of_table(language, &table)?;
@@ -111,7 +111,7 @@ impl TableView {
     /// Returns the combined table, if it is one.
     pub(crate) fn combined(&self) -> Option<&CombinedTable> {
         match self.table.origin() {
-            Origin::Edition(..) => None,
+            Origin::Edition(..) | Origin::Sql(_) => None,
             Origin::Combined(source) => Some(source),
         }
     }
@@ -120,6 +120,7 @@ impl TableView {
     pub(super) fn name(&self) -> &str {
         match self.table.origin() {
             Origin::Edition(shared, _) => &shared.name,
+            Origin::Sql(_) => "SQL",
             Origin::Combined(source) => &source.specification.title,
         }
     }
@@ -199,7 +200,15 @@ impl TableView {
 
     /// Parses the parameters.
     pub(crate) fn request(&self) -> Result<Request, Unanswerable> {
-        self.table.request(self.queried().filter(|(name, _)| *name != "_edition"))
+        // A parameter without a value may be an unknown aggregate.
+        let bare = self.question.rest.iter().filter(|(name, value)| {
+            value.is_empty()
+                && !is_grouping_parameter(name)
+                && !name.ends_with("null")
+                && !name.ends_with("blank")
+        });
+        let bare = bare.map(|(name, _)| (name.as_str(), ""));
+        self.table.request(self.queried().chain(bare).filter(|(name, _)| *name != "_edition"))
     }
 
     /// Returns the value of a parameter, or an empty text.
@@ -225,13 +234,16 @@ impl TableView {
         &self.path
     }
 
-    /// Returns the parameters that choose the table among those of its dataset.
-    fn identity(&self) -> Vec<(&'static str, String)> {
+    /// Returns the parameters that choose the table among those of its dataset, or its SQL query.
+    fn identity(&self) -> Vec<(String, String)> {
+        if let Origin::Sql(sql) = self.table.origin() {
+            return sql.query.parameters();
+        }
         let Origin::Edition(shared, _) = self.table.origin() else { return Vec::new() };
         let name = &shared.name;
-        let mut pairs = vec![("_file", name.clone())];
+        let mut pairs = vec![("_file".to_owned(), name.clone())];
         if self.question.table > 0 {
-            pairs.push(("_table", self.question.table.to_string()));
+            pairs.push(("_table".to_owned(), self.question.table.to_string()));
         }
         pairs
     }
@@ -254,11 +266,14 @@ impl TableView {
         is_kept: impl Fn(&str, &str) -> bool,
         added: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
-        let kept = self.non_empty_pairs().chain(self.chart.pairs());
+        // The options of the comparison would be filters on another page.
+        let is_own = |name: &str| path == self.path || !matches!(name, "_as" | "_similar_to");
+        let kept =
+            self.non_empty_pairs().chain(self.chart.pairs().filter(|(name, _)| is_own(name)));
         let kept = kept.filter(|(name, value)| *name != "_after" && is_kept(name, value));
         let identity = self.identity();
         let mut pairs = vec![("lang", frame.language.tag())];
-        pairs.extend(identity.iter().map(|(name, value)| (*name, value.as_str())));
+        pairs.extend(identity.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let (page, rest) = (url::with_query(path, pairs), url::query(kept.chain(added)));
         if rest.is_empty() { page } else { format!("{page}&{rest}") }
     }
@@ -282,10 +297,11 @@ impl TableView {
     pub(super) fn api(&self, format: &str, options: &[(&str, &str)]) -> String {
         let identity = self.identity();
         let mut pairs: Vec<(&str, &str)> =
-            identity.iter().map(|(name, value)| (*name, value.as_str())).collect();
+            identity.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         pairs.extend(self.queried().filter(|(name, _)| !PAGING.contains(name)));
         pairs.extend(options.iter().copied().chain([("_format", format)]));
         let path = match self.table.origin() {
+            Origin::Sql(_) => dela_http::paths::SQL.to_owned(),
             Origin::Edition(shared, _) => format!("/api/v1/datasets/{}/rows", shared.dataset()),
             Origin::Combined(source) => {
                 format!("/api/v1/specifications/{}/rows", source.specification.id)

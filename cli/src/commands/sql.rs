@@ -1,0 +1,122 @@
+//! `dela sql`: runs an SQL query on tables of any publishers.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use clap::Args;
+use dela_protocol::api::{SqlQuery, SqlSource};
+
+use super::rows::{Format, is_specification, print_table, shown};
+use crate::args::Global;
+use crate::client::Client;
+use crate::error::Error;
+use crate::output::{Output, clean, count, localised};
+
+/// Run an SQL query on tables of any publishers
+///
+/// Name each table with `--table`, as in `dela sql 'SELECT count(*) FROM ledger' -t ledger=3f2a9c1e`.
+/// The warnings, sources and licences are printed on stderr.
+#[derive(Debug, Args)]
+pub(crate) struct SqlArgs {
+    /// One SELECT statement, or - to read it from stdin
+    query: String,
+    /// Name a dataset or a specification by its id or IRI (can be repeated). NAME.file=FILE,
+    /// NAME.table=N, NAME.edition=HASH and NAME.version=HASH choose more exactly
+    #[arg(long = "table", short, value_name = "NAME=ID")]
+    tables: Vec<String>,
+    /// Download the result in this format [default: by the extension of --output]
+    #[arg(long, value_name = "FORMAT", conflicts_with = "json")]
+    format: Option<Format>,
+    /// Download the result to this file
+    #[arg(long, short, value_name = "FILE", conflicts_with = "json")]
+    output: Option<PathBuf>,
+    /// Fail if a combined table is partial
+    #[arg(long)]
+    complete: bool,
+    /// Fail if the result has a warning, other than about licences
+    #[arg(long)]
+    strict: bool,
+}
+
+impl SqlArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let (format, client) =
+            (Format::choose(self.format, self.output.as_deref(), output)?, global.client());
+        let mut query = self.query(&client)?;
+        let options = [
+            (self.complete, ("_complete", "true")),
+            (self.strict, ("_strict", "true")),
+            (format.is_some(), ("_limit", "0")),
+        ];
+        let options: Vec<_> =
+            options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect();
+        let answer =
+            output.with_spinner("waiting for the node", || client.sql(&query, &options))?;
+        let result = &answer.value;
+        if let Some(format) = format {
+            // A download has no place for the warnings, so it is a second query on the same editions.
+            for SqlSource { name, specification, rows, .. } in &result.sources {
+                query.set(
+                    &format!("{name}.{}", specification.map_or("edition", |_| "version")),
+                    &rows.version,
+                );
+            }
+            format.write(
+                client.sql_download(&query, &[("_format", format.name())])?,
+                self.output.as_deref(),
+                output,
+            )?;
+        } else if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        } else {
+            let rows =
+                result.rows.iter().map(|row| row.iter().map(|cell| shown(cell.get())).collect());
+            print_table(&result.columns, rows.collect(), output)?;
+        }
+        output.say(&count(result.total, "row", "rows"));
+        for warning in &result.warnings {
+            output.warning(&localised(&warning.message, output.language()));
+        }
+        for SqlSource { name, title, rows, .. } in &result.sources {
+            let all: BTreeSet<&String> =
+                rows.editions.iter().map(|it| &it.origin.publisher).collect();
+            let from = all
+                .first()
+                .filter(|_| all.len() == 1)
+                .map_or_else(|| format!("{} publishers", all.len()), |it| (*it).clone());
+            let licences = if rows.licences.is_empty() {
+                "no licence stated".to_owned()
+            } else {
+                rows.licences.join(", ")
+            };
+            output.say(&clean(&format!("{name}: {title}, from {from} ({licences})")));
+        }
+        Ok(())
+    }
+
+    fn query(&self, client: &Client) -> Result<SqlQuery, Error> {
+        let mut query = SqlQuery::default();
+        query.sql = if self.query == "-" {
+            std::io::read_to_string(std::io::stdin())?.replace('\u{feff}', "")
+        } else {
+            self.query.clone()
+        };
+        for table in &self.tables {
+            let is_set = table.split_once('=').is_some_and(|(name, value)| {
+                let field = if name.contains('.') {
+                    ""
+                } else if is_specification(client, value) {
+                    ".specification"
+                } else {
+                    ".dataset"
+                };
+                query.set(&format!("{name}{field}"), value)
+            });
+            if !is_set {
+                return Err(Error::usage(format!("`{table}` does not name a table"))
+                    .hint("use NAME=ID, and NAME.file=FILE to choose a file"));
+            }
+        }
+        Ok(query)
+    }
+}

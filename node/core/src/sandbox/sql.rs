@@ -1,0 +1,181 @@
+//! Runs an SQL query in a sandboxed worker.
+//!
+//! The worker receives read-only descriptors of the tables on stdin, which is a socket, and then its
+//! task. It writes one line of JSON and the stored table of the result to stdout.
+//!
+//! Invariant: the query is not parsed before the worker is confined.
+
+use std::io::{self, Write as _};
+use std::ops::Range;
+use std::os::fd::OwnedFd;
+use std::path::Path;
+use std::process::{ExitCode, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_files::CheckedFile;
+use dela_os::subprocess::{Limits, Role, WorkerExit, confine, descriptors};
+use dela_tables::sql::{Engine, Report, SqlError};
+use dela_tables::{Damaged, Encoder, TableFile};
+use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+use super::{Sandbox, on_thread, said, worker};
+
+/// The most bytes that are read from the worker, which is more than the largest result takes.
+const OUTPUT_BYTES_MAX: u64 = 64 * 1024 * 1024;
+
+/// How many times its CPU time a worker may take on a busy machine.
+const SLOWDOWN_MAX: u32 = 5;
+
+/// The exit code of a worker that has found a damaged table.
+const EXIT_DAMAGED: u8 = 65;
+
+/// Why an SQL query has no result.
+#[derive(Debug, thiserror::Error)]
+pub enum SqlFailure {
+    /// The query is invalid, or exceeds a limit.
+    #[error(transparent)]
+    Refused(#[from] SqlError),
+    /// This node runs no SQL.
+    #[error("SQL is turned off on this node")]
+    Off,
+    /// The machine has too little time or memory to spare.
+    #[error("the node is too busy to finish the query")]
+    Busy,
+    /// A table is damaged, or the worker cannot be run.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Task {
+    sql: String,
+    /// The name of each table, and its place in its file.
+    tables: Vec<(String, Range<u64>)>,
+    memory_bytes: u64,
+    processor_seconds: u64,
+}
+
+/// Runs the worker for SQL.
+pub fn serve_sql(engine: Engine) -> ExitCode {
+    std::panic::set_hook(Box::new(worker::end));
+    match serve(engine) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => EXIT_DAMAGED.into(),
+        Err(_) => ExitCode::FAILURE,
+    }
+}
+
+fn serve(engine: Engine) -> io::Result<()> {
+    let files = descriptors::receive(io::stdin())?.into_iter();
+    let files: Vec<_> = files
+        .map(|it| CheckedFile::new(it, Path::new("")).map(Arc::new))
+        .collect::<Result<_, _>>()?;
+    let Task { sql, tables, memory_bytes, processor_seconds } =
+        serde_json::from_reader(io::stdin().lock())?;
+    confine(Limits { memory_bytes, processor_seconds })?;
+    let open = |((name, range), file)| {
+        Ok((name, TableFile::open(Arc::<CheckedFile>::clone(file), range)?))
+    };
+    let result =
+        engine(&sql, &tables.into_iter().zip(&files).map(open).collect::<io::Result<Vec<_>>>()?);
+    if files.iter().any(|file| file.is_damaged()) {
+        return Err(Damaged::Content.into());
+    }
+    let mut out = io::BufWriter::new(io::stdout().lock());
+    writeln!(out, "{}", serde_json::to_string(&result.as_ref().map(|(_, report)| report))?)?;
+    result.iter().try_for_each(|(table, _)| Encoder::new(table).write(&mut out))?;
+    out.flush()
+}
+
+fn file_of(table: &TableFile) -> io::Result<&CheckedFile> {
+    table
+        .place()
+        .0
+        .as_any()
+        .and_then(|it| it.downcast_ref())
+        .ok_or_else(|| io::Error::other("the table is not in a file"))
+}
+
+impl Sandbox {
+    /// Runs a query on named tables. The worker is killed if the caller stops waiting.
+    pub(crate) async fn sql(
+        &self,
+        sql: &str,
+        tables: Vec<(String, TableFile)>,
+        limits: Limits,
+    ) -> Result<(TableFile, Report), SqlFailure> {
+        let Limits { memory_bytes, processor_seconds } = limits;
+        let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
+        let files = tables.iter().map(|(_, table)| file_of(table).map(CheckedFile::file));
+        descriptors::send(&ours, &files.collect::<io::Result<Vec<_>>>()?)?;
+        ours.set_nonblocking(true)?;
+        let mut child =
+            tokio::process::Command::from(self.program.ok_or(SqlFailure::Off)?.command(Role::Sql)?)
+                .kill_on_drop(true)
+                .stdin(OwnedFd::from(theirs))
+                .stdout(Stdio::piped())
+                .stderr(Stdio::piped())
+                .spawn()?;
+        let places = tables.iter().map(|(name, table)| (name.clone(), table.place().1)).collect();
+        let task = Task { sql: sql.to_owned(), tables: places, memory_bytes, processor_seconds };
+        let (stdout, mut output) = (child.stdout.take(), Vec::new());
+        let exchange = async {
+            tokio::net::UnixStream::from_std(ours)?.write_all(&serde_json::to_vec(&task)?).await?;
+            stdout
+                .ok_or(io::ErrorKind::BrokenPipe)?
+                .take(OUTPUT_BYTES_MAX)
+                .read_to_end(&mut output)
+                .await
+        };
+        let run = async { (tokio::join!(exchange, said(&mut child)), child.wait().await) };
+        let patience = Duration::from_secs(processor_seconds).saturating_mul(SLOWDOWN_MAX);
+        let ((read, said), status) =
+            tokio::time::timeout(patience, run).await.map_err(|_| SqlFailure::Busy)?;
+        let status = status?;
+        if status.code() == Some(EXIT_DAMAGED.into()) {
+            // This deletes the damaged file, which the worker could not.
+            on_thread(move || tables.iter().try_for_each(|(_, table)| file_of(table)?.verify()))
+                .await;
+            return Err(io::Error::from(Damaged::Content).into());
+        }
+        if !status.success() {
+            return Err(explain(WorkerExit::of(status, &said), &said, limits));
+        }
+        let (end, line) =
+            (read? as u64, output.split(|byte| *byte == b'\n').next().unwrap_or_default());
+        let report = serde_json::from_slice::<Result<Report, SqlError>>(line)
+            .map_err(io::Error::other)??;
+        let start = line.len() as u64 + 1;
+        Ok((TableFile::open(Arc::new(output), start..end)?, report))
+    }
+}
+
+fn explain(death: WorkerExit, said: &str, limits: Limits) -> SqlFailure {
+    let (size, seconds) = (limits.memory_bytes >> 20, limits.processor_seconds);
+    // Arrow panics if it cannot allocate a buffer.
+    let death = if said.contains("alloc") { WorkerExit::Memory } else { death };
+    let [swedish, english] = match death {
+        WorkerExit::Depth => return SqlError::too_deep().into(),
+        WorkerExit::Killed => return SqlFailure::Busy,
+        WorkerExit::Memory => [
+            format!("Frågan kräver mer än {size} MiB minne."),
+            format!("the query needs more than {size} MiB of memory"),
+        ],
+        WorkerExit::Work => [
+            format!("Frågan kräver mer än {seconds} s processortid."),
+            format!("the query needs more than {seconds} s of CPU time"),
+        ],
+        WorkerExit::Bug => {
+            tracing::info!(said, "the SQL engine crashed on a query; the node is unaffected");
+            ["SQL-motorn klarade inte frågan.", "the SQL engine failed on this query"]
+                .map(str::to_owned)
+        }
+    };
+    let hint = [
+        "Förenkla frågan eller välj färre rader, eller hämta tabellerna som Parquet.",
+        "simplify the query or select fewer rows, or run DuckDB on the tables' Parquet URLs",
+    ];
+    SqlError::new([&swedish, &english], hint).into()
+}

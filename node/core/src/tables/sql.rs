@@ -1,0 +1,212 @@
+//! SQL queries on open tables. A result is a table of its own, with the sources and warnings of all.
+//!
+//! Invariant: a query reads only tables that were opened as for any other request.
+
+use std::collections::BTreeSet;
+
+use dela_os::subprocess::{Limits, descriptors};
+use dela_protocol::api::{CombinedEdition, DataOrigin, SqlQuery, SqlSource};
+use dela_protocol::dcat::Text;
+use dela_tables::sql::{Report, SqlError};
+use dela_tables::{Request, TableFile, Warning};
+use serde::{Deserialize, Serialize};
+
+use super::{OpenTable, Origin, Tables};
+use crate::query::{DatasetName, IndexError};
+use crate::sandbox::SqlFailure;
+
+/// The most tables of a query.
+pub const TABLES_MAX: usize = descriptors::FILES_MAX;
+
+/// The longest query, and the longest name of a table. Both are parts of a URL.
+const SQL_BYTES_MAX: usize = 16 * 1024;
+const NAME_BYTES_MAX: usize = 64;
+
+/// A query gets one more second for this many rows of its largest table.
+const ROWS_PER_SECOND: u64 = 5_000_000;
+
+/// The most aggregations whose filters the node runs. A query with more gets the warnings of whole tables.
+const REQUESTS_MAX: usize = 4;
+
+/// The `[sql]` settings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct SqlSettings {
+    /// Whether the node runs SQL.
+    pub enabled: bool,
+    /// The CPU time of one query on small tables.
+    pub seconds: u16,
+    /// The memory of one query.
+    pub memory_bytes: u64,
+}
+
+impl Default for SqlSettings {
+    fn default() -> Self {
+        Self { enabled: true, seconds: 5, memory_bytes: 1024 * 1024 * 1024 }
+    }
+}
+
+/// The origin of the result of a query.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct SqlOrigin {
+    /// The query.
+    pub query: SqlQuery,
+    /// Its tables.
+    pub sources: Vec<SqlSource>,
+    pub(super) warnings: Vec<Warning>,
+}
+
+impl SqlSettings {
+    /// Refuses a query before any of its tables is opened.
+    pub fn admit(&self, query: &SqlQuery) -> Result<(), SqlFailure> {
+        let refuse = |message: [&str; 2], hint| Err(SqlError::new(message, hint).into());
+        if !self.enabled {
+            return Err(SqlFailure::Off);
+        }
+        if query.sql.len() > SQL_BYTES_MAX || query.tables.len() > TABLES_MAX {
+            let size = SQL_BYTES_MAX >> 10;
+            return refuse(
+                [
+                    &format!("En fråga får ha högst {size} KiB text och {TABLES_MAX} tabeller."),
+                    &format!("a query can have at most {size} KiB of text and {TABLES_MAX} tables"),
+                ],
+                ["Dela upp den.", "split it into several"],
+            );
+        }
+        for (name, it) in &query.tables {
+            if !(1..=NAME_BYTES_MAX).contains(&name.len())
+                || !name.chars().all(|it| it.is_alphanumeric() || it == '_')
+            {
+                return refuse(
+                    [
+                        &format!("”{name:.64}” kan inte vara namn på en tabell."),
+                        &format!("“{name:.64}” cannot be the name of a table"),
+                    ],
+                    [
+                        "Använd ett kort namn av bokstäver, siffror och _.",
+                        "use a short name of letters, digits and _",
+                    ],
+                );
+            }
+            let is_sound = match (&it.dataset, &it.specification) {
+                (Some(_), None) => it.version.is_none(),
+                (None, Some(_)) => it.file.is_none() && it.table.is_none() && it.edition.is_none(),
+                _ => false,
+            };
+            if !is_sound {
+                return refuse(
+                    [
+                        &format!(
+                            "Tabellen ”{name}” ska vara en datamängd eller en gemensam tabell."
+                        ),
+                        &format!("the table “{name}” must be either a dataset or a specification"),
+                    ],
+                    [
+                        "Lägg till den på nytt.",
+                        "give dataset, and optionally file, table and edition; or specification, and optionally version",
+                    ],
+                );
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Tables {
+    /// Runs a query in a worker. [`Self::sql_result`] completes its result.
+    pub async fn run_sql(
+        &self,
+        settings: SqlSettings,
+        sql: &str,
+        tables: &[(String, OpenTable)],
+    ) -> Result<(TableFile, Report), SqlFailure> {
+        let rows = tables.iter().map(|(_, table)| table.rows() as u64).max().unwrap_or(0);
+        let limits = Limits {
+            memory_bytes: settings.memory_bytes,
+            processor_seconds: u64::from(settings.seconds.max(1)) + rows / ROWS_PER_SECOND,
+        };
+        let files = tables.iter().map(|(name, table)| (name.clone(), TableFile::clone(table)));
+        self.files.publisher.readers().sql(sql, files.collect(), limits).await
+    }
+
+    /// Adds the sources and the warnings to a result. It reads the disk.
+    pub fn sql_result(
+        &self,
+        query: SqlQuery,
+        tables: &[(String, OpenTable)],
+        (file, report): (TableFile, Report),
+    ) -> Result<OpenTable, IndexError> {
+        let about =
+            |table| report.warnings.iter().filter(move |it| it.0 == table).map(|it| it.1.clone());
+        let (requests, mut warnings) =
+            (report.requests.iter().collect::<BTreeSet<_>>(), about(None).collect::<Vec<_>>());
+        for (index, (name, table)) in tables.iter().enumerate() {
+            let own = requests.iter().filter(|it| it.0 == index).filter_map(|(_, parameters)| {
+                let kept = parameters
+                    .iter()
+                    .filter(|(_, value)| value.is_empty() || requests.len() <= REQUESTS_MAX);
+                table.request(kept.map(|(name, value)| (&**name, &**value))).ok()
+            });
+            let of_sources =
+                own.chain([Request::default()]).flat_map(|request| table.source_warnings(&request));
+            for mut warning in
+                about(Some(index)).chain(of_sources).chain(table.outline().warnings().to_vec())
+            {
+                for text in [&mut warning.message.swedish, &mut warning.message.english]
+                    .into_iter()
+                    .filter(|_| tables.len() > 1)
+                {
+                    *text = format!("{name}: {text}");
+                }
+                if !warnings.contains(&warning) {
+                    warnings.push(warning);
+                }
+            }
+        }
+        let sources = tables
+            .iter()
+            .map(|(name, table)| self.source(name, table))
+            .collect::<Result<_, _>>()?;
+        Ok(OpenTable::of_sql(SqlOrigin { query, sources, warnings }, file))
+    }
+
+    /// Describes the origin of a table that has this name in a query. It reads the disk.
+    pub fn source(&self, name: &str, table: &OpenTable) -> Result<SqlSource, IndexError> {
+        let mut source = SqlSource::default();
+        name.clone_into(&mut source.name);
+        match table.origin() {
+            Origin::Combined(combined) => {
+                source.title.clone_from(&combined.specification.title);
+                (source.specification, source.rows) =
+                    (Some(combined.specification.id), combined.sources_view());
+            }
+            Origin::Edition(shared, index) => {
+                let it = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
+                let origin = DataOrigin::new(
+                    it.publisher.first().unwrap_or(&it.agency_name),
+                    &it.agency_name,
+                    it.agency,
+                    it.id,
+                );
+                let mut edition = CombinedEdition::new(
+                    origin,
+                    &shared.name,
+                    shared.edition.file,
+                    shared.edition.issued_at,
+                );
+                (edition.table, edition.rows, edition.licences) =
+                    (*index as u64, table.rows() as u64, it.licences.clone());
+                Text::in_languages(&it.title, &["sv", "en"])
+                    .unwrap_or(&it.iri)
+                    .clone_into(&mut source.title);
+                source.rows.partial = table.is_partial() || !table.outline().is_whole();
+                (source.rows.version, source.rows.editions, source.rows.licences) =
+                    (shared.edition.file.to_string(), vec![edition], it.licences);
+            }
+            Origin::Sql(_) => {}
+        }
+        Ok(source)
+    }
+}

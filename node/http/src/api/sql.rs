@@ -1,0 +1,99 @@
+//! The API endpoint for SQL.
+
+use axum::body::Body;
+use axum::http::request::Parts;
+use axum::response::Response;
+use dela_protocol::api::SqlQuery;
+use utoipa::IntoParams;
+
+use super::combined::{COMPLETE, PARTIAL_HEADER};
+use super::rows;
+use crate::app::App;
+use crate::error::{ApiError, ApiResult};
+use crate::public_url::PublicAddress;
+use crate::request::table::{EDITION, TableRequest};
+use crate::request::{Parameters, sent};
+use crate::response::openapi::MatchingRows;
+use crate::response::set_header;
+use crate::tables::sql::take_query;
+
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "it only describes the parameters")]
+struct ResultParameters {
+    /// json (the default), jsonl, csv, csv-semicolon, parquet, xlsx or geojson
+    #[param(rename = "_format")]
+    format: Option<String>,
+    /// Fail if a combined table is partial
+    #[param(rename = "_complete")]
+    complete: Option<bool>,
+    /// Fail if the result has a warning, other than about licences
+    #[param(rename = "_strict")]
+    strict: Option<bool>,
+}
+
+/// Run an SQL query
+///
+/// Runs one `SELECT` statement on up to eight tables of any publishers. It needs no token.
+///
+/// A JSON response has the whole result: `columns`, `rows` as lists, `partial`, `warnings`, and
+/// `sources` with the editions and licences of each table. A query that exceeds a limit is refused,
+/// never cut. An error has the line and the column of the fault, if they are known.
+#[utoipa::path(
+    post,
+    path = "/api/v1/sql",
+    operation_id = "sql",
+    tag = "datasets",
+    params(ResultParameters),
+    request_body = SqlQuery,
+    responses(MatchingRows)
+)]
+pub(crate) async fn post(
+    app: App,
+    here: PublicAddress,
+    parts: Parts,
+    body: Body,
+) -> ApiResult<Response> {
+    let query = sent(Parameters::default(), &parts.headers, body).await?;
+    let parameters = TableRequest::read(parts.uri.query().unwrap_or_default())?;
+    Box::pin(respond(app, query, parameters, here, parts)).await
+}
+
+/// Run an SQL query from a link
+///
+/// The same as the POST. Each field of a table is a parameter `NAME.FIELD`, as in
+/// `ledger.specification=ID&population.dataset=ID&population.file=NAME`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/sql",
+    operation_id = "sql_link",
+    tag = "datasets",
+    params(("sql" = String, Query, description = "One SELECT statement"), ResultParameters),
+    responses(MatchingRows)
+)]
+pub(crate) async fn get(app: App, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
+    let mut parameters = TableRequest::read(parts.uri.query().unwrap_or_default())?;
+    Box::pin(respond(app, take_query(&mut parameters), parameters, here, parts)).await
+}
+
+async fn respond(
+    app: App,
+    query: SqlQuery,
+    mut parameters: TableRequest,
+    here: PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    if parameters.file.is_some() || parameters.table > 0 || parameters.take(EDITION).is_some() {
+        let hint = "state them for each table, as NAME.file, NAME.table and NAME.edition";
+        return Err(ApiError::bad_request("_file, _table and _edition do not apply to SQL", hint));
+    }
+    let format = rows::take_format(&mut parameters)?;
+    let is_complete = parameters.flag(COMPLETE)? || parameters.flag(rows::STRICT)?;
+    parameters.take(COMPLETE);
+    let result = app.sql_result(query, is_complete).await?;
+    let is_partial = result.is_partial().to_string();
+    let mut response =
+        Box::pin(rows::respond(app, result, parameters, format, &here, parts)).await?;
+    set_header(&mut response, PARTIAL_HEADER, &is_partial);
+    Ok(response)
+}

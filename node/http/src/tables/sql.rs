@@ -1,0 +1,89 @@
+//! Opens the tables of an SQL query and runs it, within the limits of the request's client.
+
+use dela_core::sandbox::SqlFailure;
+use dela_core::tables::{Conditions, OpenTable};
+use dela_protocol::api::{SqlQuery, SqlTable};
+use dela_tables::sql::SqlError;
+
+use crate::app::App;
+use crate::error::ApiResult;
+use crate::limits::acquire_permit;
+use crate::request::blocking_query;
+use crate::request::table::{EDITION, TableRequest};
+use crate::url;
+
+/// Removes an SQL query from the parameters of a URL. The others apply to its result.
+pub fn take_query(parameters: &mut TableRequest) -> SqlQuery {
+    let mut query = SqlQuery::default();
+    parameters.rest.retain(|(name, value)| value.is_empty() || !query.set(name, value));
+    query
+}
+
+/// Returns the URL of a query at a path, with more parameters.
+pub fn link(path: &str, query: &SqlQuery, more: &[(&str, &str)]) -> String {
+    let own = query.parameters();
+    url::with_query(
+        path,
+        more.iter().copied().chain(own.iter().map(|(name, value)| (&**name, &**value))),
+    )
+}
+
+#[doc(hidden)]
+impl App {
+    /// Opens the tables of a query. With `is_complete`, a combined table must not be partial.
+    pub async fn sql_tables(
+        &self,
+        query: &SqlQuery,
+        is_complete: bool,
+    ) -> ApiResult<Vec<(String, OpenTable)>> {
+        self.sql.admit(query)?;
+        let mut tables = Vec::new();
+        for (name, table) in &query.tables {
+            let table = Box::pin(self.named_table(table.clone(), is_complete)).await.map_err(
+                |mut error| {
+                    error.problem.detail = format!("{name}: {}", error.problem.detail);
+                    error
+                },
+            );
+            tables.push((name.clone(), table?));
+        }
+        Ok(tables)
+    }
+
+    async fn named_table(&self, named: SqlTable, is_complete: bool) -> ApiResult<OpenTable> {
+        if let Some(specification) = &named.specification {
+            let combined = self.combined(specification).await?;
+            Conditions { is_complete, version: named.version }.check(&combined)?;
+            return Ok(combined.into());
+        }
+        let rest = Vec::from_iter(named.edition.map(|hash| (EDITION.to_owned(), hash)));
+        let request =
+            TableRequest { file: named.file, table: named.table.unwrap_or(0).into(), rest };
+        Ok(self.find_table(named.dataset.unwrap_or_default().parse()?, &request).await?.1)
+    }
+
+    /// Runs a query on its open tables. The inner error is one that its author can correct.
+    pub async fn run_sql(
+        &self,
+        query: SqlQuery,
+        tables: Vec<(String, OpenTable)>,
+    ) -> ApiResult<Result<OpenTable, SqlError>> {
+        let _permit = acquire_permit(|all| &all.sql).await?;
+        let (result, service) =
+            match Box::pin(self.tables.run_sql(self.sql, &query.sql, &tables)).await {
+                Err(SqlFailure::Refused(error)) => return Ok(Err(error)),
+                result => (result?, self.tables.clone()),
+            };
+        blocking_query(move || service.sql_result(query, &tables, result).map(Ok)).await
+    }
+
+    /// Returns the result of a query.
+    pub(crate) async fn sql_result(
+        &self,
+        query: SqlQuery,
+        is_complete: bool,
+    ) -> ApiResult<OpenTable> {
+        let tables = self.sql_tables(&query, is_complete).await?;
+        Ok(self.run_sql(query, tables).await?.map_err(SqlFailure::Refused)?)
+    }
+}

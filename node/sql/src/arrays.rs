@@ -1,0 +1,119 @@
+//! Reads a stored column as Arrow arrays.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use datafusion::arrow::array::{
+    ArrayRef, BooleanBuilder, Date32Builder, Decimal128Array, Decimal128Builder, Float64Builder,
+    Int64Array, Int64Builder, StringViewBuilder, TimestampMicrosecondBuilder, UInt32Array,
+};
+use datafusion::arrow::compute::{cast, take};
+use datafusion::arrow::datatypes::{DataType, TimeUnit};
+use datafusion::common::Result;
+use dela_tables::sql::ColumnReader;
+use dela_tables::{QueryError, Value, ValueType};
+
+use crate::error::external;
+
+/// The largest dictionary that is loaded whole, counting 16 bytes for each value.
+const DICTIONARY_BYTES_MAX: usize = 256 * 1024 * 1024;
+
+/// Looking up one value on the disk takes as long as loading this many.
+const LOOKUP_COST: usize = 64;
+
+/// The digits of a decimal. They leave room for sums and products within the engine's 38.
+const PRECISION_MIN: u8 = 18;
+
+/// Passes the values of an array to its argument.
+type Fill<'a> = &'a dyn Fn(&mut dyn FnMut(Value<'_>)) -> Result<(), QueryError>;
+
+#[derive(Debug)]
+pub(crate) struct StoredColumn {
+    pub(crate) reader: ColumnReader,
+    pub(crate) data_type: DataType,
+    dictionary: OnceLock<ArrayRef>,
+    rows_read: AtomicUsize,
+}
+
+impl StoredColumn {
+    pub(crate) fn new(reader: ColumnReader) -> Self {
+        let data_type = match reader.column.value_type {
+            // The engine lets a sum of 64-bit integers wrap around.
+            ValueType::Integer if reader.has_huge_integers() => DataType::Decimal128(19, 0),
+            ValueType::Integer => DataType::Int64,
+            ValueType::Decimal { precision, scale } => {
+                DataType::Decimal128(precision.max(PRECISION_MIN), scale.cast_signed())
+            }
+            ValueType::Float => DataType::Float64,
+            ValueType::Boolean => DataType::Boolean,
+            ValueType::Day => DataType::Date32,
+            ValueType::Moment { is_utc } => {
+                DataType::Timestamp(TimeUnit::Microsecond, is_utc.then(|| "+00:00".into()))
+            }
+            _ => DataType::Utf8View,
+        };
+        Self { reader, data_type, dictionary: OnceLock::new(), rows_read: AtomicUsize::new(0) }
+    }
+
+    /// Returns the values of these sorted rows.
+    pub(crate) fn read(&self, rows: &[u32]) -> Result<ArrayRef> {
+        if let Some(amounts) = self.reader.amounts(rows).map_err(external)? {
+            if self.data_type == DataType::Int64 {
+                return Ok(Arc::new(
+                    amounts.into_iter().map(|it| i64::try_from(it).ok()).collect::<Int64Array>(),
+                ));
+            }
+            let nulls = amounts
+                .contains(&i128::MIN)
+                .then(|| amounts.iter().map(|it| *it != i128::MIN).collect());
+            return Ok(Arc::new(
+                Decimal128Array::new(amounts.into(), nulls).with_data_type(self.data_type.clone()),
+            ));
+        }
+        let (values, bytes, is_in_row_order) = self.reader.dictionary_size();
+        let read = self.rows_read.fetch_add(rows.len(), Ordering::Relaxed) + rows.len();
+        if is_in_row_order
+            || read < values as usize / LOOKUP_COST
+            || bytes + 16 * values as usize > DICTIONARY_BYTES_MAX
+        {
+            return self.build(&|visit| self.reader.values(rows, visit));
+        }
+        let loaded = self.dictionary.get().cloned().map_or_else(|| self.values(0..values), Ok)?;
+        let codes = UInt32Array::from(self.reader.codes(rows).map_err(external)?);
+        Ok(take(self.dictionary.get_or_init(|| loaded), &codes, None)?)
+    }
+
+    /// Returns the distinct values with these codes.
+    pub(crate) fn values(&self, codes: core::ops::Range<u32>) -> Result<ArrayRef> {
+        self.build(&|visit| self.reader.dictionary(codes.clone(), visit))
+    }
+
+    fn build(&self, fill: Fill<'_>) -> Result<ArrayRef> {
+        macro_rules! array {
+            ($builder:expr, $variant:ident) => {{
+                let mut builder = $builder;
+                fill(&mut |value| match value {
+                    Value::$variant(it) => builder.append_value(it),
+                    _ => builder.append_null(),
+                })
+                .map_err(external)?;
+                Arc::new(builder.finish())
+            }};
+        }
+        let own = self.data_type.clone();
+        let array: ArrayRef = match self.reader.column.value_type {
+            ValueType::Integer => array!(Int64Builder::new(), Integer),
+            ValueType::Decimal { .. } => {
+                array!(Decimal128Builder::new().with_data_type(own), Decimal)
+            }
+            ValueType::Float => array!(Float64Builder::new(), Float),
+            ValueType::Boolean => array!(BooleanBuilder::new(), Boolean),
+            ValueType::Day => array!(Date32Builder::new(), Day),
+            ValueType::Moment { .. } => {
+                array!(TimestampMicrosecondBuilder::new().with_data_type(own), Moment)
+            }
+            _ => array!(StringViewBuilder::new(), Text),
+        };
+        Ok(cast(&array, &self.data_type)?)
+    }
+}

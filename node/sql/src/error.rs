@@ -1,0 +1,110 @@
+//! Turns the engine's errors into refusals with a hint and a place in the query.
+
+use datafusion::common::{DataFusionError, SchemaError};
+use datafusion::sql::sqlparser::parser::ParserError;
+use dela_tables::sql::{SqlError, identifier};
+use dela_tables::{QueryError, TableFile};
+
+/// The most characters of a message or a hint. The engine may quote a whole plan.
+const CHARS_MAX: usize = 600;
+
+pub(crate) fn external(error: impl std::error::Error + Send + Sync + 'static) -> DataFusionError {
+    DataFusionError::External(Box::new(error))
+}
+
+pub(crate) fn not_a_query() -> DataFusionError {
+    external(SqlError::new(
+        [
+            "Bara en enda fråga som läser data kan köras.",
+            "only a single query that reads data can be run",
+        ],
+        ["Börja med SELECT eller WITH.", "begin with SELECT or WITH"],
+    ))
+}
+
+pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -> SqlError {
+    let error = error.iter().next().unwrap_or(error);
+    let root = error.find_root();
+    let text = match root {
+        DataFusionError::External(cause) => {
+            match (cause.downcast_ref::<SqlError>(), cause.downcast_ref()) {
+                (Some(own), _) => return own.clone(),
+                (_, Some(QueryError::Refused(refusal))) => return refusal.clone().into(),
+                _ => cause.to_string(),
+            }
+        }
+        DataFusionError::SQL(cause, _) => match &**cause {
+            ParserError::TokenizerError(text) | ParserError::ParserError(text) => text.clone(),
+            ParserError::RecursionLimitExceeded => return SqlError::too_deep(),
+        },
+        other => other.message().into_owned(),
+    };
+    let (text, stated) = text.rsplit_once(" at Line: ").unwrap_or((&text, ""));
+    let stated = stated
+        .split_once(", Column: ")
+        .and_then(|(line, column)| line.parse().ok().zip(column.parse().ok()));
+    let start = error.diagnostic().and_then(|it| it.span).map(|span| span.start);
+    let mut explained = describe(root, text, tables);
+    explained.place =
+        stated.or_else(|| start?.line.try_into().ok().zip(start?.column.try_into().ok()));
+    explained
+}
+
+fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)]) -> SqlError {
+    if let DataFusionError::SchemaError(error, _) = error
+        && let SchemaError::FieldNotFound { field, valid_fields } = &**error
+    {
+        let (name, all) = (field.flat_name(), listed(valid_fields.iter().map(|it| &it.name)));
+        return SqlError::new(
+            [&format!("Det finns ingen kolumn ”{name}”."), &format!("there is no column “{name}”")],
+            [
+                &format!("Text skrivs inom 'enkla' citattecken. Kolumnerna är: {all}"),
+                &format!("text needs 'single' quotes; the columns are: {all}"),
+            ],
+        );
+    }
+    if let Some(name) =
+        text.strip_prefix("table ").and_then(|it| it.strip_suffix("' not found")?.split_once('\''))
+    {
+        let (name, all) = (
+            name.1.trim_start_matches("datafusion.public."),
+            listed(tables.iter().map(|it| &it.0)),
+        );
+        return SqlError::new(
+            [&format!("Det finns ingen tabell ”{name}”."), &format!("there is no table “{name}”")],
+            [
+                &format!("En fråga kan bara läsa de tabeller som lagts till: {all}"),
+                &format!("a query can read only the tables that are added to it: {all}"),
+            ],
+        );
+    }
+if let Some((_, call)) = text.split_once("No function matches the given name and argument types '") && let Some((name, types)) = call.split(")'").next().and_then(|it| it.split_once('(')) {
+let types = shortened(&types.replace("Utf8View", "text").replace("Utf8", "text"));
+return SqlError::new(
+[&format!("{name}() kan inte ta emot dessa typer: {types}."), &format!("{name}() cannot take these types: {types}")],
+["Byt typ, till exempel med TRY_CAST(x AS DECIMAL(18, 2)).", "convert the value, for example with TRY_CAST(x AS DECIMAL(18, 2))"]);
+}
+    if text.starts_with("Recursive CTEs") {
+        return SqlError::new(
+            ["Rekursiva frågor kan inte köras.", "recursive queries cannot be run"],
+            ["Använd JOIN eller en fönsterfunktion.", "use a join or a window function"],
+        );
+    }
+    let text = shortened(&text.split_whitespace().collect::<Vec<_>>().join(" "));
+    SqlError::new(
+        [&format!("Frågan kan inte köras: {text}"), &format!("the query cannot be run: {text}")],
+        [
+            "Skriv text inom 'enkla' citattecken och namn med mellanslag inom \"dubbla\". TRY_CAST byter typ.",
+            "put text in 'single' quotes and names with spaces in \"double\" ones; TRY_CAST changes a type",
+        ],
+    )
+}
+
+fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
+    let names: Vec<String> = names.map(|name| identifier(name)).collect();
+    if names.is_empty() { "–".to_owned() } else { shortened(&names.join(", ")) }
+}
+
+fn shortened(text: &str) -> String {
+    format!("{text:.CHARS_MAX$}{}", if text.chars().count() > CHARS_MAX { "…" } else { "" })
+}

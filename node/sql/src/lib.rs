@@ -1,0 +1,112 @@
+//! Runs one SQL query on stored tables, with Apache DataFusion.
+//!
+//! The caller is a sandboxed worker process, which limits memory and time. This crate uses one thread,
+//! and reads nothing but the tables that it is given.
+
+mod arithmetic;
+mod arrays;
+mod error;
+mod parse;
+mod provider;
+mod usage;
+
+use std::sync::Arc;
+
+use datafusion::arrow::datatypes::DataType;
+use datafusion::arrow::util::display::{ArrayFormatter, FormatOptions};
+use datafusion::common::{Result, TableReference};
+use datafusion::execution::disk_manager::{DiskManagerBuilder, DiskManagerMode};
+use datafusion::execution::runtime_env::RuntimeEnvBuilder;
+use datafusion::execution::{SendableRecordBatchStream, SessionStateBuilder};
+use datafusion::physical_plan::execute_stream;
+use datafusion::prelude::{SQLOptions, SessionConfig, SessionContext};
+use dela_tables::sql::{Report, ResultBuilder, SqlError};
+use dela_tables::{Kind, Table, TableFile};
+use futures::TryStreamExt as _;
+
+use crate::error::external;
+use crate::provider::StoredTable;
+
+/// Runs a query on named tables.
+pub fn run(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report), SqlError> {
+    let sql = dela_tables::sql::normalised(sql);
+    let work =
+        || tokio::runtime::Builder::new_current_thread().build()?.block_on(execute(&sql, tables));
+    work().map_err(|error| error::explain(&error, tables))
+}
+
+async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report)> {
+    let (statement, names) = parse::query(sql, tables)?;
+    let context = context()?;
+    for (index, (name, table)) in tables.iter().enumerate() {
+        context.register_table(
+            TableReference::bare(&**name),
+            Arc::new(StoredTable::new(index, table)),
+        )?;
+    }
+    let state = context.state();
+    let plan = state.statement_to_plan(statement).await?;
+    let only_queries =
+        SQLOptions::new().with_allow_ddl(false).with_allow_dml(false).with_allow_statements(false);
+    only_queries.verify_plan(&plan).map_err(|_| error::not_a_query())?;
+    let plan = state.optimize(&plan)?;
+    let mut report = usage::report(&plan, &state)?;
+    let plan = state.query_planner().create_physical_plan(&plan, &state).await?;
+    let table = collect(execute_stream(Arc::clone(&plan), state.task_ctx())?, &names).await?;
+    report.warnings.extend(usage::repeating_join(&*plan, false).map(|it| (None, it)));
+    Ok((table, report))
+}
+
+fn context() -> Result<SessionContext> {
+    let mut config = SessionConfig::new().with_target_partitions(1);
+    let options = config.options_mut();
+    options.sql_parser.collect_spans = true;
+    options.sql_parser.parse_float_as_decimal = true;
+    // `parse` has resolved the case of names.
+    options.sql_parser.enable_ident_normalization = false;
+    "nulls_last".clone_into(&mut options.sql_parser.default_null_ordering);
+    options.execution.enable_recursive_ctes = false;
+    let no_disk = DiskManagerBuilder::default().with_mode(DiskManagerMode::Disabled);
+    let runtime = RuntimeEnvBuilder::new().with_disk_manager_builder(no_disk).build_arc()?;
+    let state = SessionStateBuilder::new().with_config(config).with_runtime_env(runtime);
+    let mut state =
+        state.with_expr_planners(vec![Arc::new(arithmetic::Arithmetic)]).with_default_features();
+    // These generate any number of rows.
+    *state.table_functions() = None;
+    Ok(SessionContext::new_with_state(state.build()))
+}
+
+/// Collects a result. `names` replace the engine's names of its first columns.
+async fn collect(
+    mut batches: SendableRecordBatchStream,
+    names: &[Option<String>],
+) -> Result<Table> {
+    let schema = batches.schema();
+    let columns = schema.fields().iter().enumerate().map(|(index, field)| {
+        let kind = match field.data_type() {
+            DataType::Boolean => Kind::Boolean,
+            DataType::Date32 | DataType::Date64 | DataType::Timestamp(..) => Kind::Date,
+            other if other.is_numeric() => Kind::Number,
+            _ => Kind::Text,
+        };
+        (names.get(index).and_then(Option::as_ref).unwrap_or(field.name()).clone(), kind)
+    });
+    let (mut result, mut text) = (ResultBuilder::new(columns.collect()), String::new());
+    let options = FormatOptions::new().with_display_error(false);
+    while let Some(batch) = batches.try_next().await? {
+        for (index, column) in batch.columns().iter().enumerate() {
+            let formatter = ArrayFormatter::try_new(column, &options)?;
+            for row in 0..column.len() {
+                text.clear();
+                formatter.value(row).write(&mut text)?;
+                // An exponent without a sign would be read as a code, such as 1E5.
+                if column.data_type().is_floating() && !text.contains("e-") && !text.contains("e+")
+                {
+                    text = text.replace('e', "e+");
+                }
+                result.add(index, &text).map_err(external)?;
+            }
+        }
+    }
+    Ok(result.finish())
+}

@@ -1,0 +1,216 @@
+//! A file that is read in pieces if it is large, and whole if its format needs that.
+//!
+//! Invariant: reading in pieces gives the same result as reading the whole file. A reader that cannot
+//! be sure of that gives up, and the file is then read whole.
+
+use core::cell::{Cell, OnceCell};
+use core::ops::Range;
+use std::io;
+
+use super::text::{self, Text};
+use crate::limits::SAMPLE_BYTES;
+use crate::store::Storage;
+
+/// The length of a piece. The first one holds all that a file's syntax is detected from.
+const PIECE_BYTES: usize = 2 * SAMPLE_BYTES;
+
+/// A file of up to this many pieces is read whole.
+const SMALL_PIECES_MAX: usize = 8;
+
+/// The bytes of a file.
+#[derive(Debug)]
+pub struct Input<'a> {
+    storage: Option<&'a dyn Storage>,
+    pub(crate) length: usize,
+    piece_bytes: usize,
+    /// The bytes, if there is no storage.
+    given: &'a [u8],
+    loaded: OnceCell<Vec<u8>>,
+    fault: Cell<Option<io::ErrorKind>>,
+}
+
+impl<'a> From<&'a [u8]> for Input<'a> {
+    fn from(bytes: &'a [u8]) -> Self {
+        Self {
+            storage: None,
+            length: bytes.len(),
+            piece_bytes: PIECE_BYTES,
+            given: bytes,
+            loaded: OnceCell::new(),
+            fault: Cell::new(None),
+        }
+    }
+}
+
+impl<'a> Input<'a> {
+    /// Reads a file of this length on demand.
+    pub fn new(storage: &'a dyn Storage, length: usize) -> Self {
+        Self { storage: Some(storage), length, ..Self::from(&[][..]) }
+    }
+
+    /// Fails if a read has failed, which makes every result from this input invalid.
+    pub fn finish(self) -> io::Result<()> {
+        self.fault.get().map_or(Ok(()), |kind| Err(kind.into()))
+    }
+
+    /// Returns whether the file is large, and not in memory.
+    pub(crate) fn is_streamed(&self) -> bool {
+        self.in_memory().is_none() && self.length > SMALL_PIECES_MAX * self.piece_bytes
+    }
+
+    fn in_memory(&self) -> Option<&[u8]> {
+        if self.storage.is_none() { Some(self.given) } else { self.loaded.get().map(Vec::as_slice) }
+    }
+
+    pub(crate) fn whole(&self) -> &[u8] {
+        self.in_memory().unwrap_or_else(|| {
+            self.loaded.get_or_init(|| self.part(0..self.length).unwrap_or_default())
+        })
+    }
+
+    /// Returns the first and the last bytes, which identify a binary format.
+    pub(crate) fn ends(&self) -> Vec<u8> {
+        let ends = [0..self.length.min(8), self.length.saturating_sub(8)..self.length];
+        ends.map(|range| self.part(range).unwrap_or_default()).concat()
+    }
+
+    pub(crate) fn part(&self, range: Range<usize>) -> Option<Vec<u8>> {
+        if let Some(whole) = self.in_memory() {
+            return whole.get(range).map(<[u8]>::to_vec);
+        }
+        let mut bytes = (range.end <= self.length).then(|| vec![0; range.len()])?;
+        let read = self.storage?.read_at(range.start as u64, &mut bytes);
+        read.map_err(|error| self.fault.set(Some(error.kind()))).ok().map(|()| bytes)
+    }
+
+    /// Returns the text in pieces, if the file is large and begins as delimited text.
+    pub(crate) fn pieces<'i>(&'i self, label: Option<&'i str>) -> Option<Pieces<'i>> {
+        let begin = self.is_streamed().then(|| self.part(0..self.piece_bytes))??;
+        let mut pieces = Pieces {
+            input: self,
+            label,
+            at: 0,
+            text: String::new(),
+            decoded: None,
+            is_ascii: true,
+        };
+        pieces.advance(0)?;
+        super::is_delimited(&begin, &pieces.text).then_some(pieces)
+    }
+}
+
+/// A window that moves over the text of a file. It ends with a whole line.
+pub(crate) struct Pieces<'i> {
+    input: &'i Input<'i>,
+    /// The encoding that a schema names.
+    label: Option<&'i str>,
+    at: usize,
+    pub(crate) text: String,
+    /// The encoding so far, without any text.
+    pub(super) decoded: Option<Text<'static>>,
+    is_ascii: bool,
+}
+
+impl Pieces<'_> {
+    pub(crate) const fn is_last(&self) -> bool {
+        self.at == self.input.length
+    }
+
+    /// Returns the line of an offset from the start of the window, counted from 1.
+    pub(crate) fn line_at(mut self, mut offset: usize) -> Option<usize> {
+        let mut line = 1;
+        loop {
+            line += memchr::memchr_iter(b'\n', self.text.as_bytes())
+                .take_while(|at| *at < offset)
+                .count();
+            if offset < self.text.len() || self.is_last() {
+                return Some(line);
+            }
+            offset -= self.text.len();
+            self.advance(self.text.len())?;
+        }
+    }
+
+    /// Drops the first `used` bytes of the window, and appends the next piece. Gives up if a line is
+    /// very long, or unless all pieces clearly have one encoding in which ASCII is itself.
+    pub(crate) fn advance(&mut self, used: usize) -> Option<()> {
+        self.text.drain(..used);
+        let end = self.input.length.min(self.at + self.input.piece_bytes.max(self.text.len()));
+        let mut bytes = self.input.part(self.at..end)?;
+        if end < self.input.length {
+            bytes.truncate(memchr::memrchr(b'\n', &bytes)? + 1);
+        }
+        self.at += bytes.len();
+        let decoded =
+            memchr::memchr(0, &bytes).is_none().then(|| text::decode_as(&bytes, self.label))??;
+        self.text.push_str(&decoded.text);
+        let (is_ascii, decoded) = (bytes.is_ascii(), Some(decoded.into_certain()?));
+        if self.is_ascii {
+            (self.is_ascii, self.decoded) = (is_ascii, decoded);
+            return Some(());
+        }
+        (is_ascii || self.decoded == decoded).then_some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    use crate::{Hint, PrivacyCheck, check_privacy, read, read_input};
+
+    /// Reads and checks a file in both ways. Returns whether it was never in memory, and its findings.
+    fn compare(file: &[u8]) -> (bool, usize) {
+        let input = Input { piece_bytes: 3_001, ..Input::new(&file, file.len()) };
+        let tables = read_input(&input, Hint::default(), &[]);
+        assert!(tables.is_ok() && tables == read(file, Hint::default()));
+        let report = PrivacyCheck::start(&input, "a", Some(&[])).finish(&tables);
+        assert_eq!(report, check_privacy(file, "a", &tables));
+        (input.is_streamed(), report.findings.len())
+    }
+
+    fn ledger(text: impl Fn(u32) -> &'static str) -> String {
+        let line = |row: u32| format!("{row};{},50;{}\r\n", row * 37 % 1_000, text(row));
+        format!("Fakturor\r\n\r\nnr;belopp;text\r\n{}", (0..5_000).map(line).collect::<String>())
+    }
+
+    #[test]
+    fn a_file_in_pieces_gives_the_same_table_and_findings() {
+        let late = ledger(|row| if row > 4_000 { "Färg på skåp" } else { "Penna" });
+        for file in [
+            ledger(|_| "\"Två\r\nrader; \"\"citat\"\"\""),
+            ledger(|row| if row % 2_400 == 99 { "\"öppen" } else { "Köp" }),
+            format!("\u{feff}# En kommentar\n{late}\u{1a}"),
+            late.trim_end().to_owned(),
+        ] {
+            assert_eq!(compare(file.as_bytes()), (true, 0), "{file:.80}");
+        }
+        assert_eq!(compare(&encoding_rs::WINDOWS_1252.encode(&late).0), (true, 0));
+        assert_eq!(
+            compare(format!("{late}\r\nAttest: pnr 121212-\r\n1212\r\n").as_bytes()),
+            (true, 1)
+        );
+
+        let table = crate::TableFile::of(&read(late.as_bytes(), Hint::default()).unwrap()[0]);
+        let rows = table.run(&table.request([("_limit", "5000")]).unwrap()).unwrap();
+        let metadata = [("note", format!("{} pnr 19121212-1212", "x".repeat(30_000)))];
+        let parquet =
+            crate::Export::at_once(rows, crate::ExportFormat::Parquet, &metadata, 1 << 20);
+        assert_eq!(compare(&parquet.unwrap().unwrap()), (true, 1));
+    }
+
+    #[test]
+    fn a_file_whose_pieces_disagree_is_read_whole() {
+        let utf8 = ledger(|_| "Färg på skåp");
+        let mixed = [utf8.as_bytes(), &encoding_rs::WINDOWS_1252.encode(&utf8).0].concat();
+        let escaped = ledger(|row| if row == 4_000 { r#""a \"b\"; c""# } else { "Köp" });
+        assert_eq!([compare(&mixed), compare(escaped.as_bytes())], [(false, 0); 2]);
+    }
+
+    #[test]
+    fn a_failed_read_is_reported() {
+        let file = ledger(|_| "Köp").into_bytes();
+        let input = Input::new(&file, file.len() + 1);
+        assert!(read_input(&input, Hint::default(), &[]).is_err() && input.finish().is_err());
+    }
+}

@@ -1,0 +1,80 @@
+//! Lists of numbers that wait in a temporary file, so that a merge needs no memory for each row.
+
+use core::cell::{Cell, RefCell};
+use std::io::{self, Read, Seek, SeekFrom, Write};
+
+/// The most bytes of a list that stay in memory. A merge has a list for each of its files.
+const PAGE_BYTES: usize = if cfg!(test) { 16 } else { 16 * 1024 };
+
+trait Pages: Read + Write + Seek {}
+
+impl<T: Read + Write + Seek> Pages for T {}
+
+/// Temporary storage, whose pages are used again once they have been read.
+pub(crate) struct Scratch {
+    file: RefCell<Box<dyn Pages>>,
+    end: Cell<u64>,
+    free: RefCell<Vec<u64>>,
+}
+
+impl Scratch {
+    pub(crate) fn new(file: impl Read + Write + Seek + 'static) -> Self {
+        Self { file: RefCell::new(Box::new(file)), end: Cell::new(0), free: RefCell::default() }
+    }
+}
+
+/// A list that is appended to, and then read once.
+pub(crate) struct Spool<'s> {
+    scratch: &'s Scratch,
+    pages: Vec<u64>,
+    last: Vec<[u8; 4]>,
+}
+
+impl<'s> Spool<'s> {
+    pub(crate) const fn new(scratch: &'s Scratch) -> Self {
+        Self { scratch, pages: Vec::new(), last: Vec::new() }
+    }
+
+    pub(crate) fn extend(&mut self, numbers: impl IntoIterator<Item = u32>) -> io::Result<()> {
+        let Scratch { file, end, free } = self.scratch;
+        for number in numbers {
+            self.last.push(number.to_le_bytes());
+            if 4 * self.last.len() == PAGE_BYTES {
+                let at = free
+                    .borrow_mut()
+                    .pop()
+                    .unwrap_or_else(|| end.replace(end.get() + PAGE_BYTES as u64));
+                file.borrow_mut().seek(SeekFrom::Start(at))?;
+                file.borrow_mut().write_all(self.last.as_flattened())?;
+                self.pages.push(at);
+                self.last.clear();
+            }
+        }
+        Ok(())
+    }
+
+    /// Empties the list, and passes its little-endian bytes to `visit`.
+    pub(crate) fn drain(
+        &mut self,
+        mut visit: impl FnMut(&[u8]) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let (Scratch { file, free, .. }, mut page) = (self.scratch, Vec::new());
+        for at in core::mem::take(&mut self.pages) {
+            page.resize(PAGE_BYTES, 0);
+            file.borrow_mut().seek(SeekFrom::Start(at))?;
+            file.borrow_mut().read_exact(&mut page)?;
+            free.borrow_mut().push(at);
+            visit(&page)?;
+        }
+        visit(core::mem::take(&mut self.last).as_flattened())
+    }
+
+    pub(crate) fn into_vec(mut self) -> io::Result<Vec<u32>> {
+        let mut numbers = Vec::with_capacity(self.pages.len() * PAGE_BYTES / 4 + self.last.len());
+        self.drain(|bytes| {
+            numbers.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes));
+            Ok(())
+        })?;
+        Ok(numbers)
+    }
+}

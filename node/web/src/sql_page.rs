@@ -1,0 +1,124 @@
+//! The handler of the SQL page. The whole query is in the URL, so a result is shared as a link.
+
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Redirect};
+use dela_core::query::{DatasetName, Index};
+use dela_core::tables::OpenTable;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::request::lists::search_request;
+use dela_http::request::table::TableRequest;
+use dela_http::request::{Parameters, blocking, blocking_query};
+use dela_http::tables::sql::{link, take_query};
+use dela_http::url;
+use dela_protocol::api::SqlQuery;
+use dela_tables::QueryError;
+
+use crate::components::layout::Frame;
+use crate::components::visualisation::Picture;
+use crate::page::{PageRequest, PageResult, respond, with_status};
+use crate::public::sql::{self, Candidate, Editor, PATH};
+use crate::public::table::Contents;
+use crate::public::table::sheet::TableView;
+use crate::table_page::{frame_of, pictured_rows};
+
+/// The most datasets, files of each and specifications that a search offers.
+const FOUND_MAX: usize = 8;
+
+/// Serves the page. `_find` searches for tables, and `_add` and `_remove` change those of the query.
+pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
+    let mut parameters = request.table_request()?;
+    let mut query = take_query(&mut parameters);
+    let [find, add, remove] =
+        ["_find", "_add", "_remove"].map(|name| parameters.take(name).filter(|it| !it.is_empty()));
+    if add.is_some() || remove.is_some() {
+        query.tables.retain(|name, _| Some(name) != remove.as_ref());
+        query
+            .tables
+            .append(&mut take_query(&mut TableRequest::read(&add.unwrap_or_default())?).tables);
+        if let Some(name) = query.tables.keys().next().filter(|_| query.sql.trim().is_empty()) {
+            query.sql = format!("SELECT *\nFROM {name}\nLIMIT 100");
+        }
+        return Ok(
+            Redirect::to(&link(PATH, &query, &[("lang", request.language.tag())])).into_response()
+        );
+    }
+    let (tables, frame) =
+        (Box::pin(app.sql_tables(&query, false)).await?, frame_of(&app, &request).await?);
+    let (mut result, mut error) = (None, None);
+    if !query.sql.trim().is_empty() {
+        match Box::pin(app.run_sql(query.clone(), tables.clone())).await? {
+            Ok(table) => {
+                let frame = frame.clone();
+                result = Some(blocking_query(move || view(&frame, table, parameters)).await?);
+            }
+            Err(refused) => error = Some(refused),
+        }
+    }
+    let status = if error.is_some() { StatusCode::BAD_REQUEST } else { StatusCode::OK };
+    let render = move || {
+        let sources =
+            tables.into_iter().map(|(name, table)| Ok((app.tables.source(&name, &table)?, table)));
+        let tables = sources.collect::<Result<_, ApiError>>()?;
+        let found = find.map(|words| candidates(&app.index, &frame, &query, &words)).transpose()?;
+        Ok::<_, ApiError>(sql::page(&frame, &Editor { query, tables, error, result, found }))
+    };
+    Ok(with_status(respond(blocking(render).await, &request), status))
+}
+
+fn view(
+    frame: &Frame,
+    table: OpenTable,
+    parameters: TableRequest,
+) -> Result<(TableView, Contents), QueryError> {
+    let sheet = TableView::new(PATH.to_owned(), table, parameters, frame.language)?;
+    let mut contents = Contents::new(&sheet)?;
+    if let Some(query) = pictured_rows(&contents) {
+        let rows = sheet.table.matching_rows(&query)?;
+        let chart = sheet.table.chart(&rows, &sheet.chart.wish())?;
+        contents.picture = Some(Picture { chart, map: None, is_adjustable: rows.count() > 1 });
+    }
+    Ok((sheet, contents))
+}
+
+/// Searches for combined tables and for files with tables.
+fn candidates(
+    index: &Index,
+    frame: &Frame,
+    query: &SqlQuery,
+    words: &str,
+) -> Result<Vec<Candidate>, ApiError> {
+    let mut found = Vec::new();
+    for it in index.find_specifications(words)?.iter().take(FOUND_MAX) {
+        let detail = frame.text(crate::i18n::sql::COMBINED).to_owned();
+        found.push(Candidate::new(
+            query,
+            &it.title,
+            detail,
+            &[("specification", &it.id.to_string())],
+        ));
+    }
+    let search =
+        url::query([("q", words), ("has_table", "true"), ("limit", &FOUND_MAX.to_string())]);
+    for hit in index.search(&search_request(&mut Parameters::read(&search)?)?)?.datasets {
+        let (files, id) = (index.dataset(&DatasetName::Id(hit.id))?.files, hit.id.to_string());
+        let tables = files.iter().flat_map(|file| {
+            file.editions
+                .iter()
+                .take(1)
+                .flat_map(|it| &it.tables)
+                .enumerate()
+                .map(move |it| (file, it))
+        });
+        for (file, (number, table)) in tables.take(FOUND_MAX) {
+            let detail = format!("{}, {} {}", hit.agency_name, file.name, table.title);
+            found.push(Candidate::new(
+                query,
+                frame.title(&hit.title).0,
+                detail,
+                &[("dataset", &id), ("file", &file.name), ("table", &number.to_string())],
+            ));
+        }
+    }
+    Ok(found)
+}

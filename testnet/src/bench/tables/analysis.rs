@@ -1,0 +1,185 @@
+//! Benchmark of reading, grouping, downloads and SQL beside DuckDB on one thread, on a plain ledger and
+//! on one with high-cardinality columns.
+//!
+//! Invariant: a difference between the results of the two sides is an error.
+
+use std::collections::BTreeMap;
+use std::{fs, io};
+
+use anyhow::ensure;
+use serde_json::Value;
+
+use super::{Generator, Query, Run, SCALE, Times, amount, ledger, literal};
+use crate::bench::table::{Row, Unit, figure};
+use crate::bench::{Settings, progress};
+
+/// The name of this benchmark.
+pub(in crate::bench) const NAME: &str = "analysis";
+
+const QUESTIONS: &str = include_str!("../../../questions/journalist.sql");
+
+const LEDGERS: [(&str, Generator); 2] =
+    [("plain", ledger::write), ("varied", ledger::write_varied)];
+
+/// Returns the ten largest sums by two columns, among the first accounts.
+fn grouped(source: &str, [one, other]: [&str; 2], accounts: u64, number: u64) -> Query {
+    let (least, account) = (amount(1 + number), 4_000 + 7 * accounts);
+    Query {
+        parameters: format!(
+            "{one}__groupby&{other}__groupby&belopp__sum&belopp__greater={least}&konto_nr__lt={account}\
+             &_sort_desc=belopp__sum&_limit=10"
+        ),
+        statements: vec![format!(
+            "SELECT count(*) OVER (), {one}, {other}, sum(belopp) FROM {source} WHERE belopp >= {least} \
+             AND konto_nr < {account} GROUP BY 2, 3 ORDER BY 4 DESC LIMIT 10"
+        )],
+    }
+}
+
+/// Runs the benchmark.
+pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
+    let (size, mut rows) = (settings.table_rows * SCALE, Vec::new());
+    for (shape, write) in LEDGERS {
+        let (mut tasks, mut memory, mut note) =
+            (BTreeMap::<_, (f64, Vec<Times>)>::new(), Vec::new(), String::new());
+        for repeat in 1..=settings.repeats {
+            progress(&format!("{NAME}: {shape} ledger of {size} rows, repeat {repeat} ..."));
+            let mut run = Run::start(settings, size)?;
+            let (reading, peak) = run.read(write)?;
+            for (task, target, times) in [
+                ("reading", 2.0, reading),
+                (
+                    "grouping by two columns",
+                    1.0,
+                    run.query(|source, n| grouped(source, ["leverantor", "forvaltning"], 300, n))?,
+                ),
+                (
+                    "grouping into 175,000 groups",
+                    1.0,
+                    run.query(|source, n| grouped(source, ["konto_nr", "avtal"], 219, n))?,
+                ),
+                ("CSV download", 1.5, run.download("csv", "FORMAT csv")?),
+                (
+                    "Parquet download",
+                    1.5,
+                    run.download("parquet", "FORMAT parquet, COMPRESSION zstd")?,
+                ),
+                ("twelve questions in SQL", 2.0, run.questions()?),
+            ] {
+                tasks.entry(task).or_insert((target, Vec::new())).1.push(times);
+            }
+            let [file, stored] = [run.csv_bytes, run.stored_bytes].map(|bytes| figure(bytes) / 1e6);
+            memory.push(peak / file);
+            note = format!(
+                "{peak:.0} MB for a file of {file:.0} MB, whose stored table has {stored:.0} MB"
+            );
+        }
+        for (task, (target, times)) in tasks {
+            let (what, ratios) = (
+                format!("{task}, {shape}: CPU time / DuckDB's"),
+                times.iter().map(|it| it.dela / it.duckdb),
+            );
+            let note =
+                times.last().map(|it| format!("{:.0} ms against {:.0} ms", it.dela, it.duckdb));
+            rows.push(
+                Row::new(NAME, what, Unit::Ratio, ratios.collect())
+                    .at_most(target)
+                    .note(note.unwrap_or_default()),
+            );
+        }
+        rows.push(
+            Row::new(
+                NAME,
+                format!("reading, {shape}: peak memory / file size"),
+                Unit::Ratio,
+                memory,
+            )
+            .at_most(1.0)
+            .note(note),
+        );
+    }
+    Ok(rows)
+}
+
+impl Run {
+    /// Downloads all rows. The limit keeps the node from using its cached Parquet file.
+    fn download(&mut self, format: &str, options: &str) -> anyhow::Result<Times> {
+        let (parameters, path) =
+            (format!("_format={format}&_limit={}", self.rows), self.node.scratch("download"));
+        let cost = self.node.cost(|_| {
+            Ok(io::copy(&mut self.client.download(&self.dataset, &parameters)?, &mut io::sink())
+                .map(drop)?)
+        })?;
+        let duckdb =
+            self.duckdb.execute(&format!("COPY ledger TO {} ({options})", literal(&path)))?;
+        fs::remove_file(path)?;
+        Ok(Times { dela: cost.milliseconds, duckdb })
+    }
+
+    /// Adds a small table to both sides, and returns the parameter that names it.
+    fn add_table(&mut self, name: &str, header: &str, rows: &[String]) -> anyhow::Result<String> {
+        let path = self.node.scratch("register.csv");
+        fs::write(&path, format!("{header}\n{}\n", rows.join("\n")))?;
+        self.duckdb.execute(&format!("CREATE TABLE {name} AS FROM {}", literal(&path)))?;
+        Ok(format!("{name}.dataset={}", self.node.share(&path, rows.len() as u64)?))
+    }
+
+    /// Returns the geometric means of the times of the questions.
+    fn questions(&mut self) -> anyhow::Result<Times> {
+        let population = ledger::BUYERS
+            .iter()
+            .zip(0..)
+            .map(|(name, at)| format!("{};{name};2025;{}", 9_999 - at, 9_400 + 2_700 * at));
+        let suppliers = (0..ledger::SUPPLIERS).map(|at| {
+            format!("{};{}", ledger::supplier_id(at), if at % 7 == 0 { "Konsult" } else { "Bygg" })
+        });
+        let tables = [
+            format!("ledger.dataset={}", self.dataset),
+            self.add_table(
+                "population",
+                "kommunkod;kommun;ar;invanare",
+                &population.collect::<Vec<_>>(),
+            )?,
+            self.add_table("suppliers", "orgnr;bransch", &suppliers.collect::<Vec<_>>())?,
+        ]
+        .join("&");
+        let mut all = Vec::new();
+        for sql in QUESTIONS.lines().filter(|line| !line.starts_with("--")) {
+            let mut duckdb = 0.0;
+            let cost = self.node.cost(|_| {
+                let ours: Value = serde_json::from_slice(
+                    &self.client.body("/api/v1/sql", &format!("{tables}&sql={sql}"))?,
+                )?;
+                let (theirs, milliseconds) = self.duckdb.rows(sql)?;
+                duckdb += milliseconds;
+                ensure!(
+                    agree(&ours["rows"], &theirs),
+                    "the node and DuckDB disagree about {sql}: {:.500}",
+                    ours["rows"].to_string()
+                );
+                Ok(())
+            })?;
+            let times = Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) };
+            progress(&format!(
+                "{NAME}: {:.0} ms against {:.0} ms for {sql:.60}",
+                times.dela, times.duckdb
+            ));
+            all.push(times);
+        }
+        let mean = |time: fn(&Times) -> f64| {
+            (all.iter().map(|it| time(it).ln()).sum::<f64>() / figure(all.len() as u64)).exp()
+        };
+        Ok(Times { dela: mean(|it| it.dela), duckdb: mean(|it| it.duckdb) })
+    }
+}
+
+fn agree(ours: &Value, theirs: &[Vec<String>]) -> bool {
+    let cells: Vec<&Value> =
+        ours.as_array().into_iter().flatten().filter_map(Value::as_array).flatten().collect();
+    let is_equal = |(one, other): (&&Value, &String)| match one.as_f64() {
+        Some(number) => other.parse().is_ok_and(|other: f64| (number - other).abs() < 1e-6),
+        None => one.as_str().unwrap_or_default() == other,
+    };
+    cells.len() == theirs.iter().flatten().count()
+        && cells.iter().zip(theirs.iter().flatten()).all(is_equal)
+}
