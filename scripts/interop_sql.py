@@ -79,16 +79,10 @@ class Analyst(Publisher):
             "CREATE TABLE ledger AS FROM read_csv('ledger.csv', types = {belopp: 'DECIMAL(18, 2)'})"
         )
 
-    def describe(self, name: str, **more: Any) -> str:
-        text = [{"text": name, "language": "sv"}]
-        return str(
-            self.api(
-                "datasets", {"title": text, "description": text, "licence": "CC0-1.0", **more}
-            )["id"]
-        )
-
     def share(self, name: str, text: str, **more: Any) -> str:
-        dataset = self.describe(name, **more)
+        title = [{"text": name, "language": "sv"}]
+        new = {"title": title, "description": title, "licence": "CC0-1.0", **more}
+        dataset = str(self.api("datasets", new)["id"])
         Path(f"{name}.csv").write_text(text)
         require(self.dela("put", "--dataset", dataset, f"{name}.csv"))
         return dataset
@@ -214,6 +208,10 @@ def interfaces(node: Analyst) -> None:
     text = "kopare,sum(belopp)\n" + "".join(f"{name},{total}\n" for name, total in right)
     link = urlencode({"sql": sql, "ledger.specification": IRI})
     check("a link gives CSV", node.page(f"/api/v1/sql?{link}&_format=csv").split() == text.split())
+    for name in ("json", "csv-semicolon", "jsonl", "xlsx"):
+        check(
+            f"a link gives {name}", node.request(f"/api/v1/sql?{link}&_format={name}").status == 200
+        )
     output = node.dela("sql", sql, "-t", f"ledger={node.specification}", "--format", "csv")
     check(
         "dela sql names its sources",
@@ -314,15 +312,30 @@ def access(node: Analyst) -> None:
     )
     before = node.sql(sql)["rows"]
     with stored.open("r+b") as file:
-        file.seek(-30_000, 2)
-        file.write(b"damage")
-    node.trial.check(
-        "a damaged table fails, and is rebuilt",
-        node.post(sql).status == 503 and node.sql(sql).get("rows") == before,
+        # Damage near the head would be found and repaired before the worker starts.
+        file.seek(200_000)
+        file.write(bytes(stored.stat().st_size - 220_000))
+    damaged, rebuilt = node.sql(sql), node.sql(sql)
+    is_repaired = damaged.get("status") == 503 and rebuilt.get("rows") == before
+    node.trial.check("a damaged table fails, and is rebuilt", is_repaired, (damaged, rebuilt))
+    iri = node.api(f"datasets/{node.tables['population']['dataset']}")["iri"]
+    rights = "http://publications.europa.eu/resource/authority/access-right/RESTRICTED"
+    Path("restricted.ttl").write_text(
+        f"@prefix : <http://purl.org/dc/terms/> . <{iri}> a <http://www.w3.org/ns/dcat#Dataset> ;"
+        f' :title "Folk"@sv ; :description "Folk"@sv ; :accessRights <{rights}> .'
     )
-    node.describe("population", access_rights="RESTRICTED")
+    require(node.dela("publish", "restricted.ttl"))
     require(node.dela("hide", node.tables["suppliers"]["dataset"], "--reason", "Prov"))
-    require(node.dela("put", "--dataset", node.tables["samples"]["dataset"], "--remove", "samples.csv", "--yes"))
+    require(
+        node.dela(
+            "put",
+            "--dataset",
+            node.tables["samples"]["dataset"],
+            "--remove",
+            "samples.csv",
+            "--yes",
+        )
+    )
     for name in ("population", "suppliers", "samples"):
         node.refuses_sql(f"SELECT * FROM {name}", f"^{name}: ")
     node.configure("[sql]\nseconds = 1\n")

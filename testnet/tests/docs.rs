@@ -423,10 +423,9 @@ fn the_page_about_settings_has_every_key_with_its_default() {
     }
     let mut settings = config.as_object().unwrap().clone();
     // The settings of a table are named with it.
-    for name in
-        "site webhook mail jobs outbound hub replicas search combined map oidc accessibility"
-            .split(' ')
-    {
+    let tables = "site webhook mail jobs outbound hub replicas search combined sql population map \
+                  oidc accessibility";
+    for name in tables.split(' ') {
         if let Some(serde_json::Value::Object(table)) = settings.remove(name) {
             settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));
         }
@@ -443,6 +442,7 @@ fn the_page_about_settings_has_every_key_with_its_default() {
             serde_json::Value::String(_) if key == "data" => {
                 "the platform's data folder".to_owned()
             }
+            serde_json::Value::String(text) if text.is_empty() => "none".to_owned(),
             serde_json::Value::String(text) => format!("`{text}`"),
             other => format!("`{other}`"),
         };

@@ -12,6 +12,7 @@ use crate::tidy::{Findings, read, root, rust_files};
 /// Each crate below `node/`, and the workspace crates that it may depend on.
 const CRATES: &[(&str, &[&str])] = &[
     ("tables", &[]),
+    ("sql", &["tables"]),
     ("catalogue", &["protocol", "tables"]),
     ("outbound", &[]),
     ("os", &["protocol"]),
@@ -28,7 +29,7 @@ const CRATES: &[(&str, &[&str])] = &[
 ];
 
 /// The top-level modules of `dela-tables`. Each may import only those before it.
-const TABLES: &str = "limits text schema model read store query chart map write exchange \
+const TABLES: &str = "limits text schema model store read query chart map write sql exchange \
                       specification combine diff privacy about fuzz lib";
 
 /// The subsystems of `dela-core`. Each may import only those before it.
@@ -48,6 +49,7 @@ const INTERFACES: [&str; 4] = ["api", "compat", "mcp", "feeds"];
 /// Libraries that only one part of the node may use, so that their types go no further.
 const CONFINED: &[(&str, &str)] = &[
     ("axum", "node/http/ node/web/"),
+    ("datafusion", "node/sql/"),
     ("hickory_resolver", "node/core/src/federation/domain"),
     ("lettre", "node/core/src/ops/mail"),
     ("tokio_postgres", "node/core/src/jobs/postgres"),

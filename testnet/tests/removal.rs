@@ -144,6 +144,8 @@ impl Leak {
             "/api/3/action/package_show?id={id}",
             "/api/3/action/datastore_search?resource_id={id}",
             "/feeds/dataset.atom",
+            "/api/v1/sql?sql=SELECT+*+FROM+t&t.dataset={id}",
+            "/sql?sql=SELECT+*+FROM+t&t.specification={id}",
         ];
         let mut found: Vec<String> = described
             .map(|(path, _)| path.as_str())
@@ -213,6 +215,7 @@ fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
     for index in 0..2 {
         let before = leak.routes_with_marker(index);
         assert!(before.len() >= 12 && before.contains(&"query_rows".to_owned()), "{before:?}");
+        assert_eq!(before.iter().filter(|it| it.contains("/sql?")).count(), 2, "{before:?}");
     }
     leak.remove();
     leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);

@@ -13,11 +13,11 @@ use std::process::Command;
 /// The maximum length of a file, without its tests.
 const LINES_MAX: usize = 800;
 
-/// The maximum number of packages in Cargo.lock. Of the 712, libp2p takes some 260, tantivy 70, the
-/// HTTP server 60, single sign-on 42, table formats and their test oracles 36, encrypted key files
-/// 21, MCP 14 and web sockets 6. A commit that raises it states the benefit and the cost of the new
-/// packages.
-const PACKAGES_MAX: usize = 744;
+/// The maximum number of packages in Cargo.lock. libp2p takes some 260, DataFusion 80, tantivy 70,
+/// the HTTP server 60, single sign-on 42, table formats and their test oracles 36, encrypted key
+/// files 21, MCP 14 and web sockets 6. A commit that raises it states the benefit and the cost of
+/// the new packages.
+const PACKAGES_MAX: usize = 823;
 
 /// The direct and indirect dependencies that the protocol may have, without features. Each was
 /// checked for its use of clocks, randomness and files.

@@ -72,8 +72,8 @@ const FETCHES_OF_AGENCY: usize = 2;
 /// The failed files that are tried again at the same time, so that they do not delay new ones.
 const RETRIES_AT_ONCE: usize = 3;
 
-/// The default disk space. Three million ledger rows take well under 1 GiB.
-const ROOM_BYTES: u64 = 10 * 1024 * 1024 * 1024;
+/// The default limit on disk space, which fits the ledgers of all municipalities for a year.
+const ROOM_BYTES: u64 = 40 * 1024 * 1024 * 1024;
 
 /// The settings for combined tables.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

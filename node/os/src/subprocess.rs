@@ -108,6 +108,10 @@ impl Program {
         command.arg(role.argument()).env_clear();
         // The allocator would otherwise commit a gigabyte before the memory limit is set.
         command.env("MIMALLOC_ARENA_EAGER_COMMIT", "0");
+        if !matches!(role, Role::Sql) {
+            // By default it keeps freed memory for a second, which adds a tenth to a parser's peak.
+            command.env("MIMALLOC_PURGE_DELAY", "10");
+        }
         Ok(command)
     }
 }

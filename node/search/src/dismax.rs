@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use tantivy::fieldnorm::FieldNormReader;
 use tantivy::postings::{BlockSegmentPostings, TermInfo};
-use tantivy::query::{Bm25Weight, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight};
+use tantivy::query::{
+    Bm25Weight, ConstScorer, EmptyScorer, EnableScoring, Explanation, Query, Scorer, Weight,
+};
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{DocId, DocSet, Score, SegmentReader, TERMINATED, TantivyError, Term};
 
@@ -202,6 +204,28 @@ struct BlockDisMaxWeight {
 }
 
 impl Weight for BlockDisMaxWeight {
+    fn for_each(
+        &self,
+        segment: &SegmentReader,
+        visit: &mut dyn FnMut(DocId, Score),
+    ) -> tantivy::Result<()> {
+        let mut any = self.scorer(segment, 1.0)?;
+        // Reading whole windows saves three dynamic calls for each hit.
+        while let Some(scorer) =
+            any.downcast_mut::<BlockDisMaxScorer>().filter(|it| it.doc != TERMINATED)
+        {
+            for offset in scorer.found.onwards(0) {
+                visit(scorer.first + offset, scorer.score_at(offset));
+            }
+            scorer.seek(scorer.first + WINDOW);
+        }
+        while any.doc() != TERMINATED {
+            visit(any.doc(), any.score());
+            any.advance();
+        }
+        Ok(())
+    }
+
     fn scorer(&self, segment: &SegmentReader, boost: Score) -> tantivy::Result<Box<dyn Scorer>> {
         let mut sources = Vec::new();
         for way in &self.ways {
@@ -210,6 +234,11 @@ impl Weight for BlockDisMaxWeight {
         let Some(size) = sources.iter().map(|(source, _)| source.size()).max() else {
             return Ok(Box::new(EmptyScorer));
         };
+        if let [(AlternativeScorer::Constant(Bits(bits), score), _)] = sources.as_mut_slice() {
+            let mut members = Members { bits: Bits(core::mem::take(bits)), size, doc: 0 };
+            members.seek(0);
+            return Ok(Box::new(ConstScorer::new(members, *score + boost * self.bonus)));
+        }
         let mut scorer = BlockDisMaxScorer {
             sources,
             size,
@@ -224,11 +253,46 @@ impl Weight for BlockDisMaxWeight {
     }
 
     fn explain(&self, segment: &SegmentReader, doc: DocId) -> tantivy::Result<Explanation> {
-        let mut scorer = self.scorer(segment, 1.0)?;
-        if scorer.seek(doc) != doc {
-            return Err(TantivyError::InvalidArgument(format!("entry {doc} is no hit")));
-        }
-        Ok(Explanation::new("the best way to find a word", scorer.score()))
+        explain(self, segment, doc)
+    }
+}
+
+/// Returns a hit's score as its whole explanation.
+pub(crate) fn explain(
+    weight: &dyn Weight,
+    segment: &SegmentReader,
+    doc: DocId,
+) -> tantivy::Result<Explanation> {
+    let mut scorer = weight.scorer(segment, 1.0)?;
+    if scorer.seek(doc) != doc {
+        return Err(TantivyError::InvalidArgument(format!("entry {doc} is no hit")));
+    }
+    Ok(Explanation::new("the score", scorer.score()))
+}
+
+/// The members of a bit set.
+struct Members {
+    bits: Bits,
+    size: u32,
+    doc: DocId,
+}
+
+impl DocSet for Members {
+    fn advance(&mut self) -> DocId {
+        self.seek(self.doc + 1)
+    }
+
+    fn seek(&mut self, target: DocId) -> DocId {
+        self.doc = self.bits.onwards(target.max(self.doc)).next().unwrap_or(TERMINATED);
+        self.doc
+    }
+
+    fn doc(&self) -> DocId {
+        self.doc
+    }
+
+    fn size_hint(&self) -> u32 {
+        self.size
     }
 }
 
@@ -292,6 +356,11 @@ struct BlockDisMaxScorer {
 }
 
 impl BlockDisMaxScorer {
+    fn score_at(&self, offset: DocId) -> Score {
+        let scores = self.scores.get(offset as usize);
+        scores.map_or(0.0, |(best, sum)| best + (sum - best) * TIE_BREAKER + self.bonus)
+    }
+
     /// Moves to the first hit from `target` on, and scores the window that starts there.
     fn move_window(&mut self, target: DocId) {
         self.sources.retain_mut(|(source, block)| {
@@ -352,8 +421,7 @@ impl DocSet for BlockDisMaxScorer {
 
 impl Scorer for BlockDisMaxScorer {
     fn score(&mut self) -> Score {
-        let scores = self.scores.get((self.doc - self.first) as usize);
-        scores.map_or(0.0, |(best, sum)| best + (sum - best) * TIE_BREAKER + self.bonus)
+        self.score_at(self.doc - self.first)
     }
 }
 

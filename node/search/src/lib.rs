@@ -29,6 +29,7 @@ mod collecting;
 mod combinations;
 mod compounds;
 mod condition;
+mod counted;
 mod dismax;
 mod facets;
 mod filter_values;
@@ -327,29 +328,27 @@ impl Search {
             let hits = self.page_of(query, None, 0)?;
             return Ok((Hits { with_all_words: hits.total, ..hits }, RankedValues::default()));
         };
-        let page = |level: usize| self.page_of(query, Some(question.at(level)), level);
+        let count = |found: Box<dyn Clause>| -> Result<u64, SearchError> {
+            let inner = &self.inner;
+            let hits = filtered(&*found, &query.filters, &inner.fields);
+            Ok(inner.check_damage(inner.reader.searcher().search(&hits, &Count))? as u64)
+        };
         let top = question.levels().max(1);
         // A later page keeps the level of the first, whatever has been indexed since.
         let before = query.after.as_deref().map(SortPosition::required).transpose()?;
-        let mut found = page(before.map_or(top, |level| level.clamp(1, top)))?;
+        let mut level = before.map_or(top, |level| level.clamp(1, top));
         // In any other order than relevance, partial matches would be mixed with the best hits.
         let enough = if query.sort == Sort::Relevance { ENOUGH } else { 1 };
-        // A binary search finds the strictest level with enough hits. Level 1 is the last resort.
-        let mut open = 1..if before.is_none() && found.total < enough { top } else { 1 };
-        while !open.is_empty() {
-            let level = open.start.midpoint(open.end);
-            let tried = page(level)?;
-            if tried.total >= enough || level == 1 {
-                (found, open.start) = (tried, level + 1);
-            } else {
-                open.end = level;
+        let mut found = self.page_of(query, Some(question.at(level)), level)?;
+        if before.is_none() && level > 1 && found.total < enough {
+            level -= 1;
+            while level > 1 && count(question.at(level))? < enough {
+                level -= 1;
             }
+            found = self.page_of(query, Some(question.at(level)), level)?;
         }
         if query.sort != Sort::Relevance {
-            let inner = &self.inner;
-            let with_all = filtered(&*question.with_all_words(), &query.filters, &inner.fields);
-            let with_all = inner.check_damage(inner.reader.searcher().search(&with_all, &Count))?;
-            found.with_all_words = u64::try_from(with_all).unwrap_or(u64::MAX);
+            found.with_all_words = count(question.with_all_words())?;
         }
         found.corrected = question.corrected.filter(|_| found.total > 0);
         Ok((found, question.values))

@@ -18,6 +18,7 @@ use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{Searcher, Term};
 
 use crate::analysis::Analysis;
+use crate::counted::Counted;
 use crate::dismax::{Alternative, BlockDisMax};
 use crate::places::Place;
 use crate::query_parser::{Builder, ENDING_CHARS_MIN, EXACT_BOOST, KEYWORD_BOOST, TITLE_BOOST};
@@ -57,10 +58,10 @@ type Clause = Box<dyn Query>;
 /// The clauses of an expanded query.
 pub(crate) struct ExpandedQuery {
     /// The words that name the topic, each with its alternatives.
-    topics: Vec<Clause>,
+    topics: Counted,
     place: Option<PlaceClauses>,
     /// Every word, without alternatives.
-    as_typed: Vec<Clause>,
+    as_typed: Counted,
     /// The datasets with a value that the question names. They are hits whatever else they lack.
     named: Option<Clause>,
     pub(crate) values: RankedValues,
@@ -73,7 +74,7 @@ struct PlaceClauses {
     /// The entries that are from or about one of them.
     local: BlockDisMax,
     /// Those, and the entries about a wider area.
-    covering: BlockDisMax,
+    covering: Counted,
 }
 
 impl ExpandedQuery {
@@ -101,8 +102,7 @@ impl ExpandedQuery {
 
     /// Returns the query for the entries that have all words.
     pub(crate) fn with_all_words(&self) -> Clause {
-        let all = self.as_typed.iter().map(|word| word.box_clone()).collect();
-        Box::new(ConstScoreQuery::new(Box::new(BooleanQuery::intersection(all)), ALL_WORDS))
+        Box::new(ConstScoreQuery::new(self.as_typed.at_least(1), ALL_WORDS))
     }
 
     /// Returns the query of a level, which is the number of words that a hit must match. With a
@@ -135,11 +135,9 @@ impl ExpandedQuery {
     }
 
     fn on_topic(&self, required: usize, place: Occur) -> Clause {
-        let words = self.topics.iter().map(|word| (Occur::Should, word.box_clone())).collect();
-        let words: Clause = Box::new(BooleanQuery::with_minimum_required_clauses(words, required));
+        let words = self.topics.at_least(required);
         let Some(PlaceClauses { covering, .. }) = &self.place else { return words };
-        let covering: Clause = Box::new(covering.clone());
-        Box::new(BooleanQuery::new(vec![(Occur::Must, words), (place, covering)]))
+        Box::new(BooleanQuery::new(vec![(Occur::Must, words), (place, covering.at_least(1))]))
     }
 }
 
@@ -197,10 +195,11 @@ impl QueryExpander<'_> {
             as_typed.extend(chunk_clause(exact, name));
         }
         let is_corrected = searched.iter().ne(reading.words.iter().map(|word| &word.text));
+        let searcher = self.vocabulary.searcher;
         Ok(ExpandedQuery {
-            topics,
-            place: self.place_clauses(&reading),
-            as_typed,
+            topics: Counted::new(&topics, searcher)?,
+            place: self.place_clauses(&reading)?,
+            as_typed: Counted::new(&[Box::new(BooleanQuery::intersection(as_typed))], searcher)?,
             named: reading.values.named(fields),
             values: reading.values,
             corrected: is_corrected.then(|| searched.join(" ")),
@@ -243,9 +242,9 @@ impl QueryExpander<'_> {
         })
     }
 
-    fn place_clauses(&mut self, reading: &Reading) -> Option<PlaceClauses> {
+    fn place_clauses(&mut self, reading: &Reading) -> tantivy::Result<Option<PlaceClauses>> {
         if reading.places.is_empty() || !reading.has_topic {
-            return None;
+            return Ok(None);
         }
         let fields = self.vocabulary.fields;
         let (mut local, mut wider) = (Vec::new(), Vec::new());
@@ -258,7 +257,11 @@ impl QueryExpander<'_> {
         }
         let local = BlockDisMax::of(local);
         wider.push(Alternative::Scored(Box::new(local.clone())));
-        Some(PlaceClauses { local, covering: BlockDisMax::of(wider).plus(MATCH_BONUS) })
+        let covering = Box::new(BlockDisMax::of(wider).plus(MATCH_BONUS));
+        Ok(Some(PlaceClauses {
+            local,
+            covering: Counted::new(&[covering], self.vocabulary.searcher)?,
+        }))
     }
 
     /// Returns the query for the entries that a text names exactly, if there are any.

@@ -78,12 +78,22 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
             ],
         );
     }
-if let Some((_, call)) = text.split_once("No function matches the given name and argument types '") && let Some((name, types)) = call.split(")'").next().and_then(|it| it.split_once('(')) {
-let types = shortened(&types.replace("Utf8View", "text").replace("Utf8", "text"));
-return SqlError::new(
-[&format!("{name}() kan inte ta emot dessa typer: {types}."), &format!("{name}() cannot take these types: {types}")],
-["Byt typ, till exempel med TRY_CAST(x AS DECIMAL(18, 2)).", "convert the value, for example with TRY_CAST(x AS DECIMAL(18, 2))"]);
-}
+    if let Some((_, call)) =
+        text.split_once("No function matches the given name and argument types '")
+        && let Some((name, types)) = call.split(")'").next().and_then(|it| it.split_once('('))
+    {
+        let types = shortened(&types.replace("Utf8View", "text").replace("Utf8", "text"));
+        return SqlError::new(
+            [
+                &format!("{name}() kan inte ta emot dessa typer: {types}."),
+                &format!("{name}() cannot take these types: {types}"),
+            ],
+            [
+                "Omvandla värdet, till exempel med TRY_CAST(x AS DECIMAL(18, 2)).",
+                "convert the value, for example with TRY_CAST(x AS DECIMAL(18, 2))",
+            ],
+        );
+    }
     if text.starts_with("Recursive CTEs") {
         return SqlError::new(
             ["Rekursiva frågor kan inte köras.", "recursive queries cannot be run"],

@@ -102,7 +102,7 @@ async fn collect(
                 // An exponent without a sign would be read as a code, such as 1E5.
                 if column.data_type().is_floating() && !text.contains("e-") && !text.contains("e+")
                 {
-                    text = text.replace('e', "e+");
+                    text = text.strip_suffix(".0").unwrap_or(&text).replace('e', "e+");
                 }
                 result.add(index, &text).map_err(external)?;
             }

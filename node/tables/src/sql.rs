@@ -8,6 +8,7 @@ use core::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use crate::model::table::Table;
 use crate::model::value::Value;
 use crate::query::batch::renumber;
 use crate::query::{Request, RowSet, group};
@@ -21,7 +22,7 @@ pub use result::ResultBuilder;
 pub use text::{identifier, statement};
 
 /// Runs a query on named tables.
-pub type Engine = fn(&str, &[(String, TableFile)]) -> Result<(crate::Table, Report), SqlError>;
+pub type Engine = fn(&str, &[(String, TableFile)]) -> Result<(Table, Report), SqlError>;
 
 /// The warnings about a result, and the facts from which the node derives more.
 #[derive(Debug, Default, Serialize, Deserialize)]

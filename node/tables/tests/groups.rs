@@ -56,6 +56,15 @@ fn groups_are_in_the_order_of_their_column_and_have_every_aggregate() {
 }
 
 #[test]
+fn a_median_skips_odd_cells_and_spellings_are_one_distinct_value() {
+    let file = stored(LEDGER);
+    assert_eq!(rows(&file, "Belopp__median&Leverantör__distinct"), ["0,15|3"]);
+    let expected = ["0020|0,20|2", "0410|0,10|3"];
+    assert_eq!(rows(&file, "Konto_nr__groupby&Belopp__median&Belopp__distinct"), expected);
+    assert!(refusal(&file, "Leverantör__median").contains("not read as numbers"));
+}
+
+#[test]
 fn aggregates_without_groups_give_one_row_even_of_no_rows() {
     let file = stored(LEDGER);
     assert_eq!(rows(&file, "Belopp__sum&Belopp__avg&__count"), ["996,80|249,20|6"]);

@@ -76,8 +76,9 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let specification = super::specifications::add(&node).await;
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
-        // The event stream never ends.
-        if item.get("get").is_none() || path == "/api/v1/events" || path.contains("/sources") {
+        // The event stream never ends. SQL needs a worker process, so interop_sql.py tries it.
+        let is_left_out = ["/api/v1/events", "/api/v1/sql"].contains(&path.as_str());
+        if item.get("get").is_none() || is_left_out || path.contains("/sources") {
             continue;
         }
         let is_of_agency = path.contains("/agencies/");

@@ -22,6 +22,13 @@ fn count(browser: &Browser, selector: &str) -> u64 {
     browser.run(script, &[selector.into()]).as_u64().unwrap()
 }
 
+/// Returns the path of an SQL query on the combined ledger, whose own path is given.
+pub(super) fn sql_path(ledger: &str) -> String {
+    let sql = "SELECT+source_publisher+AS+kommun,+median(belopp)+AS+median%0AFROM+reskontra%0A\
+               GROUP+BY+1+ORDER+BY+2+DESC";
+    format!("/sql?sql={sql}&{}", ledger.replace("/specification/", "reskontra.specification="))
+}
+
 fn compare_municipalities(browser: &Browser, site: &Site, ledger: &str) {
     browser.go(&format!("{}/?lang=sv", site.second()));
     browser.follow(&format!("a[href^='{ledger}/compare']"));
@@ -94,6 +101,7 @@ fn the_pages_of_specifications_are_accessible_and_fit_the_window() {
         format!("{places}/coverage/{dataset}?"),
         format!("{places}/columns?"),
         format!("{ledger}/compare?"),
+        format!("{}&", sql_path(&ledger)),
         format!("/dataset/{dataset}?"),
     ];
     for (reader, language) in [(PHONE, "sv"), (Reader { dark: true, ..DESK }, "en")] {

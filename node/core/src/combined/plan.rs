@@ -354,12 +354,12 @@ mod tests {
 
     #[test]
     fn an_agency_with_many_files_does_not_displace_another() {
-        let mut files: Vec<_> = (0..9_000).map(|n| file(1, &format!("{n}.csv"), 10)).collect();
+        let mut files: Vec<_> = (0..45_000).map(|n| file(1, &format!("{n}.csv"), 10)).collect();
         let modest = file(2, "ledger.csv", 100 * TABLE_BYTES_MIN);
         files.push(modest.clone());
         let wanted = within_limit(files.iter());
         assert!(wanted.contains(&modest.key));
-        assert_eq!(wanted.len(), 8_192 - 100 + 1);
+        assert_eq!(wanted.len(), 40_960 - 100 + 1);
     }
 
     #[test]

@@ -117,10 +117,10 @@ mod tests {
             let Limits { memory_bytes, processor_seconds } = allowance.limits();
             (memory_bytes / MIB, processor_seconds, allowance.output_bytes() / MIB)
         };
-        assert_eq!(stated(allowance(b"Ort;", 100)), (1_536, 60, 512));
-        assert_eq!(stated(allowance(b"Ort;", SHARED_FILE_BYTES_MAX)), (8_704, 572, 4_096));
-        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB)), (8_704, 572, 4_096));
-        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB).unasked()), (1_536, 60, 512));
+        assert_eq!(stated(allowance(b"Ort;", 100)), (1_536, 60, 640));
+        assert_eq!(stated(allowance(b"Ort;", SHARED_FILE_BYTES_MAX)), (8_704, 572, 5_120));
+        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB)), (8_704, 572, 5_120));
+        assert_eq!(stated(allowance(b"PK\x03\x04", 100 * MIB).unasked()), (1_536, 60, 640));
     }
 
     #[test]

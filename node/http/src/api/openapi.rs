@@ -110,7 +110,10 @@ fn narrow(path: &str, parameter: &mut Parameter) {
         });
     }
     // HTML forms submit blank fields as empty values. A flag is set by its name alone.
-    if parameter.parameter_in == ParameterIn::Query && !is_flag(parameter) {
+    if parameter.parameter_in == ParameterIn::Query
+        && !is_flag(parameter)
+        && parameter.name != "sql"
+    {
         parameter.extensions = Some([("allowEmptyValue", true)].into_iter().collect());
     }
 }

@@ -64,9 +64,11 @@ mod tests {
 
     /// The operations with other methods than GET and HEAD that need no token, because they change
     /// nothing.
-    const OPEN: [(&str, &str); 2] = [
+    const OPEN: [(&str, &str); 3] = [
         // Validates the request body. The handler itself requires a token before it fetches a URL.
         ("/api/v1/check", "post"),
+        // Runs a read-only query.
+        ("/api/v1/sql", "post"),
         // Lists the supported tus features.
         ("/api/v1/uploads", "options"),
     ];

@@ -307,8 +307,9 @@ fn the_largest_parts_are_left_out_first() {
             |blank| Column { codes: Vec::new().into(), rest: 0, ..column_of(blank, [""].iter()) };
         blank.with_columns(blank.columns.iter().map(empty).collect(), rows)
     };
-    let parts = stored(&[6_000_000, 5, 4_500_000, 11_000_000, 3_000_000].map(with_rows));
-    assert_eq!(fitting(&definition, &parts), [false, true, true, false, true]);
+    let mut parts = stored(&[10_000_000, 5, 11_000_000, 9_600_000].map(with_rows));
+    parts.resize(23, parts[3].clone());
+    assert_eq!(fitting(&definition, &parts), [&[false, true, false][..], &[true; 20]].concat());
     let refused = combine(&definition, "", &parts, &mut Vec::new());
     assert!(matches!(refused, Err(QueryError::Refused(_))));
 

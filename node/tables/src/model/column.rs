@@ -52,22 +52,63 @@ impl Values {
 
     /// Returns the texts with these numbers. Their expected length is `bytes`.
     pub(crate) fn select(&self, numbers: &[u32], bytes: usize) -> Self {
-        /// The texts are far apart in memory. Loading this many at once saves most of the waiting.
-        const AT_ONCE: usize = 256;
         let text = String::with_capacity(bytes);
         let mut selected = Self { text, ends: Vec::with_capacity(numbers.len()) };
         let mut ranges = Vec::new();
         for numbers in numbers.chunks(AT_ONCE) {
             ranges.extend(numbers.iter().map(|number| self.range(*number)));
-            let byte = |at: usize| self.text.as_bytes().get(at).copied().unwrap_or_default();
-            black_box(
-                ranges.iter().fold(0, |sum, range| sum ^ byte(range.start) ^ byte(range.end)),
-            );
+            prefetch(self.text.as_bytes(), &ranges);
             for range in ranges.drain(..) {
                 selected.add(self.text.get(range).unwrap_or_default());
             }
         }
         selected
+    }
+
+    /// Keeps the texts in `order`. `positions` has each text's position there. Many texts are moved to
+    /// the end of their buffer a quarter at a time, because a copy would double their memory.
+    fn reorder(&mut self, order: &[u32], positions: &[u32]) {
+        const COPIED_BYTES_MAX: usize = if cfg!(test) { 16 } else { 64 << 20 };
+        if self.text.len() <= COPIED_BYTES_MAX {
+            *self = self.select(order, self.text.len());
+            return;
+        }
+        let mut bytes = core::mem::take(&mut self.text).into_bytes();
+        let (mut lengths, mut ranges) = (vec![0; order.len()], Vec::new());
+        let (mut sorted_from, mut left, mut moved) =
+            (bytes.len(), order.len(), Vec::with_capacity(bytes.len() / 3));
+        for part in order.rchunks(order.len() / 4 + 1) {
+            left -= part.len();
+            let mut slots = lengths.iter_mut().skip(left);
+            for numbers in part.chunks(AT_ONCE) {
+                ranges.extend(numbers.iter().map(|number| self.range(*number)));
+                prefetch(&bytes, &ranges);
+                for (range, length) in ranges.drain(..).zip(&mut slots) {
+                    *length = u32::try_from(range.len()).unwrap_or_default();
+                    moved.extend_from_slice(bytes.get(range).unwrap_or_default());
+                }
+            }
+            let (mut start, mut kept) = (0, 0);
+            for (end, position) in self.ends.iter_mut().zip(positions) {
+                if (*position as usize) < left {
+                    bytes.copy_within(start as usize..*end as usize, kept as usize);
+                    kept += *end - start;
+                }
+                (start, *end) = (*end, kept);
+            }
+            sorted_from -= moved.len();
+            if let Some(target) = bytes.get_mut(sorted_from..sorted_from + moved.len()) {
+                target.copy_from_slice(&moved);
+            }
+            moved.clear();
+        }
+        bytes.drain(..sorted_from);
+        let mut end = 0;
+        for length in &mut lengths {
+            end += *length;
+            *length = end;
+        }
+        *self = Self { text: String::from_utf8(bytes).unwrap_or_default(), ends: lengths };
     }
 
     /// Appends a string and returns its number. Returns `None` if its end offset would exceed 32
@@ -80,6 +121,15 @@ impl Values {
         self.ends.push(end);
         Some(number)
     }
+}
+
+/// Texts are far apart in memory. Loading this many at once saves most of the waiting.
+pub(crate) const AT_ONCE: usize = 256;
+
+/// Loads parts of a text into the processor's cache.
+pub(crate) fn prefetch(text: &[u8], ranges: &[Range<usize>]) {
+    let byte = |at: usize| text.get(at).copied().unwrap_or_default();
+    black_box(ranges.iter().fold(0, |sum, range| sum ^ byte(range.start) ^ byte(range.end)));
 }
 
 /// A code that no value has. Its text is empty.
@@ -339,8 +389,7 @@ impl Column {
         }
         self.codes.translate(&new_codes, self.values.len());
         self.rest = new_codes.get(self.rest as usize).copied().unwrap_or(NONE);
-        drop(new_codes);
-        self.values = self.values.select(&order, self.values.text.len());
+        self.values.reorder(&order, &new_codes);
     }
 
     /// Sets a type that leaves the order of the dictionary as it is.

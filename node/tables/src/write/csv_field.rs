@@ -24,7 +24,11 @@ pub fn csv_field(text: &str, delimiter: char) -> Cow<'_, str> {
 }
 
 fn needs_quotes(text: &str, delimiter: char) -> bool {
-    text.bytes().any(|byte| matches!(byte, b'"' | b'\n' | b'\r')) || text.contains(delimiter)
+    // Without an early exit, the loop compiles to vector instructions.
+    let first = delimiter.encode_utf8(&mut [0; 4]).bytes().next().unwrap_or_default();
+    let is_special = |byte: u8| byte == first || byte == b'"' || byte < b' ';
+    text.bytes().fold(false, |any, byte| any | is_special(byte))
+        && text.contains(['"', '\n', '\r', delimiter])
 }
 
 fn quoted(prefix: &str, text: &str) -> Cow<'static, str> {

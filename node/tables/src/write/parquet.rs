@@ -11,14 +11,13 @@ use ::parquet::basic::{
     Compression, LogicalType, Repetition, TimeUnit, Type as Physical, ZstdLevel,
 };
 use ::parquet::data_type::{
-    BoolType, ByteArray, ByteArrayType, DataType, DoubleType, FixedLenByteArrayType, Int32Type,
-    Int64Type,
+    BoolType, DataType, DoubleType, FixedLenByteArrayType, Int32Type, Int64Type,
 };
 use ::parquet::errors::{ParquetError, Result};
 use ::parquet::file::metadata::KeyValue;
 use ::parquet::file::properties::{EnabledStatistics, WriterProperties};
-use ::parquet::file::writer::{SerializedColumnWriter, SerializedFileWriter};
-use ::parquet::schema::types::Type;
+use ::parquet::file::writer::{SerializedFileWriter, SerializedRowGroupWriter};
+use ::parquet::schema::types::{ColumnDescPtr, Type};
 use serde_json::json;
 
 use super::export::text_bytes;
@@ -30,6 +29,7 @@ use crate::store::field::Field;
 use crate::text::warning::Warning;
 
 mod geo;
+mod text;
 
 pub(super) use geo::GeoColumn;
 
@@ -133,15 +133,11 @@ impl<W: Write + Send> ParquetWriter<W> {
         if rows == 0 {
             return Ok(());
         }
+        let columns = self.file.schema_descr().columns().to_vec();
         let mut group = self.file.next_row_group()?;
-        for leaf in &self.leaves {
-            let (Some(mut column), Some(field)) =
-                (group.next_column()?, self.fields.get(leaf.index))
-            else {
-                return Err(ParquetError::General("the schema lacks a column".to_owned()));
-            };
-            Cells { leaf, field, batches: &batches }.write(&mut column)?;
-            column.close()?;
+        for (leaf, column) in self.leaves.iter().zip(columns) {
+            let field = self.fields.get(leaf.index).ok_or_else(no_column)?;
+            Cells { leaf, field, batches: &batches }.write(column, &mut group)?;
         }
         if let Some((geo, column)) = self.geo.as_ref().zip(group.next_column()?) {
             geo.write(&batches, column)?;
@@ -149,6 +145,10 @@ impl<W: Write + Send> ParquetWriter<W> {
         group.close()?;
         Ok(())
     }
+}
+
+fn no_column() -> ParquetError {
+    ParquetError::General("a column is missing".to_owned())
 }
 
 /// Returns the titles, units and descriptions of the columns as JSON.
@@ -210,12 +210,25 @@ struct Cells<'a> {
 }
 
 impl Cells<'_> {
-    fn write(&self, out: &mut SerializedColumnWriter<'_>) -> Result<()> {
+    fn write(
+        &self,
+        column: ColumnDescPtr,
+        out: &mut SerializedRowGroupWriter<'_, impl Write + Send>,
+    ) -> Result<()> {
         match self.leaf.value_type {
-            ValueType::Text => self.write_as::<ByteArrayType>(out, |value| match value {
-                Value::Text(text) => Some(ByteArray::from(text)),
-                _ => None,
-            }),
+            ValueType::Text => {
+                let text = |value| if let Value::Text(text) = value { Some(text) } else { None };
+                let pages = self.batches.iter().map(Batch::table).map(|table| {
+                    let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
+                    let values = column.different().map(|cell| self.convert(cell, text));
+                    Ok(text::TextPage {
+                        column,
+                        rows: table.rows(),
+                        values: values.collect::<Result<_>>()?,
+                    })
+                });
+                text::write(&pages.collect::<Result<Vec<_>>>()?, column, out)
+            }
             ValueType::Decimal { precision, .. } if precision > SHORT_DECIMAL_DIGITS => {
                 self.write_as::<FixedLenByteArrayType>(out, |value| match value {
                     Value::Decimal(unscaled) => Some(unscaled.to_be_bytes().to_vec().into()),
@@ -246,7 +259,11 @@ impl Cells<'_> {
     }
 
     /// Returns a cell's value in this column. A value that would be lost is an error.
-    fn convert<T>(&self, cell: &str, to: impl Fn(Value<'_>) -> Option<T>) -> Result<Option<T>> {
+    fn convert<'c, T>(
+        &self,
+        cell: &'c str,
+        to: impl Fn(Value<'c>) -> Option<T>,
+    ) -> Result<Option<T>> {
         let value = self.leaf.value(self.field, cell);
         if value == Value::Missing {
             return Ok(None);
@@ -258,15 +275,14 @@ impl Cells<'_> {
 
     fn write_as<T: DataType>(
         &self,
-        out: &mut SerializedColumnWriter<'_>,
+        group: &mut SerializedRowGroupWriter<'_, impl Write + Send>,
         to: impl Fn(Value<'_>) -> Option<T::T>,
     ) -> Result<()> {
-        let out = out.typed::<T>();
+        let mut writer = group.next_column()?.ok_or_else(no_column)?;
+        let out = writer.typed::<T>();
         let (mut values, mut levels) = (Vec::new(), Vec::new());
         for table in self.batches.iter().map(Batch::table) {
-            let Some(column) = table.columns().get(self.leaf.index) else {
-                return Err(ParquetError::General("a batch lacks a column".to_owned()));
-            };
+            let column = table.columns().get(self.leaf.index).ok_or_else(no_column)?;
             let distinct = column.different().map(|cell| self.convert(cell, &to));
             let distinct: Vec<Option<T::T>> = distinct.collect::<Result<_>>()?;
             for start in (0..table.rows()).step_by(VALUES_AT_A_TIME) {
@@ -280,6 +296,6 @@ impl Cells<'_> {
                 out.write_batch(&values, Some(&levels), None)?;
             }
         }
-        Ok(())
+        writer.close()
     }
 }

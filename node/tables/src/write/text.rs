@@ -3,11 +3,15 @@
 //! Invariant: the bytes are those that [`write_csv`](super::write_csv) and
 //! [`write_json_lines`](super::write_json_lines) write for the same rows.
 
+use core::ops::Range;
 use std::io;
 
 use super::{Dialect, write_json_value};
-use crate::model::column::Column;
+use crate::model::column::{AT_ONCE, Column, prefetch};
 use crate::query::Batch;
+
+/// A value up to this length is copied as a block of this size, which needs no call.
+const SHORT: usize = 32;
 
 /// How rows are written as lines of text.
 #[derive(Debug, Clone, Copy)]
@@ -33,6 +37,8 @@ struct FormattedColumn {
     bytes: Vec<u8>,
     /// Where each value starts, and where the last one ends. That one is the empty value.
     offsets: Vec<usize>,
+    /// The values of the current block of rows.
+    block: Vec<Range<usize>>,
 }
 
 impl FormattedColumn {
@@ -47,7 +53,8 @@ impl FormattedColumn {
                 prefix.push(b':');
             }
         }
-        let (mut bytes, mut offsets) = (Vec::new(), vec![0]);
+        let (mut bytes, mut offsets) =
+            (Vec::with_capacity(column.values.text.len() + SHORT), vec![0]);
         for value in column.different().chain([""]) {
             match lines {
                 Lines::Csv(dialect) => {
@@ -57,15 +64,38 @@ impl FormattedColumn {
             }
             offsets.push(bytes.len());
         }
-        Ok(Self { prefix, bytes, offsets })
+        bytes.extend([0; SHORT]);
+        Ok(Self { prefix, bytes, offsets, block: Vec::new() })
     }
 
-    /// Returns the value with this code. A code without a value stands for the empty one.
-    fn value(&self, code: u32) -> &[u8] {
-        let code = (code as usize).min(self.offsets.len().saturating_sub(2));
-        match self.offsets.get(code..code + 2) {
-            Some(&[start, end]) => self.bytes.get(start..end).unwrap_or_default(),
-            _ => &[],
+    /// Finds the values of a block of rows. A code without a value stands for the empty one.
+    fn locate(&mut self, column: &Column, rows: Range<usize>) {
+        self.block.clear();
+        self.block.extend(rows.map(|row| {
+            let code = (column.code(row) as usize).min(self.offsets.len().saturating_sub(2));
+            self.offsets
+                .get(code..)
+                .and_then(<[_]>::first_chunk)
+                .map_or(0..0, |&[start, end]| start..end)
+        }));
+        if self.offsets.len() > AT_ONCE {
+            prefetch(&self.bytes, &self.block);
+        }
+    }
+
+    fn write(&self, row: usize, out: &mut Vec<u8>) {
+        match self.prefix.as_slice() {
+            [byte] => out.push(*byte),
+            prefix => out.extend_from_slice(prefix),
+        }
+        let range = self.block.get(row % AT_ONCE).cloned().unwrap_or_default();
+        match self.bytes.get(range.start..).and_then(<[u8]>::first_chunk::<SHORT>) {
+            Some(block) if range.len() <= SHORT => {
+                let end = out.len() + range.len();
+                out.extend_from_slice(block);
+                out.truncate(end);
+            }
+            _ => out.extend_from_slice(self.bytes.get(range).unwrap_or_default()),
         }
     }
 }
@@ -87,12 +117,12 @@ impl FormattedBatch {
     pub(super) fn write(&mut self, out: &mut Vec<u8>, bytes: usize) -> bool {
         let table = self.batch.table();
         while self.next_row < table.rows() && out.len() < bytes {
-            for (column, formatted) in table.columns().iter().zip(&self.columns) {
-                match formatted.prefix.as_slice() {
-                    [byte] => out.push(*byte),
-                    prefix => out.extend_from_slice(prefix),
+            let row = self.next_row;
+            for (column, formatted) in table.columns().iter().zip(&mut self.columns) {
+                if row.is_multiple_of(AT_ONCE) {
+                    formatted.locate(column, row..table.rows().min(row + AT_ONCE));
                 }
-                out.extend_from_slice(formatted.value(column.code(self.next_row)));
+                formatted.write(row, out);
             }
             out.extend_from_slice(self.line_end);
             self.next_row += 1;

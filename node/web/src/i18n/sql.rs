@@ -8,7 +8,7 @@ pub(crate) const QUERY: Words = words("Fråga", "Query");
 pub(crate) const RUN: Words = words("Kör frågan", "Run the query");
 pub(crate) const BY_VISITOR: Words = words(
     "En besökare har skrivit frågan. Utgivarna står för tabellerna, inte för resultatet.",
-    "A visitor wrote this query. The publishers answer for the tables, not for the result.",
+    "A visitor wrote this query. The publishers are responsible for the tables, not for the result.",
 );
 pub(crate) const TABLES: Words = words("Tabeller och källor", "Tables and sources");
 pub(crate) const NO_TABLES: Words =

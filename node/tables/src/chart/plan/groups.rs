@@ -1,5 +1,6 @@
 //! Groups the rows of a chart by their values, to find the columns that tell them apart.
 
+use crate::limits::CHART_GROUPS_MAX;
 use crate::query::group::numbering::{Key, Numbering, Spread, count_groups};
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
@@ -34,7 +35,9 @@ impl<'t> Groups<'t> {
         if cells.is_unique() {
             return Some(self.rows());
         }
-        count_groups(&self.rows, &[&self.keys[..], &[Key::new(cells)]].concat(), self.limit)
+        // This is asked of every column, so it is limited even for a table in memory.
+        let limit = self.limit.min(CHART_GROUPS_MAX);
+        count_groups(&self.rows, &[&self.keys[..], &[Key::new(cells)]].concat(), limit)
     }
 
     /// Returns whether the rows of some group differ in a column. With too many groups to check,

@@ -219,7 +219,10 @@ impl<'t, 'p> Selection<'t, 'p> {
                 return Some(());
             }
             let others = self.others().into_iter().filter(|one| one.role != ColumnRole::Identifier);
-            let splits = others.map(|one| Some((marks.count_with(one.cells)?, one)));
+            let mut others: Vec<_> = others.collect();
+            // A column with too many groups ends the search, so the likeliest goes first.
+            others.sort_by_key(|one| Reverse(one.cells.len()));
+            let splits = others.into_iter().map(|one| Some((marks.count_with(one.cells)?, one)));
             let (split, best) = splits
                 .collect::<Option<Vec<_>>>()?
                 .into_iter()

@@ -3,6 +3,8 @@
 //! Invariant: texts end up in the order of [`compare`]. Values that it or their ranks leave equal
 //! are in the order of their bytes.
 
+use std::sync::LazyLock;
+
 use super::{compare, split_digits, weight};
 use crate::text::sentence::trim;
 
@@ -59,6 +61,17 @@ pub(crate) fn sort_texts<'a>(codes: &mut Vec<u32>, text: impl Fn(u32) -> &'a str
     let mut entries: Vec<Keyed> = codes.drain(..).map(|code| Keyed(code.into())).collect();
     Keys::default().sort_codes(&mut entries, 0, &text);
     codes.extend(entries.into_iter().map(Keyed::number));
+}
+
+/// Returns the key of a character, if it is one byte.
+fn short_key(character: char) -> Option<u8> {
+    let short = match weight(character) {
+        sign @ 0..128 => 1 + sign,
+        letter @ 1_000..1_300 => 129 + (letter - 1_000) / 10,
+        swedish @ 1_300..1_303 => 160 + (swedish - 1_300),
+        _ => return None,
+    };
+    short.try_into().ok()
 }
 
 /// Strings of bytes that have the order of their texts, one after the other.
@@ -143,13 +156,12 @@ impl Keys {
 
     #[inline]
     fn add_character(&mut self, character: char) {
-        let short = match weight(character) {
-            sign @ 0..128 => 1 + sign,
-            letter @ 1_000..1_300 => 129 + (letter - 1_000) / 10,
-            swedish @ 1_300..1_303 => 160 + (swedish - 1_300),
-            other => return self.bytes.extend((other | 0xff << 24).to_be_bytes()),
-        };
-        self.bytes.push(short.to_le_bytes()[0]);
+        static LATIN_1: LazyLock<Vec<Option<u8>>> =
+            LazyLock::new(|| ('\0'..='ÿ').map(short_key).collect());
+        match LATIN_1.get(character as usize).copied().unwrap_or_else(|| short_key(character)) {
+            Some(short) => self.bytes.push(short),
+            None => self.bytes.extend((weight(character) | 0xff << 24).to_be_bytes()),
+        }
     }
 
     /// Returns the chunk of a key that begins at `depth`, with zeros after the end of the key.
