@@ -307,8 +307,11 @@ fn the_largest_parts_are_left_out_first() {
             |blank| Column { codes: Vec::new().into(), rest: 0, ..column_of(blank, [""].iter()) };
         blank.with_columns(blank.columns.iter().map(empty).collect(), rows)
     };
-    let mut parts = stored(&[10_000_000, 5, 11_000_000, 9_600_000].map(with_rows));
-    parts.resize(23, parts[3].clone());
+    let sizes = [10_000_000, 5, 11_000_000].into_iter().chain([9_600_000; 20]);
+    let mut parts = stored(&sizes.map(with_rows).collect::<Vec<_>>());
+    for (index, part) in parts.iter_mut().enumerate() {
+        part.source = source(&format!("Kommun {index}"), index);
+    }
     assert_eq!(fitting(&definition, &parts), [&[false, true, false][..], &[true; 20]].concat());
     let refused = combine(&definition, "", &parts, &mut Vec::new());
     assert!(matches!(refused, Err(QueryError::Refused(_))));
