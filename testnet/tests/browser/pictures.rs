@@ -91,7 +91,7 @@ fn the_combined_pages_show_their_content() {
     check(&browser, "combined", &url(&places), ["Badplatser", "från 5 kommuner"]);
     let comparison = url(&format!("{ledger}/compare?leverantor=Skolmat+Nord+AB"));
     check(&browser, "comparison", &comparison, ["Leverantörsreskontra", "(kr) per kommun"]);
-    check(&browser, "sql", &url(&super::combined::sql_path(&ledger)), ["SQL", "4 rader"]);
+    check(&browser, "sql", &url(&super::combined::sql_path(&ledger)), ["SQL", "1–5 av 5"]);
     check(&browser, "start", site.first(), ["Havsviks kommun", "Nyligen delade tabeller"]);
     assert!(browser.text("#specifications").contains("Badplatser"));
 }
