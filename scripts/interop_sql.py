@@ -310,14 +310,12 @@ def access(node: Analyst) -> None:
         "SELECT sum(antal), sum(belopp) FROM large",
         max(node.data.glob("files/**/*.tables"), key=lambda it: it.stat().st_size),
     )
-    before = node.sql(sql)["rows"]
+    before, content = node.sql(sql)["rows"], stored.read_bytes()
     with stored.open("r+b") as file:
-        # Damage near the head would be found and repaired before the worker starts.
         file.seek(200_000)
         file.write(bytes(stored.stat().st_size - 220_000))
-    damaged, rebuilt = node.sql(sql), node.sql(sql)
-    is_repaired = damaged.get("status") == 503 and rebuilt.get("rows") == before
-    node.trial.check("a damaged table fails, and is rebuilt", is_repaired, (damaged, rebuilt))
+    is_repaired = node.sql(sql).get("rows") == before and stored.read_bytes() == content
+    node.trial.check("an overwritten table is rebuilt before it is queried", is_repaired)
     iri = node.api(f"datasets/{node.tables['population']['dataset']}")["iri"]
     rights = "http://publications.europa.eu/resource/authority/access-right/RESTRICTED"
     Path("restricted.ttl").write_text(
