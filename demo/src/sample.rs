@@ -56,8 +56,10 @@ const TALLMARK: &[SampleFile] = &[file!(
     "pastigande-per-hallplats.csv"
 )];
 
-const ISFARLED: &[SampleFile] =
-    &[file!("https://data.isfarled.example/dataset/istjocklek-matningar", "istjocklek.csv")];
+const ISFARLED: &[SampleFile] = &[
+    file!("https://data.isfarled.example/dataset/istjocklek-matningar", "istjocklek.csv"),
+    file!("https://data.isfarled.example/dataset/issasong-2024-2025", "isdygn-per-kommun.csv"),
+];
 
 /// An agency with a catalogue: its name, its folder, the catalogue and the files.
 type SampleEntry = (&'static str, &'static str, &'static str, &'static [SampleFile]);

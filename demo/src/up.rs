@@ -12,8 +12,10 @@ use serde::Serialize;
 use crate::cluster::Cluster;
 use crate::sample::{self, SampleFile};
 
+mod charts;
 mod specifications;
 
+pub use charts::confirm_schemas;
 use specifications::{CombinedPage, combined_pages};
 pub use specifications::{add_specification, publish_specifications};
 
@@ -77,6 +79,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     cluster.wait_for_agreement(datasets)?;
     let converged = publishing.elapsed();
     let datasets = datasets + publish_specifications(&cluster, &new)?;
+    confirm_schemas(&cluster, &new)?;
     write_notes(&cluster, &new)?;
     let statuses = cluster.wait_for_agreement(datasets)?;
     check(&cluster, &statuses)?;

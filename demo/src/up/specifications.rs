@@ -58,7 +58,7 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
     Ok(count)
 }
 
-fn agent() -> ureq::Agent {
+pub(super) fn agent() -> ureq::Agent {
     ureq::Agent::config_builder().proxy(None).http_status_as_error(false).build().new_agent()
 }
 
@@ -104,6 +104,12 @@ pub(super) fn combined_pages(cluster: &Cluster) -> anyhow::Result<Vec<CombinedPa
     let mut pages = Vec::new();
     for specification in [BATHING_PLACES, LEDGER] {
         if let Some(id) = find(last, &specification)? {
+            // A start page shows a combined table once it has been built.
+            for member in cluster.members.iter().take(3) {
+                agent()
+                    .get(format!("{}/api/v1/specifications/{id}/coverage", member.http))
+                    .call()?;
+            }
             let url = format!("{}/specification/{id}", last.http);
             pages.push(CombinedPage { title: specification.title, url });
         }

@@ -86,6 +86,23 @@ pub fn of_publisher(name: &str) -> Option<&'static Municipality> {
     })
 }
 
+/// Finds the municipality that a table's cell stands for: `2480`, `Umeå`, `2480 Umeå` or `Umeå kommun`.
+#[doc(hidden)]
+pub fn of_label(label: &str) -> Option<&'static Municipality> {
+    let label = label.trim();
+    let (code, name) = label.split_at(label.bytes().take_while(u8::is_ascii_digit).count());
+    if name.is_empty() {
+        // Spreadsheets drop the leading zero.
+        return all()
+            .iter()
+            .find(|one| one.code == code || one.code.strip_prefix('0') == Some(code));
+    }
+    let exact = all().iter().find(|one| one.name == name.trim_start());
+    exact
+        .or_else(|| of_publisher(name))
+        .filter(|one| code.is_empty() || one.code.ends_with(code) && code.len() > 2)
+}
+
 /// Finds the municipality at a longitude and latitude. Near a border it may be the neighbour.
 pub fn at(position: (f64, f64)) -> Option<&'static Municipality> {
     let (x, y) = position;
@@ -149,6 +166,12 @@ fn with_form(words: &str) -> Option<&'static Municipality> {
 }
 
 impl Municipality {
+    /// Returns its borders, as rings of longitudes and latitudes.
+    #[doc(hidden)]
+    pub fn rings(&self) -> &[Vec<(f64, f64)>] {
+        &self.rings
+    }
+
     fn parse(line: &'static str) -> Option<Self> {
         let mut fields = line.split('\t');
         let (code, name) = (fields.next()?, fields.next()?);

@@ -4,13 +4,13 @@ use dela_protocol::edition::TableOutline;
 use dela_protocol::id::FileId;
 use dela_tables::diff::Counts;
 use dela_tables::limits::{NOTES_MAX, TABLES_MAX};
-use dela_tables::schema::{Status, TableSchema};
-use dela_tables::{Chart, Refusal};
+use dela_tables::schema::{Convention, Status, TableSchema};
+use dela_tables::{Chart, Refusal, Sentence, Warning};
 use serde::{Deserialize, Serialize};
 
 /// The version of the table reader. Stored tables of another version are read again, so raise it
 /// whenever the reader gives another result for the same file and instructions.
-const READER_VERSION: u32 = 6;
+const READER_VERSION: u32 = 7;
 
 /// The description of one edition's tables that its publisher signs.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -28,6 +28,9 @@ pub struct EditionSchema {
     /// How the main table differs from that of the previous edition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes: Option<Changes>,
+    /// In the signed form only: the tables that are confirmed, but not as release 0.2.0 reads them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    confirmed_with_conventions: Vec<usize>,
 }
 
 /// How a table differs from that of an earlier edition.
@@ -48,9 +51,20 @@ impl Changes {
 }
 
 impl EditionSchema {
-    /// Returns the JSON that is signed.
+    /// Returns the JSON that is signed. Release 0.2.0 ignores conventions and so gets other cells.
+    /// For such a table it is told that nothing is confirmed, and why.
     pub fn encode(&self) -> String {
-        serde_json::to_string(self).expect("a schema has only texts, numbers and lists")
+        let mut signed = self.clone();
+        for (index, table) in signed.tables.iter_mut().enumerate() {
+            if table.columns.iter().any(|it| it.meaning.convention.is_some()) {
+                table.warnings.insert(0, outdated_reader());
+                if table.status == Status::Confirmed {
+                    table.status = Status::Inferred;
+                    signed.confirmed_with_conventions.push(index);
+                }
+            }
+        }
+        serde_json::to_string(&signed).expect("a schema has only texts, numbers and lists")
     }
 
     /// Parses a signed schema from any agency, and truncates it to the limits of the reader's own
@@ -58,7 +72,16 @@ impl EditionSchema {
     pub fn decode(json: &str) -> Option<Self> {
         let mut schema: Self = serde_json::from_str(json).ok()?;
         schema.tables.truncate(TABLES_MAX);
-        schema.tables.iter_mut().for_each(|table| table.warnings.truncate(NOTES_MAX));
+        let confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
+        for (index, table) in schema.tables.iter_mut().enumerate() {
+            if table.columns.iter().all(|it| it.meaning.convention != Some(Convention::Unknown)) {
+                table.warnings.retain(|it| it.code != OUTDATED_READER);
+                if confirmed.contains(&index) {
+                    table.status = Status::Confirmed;
+                }
+            }
+            table.warnings.truncate(NOTES_MAX);
+        }
         schema.chart = schema.chart.filter(Chart::is_sound);
         Some(schema)
     }
@@ -67,6 +90,16 @@ impl EditionSchema {
     pub fn confirmed(self) -> Vec<TableSchema> {
         self.tables.into_iter().filter(|table| table.status == Status::Confirmed).collect()
     }
+}
+
+const OUTDATED_READER: &str = "outdated-reader";
+
+fn outdated_reader() -> Warning {
+    let message = Sentence {
+swedish: "Den här noden är för gammal för att läsa alla celler som utgivaren. Se tabellen hos utgivaren.".to_owned(),
+english: "This node is too old to read all cells as the publisher does. See the table on the publisher's site.".to_owned(),
+};
+    Warning::new(OUTDATED_READER, message)
 }
 
 /// How a file is to be read.

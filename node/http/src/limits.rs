@@ -157,6 +157,8 @@ pub struct Limits {
     pub(crate) checks: ConcurrencyLimit,
     /// SQL queries, each in a worker process with the memory of the `[sql]` settings.
     pub(crate) sql: ConcurrencyLimit,
+    /// Charts that are rendered as PNG, each with up to 40 MB of pixels.
+    pub(crate) pictures: ConcurrencyLimit,
     /// Kibibytes of request bodies, from the first byte until the request is handled. The limit is
     /// one and a half files of the maximum size.
     pub(crate) request_memory: ConcurrencyLimit,
@@ -179,6 +181,7 @@ impl Default for Limits {
             queries: ConcurrencyLimit::new(4, 2),
             checks: ConcurrencyLimit::new(2, 1),
             sql: ConcurrencyLimit::new(2, 1),
+            pictures: ConcurrencyLimit::new(2, 1),
             request_memory: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             response_memory: ConcurrencyLimit::new(mebibytes(96), mebibytes(65)),
             followers: ConcurrencyLimit::new(256, 64),

@@ -15,6 +15,15 @@ pub fn is_admin_path(path: &str) -> bool {
     path == "/share" || path.starts_with("/share/")
 }
 
+/// Returns whether a path is that of an embedded chart, which other sites may show in a frame.
+pub(crate) fn is_embed_path(path: &str) -> bool {
+    path.ends_with("/embed")
+        && matches!(
+            *path.split('/').collect::<Vec<_>>(),
+            ["", "dataset" | "specification", _, _] | ["", "specification", _, "compare", _]
+        )
+}
+
 /// Returns whether an admin form changes more than the session's own drafts.
 pub(crate) fn is_audited_form(path: &str) -> bool {
     const DRAFT_FORMS: [&str; 11] = [

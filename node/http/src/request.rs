@@ -377,6 +377,19 @@ pub async fn blocking_query<T: Send + 'static, E: Into<ApiError> + Send + 'stati
     run_blocking(|all| &all.queries, work).await
 }
 
+/// Like [`blocking`], for rendering a picture. A client gets at most two a second.
+pub async fn blocking_picture<T: Send + 'static>(
+    work: impl FnOnce() -> ApiResult<T> + Send + 'static,
+) -> ApiResult<T> {
+    let permit = std::sync::Arc::new(acquire_permit(|all| &all.pictures).await?);
+    let held = std::sync::Arc::clone(&permit);
+    tokio::spawn(async move {
+        tokio::time::sleep(core::time::Duration::from_millis(500)).await;
+        drop(held);
+    });
+    tokio::task::spawn_blocking(move || (work(), permit).0).await?
+}
+
 async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     limit: fn(&Limits) -> &ConcurrencyLimit,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,

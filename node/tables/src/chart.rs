@@ -7,13 +7,17 @@
 //! unknown fields are ignored. Every chart that [`Table::chart`] returns is sound.
 
 mod axis;
+mod choices;
 mod marks;
 mod plan;
+mod reshape;
 mod summary;
 
 use std::collections::BTreeMap;
 
 pub use axis::Step;
+pub use reshape::UNNAMED_MEASURE;
+pub(crate) use reshape::may_be_derived;
 use serde::{Deserialize, Serialize};
 pub use summary::{How, Series, Summary, Wish};
 
@@ -26,7 +30,7 @@ use crate::limits::{
 use crate::model::role::are_years;
 use crate::model::table::Table;
 use crate::query::RowSet;
-use crate::schema::{ChartSpec, Operation};
+use crate::schema::{ChartChoice, ChartSpec, Operation};
 use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile};
@@ -95,6 +99,12 @@ pub struct Chart {
     /// The names of the first of those totals.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub total_names: Vec<String>,
+    /// The keys in `only` that follow the latest period, instead of having been chosen.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub latest: Vec<String>,
+    /// The number of last periods that are left out because they are zero, and may be yet to come.
+    #[serde(skip_serializing_if = "crate::store::format::is_default")]
+    pub final_zeros: usize,
 }
 
 /// A line, or the one series of bars.
@@ -135,9 +145,44 @@ impl TableFile {
     }
 }
 
+impl ChartSpec {
+    fn columns(&self) -> Vec<&str> {
+        [&self.along]
+            .into_iter()
+            .chain(&self.measure)
+            .chain(&self.by)
+            .chain(self.only.keys())
+            .map(String::as_str)
+            .collect()
+    }
+}
+
+/// Calls `draw` with the table in its shape for charts, unless that lacks a `named` column.
+fn in_shape<T>(
+    scan: &Scan<'_>,
+    rows: &Bits,
+    named: &[&str],
+    draw: impl for<'s> FnOnce(&'s Scan<'s>, &Bits) -> T,
+) -> T {
+    let has = |table: &Table, key: &str| table.columns.iter().any(|it| it.key == key);
+    match reshape::Reshaped::new(scan) {
+        Some(it) if named.iter().all(|key| has(&it.table, key) || !has(scan.table, key)) => {
+            draw(&Scan::in_memory(&it.table), &it.rows(rows))
+        }
+        _ => draw(scan, rows),
+    }
+}
+
 impl Chart {
     fn new(scan: &Scan<'_>, rows: &Bits, wish: &Wish<'_>) -> Option<Self> {
-        Some(Self::from_marks(&Marks::new(scan, rows, wish)?)).filter(Self::is_sound)
+        let named = match &scan.table.chart {
+            ChartChoice::Chosen(spec) if *wish == Wish::default() => spec.columns(),
+            ChartChoice::None if *wish == Wish::default() => return None,
+            _ => [wish.along, wish.measure, wish.by].into_iter().flatten().collect(),
+        };
+        in_shape(scan, rows, &named, |scan, rows| {
+            Some(Self::from_marks(&Marks::new(scan, rows, wish)?)).filter(Self::is_sound)
+        })
     }
 
     fn from_marks(marks: &Marks<'_>) -> Self {
@@ -188,6 +233,8 @@ impl Chart {
             rows_without_label: marks.rows_without_label,
             incomplete_sums: marks.incomplete_sums(),
             totals_left_out: plan.totals.len(),
+            latest: plan.latest.iter().map(|it| it.column.key.clone()).collect(),
+            final_zeros: marks.final_zeros,
             total_names: plan.totals.iter().copied().take(CHART_FIXED_MAX).map(quote).collect(),
         }
     }
@@ -199,7 +246,8 @@ impl Chart {
             measure: self.measure.clone(),
             operation: self.operation,
             by: self.by.clone(),
-            only: self.only.iter().cloned().collect(),
+            only: self.only.iter().filter(|(key, _)| !self.latest.contains(key)).cloned().collect(),
+            keeps_zeros: false,
         }
     }
 

@@ -177,7 +177,10 @@ fn check_names(schema: &TableSchema, object: &Object<'_>) -> Result<(), Refusal>
     let mut used: Vec<_> = schema.primary_key.iter().map(|name| ("primaryKey", name)).collect();
     if let ChartChoice::Chosen(chart) = &schema.chart {
         let columns = [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by);
-        used.extend(columns.chain(chart.only.keys()).map(|name| (extension::CHART, name)));
+        let own = columns
+            .chain(chart.only.keys())
+            .filter(|name| !crate::chart::may_be_derived(name, schema));
+        used.extend(own.map(|name| (extension::CHART, name)));
     }
     let Some((property, name)) = used.into_iter().find(|(_, name)| !names.contains(name)) else {
         return Ok(());

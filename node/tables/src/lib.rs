@@ -114,6 +114,6 @@ pub use write::{
 };
 #[doc(hidden)]
 pub use {
-    privacy::PrivacyCheck, read::collect, read::input::Input, read::read_input,
-    store::format::encoder::Encoder,
+    chart::UNNAMED_MEASURE, privacy::PrivacyCheck, read::collect, read::input::Input,
+    read::read_input, store::format::encoder::Encoder,
 };

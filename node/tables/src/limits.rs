@@ -372,3 +372,16 @@ pub const GROUP_TEXT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// The most values that the medians and distinct counts of one request hold, in about 64 MB.
 pub(crate) const LISTED_VALUES_MAX: usize = 8_000_000;
+
+/// The most cells of a table whose periods are joined or unpivoted for a chart, which takes a copy.
+pub(crate) const CHART_RESHAPED_CELLS_MAX: usize = 2_000_000;
+
+/// The most values of a ranking: more than there are municipalities.
+pub(crate) const RANKED_MAX: usize = 400;
+
+/// The most rows that are searched for unlabelled totals and for labels that are written once.
+/// Larger tables come from systems, which write neither.
+pub(crate) const HANDMADE_ROWS_MAX: usize = 100_000;
+
+/// The most columns whose labels are filled down. Each takes memory for every row.
+pub(crate) const FILLED_COLUMNS_MAX: usize = 8;

@@ -6,6 +6,7 @@ pub(crate) mod aggregate;
 pub(crate) mod apply_schema;
 pub(crate) mod codes;
 pub(crate) mod column;
+mod conventions;
 pub(crate) mod coordinate_names;
 pub(crate) mod crs;
 mod drift;

@@ -81,6 +81,10 @@ pub struct Dialect {
     /// How many non-blank rows at the end are notes, not data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub footer_rows: Option<usize>,
+    /// The label of the first of those rows, if it looks like data, as a total does. A later file
+    /// ends at the row with this label, wherever it is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub footer_label: Option<String>,
     /// Whether the table keeps its empty columns and its row numbers. No schema can ask for that.
     #[serde(skip)]
     pub(crate) keeps_places: bool,
@@ -158,6 +162,55 @@ pub struct Meaning {
     /// For coordinates and geometries: their system, such as `EPSG:3011`, if the file states none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub crs: Option<String>,
+    /// For a category: the values that seem to be totals, but are not.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_totals: Vec<String>,
+    /// How its cells differ from what they stand for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub convention: Option<Convention>,
+    /// Its part in the time axis of a chart. `None` leaves it to inference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub period: Option<PeriodPart>,
+}
+
+/// A way of writing cells that people understand, and that a program must be told of.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Convention {
+    /// A label is written once, and holds for the empty cells below it.
+    FillDown,
+    /// A workbook's days 0 and 1 are the times 00:00 and 24:00.
+    TimeOfDay,
+    /// A number may be followed by a footnote mark, as in `500*`.
+    FootnoteMarks,
+    /// A convention of a later version. The cells are left as they are.
+    #[serde(other)]
+    Unknown,
+}
+
+/// How a column contributes to a period. It affects charts only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum PeriodPart {
+    /// Its cells are years.
+    Year,
+    /// Its cells are quarters of the year in another column.
+    Quarter,
+    /// Its cells are months of the year in another column.
+    Month,
+    /// Its cells are weeks of the year in another column.
+    Week,
+    /// Its cells are days of the month in another column.
+    Day,
+    /// Its cells are times of the day in another column.
+    Time,
+    /// Its name has the period of its numbers.
+    Heading,
+    /// It has no such part, although it may seem to.
+    #[serde(other)]
+    None,
 }
 
 /// The role of a column.
@@ -237,6 +290,9 @@ pub struct ChartSpec {
     /// Columns that are fixed at one value.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub only: BTreeMap<String, String>,
+    /// Whether a sudden run of zeros at the end is real, and not periods that are yet to come.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub keeps_zeros: bool,
 }
 
 /// How the rows of one mark in a chart become its value.

@@ -5,5 +5,6 @@ pub(crate) mod date;
 pub(crate) mod kind;
 pub(crate) mod number;
 pub(crate) mod order;
+pub(crate) mod period;
 pub(crate) mod sentence;
 pub(crate) mod warning;

@@ -8,7 +8,7 @@ use dela_http::app::App;
 
 use crate::page::{PageRequest, not_found};
 
-const SCRIPT: &str = include_str!("assets/script.js");
+const SCRIPT: &str = concat!(include_str!("assets/script.js"), include_str!("assets/figures.js"));
 
 const STYLE: &str = concat!(
     include_str!("assets/style/base.css"),
@@ -17,6 +17,7 @@ const STYLE: &str = concat!(
     include_str!("assets/style/tables.css"),
     include_str!("assets/style/review.css"),
     include_str!("assets/style/combined.css"),
+    include_str!("assets/style/explore.css"),
     include_str!("assets/style/upload.css"),
     include_str!("assets/style/setup.css"),
     include_str!("assets/style/notes.css"),

@@ -7,6 +7,7 @@ pub(crate) mod external_link;
 pub(crate) mod headings;
 pub(crate) mod layout;
 pub(crate) mod map;
+pub(crate) mod ranking;
 pub(crate) mod text;
 pub(crate) mod theme_icon;
 pub(crate) mod visualisation;

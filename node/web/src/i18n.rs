@@ -20,6 +20,7 @@ pub(super) mod map;
 pub(super) mod notes;
 pub(super) mod own_specifications;
 pub(super) mod picture;
+pub(super) mod quote;
 pub(super) mod reading;
 pub(super) mod replicas;
 pub(super) mod review;

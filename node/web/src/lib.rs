@@ -10,7 +10,6 @@
 
 mod admin;
 mod assets;
-mod chart_download;
 mod components;
 mod error_page;
 #[cfg(feature = "fuzz")]
@@ -18,10 +17,11 @@ pub mod fuzz;
 mod i18n;
 mod page;
 mod public;
+mod quote;
 mod routes;
 mod specification_page;
 mod sql_page;
 mod table_page;
 
-use page::{PageRequest, respond, visible};
+use page::{PageRequest, respond};
 pub use routes::router;

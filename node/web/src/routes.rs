@@ -7,7 +7,7 @@ use dela_http::{App, WebUi};
 
 use crate::page::{PageRequest, not_found};
 use crate::public::handlers;
-use crate::{admin, assets, chart_download, error_page, specification_page, sql_page, table_page};
+use crate::{admin, assets, error_page, quote, specification_page, sql_page, table_page};
 
 /// Returns the router of the whole server: the web UI, the APIs and the feeds.
 pub fn router(app: App) -> Router {
@@ -28,7 +28,7 @@ fn pages() -> Router<App> {
         .route("/dataset/{id}", get(handlers::dataset_or_graph))
         .route("/dataset/{id}/table", get(table_page::table))
         .route("/dataset/{id}/changes", get(handlers::changes))
-        .route("/dataset/{id}/chart.svg", get(chart_download::chart_image))
+        .merge(quote::routes())
         .merge(specification_pages())
         .route("/sql", get(sql_page::page))
         .route("/notes", get(handlers::notes))

@@ -11,22 +11,15 @@ use dela_core::combined::CombinedTable;
 use dela_core::query::Index;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind};
-use dela_http::request::table::TableRequest;
-use dela_http::request::{Parameters, Segment, Segments, blocking, blocking_query};
+use dela_http::request::{Parameters, Segment, Segments, blocking};
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
-use dela_tables::QueryError;
 
 use super::components::layout::Frame;
-use super::components::map::MapState;
-use super::components::visualisation::Picture;
-use super::page::{PageResult, PathId};
-use super::public::specification::comparison::{self, Comparison, Relation};
+use super::page::{PageResult, PathId, page_not_found};
+use super::public::specification::comparison::{self, Comparison};
 use super::public::specification::{self, Tab, about, coverage, list, participant};
-use super::public::table::Contents;
-use super::public::table::grouping::Choice;
-use super::public::table::sheet::TableView;
-use super::table_page::{draw_map, frame_of, pictured_rows};
+use super::table_page::{Opened, contents};
 use super::{PageRequest, respond};
 
 /// Serves the list of specifications.
@@ -43,22 +36,19 @@ pub(crate) async fn rows(app: App, id: PathId, request: PageRequest) -> Response
 }
 
 async fn show_rows(app: App, id: PathId, mut request: PageRequest) -> PageResult {
-    let mut question = request.table_request()?;
-    let (choice, state) = (Choice::take(&mut question), MapState::take(&mut question)?);
-    let source = app.combined(&id?.0).await?;
-    let (sheet, frame) = open(&app, &mut request, &source, Tab::Rows, question).await?;
+    let Opened { sheet, frame, state, location } =
+        Opened::new(&app, &id?.0, Some(Tab::Rows), &mut request).await?;
+    if let Some(location) = location {
+        return Ok(Redirect::to(&location).into_response());
+    }
     let sheet = Arc::new(sheet);
-    if let Some(choice) = choice {
-        return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
-    }
-    let queried = Arc::clone(&sheet);
-    let mut contents = blocking_query(move || Contents::new(&queried)).await?;
-    if let Some(query) = pictured_rows(&contents) {
-        let map = draw_map(&frame, &sheet, query, state).await?;
-        contents.picture =
-            map.map(|map| Picture { chart: None, map: Some(map), is_adjustable: false });
-    }
-    let render = move || Ok::<_, ApiError>(specification::page(&frame, &source, &sheet, &contents));
+    let contents = contents(&app, &sheet, state).await?;
+    let render = move || {
+        sheet
+            .combined()
+            .map(|source| specification::page(&frame, source, &sheet, &contents))
+            .ok_or_else(page_not_found)
+    };
     Ok(respond(blocking(render).await, &request))
 }
 
@@ -68,16 +58,19 @@ pub(crate) async fn compare(app: App, id: PathId, request: PageRequest) -> Respo
 }
 
 async fn show_comparison(app: App, id: PathId, mut request: PageRequest) -> PageResult {
-    let mut question = request.table_request()?;
-    MapState::take(&mut question)?;
-    let source = app.combined(&id?.0).await?;
-    let (mut sheet, frame) = open(&app, &mut request, &source, Tab::Comparison, question).await?;
-    let relation = Box::pin(Relation::take(&app, &source, &mut sheet)).await?;
+    let Opened { sheet, frame, state, location } =
+        Opened::new(&app, &id?.0, Some(Tab::Comparison), &mut request).await?;
+    if let Some(location) = location {
+        return Ok(Redirect::to(&location).into_response());
+    }
+    let (sheet, compared) = Box::pin(Comparison::run(&app, &frame, sheet, state)).await?;
     let render = move || {
-        let compared = Comparison::new(&mut sheet, &source, relation)?;
-        Ok::<_, QueryError>(comparison::page(&frame, &source, &sheet, &compared))
+        sheet
+            .combined()
+            .map(|source| comparison::page(&frame, source, &sheet, &compared))
+            .ok_or_else(page_not_found)
     };
-    Ok(respond(blocking_query(render).await, &request))
+    Ok(respond(blocking(render).await, &request))
 }
 
 /// Serves the coverage of a combined table.
@@ -130,23 +123,7 @@ fn after(request: &PageRequest) -> Result<usize, ApiError> {
     Ok(after.unwrap_or(0))
 }
 
-/// Opens the view for one of a combined table's pages, and looks up the page's frame.
-async fn open(
-    app: &App,
-    request: &mut PageRequest,
-    source: &Arc<CombinedTable>,
-    tab: Tab,
-    question: TableRequest,
-) -> Result<(TableView, Frame), ApiError> {
-    let (path, language) = (tab.path(&source.specification), request.language);
-    let source = Arc::clone(source);
-    let sheet = blocking_query(move || TableView::of_combined(source, path, question, language));
-    let sheet = sheet.await?;
-    request.here = sheet.for_other_language(&request.here);
-    Ok((sheet, frame_of(app, request).await?))
-}
-
 /// Marks a page that changes whenever a participant publishes or becomes reachable.
-fn uncached(response: impl IntoResponse) -> Response {
+pub(super) fn uncached(response: impl IntoResponse) -> Response {
     ([(CACHE_CONTROL, "no-cache")], response).into_response()
 }

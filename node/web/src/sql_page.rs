@@ -15,12 +15,13 @@ use dela_protocol::api::SqlQuery;
 use dela_tables::QueryError;
 
 use crate::components::layout::Frame;
-use crate::components::visualisation::Picture;
+use crate::components::map::MapState;
 use crate::page::{PageRequest, PageResult, respond, with_status};
 use crate::public::sql::{self, Candidate, Editor, PATH};
 use crate::public::table::Contents;
+use crate::public::table::picture::{Charting, Picture};
 use crate::public::table::sheet::TableView;
-use crate::table_page::{frame_of, pictured_rows};
+use crate::table_page::frame_of;
 
 /// The most datasets, files of each and specifications that a search offers.
 const FOUND_MAX: usize = 8;
@@ -73,10 +74,8 @@ fn view(
 ) -> Result<(TableView, Contents), QueryError> {
     let sheet = TableView::new(PATH.to_owned(), table, parameters, frame.language)?;
     let mut contents = Contents::new(&sheet)?;
-    if let Some(query) = pictured_rows(&contents) {
-        let rows = sheet.table.matching_rows(&query)?;
-        let chart = sheet.table.chart(&rows, &sheet.chart.wish())?;
-        contents.picture = Some(Picture { chart, map: None, is_adjustable: rows.count() > 1 });
+    if let Ok(listing) = &contents.listing {
+        contents.picture = Picture::new(&sheet, listing, MapState::default(), Charting::Computed)?;
     }
     Ok((sheet, contents))
 }

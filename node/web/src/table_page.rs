@@ -1,58 +1,80 @@
-//! The handler of the table page, and the choice of chart and map for a table of any size.
-//!
-//! Invariant: a chart or map is drawn from all matching rows of the stored table, or not at all.
+//! The handler of the table page, and the steps that all pages of tables share.
 
 use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Redirect};
-use dela_core::publish::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
+use dela_core::tables::Origin;
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::{blocking, blocking_large, blocking_query};
-use dela_tables::{Query, QueryError, Request};
-use maud::Markup;
+use dela_tables::{QueryError, Wish};
 
 use super::components::layout::{Frame, Masthead};
-use super::components::map::{self, MapData, MapState};
-use super::components::visualisation::Picture;
+use super::components::map::MapState;
+use super::components::visualisation::View;
 use super::page::{PageResult, PathId};
-use super::public::specification::related;
+use super::public::specification::{Tab, related};
 use super::public::table::grouping::Choice;
+use super::public::table::picker::Picked;
+use super::public::table::picture::{Charting, Picture, is_small};
 use super::public::table::sheet::TableView;
 use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
 
-/// The largest table that is charted like any query, in some milliseconds. Larger ones take turns.
-const SMALL_BYTES_MAX: u64 = 2 * 1024 * 1024;
-
 /// Serves the page of a table in a dataset's file.
 pub(crate) async fn table(app: App, id: PathId, mut request: PageRequest) -> PageResult {
-    let name = id?.0.parse::<DatasetName>()?;
-    let mut question = request.table_request()?;
-    let choice = Choice::take(&mut question);
-    let state = MapState::take(&mut question)?;
-    let (shared, file) = app.find_table(name.clone(), &question).await?;
-    let (language, source) = (request.language, shared.clone());
-    let open = move || TableView::of_file(&source, file, question, language).map(Arc::new);
-    let sheet = blocking_query(open).await?;
-    request.here = sheet.for_other_language(&request.here);
-    let (frame, index) = (frame_of(&app, &request).await?, app.index.clone());
-    if let Some(choice) = choice {
-        return Ok(Redirect::to(&choice.location(&frame, &sheet)).into_response());
+    let id = id?.0;
+    let Opened { sheet, frame, state, location } =
+        Box::pin(Opened::new(&app, &id, None, &mut request)).await?;
+    if let Some(location) = location {
+        return Ok(Redirect::to(&location).into_response());
     }
-    let queried = Arc::clone(&sheet);
-    let mut contents = blocking_query(move || Contents::new(&queried)).await?;
-    if let Some(query) = pictured_rows(&contents) {
-        let map = draw_map(&frame, &sheet, query.clone(), state).await?;
-        contents.picture = Some(Picture { map, ..picture(&app, &shared, &sheet, query).await? });
-    }
+    let sheet = Arc::new(sheet);
+    let contents = Box::pin(contents(&app, &sheet, state)).await?;
     let render = move || {
-        let view = index.dataset(&name)?;
-        let related = related::same_data(&frame, &index, &view, Some(sheet.table.schema()));
+        let view = app.index.dataset(&id.parse::<DatasetName>()?)?;
+        let related = related::same_data(&frame, &app.index, &view, Some(sheet.table.schema()));
         Ok::<_, ApiError>(table::page(&frame, &view, (&sheet, &contents), &related))
     };
     Ok(respond(blocking(render).await, &request))
+}
+
+/// The table that a request is for.
+pub(super) struct Opened {
+    pub(super) sheet: TableView,
+    pub(super) frame: Frame,
+    pub(super) state: MapState,
+    /// The URL of the result, if a form with parameters of its own was submitted.
+    pub(super) location: Option<String>,
+}
+
+impl Opened {
+    /// Opens a dataset's table, or with `tab` a specification's combined table.
+    pub(super) async fn new(
+        app: &App,
+        id: &str,
+        tab: Option<Tab>,
+        request: &mut PageRequest,
+    ) -> Result<Self, ApiError> {
+        let (mut question, language) = (request.table_request()?, request.language);
+        let (choice, picked) = (Choice::take(&mut question), Picked::take(&mut question));
+        let state = MapState::take(&mut question)?;
+        let sheet = if let Some(tab) = tab {
+            let source = app.combined(id).await?;
+            let path = tab.path(&source.specification);
+            blocking_query(move || TableView::of_combined(source, path, question, language)).await?
+        } else {
+            let (shared, file) = app.find_table(id.parse::<DatasetName>()?, &question).await?;
+            blocking_query(move || TableView::of_file(&shared, file, question, language)).await?
+        };
+        request.here = sheet.for_other_language(&request.here);
+        let frame = frame_of(app, request).await?;
+        let location = choice
+            .map(|it| it.location(&frame, &sheet))
+            .or_else(|| picked.map(|it| it.location(&frame, &sheet)));
+        Ok(Self { sheet, frame, state, location })
+    }
 }
 
 /// Looks up the frame of a page.
@@ -66,57 +88,38 @@ pub(super) async fn frame_of(app: &App, request: &PageRequest) -> Result<Frame, 
     blocking(look_up).await
 }
 
-/// Returns the query of the rows that a chart and a map show, if the page lists any rows.
-pub(super) fn pictured_rows(contents: &Contents) -> Option<Query> {
-    let listing = contents.listing.as_ref().ok()?;
-    (!listing.request.is_grouped() && listing.total > 0).then(|| listing.request.query.clone())
-}
-
-/// Returns the chart of the rows that match a query, without a map.
-pub(super) async fn picture(
+/// Runs a page's query and computes its figures. The charts of large tables take turns.
+pub(super) async fn contents(
     app: &App,
-    shared: &SharedEdition,
     sheet: &Arc<TableView>,
-    query: Query,
-) -> Result<Picture, ApiError> {
-    let file = &sheet.table;
-    let is_default = sheet.question.table == 0
-        && query.filters.is_empty()
-        && query.search.trim().is_empty()
-        && sheet.chart.pairs().next().is_none();
-    let (reader, shared) = (app.clone(), shared.clone());
-    let read_schema = move || reader.tables.schema(&shared);
-    let is_small = file.fits_in_memory() && file.loaded_bytes() <= SMALL_BYTES_MAX;
-    // Paging and sorting do not change the chart. Only the newest edition has a signed one.
-    if !is_small
-        && is_default
-        && sheet.question.edition()?.is_none()
-        && let Some(schema) = blocking(read_schema).await?
+    state: MapState,
+) -> Result<Contents, ApiError> {
+    let queried = Arc::clone(sheet);
+    let mut contents = blocking_query(move || Contents::new(&queried)).await?;
+    let (mut charting, mut is_slow) = (Charting::Computed, false);
+    if let (Origin::Edition(shared, index), Ok(listing)) = (sheet.table.origin(), &contents.listing)
+        && !is_small(&sheet.table)
+        && !listing.request.is_grouped()
     {
-        return Ok(Picture { chart: schema.chart, map: None, is_adjustable: true });
+        // Paging and sorting do not change the chart. Only the newest edition has a signed one.
+        let query = &listing.request.query;
+        let is_default = *index == 0
+            && query.filters.is_empty()
+            && query.search.trim().is_empty()
+            && sheet.chart.wish() == Wish::default()
+            && sheet.question.edition()?.is_none();
+        let (tables, shared) = (app.tables.clone(), shared.clone());
+        if is_default && let Some(schema) = blocking(move || tables.schema(&shared)).await? {
+            charting = Charting::Signed(schema.chart.map(Box::new));
+        }
+        is_slow = matches!(charting, Charting::Computed) || sheet.chart.view() == Some(View::Map);
     }
     let sheet = Arc::clone(sheet);
     let draw = move || {
-        let rows = sheet.table.matching_rows(&query)?;
-        let chart = sheet.table.chart(&rows, &sheet.chart.wish())?;
-        Ok::<_, QueryError>(Picture { chart, map: None, is_adjustable: rows.count() > 1 })
+        if let Ok(listing) = &contents.listing {
+            contents.picture = Picture::new(&sheet, listing, state, charting)?;
+        }
+        Ok::<_, QueryError>(contents)
     };
-    if is_small { blocking_query(draw).await } else { blocking_large(draw).await }
-}
-
-/// Draws the map of the rows that match a query, if the table has coordinates.
-pub(super) async fn draw_map(
-    frame: &Frame,
-    sheet: &Arc<TableView>,
-    Query { filters, search, .. }: Query,
-    state: MapState,
-) -> Result<Option<Markup>, ApiError> {
-    let (frame, sheet) = (frame.clone(), Arc::clone(sheet));
-    let request = Request::from(Query { filters, search, limit: usize::MAX, ..Query::default() });
-    let draw = move || {
-        let data = MapData::read(&sheet.table, &request, &state)?;
-        let draw = |data: MapData| map::interactive(&frame, &data, sheet.path(), &sheet.question);
-        Ok::<_, QueryError>(data.map(draw))
-    };
-    blocking_query(draw).await
+    if is_slow { blocking_large(draw).await } else { blocking_query(draw).await }
 }

@@ -22,7 +22,7 @@ pub(super) fn read(
     hint: Hint<'_>,
     outlines: &[TableOutline],
 ) -> Result<Vec<Table>, Unreadable> {
-    let mut tables = read_input(file, hint, &[])?;
+    let mut tables = without_conventions(file, hint)?;
     let (places, missing) = in_signed_order(&mut tables, outlines);
     let mut schemas: Vec<TableSchema> = tables.iter().map(Table::schema).collect();
     let mut doubts = Vec::new();
@@ -51,6 +51,22 @@ pub(super) fn read(
         tables.insert(index.min(tables.len()), placeholder(outline)?);
     }
     Ok(tables)
+}
+
+/// Reads a file by inference, but leaves its cells as they were signed.
+fn without_conventions(file: &Input<'_>, hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
+    let tables = read_input(file, hint, &[])?;
+    if tables.iter().flat_map(Table::columns).all(|it| it.meaning().convention.is_none()) {
+        return Ok(tables);
+    }
+    let mut schemas: Vec<TableSchema> = tables.into_iter().map(|it| it.schema()).collect();
+    for schema in &mut schemas {
+        schema.dialect = dela_tables::schema::Dialect::default();
+        for column in &mut schema.columns {
+            (column.meaning.convention, column.kind) = (None, None);
+        }
+    }
+    read_input(file, hint, &schemas)
 }
 
 /// Returns a table without rows, in place of a signed one that is not really a table, such as a

@@ -88,7 +88,10 @@ fn carried(
 /// Returns whether an earlier edition's rows of units or notes hold data in this one.
 fn skips_data(table: &Table, old: &TableSchema) -> bool {
     let skips = |warnings: &[Warning]| warnings.iter().any(|one| one.code == "rows-skipped");
-    skips(table.warnings()) && !skips(&old.warnings)
+    // Release 0.2.0 counted the rows below the table without recording their label.
+    let is_unlabelled =
+        || old.dialect.footer_label.is_none() && table.schema().dialect.footer_label.is_some();
+    skips(table.warnings()) && (!skips(&old.warnings) || is_unlabelled())
 }
 
 /// Reads a file by schemas, but infers where the rows are in the tables that have `moved`.

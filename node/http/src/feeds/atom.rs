@@ -37,6 +37,7 @@ use crate::response::conditional::{ConditionalRequest, Version};
 use crate::url::{entry_page, followable, with_query};
 
 mod document;
+mod editions;
 
 use document::{ATOM, Feed, Item, Link};
 
@@ -57,6 +58,7 @@ pub(crate) fn routes() -> Router<App> {
         .route("/feeds/custom.atom", get(custom))
         .route("/feeds/search.atom", get(search))
         .route("/feeds/council.atom", get(council))
+        .route("/feeds/editions/{name}", get(editions::feed))
         .route("/feeds/tag/{name}", get(tag))
         .route("/feeds/organization/{name}", get(organization))
         .route("/feeds/group/{name}", get(group))
@@ -431,7 +433,7 @@ fn no_such_feed(name: &str) -> ApiError {
         Kind::NotFound,
         format!("there is no feed {}", shown(name)),
         "feeds are at /feeds/dataset.atom, /feeds/search.atom?q=, /feeds/tag/TAG.atom, \
-         /feeds/organization/NAME.atom and /feeds/group/THEME.atom",
+         /feeds/editions/ID.atom, /feeds/organization/NAME.atom and /feeds/group/THEME.atom",
     )
 }
 

@@ -12,14 +12,20 @@ use crate::paths;
 
 /// A page may load its own script, style and images, and nothing else.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; \
-     style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+     style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'";
 
 /// Marks a page that has content for a signed-in user only.
 #[derive(Debug, Clone, Copy)]
 pub struct PrivatePage;
 
 /// Sets the security headers of a response.
-pub async fn set(State(app): State<App>, request: Request, next: Next) -> Response {
+pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Response {
+    let is_embed = paths::is_embed_path(request.uri().path());
+    if is_embed {
+        // A page that can be framed must be the same for everyone.
+        request.headers_mut().remove(header::COOKIE);
+        request.headers_mut().remove(header::AUTHORIZATION);
+    }
     let is_shared = paths::is_admin_path(request.uri().path());
     // These URLs carry one-time codes.
     let has_code = request.uri().path().starts_with("/share/sign-in/");
@@ -42,16 +48,19 @@ pub async fn set(State(app): State<App>, request: Request, next: Next) -> Respon
         set(header::CACHE_CONTROL, "no-store");
     }
     if is_page {
-        set(header::CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY);
-        set(header::X_FRAME_OPTIONS, "DENY");
-        // The origin of the tiles was validated at startup.
-        let with_tiles = app.site.tiles().and_then(|tiles| {
-            let images = format!("img-src 'self' {}", tiles.origin());
-            HeaderValue::from_str(&CONTENT_SECURITY_POLICY.replace("img-src 'self'", &images)).ok()
-        });
-        if let Some(policy) = with_tiles {
-            headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+        let mut policy = CONTENT_SECURITY_POLICY.to_owned();
+        if !is_embed {
+            set(header::X_FRAME_OPTIONS, "DENY");
+            policy.push_str("; frame-ancestors 'none'");
         }
+        // The origin of the tiles was validated at startup.
+        if let Some(tiles) = app.site.tiles() {
+            policy =
+                policy.replace("img-src 'self'", &format!("img-src 'self' {}", tiles.origin()));
+        }
+        let policy = HeaderValue::from_str(&policy)
+            .unwrap_or(HeaderValue::from_static("default-src 'none'"));
+        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
     }
     response
 }

@@ -4,6 +4,7 @@
 //! share a position only if the caller allows longer steps. A date is in the same day, month and
 //! year as for a filter.
 
+use crate::text::period::leading_year;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::chart::plan::Counts;
 use crate::limits::CHART_STEP_BYTES_MAX;
 use crate::model::column::Column;
-use crate::model::role::{Contents as _, are_years, leading_year};
+use crate::model::role::{Contents as _, are_years};
 use crate::query::group::numbering::{Classes, Key};
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;

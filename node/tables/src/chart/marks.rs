@@ -3,13 +3,13 @@
 //! Invariants: a missing value is a gap, never a zero. A sum with a missing part is a gap too,
 //! except for a few blank cells in a ledger. Rows that are left out are counted.
 
+use crate::text::period::leading_year;
 use core::cmp::Ordering;
 
 use crate::chart::axis::is_irregular;
 use crate::chart::plan::{Counts, Plan, Planner};
 use crate::chart::summary::{How, Wish};
-use crate::limits::{CHART_BARS_MAX, CHART_LINES_MAX, CHART_POINTS_MAX, CHART_STEPS_MAX};
-use crate::model::role::leading_year;
+use crate::limits::{CHART_LINES_MAX, CHART_POINTS_MAX, CHART_STEPS_MAX};
 use crate::query::group::measure::{Group, Measure};
 use crate::query::group::numbering::{Classes, Key};
 use crate::store::bits::Bits;
@@ -66,16 +66,26 @@ pub(crate) struct Marks<'t> {
     /// The number of early positions that are left out of a long line.
     pub(crate) earlier_steps: usize,
     pub(crate) rows_without_label: usize,
+    /// The number of last periods that are left out because they are all zero.
+    pub(crate) final_zeros: usize,
+    /// Whether numbers are left out because their rows have no label.
+    drops_rows: bool,
 }
 
 impl<'t> Marks<'t> {
     /// Computes the best chart of some rows.
     pub(crate) fn new(scan: &'t Scan<'t>, rows: &Bits, wish: &Wish<'_>) -> Option<Self> {
         let planner = Planner::new(scan, rows, wish)?;
-        planner.plans().find_map(|plan| Self::from_plan(&planner, plan))
+        let mut all = planner.plans().filter_map(|plan| Self::from_plan(&planner, plan));
+        all.find(|marks| !planner.is_unasked() || !marks.is_guess(&planner))
     }
 
-    fn from_plan(planner: &Planner<'t, '_>, plan: Plan<'t>) -> Option<Self> {
+    /// Returns whether the chart needs a person's choice.
+    fn is_guess(&self, planner: &Planner<'_, '_>) -> bool {
+        self.plan.is_guess || planner.doubts_measure(&self.plan) || self.drops_rows
+    }
+
+    pub(crate) fn from_plan(planner: &Planner<'t, '_>, plan: Plan<'t>) -> Option<Self> {
         let lines = Lines::new(&plan, &planner.measure, planner.how)?;
         let mut rows = plan.rows.clone();
         for cells in plan.by.into_iter().chain([plan.along]) {
@@ -86,6 +96,7 @@ impl<'t> Marks<'t> {
             .as_ref()
             .map_or_else(|| Key::new(plan.along), |axis| axis.place_rows(&mut rows));
         let rows_without_label = plan.rows.count() - rows.count();
+        let drops_rows = rows_without_label > 0 && drops_numbers(&plan, &planner.measure, &rows);
         let keys = [position, lines.place_rows(&plan, &mut rows)];
         let groups = planner.measure.group(&rows, &keys, planner.how == How::Median)?;
         let has_single_rows = groups.len() == rows.count();
@@ -109,12 +120,17 @@ impl<'t> Marks<'t> {
             found: lines.found,
             earlier_steps: 0,
             rows_without_label,
+            final_zeros: 0,
+            drops_rows,
         };
         if marks.plan.axis.is_none() {
-            marks.choose_bars();
+            marks.choose_bars(planner.bars_max);
         }
         marks.all.sort_unstable_by_key(|mark| mark.point);
         if marks.plan.axis.is_some() {
+            if marks.plan.is_time && !planner.keeps_zeros {
+                marks.drop_final_zeros();
+            }
             marks.choose_steps();
         }
         let points = |line: usize| marks.values(line).into_iter().flatten().count();
@@ -125,6 +141,28 @@ impl<'t> Marks<'t> {
             && marks.plan.by.is_some()
             && marks.all.len() < points.len() * marks.places.len().min(3);
         (points.iter().any(|points| *points > 1) && !is_scattered).then_some(marks)
+    }
+
+    /// Leaves out the last periods if every line drops to zero there, from its usual level and for
+    /// the first time. Sheets often have zeros for the periods that are yet to come.
+    fn drop_final_zeros(&mut self) {
+        /// Smaller counts reach zero by chance.
+        const LEVEL_MIN: f64 = 10.0;
+        let periods = || self.all.chunk_by(|one, next| one.point[0] == next.point[0]);
+        let size = |marks: &[Mark]| {
+            Some((
+                marks.first()?.point[0],
+                marks.iter().filter_map(|it| it.value).map(f64::abs).reduce(f64::max)?,
+            ))
+        };
+        let sizes: Vec<(u32, f64)> = periods().filter_map(size).collect();
+        let (earlier, zeros) = sizes.split_at(sizes.iter().take_while(|it| it.1 > 0.0).count());
+        let [.., (_, before), (place, last)] = *earlier else { return };
+        if !zeros.is_empty() && zeros.iter().all(|it| it.1 == 0.0) && last.min(before) >= LEVEL_MIN
+        {
+            self.final_zeros = zeros.len();
+            self.all.retain(|mark| mark.point[0] <= place);
+        }
     }
 
     /// Keeps the latest positions that fit.
@@ -170,7 +208,7 @@ impl<'t> Marks<'t> {
 
     /// Orders the bars, which are in the order of the file. Keeps the largest, or of periods the
     /// latest.
-    fn choose_bars(&mut self) {
+    fn choose_bars(&mut self, bars_max: usize) {
         let along = self.plan.along;
         let mut bars: Vec<&Mark> = self.all.iter().collect();
         self.found = bars.len();
@@ -178,16 +216,19 @@ impl<'t> Marks<'t> {
             if has_sorted_periods(along) {
                 bars.sort_unstable_by_key(|bar| bar.point);
             }
-            self.earlier_steps = bars.len().saturating_sub(CHART_BARS_MAX);
+            self.earlier_steps = bars.len().saturating_sub(bars_max);
             bars.drain(..self.earlier_steps);
             self.found = bars.len();
-        } else if bars.len() <= CHART_BARS_MAX
+        } else if bars.len() <= bars_max
             && bars.iter().all(|bar| begins_with_amount(&along.text(bar.point[0])))
         {
             bars.sort_unstable_by_key(|bar| bar.point);
         } else {
+            if bars.len() > bars_max {
+                bars.retain(|bar| bar.value.is_some());
+            }
             let size = |bar: &Mark| bar.value.unwrap_or(f64::NEG_INFINITY);
-            keep_first(&mut bars, CHART_BARS_MAX, |one, other| {
+            keep_first(&mut bars, bars_max, |one, other| {
                 size(other).total_cmp(&size(one)).then(one.point.cmp(&other.point))
             });
         }
@@ -232,6 +273,19 @@ impl<'t> Marks<'t> {
     pub(crate) fn incomplete_sums(&self) -> usize {
         self.all.iter().filter(|mark| mark.rows > 0 && mark.value.is_none()).count()
     }
+}
+
+/// Returns whether rows with numbers are missing from the `placed` ones. A total below a time
+/// series is not missed, and neither is one row in a hundred.
+fn drops_numbers(plan: &Plan<'_>, measure: &Measure<'_>, placed: &Bits) -> bool {
+    let mut lost = placed.clone();
+    lost.invert();
+    lost.intersect(&plan.rows);
+    plan.along.remove_rows(&mut lost, &plan.along.likely_totals());
+    if let Some(numbers) = measure.cells {
+        numbers.keep_where(&mut lost, |code| code < numbers.column.ranked);
+    }
+    lost.count() * 100 > placed.count()
 }
 
 /// The lines of a chart.

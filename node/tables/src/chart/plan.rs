@@ -4,12 +4,14 @@
 //! - Arithmetic is planned only if a reader or the publisher chose it, or if a confirmed or
 //!   declared schema allows it. Otherwise each mark is one cell.
 //! - Codes and identifiers are never measures.
+//! - A chart that nobody asked for is drawn only if it needs no guess.
 //! - A total is never added to its parts, and no sum crosses a category that must not be added.
 
 mod dimension;
 mod groups;
 mod parts;
 mod selection;
+mod totals;
 
 use core::cmp::Reverse;
 
@@ -38,6 +40,13 @@ const MEASURES_MAX: usize = 8;
 /// A longer list than all municipalities is ranked only if its subject is clear.
 const CATEGORIES_MAX: usize = 400;
 
+/// Words in the names of measures that are one part of a whole.
+const PARTS: &str = "kvinnor män flickor pojkar women men female male females males";
+
+/// Words in the names of numbers that are not quantities.
+const LABELS: &str =
+    "anknytning telefon tel phone postnr nummer nr kod code id rang rank ranking placering";
+
 /// One chart that can be computed.
 pub(crate) struct Plan<'t> {
     pub(crate) along: Cells<'t>,
@@ -56,6 +65,10 @@ pub(crate) struct Plan<'t> {
     pub(crate) mixed_periods: Option<Cells<'t>>,
     /// Totals that are left out.
     pub(crate) totals: Vec<(Cells<'t>, u32)>,
+    /// The columns in `only` that follow the latest period.
+    pub(crate) latest: Vec<Cells<'t>>,
+    /// Whether it shows an arbitrary part, or rests on a total that only arithmetic shows.
+    pub(crate) is_guess: bool,
 }
 
 /// Who chose the operation.
@@ -83,6 +96,8 @@ pub(crate) struct Planner<'t, 'a> {
     measure_index: usize,
     pub(crate) measure: Measure<'t>,
     pub(crate) how: How,
+    pub(crate) keeps_zeros: bool,
+    pub(crate) bars_max: usize,
 }
 
 impl<'t: 'a, 'a> Planner<'t, 'a> {
@@ -97,12 +112,17 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         }
         match &scan.table.chart {
             ChartChoice::Automatic => Self::from_wish(scan, rows, *wish, Chooser::Nobody),
-            ChartChoice::Chosen(spec) => Self::from_spec(scan, rows, spec),
+            ChartChoice::Chosen(spec) => Self::from_spec(scan, rows, spec)
+                .filter(|it| scan.table.status != Status::Inferred || it.how == How::Each),
             ChartChoice::None => None,
         }
     }
 
-    fn from_spec(scan: &'t Scan<'t>, rows: &'a Bits, spec: &'t ChartSpec) -> Option<Self> {
+    pub(crate) fn from_spec(
+        scan: &'t Scan<'t>,
+        rows: &'a Bits,
+        spec: &'a ChartSpec,
+    ) -> Option<Self> {
         let how = match spec.operation {
             _ if spec.measure.is_none() => How::Count,
             Operation::Each => How::Each,
@@ -121,7 +141,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         let mut planner = Self::from_wish(scan, rows, wish, Chooser::Publisher)?;
         // A chart that no longer fits the table is not replaced by a different one.
         let fits = planner.how == how && (spec.by.is_none() || planner.named(wish.by).is_some());
-        if !fits || (scan.table.status == Status::Inferred && how != How::Each) {
+        if !fits {
             return None;
         }
         for (key, value) in &spec.only {
@@ -184,7 +204,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         let groups_max = if scan.is_stored() { CHART_GROUPS_MAX } else { usize::MAX };
         let (measure, all_rows) = (Measure::new(measure, groups_max), Bits::all(scan.rows));
         for dimension in dimensions.iter_mut().filter(|_| how != How::Count) {
-            dimension.find_evident_totals(&all_rows, &measure);
+            dimension.find_totals(&all_rows, &measure);
             dimension.is_addable &=
                 how != How::Sum || !dimension.parts_exceed_totals(&all_rows, &measure);
         }
@@ -200,6 +220,8 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             measure_index: measure.cells.map_or(0, |cells| cells.index),
             measure,
             how,
+            keeps_zeros: matches!(&table.chart, ChartChoice::Chosen(spec) if spec.keeps_zeros),
+            bars_max: CHART_BARS_MAX,
         })
     }
 
@@ -211,6 +233,33 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         };
         let axes = axes.into_iter().take(CHART_AXES_TRIED);
         axes.filter_map(|along| Selection::new(self, along)?.into_plan())
+    }
+
+    /// Returns whether neither the reader nor the publisher has chosen anything.
+    pub(crate) fn is_unasked(&self) -> bool {
+        self.wish == Wish::default()
+    }
+
+    /// Returns whether nothing shows that the measure is the quantity that the table is about.
+    pub(crate) fn doubts_measure(&self, plan: &Plan<'_>) -> bool {
+        self.measure.cells.is_some_and(|it| {
+            let is_known = it.column.meaning().role.is_some() || it.column.is_named_quantity();
+            let may_be_code = !is_known
+                && plan.axis.is_none()
+                && it.column.ranked > 3
+                && it.common_length() >= Some(4);
+            may_be_code || (self.is_subject_unclear && it.column.mentions(PARTS))
+        })
+    }
+
+    /// Returns the values of a column that charts treat as totals.
+    pub(crate) fn totals(&self, key: &str) -> Vec<String> {
+        let Some(dimension) = self.named(Some(key)) else { return Vec::new() };
+        let mut codes = dimension.totals(self.rows, &self.measure);
+        codes.extend(
+            dimension.main_total(self.rows, &self.measure).filter(|it| !codes.contains(it)),
+        );
+        codes.into_iter().map(|code| dimension.cells.text(code).into_owned()).collect()
     }
 
     /// Returns whether the axis is chosen automatically, so that a poor chart is worse than none.
@@ -292,7 +341,15 @@ fn main_measure<'t>(
     let is_doubtful = |cells: &Cells<'_>| {
         let column = cells.column;
         let may_be_key = || cells.index == 0 && !column.is_named_quantity() && cells.are_whole();
-        column.meaning().role.is_none() && (is_blank(column.name()) || may_be_key())
+        let may_be_years = || {
+            cells.are_whole()
+                && cells.range().is_some_and(|(least, greatest)| {
+                    least >= 1500.0 && (1900.0..2100.0).contains(&greatest)
+                })
+        };
+        let is_label =
+            || !column.is_named_quantity() && (column.mentions(LABELS) || may_be_years());
+        column.meaning().role.is_none() && (is_blank(column.name()) || may_be_key() || is_label())
     };
     let measures = columns
         .filter(|cells| cells.column.kind() == Kind::Number && !is_doubtful(cells))

@@ -77,7 +77,8 @@ pub struct Series<'t> {
 
 impl Table {
     /// Computes the same chart as [`Table::chart`], with evenly spaced positions. Returns `None`
-    /// also if irregular dates would need more than [`SUMMARY_STEPS_MAX`] of them.
+    /// also if irregular dates would need more than [`SUMMARY_STEPS_MAX`] of them. It refers to the
+    /// table's own columns, so it neither joins periods nor reads them from headings.
     pub fn summary(&self, rows: &[u32], wish: &Wish<'_>) -> Option<Summary<'_>> {
         let scan = Scan::in_memory(self);
         let mut marks = Marks::new(&scan, &Bits::of(self.rows, rows), wish)?;

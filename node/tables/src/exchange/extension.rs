@@ -7,8 +7,8 @@ use serde_json::{Map, Value, json};
 use super::object::{Object, column_key};
 use crate::model::crs::Crs;
 use crate::schema::{
-    ChartChoice, ChartSpec, ColumnRole, ColumnSchema, Dialect, Meaning, Operation, Status, Summing,
-    TableSchema,
+    ChartChoice, ChartSpec, ColumnRole, ColumnSchema, Convention, Dialect, Meaning, Operation,
+    PeriodPart, Status, Summing, TableSchema,
 };
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
@@ -28,6 +28,9 @@ const UNIT: &str = "dela:unit";
 const ROLE: &str = "dela:role";
 const SUMMING: &str = "dela:summing";
 const TOTALS: &str = "dela:totals";
+const NOT_TOTALS: &str = "dela:notTotals";
+const CONVENTION: &str = "dela:convention";
+const PERIOD: &str = "dela:period";
 const NEVER_ADDED: &str = "dela:neverAdded";
 const UNITS: &str = "dela:units";
 const CRS: &str = "dela:crs";
@@ -66,6 +69,21 @@ const SUMMINGS: &[(&str, Summing)] = &[
     ("never", Summing::Never),
     ("within_periods", Summing::WithinPeriods),
     ("always", Summing::Always),
+];
+const CONVENTIONS: &[(&str, Convention)] = &[
+    ("fill-down", Convention::FillDown),
+    ("time-of-day", Convention::TimeOfDay),
+    ("footnote-marks", Convention::FootnoteMarks),
+];
+const PERIODS: &[(&str, PeriodPart)] = &[
+    ("year", PeriodPart::Year),
+    ("quarter", PeriodPart::Quarter),
+    ("month", PeriodPart::Month),
+    ("week", PeriodPart::Week),
+    ("day", PeriodPart::Day),
+    ("time", PeriodPart::Time),
+    ("heading", PeriodPart::Heading),
+    ("none", PeriodPart::None),
 ];
 const OPERATIONS: &[(&str, Operation)] = &[
     ("each", Operation::Each),
@@ -138,6 +156,9 @@ pub(crate) fn write_column(column: &ColumnSchema) -> Map<String, Value> {
         (ROLE, word(ROLES, meaning.role)),
         (SUMMING, word(SUMMINGS, shows_summing.then_some(meaning.summing))),
         (TOTALS, json!(meaning.totals)),
+        (NOT_TOTALS, json!(meaning.not_totals)),
+        (CONVENTION, word(CONVENTIONS, meaning.convention)),
+        (PERIOD, word(PERIODS, meaning.period)),
         (NEVER_ADDED, json!(meaning.never_added.then_some(true))),
         (UNITS, json!(meaning.units)),
         (CRS, json!(meaning.crs)),
@@ -162,6 +183,9 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         ALIASES,
         VALUE_ALIASES,
         CRS,
+        NOT_TOTALS,
+        CONVENTION,
+        PERIOD,
     ];
     refuse_unknown(object, "dela:", &known)?;
     let totals = object.texts(TOTALS)?.unwrap_or_default();
@@ -187,6 +211,14 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
             totals: totals.into_iter().map(str::to_owned).collect(),
             never_added: object.flag(NEVER_ADDED)?.unwrap_or_default(),
             units: object.text_map(UNITS)?,
+            not_totals: object
+                .texts(NOT_TOTALS)?
+                .into_iter()
+                .flatten()
+                .map(str::to_owned)
+                .collect(),
+            convention: object.word(CONVENTION, CONVENTIONS)?,
+            period: object.word(PERIOD, PERIODS)?,
             crs: object.text(CRS)?.map(crs).transpose()?,
         },
         ..ColumnSchema::default()
@@ -254,7 +286,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         unit_row: object.row("unitRow")?,
         first_row: object.row("firstRow")?,
         footer_rows: object.count("footerRows")?,
-        keeps_places: false,
+        ..Dialect::default()
     };
     if dialect.first_row.is_some_and(|first| first <= last_row_above(&dialect)) {
         return Err(object.expected(
@@ -281,6 +313,7 @@ fn write_chart(chart: &ChartChoice) -> Value {
             ("operation", word(OPERATIONS, Some(chart.operation))),
             ("by", json!(chart.by)),
             ("only", json!(chart.only)),
+            ("keepZeros", json!(chart.keeps_zeros.then_some(true))),
         ])),
     }
 }
@@ -299,7 +332,7 @@ fn read_chart(table: &Object<'_>) -> Result<ChartChoice, Refusal> {
         return Ok(choice?.unwrap_or_default());
     }
     let Some(chart) = table.child(CHART)? else { return Ok(ChartChoice::Automatic) };
-    refuse_unknown(&chart, "", &["along", "measure", "operation", "by", "only"])?;
+    refuse_unknown(&chart, "", &["along", "measure", "operation", "by", "only", "keepZeros"])?;
     let column = |key: &str| chart.text(key).map(|name| name.map(column_key));
     let missing = |key: &str| chart.expected(key, "namnet på en kolumn", "the name of a column");
     let only = chart.text_map("only")?.into_iter().map(|(name, value)| (column_key(&name), value));
@@ -309,6 +342,7 @@ fn read_chart(table: &Object<'_>) -> Result<ChartChoice, Refusal> {
         operation: chart.word("operation", OPERATIONS)?.unwrap_or_default(),
         by: column("by")?,
         only: only.collect(),
+        keeps_zeros: chart.flag("keepZeros")?.unwrap_or_default(),
     };
     if spec.measure.is_none() && !matches!(spec.operation, Operation::Each | Operation::Count) {
         return Err(missing("measure"));

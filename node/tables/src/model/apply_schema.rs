@@ -1,6 +1,6 @@
 //! Describes a table as a schema, and applies a schema to a table.
 //!
-//! Invariants: applying a table's own schema changes no column. A schema never changes a stored
+//! Invariants: applying a table's own schema changes no column. Only a convention changes a stored
 //! value. Wherever a schema and a file differ, a `schema-misfit` warning names the difference.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
@@ -40,16 +40,23 @@ impl Table {
             self.status = schema.status;
         }
         self.chart = schema.chart.clone();
-        let places = self.match_columns(&schema.columns);
+        if schema.columns.is_empty() {
+            self.infer_columns();
+        }
+        let expected = self.with_new_periods(&schema.columns);
+        let places = self.match_columns(&expected);
         let mut stated = vec![None; self.columns.len()];
-        for (one, place) in schema.columns.iter().zip(&places) {
+        for (one, place) in expected.iter().zip(&places) {
             if let Some(slot) = place.and_then(|place| stated.get_mut(place)) {
                 *slot = Some(one);
             }
         }
         self.rename_columns(&stated);
+        self.apply_conventions(
+            stated.iter().map(|it| it.and_then(|it| it.meaning.convention)).collect(),
+        );
 
-        let absent = schema.columns.iter().zip(&places).filter(|(_, place)| place.is_none());
+        let absent = expected.iter().zip(&places).filter(|(_, place)| place.is_none());
         self.warn_of_each(MISFIT, absent.map(|(one, _)| absent_column(one)).collect());
         let (mut new, mut mistyped) = (Vec::new(), Vec::new());
         for (column, stated) in self.columns.iter_mut().zip(stated) {
@@ -61,11 +68,13 @@ impl Table {
             let (stated, changes) = column.without_outdated(stated);
             let misfits = changes.into_iter().chain(column.apply(&stated).err());
             mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
+            let convention = column.heading.meaning.convention.take();
             if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
                 column.heading.meaning = stated.meaning;
             } else {
                 column.heading.meaning.crs = stated.meaning.crs;
             }
+            column.heading.meaning.convention = convention;
             if column.meaning().crs.is_some() && column.crs().and_then(Crs::name).is_some() {
                 self.warnings.retain(|warning| warning.code != "coordinate-system");
             }
@@ -81,6 +90,19 @@ impl Table {
         }
     }
 
+    /// Corrects the names and the cells of a table whose columns no schema describes.
+    fn infer_columns(&mut self) {
+        let renamed = |it: &Column| {
+            Some(ColumnSchema {
+                name: it.heading.corrected_name.clone()?,
+                ..ColumnSchema::default()
+            })
+        };
+        let names: Vec<_> = self.columns.iter().map(renamed).collect();
+        self.rename_columns(&names.iter().map(Option::as_ref).collect::<Vec<_>>());
+        self.infer_conventions();
+    }
+
     /// Returns the index of the table's column for each column of a schema.
     fn match_columns(&self, stated: &[ColumnSchema]) -> Vec<Option<usize>> {
         let mut pairs = Pairs::new(stated.len(), self.columns.len());
@@ -90,6 +112,8 @@ impl Table {
         pairs.match_by(headers().map(fold_name), keys().map(fold_name));
         // The publisher may have given the column its new name in the file too.
         pairs.match_by(stated.iter().map(|one| fold_name(&one.name)), keys().map(fold_name));
+        let corrected = self.columns.iter().map(|it| it.heading.corrected_name.as_deref());
+        pairs.match_by(headers().map(Some), corrected);
         if self.columns.iter().all(|column| is_blank(column.name())) {
             pairs.match_by(0.., 0..);
         }
@@ -256,13 +280,20 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
             absent.push(schema.source.as_str());
         }
     }
-    tables.extend(unmatched.into_iter().flatten());
+    for mut table in unmatched.into_iter().flatten() {
+        table.infer_columns();
+        tables.push(table);
+    }
     if let Some(first) = tables.first_mut().filter(|_| !absent.is_empty()) {
         first.warn(absent_tables(&absent));
     }
     for table in &mut tables {
         table.check_primary_key();
         table.warn_of_columns();
+        table.warn_of_conventions();
+        for column in &mut table.columns {
+            column.heading.corrected_name = None;
+        }
     }
     tables
 }

@@ -178,6 +178,9 @@ pub(crate) struct Heading {
     pub(crate) declared: Option<Kind>,
     /// The coordinate system that the file states, unless that is WGS 84.
     pub(crate) crs: Option<Crs>,
+    /// A better name than the one by which signed schemas know the column. It is applied as a
+    /// rename, unless a schema describes the column.
+    pub(crate) corrected_name: Option<String>,
 }
 
 impl Column {
@@ -253,7 +256,7 @@ impl Column {
     #[inline]
     pub(crate) fn bare<'t>(&self, text: &'t str) -> Cow<'t, str> {
         let unit = self.unit().filter(|_| self.kind == Kind::Number);
-        let bare = number::without_unit(text, unit);
+        let bare = number::without_unit(self.unmarked(text), unit);
         if self.notation.is_accounting {
             number::without_unit(&number::with_leading_minus(bare), unit).to_owned().into()
         } else {
@@ -296,7 +299,7 @@ impl Column {
             return Cell::Ranked(0.0);
         }
         // 0,5 and 50 % cannot be compared.
-        let has_same_scale = trim(text).ends_with('%') == self.notation.is_percent;
+        let has_same_scale = trim(self.unmarked(text)).ends_with('%') == self.notation.is_percent;
         match self.parse(text, self.writing) {
             Some(rank) if has_same_scale => Cell::Ranked(rank),
             _ if is_missing(text) => Cell::Missing,
@@ -366,6 +369,7 @@ impl Column {
         let (mut tally, is_money) = (Tally::default(), self.is_money());
         for (_, text, rows) in self.used() {
             if !self.is_stated_missing(text) {
+                let text = self.unmarked(text);
                 let signed =
                     is_money.then(|| number::with_leading_minus(number::without_unit(text, unit)));
                 let signed = signed.filter(|it| matches!(it, Cow::Owned(_)));

@@ -1,13 +1,59 @@
-//! Detects that a file has another unit or decimal mark than the one that its schema was made from.
+//! Compares a file with the one that its schema was made from.
 //!
-//! Such cells still parse, so without this check they would be shown a thousand times too large.
+//! A column for the next period is expected. Another unit or decimal mark is not: such cells still
+//! parse, and would be shown a thousand times too large.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::column::Column;
-use crate::schema::ColumnSchema;
+use crate::model::table::{Table, fold_name};
+use crate::schema::{ColumnSchema, PeriodPart};
 use crate::text::kind::Kind;
+use crate::text::period::Dated;
 use crate::text::sentence::{Sentence, excerpt, sentence};
+
+impl Table {
+    /// Returns the columns of a schema, with one for each new period of a series that has a column
+    /// for each. In a rolling window, as many old periods may be gone.
+    pub(super) fn with_new_periods(&self, stated: &[ColumnSchema]) -> Vec<ColumnSchema> {
+        let mut series: BTreeMap<_, Vec<&ColumnSchema>> = BTreeMap::new();
+        for column in stated.iter().filter(|it| it.meaning.period != Some(PeriodPart::None)) {
+            if let Some(dated) = Dated::parse(column.header.as_ref().unwrap_or(&column.name)) {
+                series.entry((dated.subject, dated.form)).or_default().push(column);
+            }
+        }
+        let known: BTreeSet<_> = stated
+            .iter()
+            .flat_map(|it| it.header.iter().chain([&it.name]))
+            .map(|it| fold_name(it))
+            .collect();
+        let found: BTreeSet<_> = self.columns.iter().map(|it| fold_name(it.key())).collect();
+        let (mut all, mut gone) = (stated.to_vec(), BTreeSet::new());
+        for key in self.columns.iter().map(Column::key).filter(|it| !known.contains(&fold_name(it)))
+        {
+            let earlier = Dated::parse(key).and_then(|it| series.get(&(it.subject, it.form)));
+            // The new name of a renamed series is unknown.
+            let Some(earlier @ [.., last]) =
+                earlier.filter(|it| it.iter().all(|one| one.header.is_none())).map(Vec::as_slice)
+            else {
+                continue;
+            };
+            if earlier.len() > 1 || last.meaning.period == Some(PeriodPart::Heading) {
+                all.push(ColumnSchema {
+                    name: key.to_owned(),
+                    title: None,
+                    description: None,
+                    maps_to: None,
+                    ..(*last).clone()
+                });
+                let mut names = earlier.iter().map(|it| &it.name);
+                gone.extend(names.find(|it| !gone.contains(it) && !found.contains(&fold_name(it))));
+            }
+        }
+        all.retain(|it| !gone.contains(&it.name));
+        all
+    }
+}
 
 impl Column {
     /// Returns its unit, or the distinct units of its values.

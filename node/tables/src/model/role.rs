@@ -3,6 +3,7 @@
 //! Invariants: a stated role always wins. Names and values are only evidence of a role; they never
 //! permit arithmetic. Codes, years, row numbers and coordinates are not proposed as measures.
 
+use crate::text::period::{is_year_span, leading_year};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
@@ -35,7 +36,7 @@ const CATEGORY_BYTES_MAX: usize = 80;
 const DRAWN_MAX: f64 = 1e15;
 
 /// Names of periods.
-const PERIODS: &str = "år läsår termin kvartal månad vecka dag timme tid period \
+const PERIODS: &str = "år ar manad läsår termin kvartal månad vecka dag timme tid period \
     year quarter month week day hour time";
 
 /// Words in the names of dates.
@@ -49,7 +50,7 @@ const SCALES: &str = "ålder age årskurs";
 const AMOUNTS: &str = "tot antal count number summa sum total totalt belopp amount kostnad \
     kostnader cost kr sek tkr mkr mnkr eur intäkter utgifter utfall budget omsättning befolkning \
     folkmängd invånare population personer persons resor trips passager påstigande besök visits \
-    fall cases döda deaths ton tonnes kg kwh mwh gwh ha värde value";
+    elever anställda fall cases döda deaths ton tonnes kg kwh mwh gwh ha värde value";
 
 /// Words for other quantities.
 const QUANTITIES: &str = "radius diameter avstånd distance per andel procent percent share medel \
@@ -75,7 +76,7 @@ const CURRENCY_NAMES: &str = "valuta valutakod currency";
 
 /// Words that mark a total at either end of a value.
 const TOTALS: &str = "total totalt totala totals tot samtliga summa sum insgesamt gesamt riket \
-    delsumma totalsumma slutsumma subtotal subtotals totaal totale yhteensä";
+    sammanlagt delsumma totalsumma slutsumma subtotal subtotals totaal totale yhteensä";
 
 /// Words that mark a total at the beginning of a value.
 const TOTAL_BEGINNINGS: &str = "alla all hela whole båda bägge both";
@@ -90,6 +91,14 @@ const TOTAL_VALUES: [&str; 7] = [
     "women and men",
     "men and women",
 ];
+
+/// Countries that are often listed with Sweden, which is then a part.
+const COUNTRIES: &str = "finland norge norway danmark denmark tyskland germany polen poland \
+    frankrike france syrien syria irak iraq usa kina china utlandet utland europa eu";
+
+fn is_sweden(text: &str) -> bool {
+    ["sverige", "sweden"].iter().any(|it| text.trim().eq_ignore_ascii_case(it))
+}
 
 fn split_words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty())
@@ -279,21 +288,34 @@ impl Column {
         }
         // In a column of numbers or dates, a total is one of the odd cells.
         let first = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
-        let is_like = |code: &u32| self.is_like_total(self.values.text(*code), least);
+        let has_countries =
+            || self.different().any(|it| is_listed(&it.trim().to_lowercase(), COUNTRIES));
+        let is_like = |code: &u32| {
+            let text = self.values.text(*code);
+            self.is_like_total(text, least) && !(is_sweden(text) && has_countries())
+        };
         (first..self.values.len()).filter(is_like).collect()
     }
 
     /// Returns whether one of its values looks at least this much like a total.
     pub(crate) fn is_like_total(&self, text: &str, least: Likeness) -> bool {
-        let text = text.trim();
-        let is_sweden = ["sverige", "sweden"].iter().any(|it| text.eq_ignore_ascii_case(it));
-        !(is_sweden && self.is_named_country()) && likeness(text) >= Some(least)
+        likeness(text) >= Some(least)
+            && !(is_sweden(text) && self.is_named_country())
+            && !self.denies_total(text)
+    }
+
+    /// Returns whether the schema states that a value is not a total.
+    pub(crate) fn denies_total(&self, text: &str) -> bool {
+        self.meaning().not_totals.iter().any(|it| it.trim() == text.trim())
     }
 
     /// Returns whether its name suggests countries, among which Sweden is a part.
     fn is_named_country(&self) -> bool {
         match self.words().as_slice() {
-            [word] => word.ends_with("land") || word == "country",
+            [word] => {
+                word.ends_with("land")
+                    || is_listed(word, "country medborgarskap nationalitet citizenship nationality")
+            }
             [first, second, ..] => first == "country" && (second == "of" || second == "name"),
             [] => false,
         }
@@ -373,12 +395,12 @@ impl Column {
     }
 
     /// Returns whether its whole name is in a list.
-    fn is_called(&self, list: &str) -> bool {
+    pub(crate) fn is_called(&self, list: &str) -> bool {
         is_listed(&self.name().trim().to_lowercase(), list)
     }
 
     /// Returns whether its name or unit has a listed word, alone or as the end of a compound.
-    fn mentions(&self, list: &str) -> bool {
+    pub(crate) fn mentions(&self, list: &str) -> bool {
         let is_match = |word: &str, known: &str| {
             // An account is not a count.
             word == known || (known.len() > 3 && word.ends_with(known) && !is_listed(word, CODED))
@@ -449,22 +471,6 @@ impl Column {
     /// Returns whether it has a unit, also in its name: `Längd (m)`.
     fn has_unit(&self) -> bool {
         self.unit().is_some() || self.name().trim_end().ends_with([')', ']'])
-    }
-}
-
-/// Returns the year with which a text such as `2023/24` begins.
-pub(crate) fn leading_year(text: &str) -> Option<i64> {
-    text.trim_start().get(..4)?.parse().ok().filter(|year| (1800..=2200).contains(year))
-}
-
-/// Returns whether a text is a school year or another span of years: `2023/24`, `2020–2024`.
-fn is_year_span(text: &str) -> bool {
-    let Some((first, last)) = text.trim().split_once(['/', '-', '–']) else { return false };
-    let Some(year) = leading_year(first).filter(|_| first.len() == 4) else { return false };
-    match (last.len(), last.parse::<i64>()) {
-        (2, Ok(last)) => last == (year + 1) % 100,
-        (4, Ok(last)) => (year + 1..year + 50).contains(&last),
-        _ => false,
     }
 }
 

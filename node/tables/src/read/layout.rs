@@ -58,12 +58,14 @@ impl Layout {
             .filter(|row| !self.header.contains(row) && self.units != Some(*row))
     }
 
-    fn dialect(&self, grid: &Grid) -> Dialect {
+    fn dialect(&self, sheet: &Sheet<'_>) -> Dialect {
+        let grid = sheet.grid;
         Dialect {
             header_rows: Some(self.header.iter().map(|row| grid.row_number(*row)).collect()),
             unit_row: self.units.map(|row| grid.row_number(row)),
             first_row: self.data.clone().next().map(|row| grid.row_number(row)),
             footer_rows: Some(grid.rows - self.data.end),
+            footer_label: footer::label(sheet, self.data.clone()),
             ..Dialect::default()
         }
     }
@@ -88,7 +90,7 @@ pub(crate) fn table(grid: Grid, around: SheetContext) -> Option<Table> {
         }
     }
     let (title, notes) = title_and_notes(&grid, &layout, around.name, &around.above);
-    let (dialect, head) = (layout.dialect(&grid), head(&grid));
+    let (dialect, head) = (layout.dialect(&sheet), head(&grid));
     let numbered = rows.iter().filter(|_| around.dialect.keeps_places);
     let row_numbers = numbered.map(|row| grid.row_number(*row)).collect();
 

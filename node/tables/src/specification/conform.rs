@@ -475,6 +475,7 @@ fn added(name: &str, kind: Kind, role: ColumnRole) -> Term {
 
 fn heading(term: &Term) -> Heading {
     Heading {
+        corrected_name: None,
         name: term.name.clone(),
         unit: term.unit.clone(),
         description: term.description.clone(),

@@ -315,6 +315,7 @@ impl ColumnHead {
             meaning: self.meaning,
             crs: self.crs,
             declared: self.declared,
+            corrected_name: None,
         };
         let column = Column {
             key: self.key,

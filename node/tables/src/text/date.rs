@@ -7,6 +7,7 @@ mod names;
 use time::{Date, Duration, Month, OffsetDateTime, Weekday};
 
 use crate::text::sentence::trim;
+pub(crate) use names::month;
 
 const EPOCH: Date = OffsetDateTime::UNIX_EPOCH.date();
 

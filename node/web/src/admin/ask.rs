@@ -52,7 +52,7 @@ async fn form(app: App, request: PageRequest) -> Response {
     let submission = Submission {
         kind: kind_named(&param(&request, "kind")),
         title: param(&request, "title").chars().take(LINE_CHARS_MAX).collect(),
-        text: String::new(),
+        text: param(&request, "text").chars().take(TEXT_CHARS_MAX).collect(),
         creator: String::new(),
         page: String::new(),
         about: Some(about).filter(|about| !about.is_empty()).into_iter().collect(),

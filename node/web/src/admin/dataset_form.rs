@@ -136,6 +136,9 @@ fn attached(ui: &AdminUi<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Marku
     html! {
         section {
             h2 { (ui.text(msg::THE_FILE)) }
+            @if has_table && !review::offered(file).is_empty() {
+                p { button.button.second type="submit" form="dataset-form" name="do" value="correct" { (ui.text(correct::CANDIDATES)) } }
+            }
             details.fold #attached {
                 summary { (ui.text(msg::SHOW_FILE)) }
                 div.preview #file-contents {

@@ -276,6 +276,7 @@ fn decide(
             p { (ui.text(msg::WILL_BE_SEEN)) }
             (review::result(ui.frame, file, file.table().as_ref()))
             (review::misfit(ui, target, file))
+            (review::candidates(ui, target, file))
             (following.panel(ui, target, None))
             form method="post" action=(ui.path("/share/files/share")) {
                 (review::hidden_fields(ui, target, file))

@@ -73,6 +73,7 @@ pub(super) fn page(
                 @if let Some(following) = following { (following.panel(ui, Chosen::Draft(draft), None)) }
             }
             (review::misfit(ui, Chosen::Draft(draft), file))
+            (review::candidates(ui, Chosen::Draft(draft), file))
         }
         (findings::dataset(ui.language(), description, &form))
         (buttons(ui, draft, file, drops_file))

@@ -30,6 +30,8 @@ mod layout;
 mod row_pages;
 mod values;
 
+pub(super) use chart::{candidates, offered};
+
 /// The page with the corrections, and the target of their forms.
 pub(super) const PATH: &str = "/share/files/review";
 
@@ -75,7 +77,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
         }
         (difference(frame, file))
         @if let Some(outline) = glance.outline {
-            (glance.show(frame, None))
+            (glance.show(frame))
             p.tags {
                 span.quiet { (frame.text(words::READ_AS)) }
                 @for column in outline.columns.iter().take(COLUMNS_SHOWN) {

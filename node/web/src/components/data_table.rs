@@ -16,6 +16,9 @@ type Width = usize;
 const STEPS: [usize; 21] =
     [14, 17, 19, 21, 23, 26, 29, 32, 35, 38, 41, 45, 49, 53, 57, 61, 65, 69, 75, 81, 110];
 
+/// The width of a phone, in rem.
+const PHONE: usize = 21;
+
 /// The padding of a cell, and the border of the table.
 const PADDING: Width = 100;
 const BORDER: Width = 15;
@@ -133,6 +136,8 @@ struct Extent {
     class: Option<String>,
     /// The least width at which it is readable.
     least: Width,
+    /// Its least width if texts break within words.
+    tight: Width,
 }
 
 impl Extent {
@@ -161,6 +166,7 @@ impl Extent {
         Self {
             class: (!class.is_empty()).then_some(class),
             least: least.max(longest_word(&column.label())) + PADDING,
+            tight: if flow.is_some() { line.max(300) } else { wrapped.min(800) } + PADDING / 2,
         }
     }
 }
@@ -220,7 +226,15 @@ impl<'a> DataTable<'a> {
     pub(crate) fn show(&self) -> Markup {
         let extents = self.extents();
         let step = step(&extents);
-        let class = step.map_or_else(|| "records".to_owned(), |it| format!("records needs-{it}"));
+        // A few columns stay a table on a phone, in smaller type.
+        let is_tight = step.is_none_or(|it| it > PHONE)
+            && extents.len() <= 6
+            && extents.iter().map(|it| it.tight).sum::<Width>() <= PHONE * 115;
+        let class = match step {
+            _ if is_tight => format!("records tight needs-{PHONE}"),
+            Some(step) => format!("records needs-{step}"),
+            None => "records".to_owned(),
+        };
         // The narrowest tables never become cards.
         let has_labels = step != STEPS.first().copied();
         let label = |column: &Column| has_labels.then(|| column.label());

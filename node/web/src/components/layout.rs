@@ -64,6 +64,8 @@ struct LinkPreview {
     description: Option<String>,
     /// The canonical path of the page, without a language.
     path: Option<String>,
+    /// The path and query of a picture of the page's chart or map.
+    image: Option<String>,
 }
 
 /// The context for rendering a page: its language, and the data for the header and the footer.
@@ -105,8 +107,14 @@ impl Frame {
         let description =
             shorten_trimmed(&dela_catalogue::prose::plain(description), PREVIEW_CHARS_MAX);
         let description = Some(description).filter(|text| !text.is_empty());
-        let preview = LinkPreview { description, path: Some(path.to_owned()) };
+        let preview =
+            LinkPreview { description, path: Some(path.to_owned()), ..self.preview.clone() };
         Self { preview, ..self.clone() }
+    }
+
+    /// Returns a copy with a picture for link previews.
+    pub(crate) fn with_image(&self, image: Option<String>) -> Self {
+        Self { preview: LinkPreview { image, ..self.preview.clone() }, ..self.clone() }
     }
 
     /// Returns a path of this site in the language of the page. The language is passed in the URL,
@@ -256,7 +264,10 @@ impl Masthead {
                 meta property="og:site_name" content=(page.name);
                 meta property="og:title" content=(page.title);
                 meta property="og:description" content=(description);
-                @if let Some(image) = logo.and_then(|_| absolute(&self.site.logo_path())) {
+                @if let Some(image) = page.preview.image.as_deref().and_then(absolute) {
+                    meta property="og:image" content=(image);
+                    meta name="twitter:card" content="summary_large_image";
+                } @else if let Some(image) = logo.and_then(|_| absolute(&self.site.logo_path())) {
                     meta property="og:image" content=(image);
                 }
                 @if let Some(path) = &page.preview.path {

@@ -1,4 +1,4 @@
-//! Maps, drawn on the server as SVG: the rows of a table, and the area that a dataset covers.
+//! Maps, drawn on the server as SVG: the rows of a table, values by municipality, and the area that a dataset covers.
 //!
 //! Invariants:
 //! - Everything works without JavaScript. Nothing loads from third parties, unless the operator has
@@ -14,6 +14,7 @@ mod labels;
 mod links;
 mod notes;
 mod path;
+mod regions;
 mod view;
 
 use dela_catalogue::geometry::Bounds;
@@ -24,8 +25,10 @@ use dela_tables::{Locator, Query, QueryError, Request, Table, TableFile};
 use maud::{Markup, html};
 
 pub(crate) use self::content::MapData;
+pub(crate) use self::figure::{figure, picture};
 use self::labels::Labels;
-use self::links::{Links, PARAMETER};
+pub(crate) use self::links::{Links, PARAMETER};
+pub(crate) use self::regions::are_municipalities;
 use self::view::{Area, View, project};
 use super::layout::Frame;
 use crate::i18n::language::Localised as _;
@@ -50,6 +53,11 @@ pub(crate) struct MapState {
 }
 
 impl MapState {
+    /// Returns the value of its parameter, if the visitor has moved the map.
+    pub(crate) fn parameter(&self) -> Option<String> {
+        self.view.map(|it| it.parameter())
+    }
+
     /// Removes the map's parameter from a query.
     pub(crate) fn take(question: &mut TableRequest) -> Result<Self, ApiError> {
         let text = question.take(PARAMETER).filter(|text| !text.trim().is_empty());
@@ -80,23 +88,12 @@ impl MapData {
     }
 }
 
-/// Draws the rows of a table. The controls and the points link to `page`, the path of the table's
-/// page, with the parameters of `question`.
-pub(crate) fn interactive(
-    frame: &Frame,
-    data: &MapData,
-    page: &str,
-    question: &TableRequest,
-) -> Markup {
-    figure::figure(frame, data, Some(&Links::new(frame.language.tag(), page, question)))
-}
-
 /// Draws all rows of a table, if it has coordinates. With `page`, the URL of the table's page, the
 /// map has links to it.
 pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option<Markup> {
     let state = MapState { view: None, query_bytes: page.map_or(0, str::len) };
     let data = MapData::new(&Locator::of_table(table)?, &Query::default(), &state).ok()?;
-    Some(figure::figure(frame, &data, page.map(Links::to_page).as_ref()))
+    Some(figure(frame, &data, page.map(Links::to_page).as_ref()))
 }
 
 /// Draws the box around a dataset's geometries, as they are written. Returns `None` if none can be

@@ -123,3 +123,8 @@ pub(crate) const TILES_PRIVACY_LEDE: Words = words(
     "Du kan läsa och söka här utan att vi registrerar vem du är.",
     "You can browse and search this site without us recording who you are.",
 );
+pub(crate) const NO_VALUE: Words = words("Uppgift saknas", "No data");
+pub(crate) const NOT_PLACED: Words = words("Visas inte på kartan:", "Not on the map:");
+pub(crate) const VALUES: Words = words("Kartans siffror", "Show the map data");
+pub(crate) const STREET_MAP: Words =
+    words("Visa på gatukarta (OpenStreetMap)", "Show on a street map (OpenStreetMap)");

@@ -59,13 +59,23 @@ pub(crate) const IS_EMPTY: Words = words("saknar värde", "is empty");
 pub(crate) const HAS_VALUE: Words = words("har ett värde", "is not empty");
 pub(crate) const ROW_CONTAINS: Words = words("raden innehåller", "the row contains");
 
-// The downloaded image
-
-pub(crate) const DOWNLOAD: Words =
-    words("Hämta diagrammet som bild (SVG)", "Download the chart as an image (SVG)");
-pub(crate) const SOURCE: Words = words("Källa:", "Source:");
-pub(crate) const FILE: Words = words("Fil:", "File:");
-pub(crate) const EDITION: Words = words("Utgåva:", "Edition:");
+// Views and actions
+pub(crate) const VIEWS: Words = words("Visa som", "Show as");
+pub(crate) const TABLE: Words = words("Tabell", "Table");
+pub(crate) const SELECT: Words = words("Välj", "Select");
+pub(crate) const MORE: Words = words("Mer", "More");
+pub(crate) const FIND: Words = words("Sök i listan", "Search the list");
+pub(crate) const SIX_LINES: Words =
+    words("Högst sex linjer ritas.", "At most six lines are drawn.");
+pub(crate) const VALUE: Words = words("Värde", "Value");
+pub(crate) const READ_POINTS: Words = words(
+    "Peka på diagrammet eller använd piltangenterna för att se värden.",
+    "Point at the chart or use the arrow keys to see values.",
+);
+pub(crate) const FINAL_ZEROS: Words = words(
+    "Sista perioder som inte visas, eftersom de är noll och kanske inte har rapporterats:",
+    "Last periods not shown, because they are zero and may not be reported yet:",
+);
 
 // The form
 

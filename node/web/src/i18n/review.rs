@@ -270,3 +270,32 @@ pub(crate) const CRS_HINT: Words = words(
 );
 pub(crate) const CRS_AUTOMATIC: Words =
     words("Automatiskt: WGS 84 eller SWEREF 99 TM", "Automatic: WGS 84 or SWEREF 99 TM");
+pub(crate) const LATEST: Words = words("Den senaste perioden", "The latest period");
+pub(crate) const CANDIDATES: Words = words("Välj ett diagram", "Choose a chart");
+pub(crate) const CANDIDATES_HINT: Words = words(
+    "Tabellen kan ritas på flera sätt. Väljer du inget visas bara tabellen.",
+    "The table can be drawn in several ways. If you choose none, only the table is shown.",
+);
+pub(crate) const USE_CHART: Words = words("Använd det här diagrammet", "Use this chart");
+pub(crate) const ZEROS: Words = words("Nollorna i slutet", "The zeros at the end");
+pub(crate) const ZEROS_LATER: Words =
+    words("Perioder som inte är rapporterade", "Periods that are not reported yet");
+pub(crate) const ZEROS_REAL: Words = words("Riktiga nollor", "Real zeros");
+pub(crate) const CONVENTION: Words =
+    words("Hur ska cellerna läsas?", "How should the cells be read?");
+pub(crate) const AS_WRITTEN: Words = words("Som de står", "As they are written");
+pub(crate) const FILL_DOWN: Words =
+    words("En tom cell har värdet ovanför", "An empty cell has the value above it");
+pub(crate) const TIMES: Words = words("Klockslag", "Times of day");
+pub(crate) const FOOTNOTES: Words =
+    words("Tal kan ha en fotnot, som 500*", "Numbers may have a footnote, as in 500*");
+pub(crate) const PERIOD: Words =
+    words("Del av tidsaxeln i diagram", "Part of the time axis in charts");
+pub(crate) const AUTOMATIC: Words = words("Automatiskt", "Automatic");
+pub(crate) const YEARS: Words = words("År", "Years");
+pub(crate) const QUARTERS: Words = words("Kvartal", "Quarters");
+pub(crate) const MONTHS: Words = words("Månader", "Months");
+pub(crate) const WEEKS: Words = words("Veckor", "Weeks");
+pub(crate) const DAYS: Words = words("Dagar i månaden", "Days of the month");
+pub(crate) const PERIOD_IN_NAME: Words =
+    words("Perioden står i kolumnens namn", "The period is in the column's name");

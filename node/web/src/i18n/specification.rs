@@ -60,7 +60,6 @@ pub(crate) const RELOAD: Words = words(
 );
 pub(crate) const SEE_WHY: Words = words("Se varför", "See why");
 pub(crate) const NO_ROWS_FROM: Words = words("Inga rader från", "No rows from");
-pub(crate) const DOWNLOAD_RESULT: Words = words("Ladda ner resultatet:", "Download the result:");
 
 // Rows
 
@@ -307,6 +306,6 @@ pub(crate) const UNSUITED: Words = words(
     "This measure cannot be shown that way. Choose a sum or a count.",
 );
 pub(crate) const DOWNLOADS_TOTALS: Words = words(
-    "Talen är avrundade. Filerna nedan har totalerna för alla valda rader.",
-    "The figures are rounded. The downloads below have the totals of all selected rows.",
+    "Talen är avrundade. ”Citera” har dem som CSV, och ”Ladda ner” har totalerna.",
+    "The figures are rounded. “Quote” has them as CSV, and “Download” has the totals.",
 );

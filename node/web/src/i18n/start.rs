@@ -27,7 +27,7 @@ pub(crate) const COMBINED_TABLES: Words = words("gemensamma tabeller", "combined
 pub(crate) const RECENT_TABLES: Words = words("Nyligen delade tabeller", "Recently shared tables");
 pub(crate) const FIRST_ROWS: Words = words("De första raderna", "The first rows");
 pub(crate) const COLUMNS: Words = words("kolumner", "columns");
-pub(crate) const WHOLE_TABLE: Words = words("Visa hela tabellen", "Show the whole table");
+pub(crate) const WHOLE_TABLE: Words = words("Utforska hela tabellen", "Explore the whole table");
 pub(crate) const ALL_TABLES: Words =
     words("Visa alla datamängder med tabell", "Show all datasets with a table");
 

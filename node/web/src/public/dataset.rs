@@ -31,7 +31,7 @@ mod relations;
 mod text;
 
 pub(crate) use distributions::size;
-pub(crate) use origin::above_table;
+pub(crate) use origin::{above_table, extract};
 pub(crate) use text::{beginning, prose};
 
 /// How many values of each property are shown. The RDF has all of them.
@@ -50,6 +50,7 @@ pub(crate) fn page(
     let summary = &view.summary;
     let (title, lang) = frame.title(&summary.title);
     let description = frame.language.choose_text(&view.resource.description);
+    let files = files::files(frame, view, tables);
     let main = html! {
         div.wide.dataset {
             article {
@@ -67,6 +68,7 @@ pub(crate) fn page(
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (frame.text(general::STALE)) } ". " (frame.text(general::STALE_LONG)) }
                 }
+                (files.lead)
                 div.description lang=[description.and_then(|(_, lang)| lang)] {
                     @match description {
                         Some((text, _)) => (prose(text)),
@@ -74,7 +76,7 @@ pub(crate) fn page(
                     }
                 }
                 (same_data)
-                (files::files(frame, view, tables))
+                (files.list)
                 @if let Some(for_own) = for_own { (for_own) }
                 // A catalogue or a series has its data in its datasets.
                 @if distributions::has_data(view) { (distributions::distributions(frame, view)) }
@@ -97,7 +99,7 @@ pub(crate) fn page(
         // Structured data for search engines. Browsers do not execute it.
         script type="application/ld+json" { (PreEscaped(schema_org::dataset(view, frame.language))) }
     };
-    frame.around(title, &head, &main)
+    frame.with_image(files.image).around(title, &head, &main)
 }
 
 /// Names the publisher, and the agency that signed the record if they differ.
@@ -148,7 +150,7 @@ pub(crate) fn updated(frame: &Frame, changed: &str) -> Markup {
 /// A licence as an agency states it.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct StatedLicence {
-    label: String,
+    pub(crate) label: String,
     /// The URL of its text.
     pub(crate) address: Option<String>,
     permission: Option<Permission>,

@@ -75,7 +75,8 @@ pub(crate) async fn start(app: App, request: PageRequest) -> Response {
         return search(app, request).await;
     }
     let today = Day::of(now());
-    request.show(app, move |index, frame| Ok(start::page(frame, index, today)?)).await
+    let tables = app.tables.clone();
+    request.show(app, move |index, frame| Ok(start::page(frame, index, &tables, today)?)).await
 }
 
 /// Shows the About page, the accessibility statement or the privacy notice.

@@ -30,7 +30,7 @@ use crate::i18n::{general, specification as msg};
 /// The most publishers that a sentence names.
 const NAMED_MAX: usize = 5;
 
-/// The most bytes of the description above the table. The page of columns has all of it.
+/// The most bytes of the description below the table. The page of columns has all of it.
 const DESCRIPTION_BYTES_MAX: usize = 300;
 
 /// One of the pages of a specification.
@@ -104,6 +104,9 @@ impl Layout<'_> {
                     }
                 }
                 (content)
+                @if let Some(text) = description.filter(|_| self.tab != Tab::Columns) {
+                    div.measure { (beginning(text, DESCRIPTION_BYTES_MAX)) }
+                }
             }
         };
         let frame =
@@ -120,12 +123,7 @@ pub(crate) fn page(
     contents: &Contents,
 ) -> Markup {
     let specification = &*source.specification;
-    let licences = frame.path(&format!("{}#licences", Tab::Coverage.path(specification)));
-    let terms = html! { a.rests href=(licences) { (frame.text(general::LICENCES)) } };
-    let lead = html! {
-        (lead(frame, source))
-        @if let Some(downloads) = contents.downloads(sheet) { (downloads.line(frame, &terms)) }
-    };
+    let lead = lead(frame, source);
     let content = html! {
         @if source.table.rows() == 0 {
             (invitation(frame, specification))
@@ -134,7 +132,8 @@ pub(crate) fn page(
             (table::body(frame, sheet, contents))
         }
     };
-    Layout { specification, tab: Tab::Rows, lead, sheet: Some(sheet) }.around(frame, &content)
+    Layout { specification, tab: Tab::Rows, lead, sheet: Some(sheet) }
+        .around(&contents.picture.previewed(frame, sheet), &content)
 }
 
 /// Leads from a table without rows to the instructions for joining.
@@ -143,7 +142,7 @@ fn invitation(frame: &Frame, specification: &Specification) -> Markup {
     html! { p { a.button href=(link) { (frame.text(msg::JOIN)) } } }
 }
 
-/// Shows the description and the participants, and states whose rows are missing.
+/// Names the participants, and states whose rows are missing.
 fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
     let included = publishers(source);
     let missing = || source.missing.iter().map(|it| (it.participant.publisher.as_str(), it.reason));
@@ -154,9 +153,6 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
         absent.filter(|name| !lost.contains(name)).partition(|name| included.contains(name));
     let why = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
     html! {
-        @if let Some(text) = &source.specification.description {
-            div.measure { (beginning(text, DESCRIPTION_BYTES_MAX)) }
-        }
         p.lede {
             @if included.is_empty() {
                 (frame.text(msg::NO_ROWS))
@@ -196,7 +192,7 @@ fn publishers(source: &CombinedTable) -> BTreeSet<&str> {
 }
 
 /// Names a few publishers, and counts the others.
-pub(super) fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
+pub(crate) fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
     let named = if all.len() > NAMED_MAX { 3 } else { NAMED_MAX };
     let mut parts: Vec<String> = all.iter().take(named).copied().map(cut).collect();
     if all.len() > named {

@@ -7,6 +7,7 @@ mod previews;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::vocabulary;
 use dela_core::query::{AgencyNews, Index, IndexError, News, StartPage};
+use dela_core::tables::Tables;
 use dela_http::url;
 use dela_protocol::api::FacetValue;
 use maud::{Markup, html};
@@ -23,7 +24,12 @@ use crate::i18n::{about, admin, general, start as msg};
 const NEWS_SHOWN: usize = 6;
 
 /// Returns the start page.
-pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, IndexError> {
+pub(crate) fn page(
+    frame: &Frame,
+    index: &Index,
+    tables: &Tables,
+    today: Day,
+) -> Result<Markup, IndexError> {
     let front = &index.front(today)?;
     let shown = front.news.agencies.iter().take(NEWS_SHOWN);
     let rows = shown.map(|one| {
@@ -32,7 +38,7 @@ pub(crate) fn page(frame: &Frame, index: &Index, today: Day) -> Result<Markup, I
     });
     let rows: Vec<Markup> = rows.collect::<Result<_, IndexError>>()?;
     let specifications = specification::list::featured(frame, index)?;
-    let previews = Previews::find(frame, index, today)?;
+    let previews = Previews::find(frame, index, tables, today)?;
     let combined = index.specifications()?.len() as u64;
     let main = html! {
         div.front {

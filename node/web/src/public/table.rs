@@ -3,6 +3,7 @@
 //!
 //! Invariant: the downloads and the code examples give the result that the page shows, whole.
 
+pub(crate) mod actions;
 pub(crate) mod cells;
 pub(crate) mod column_chooser;
 pub(crate) mod combined;
@@ -10,6 +11,8 @@ pub(crate) mod downloads;
 pub(crate) mod filters;
 pub(crate) mod grouping;
 pub(crate) mod listing;
+pub(crate) mod picker;
+pub(crate) mod picture;
 pub(crate) mod sheet;
 
 use core::ops::Range;
@@ -20,12 +23,12 @@ use maud::{Markup, html};
 
 use self::downloads::Downloads;
 use self::listing::Listing;
+use self::picture::Picture;
 use self::sheet::{TableView, is_sort};
 use super::dataset::files::rows;
 use super::dataset::{above_table, reading};
 use crate::components::layout::{Frame, sentence};
 use crate::components::text::shorten;
-use crate::components::visualisation::{self, Picture};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::reading::{LEFT_OUT, ONE_LEFT_OUT};
 use crate::i18n::{files as msg, general, groups};
@@ -41,15 +44,14 @@ pub(crate) struct Contents {
     /// The values that each column's filter offers, for the columns that have few.
     pub(crate) choices: Vec<Option<Vec<String>>>,
     pub(crate) listing: Result<Listing, Refusal>,
-    /// The chart and the map of rows that are not grouped.
-    pub(crate) picture: Option<Picture>,
+    pub(crate) picture: Picture,
 }
 
 impl Contents {
     /// Runs the page's query, which reads the disk. The picture is left to the caller.
     pub(crate) fn new(sheet: &TableView) -> Result<Self, QueryError> {
         let listing = keep_refusal(Listing::new(sheet))?;
-        Ok(Self { choices: filters::choices(sheet)?, listing, picture: None })
+        Ok(Self { choices: filters::choices(sheet)?, listing, picture: Picture::default() })
     }
 
     /// Returns the downloads of the result, if it has any rows.
@@ -61,7 +63,7 @@ impl Contents {
             options: &[],
             rows: listing.total,
             is_grouped: listing.request.is_grouped(),
-            has_places: self.picture.as_ref().is_some_and(|picture| picture.map.is_some()),
+            has_places: self.picture.has_places,
         })
     }
 }
@@ -94,33 +96,41 @@ pub(crate) fn page(
                 (file)
                 @if let Some(table) = outline.title().filter(|table| *table != title) { " – " (table) }
             }
-            @if let Some(downloads) = contents.downloads(sheet) { (downloads.line(frame, &html! {})) }
-            (related)
             (above_table(frame, view, file, sheet.question.table))
-            (reading::status(frame, outline.status()))
             (reading::warnings(frame, outline.warnings()))
-            (reading::remarks(frame, outline))
             (body(frame, sheet, contents))
+            (reading::status(frame, outline.status()))
+            (reading::remarks(frame, outline))
+            (related)
         }
     };
-    frame.around(&format!("{file} – {title}"), &html! {}, &main)
+    contents.picture.previewed(frame, sheet).around(&format!("{file} – {title}"), &html! {}, &main)
 }
 
-/// Shows the forms and the result of a table.
+/// Shows the result of a table, with its actions between the figures and the rows.
 pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Markup {
-    html! {
-        (filters::search(frame, sheet))
-        (filters::form(frame, sheet, &contents.choices))
+    let picture = &contents.picture;
+    let more = html! {
+        (picture.form(frame, sheet))
         @if let Ok(listing) = &contents.listing { (column_chooser::form(frame, sheet, listing)) }
         (grouping::form(frame, sheet))
         @if let Ok(request) = sheet.request() { (super::sql::edit_link(frame, sheet, &request)) }
+    };
+    let needs_more = picture.has_failed(sheet) || contents.listing.is_err();
+    let others = html! {
+        (filters::form(frame, sheet, &contents.choices))
+        @if let Some(downloads) = contents.downloads(sheet) { (downloads.action(frame)) }
+        (actions::folded("extras", frame.text(crate::i18n::picture::MORE), needs_more, &more))
+    };
+    let controls =
+        html! { (picture.actions(frame, sheet, &others)) (filters::search(frame, sheet)) };
+    html! {
         div #result {
             (filters::active(frame, sheet))
             @match &contents.listing {
-                Ok(listing) => (result(frame, sheet, listing, contents.picture.as_ref())),
-                Err(refusal) => (refused(frame, sheet, refusal)),
+                Ok(listing) => (result(frame, sheet, listing, picture, &controls)),
+                Err(refusal) => { (refused(frame, sheet, refusal)) (controls) },
             }
-            @if let Some(downloads) = contents.downloads(sheet) { (downloads.section(frame)) }
         }
     }
 }
@@ -170,24 +180,23 @@ pub(crate) fn result(
     frame: &Frame,
     sheet: &TableView,
     listing: &Listing,
-    picture: Option<&Picture>,
+    picture: &Picture,
+    controls: &Markup,
 ) -> Markup {
-    let action = format!("{}#picture", sheet.path());
+    let has_rows = listing.total > 0
+        && listing.matching_rows > 0
+        && (sheet.chart.view().is_none() || picture.figures.is_empty());
     html! {
-        h2.count aria-live="polite" { (count(frame, sheet, listing)) }
-        (grouping::back_to_rows(frame, sheet))
-        @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
         (reading::warnings(frame, &listing.warnings))
         (filters::exclude_totals(frame, sheet, &listing.warnings))
         (left_out(frame, listing.left_out))
-        @if listing.total > 0 && listing.matching_rows > 0 {
-            @if let Some(chart) = &listing.chart {
-                (visualisation::of_groups(frame, chart, &sheet.chart, &action))
-            }
-            @if let Some(picture) = picture {
-                @let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs());
-                (visualisation::of_rows(frame, &sheet.table, picture, &sheet.chart, &action, &kept))
-            }
+        (picture.switch(frame, sheet))
+        (picture.show(frame, sheet))
+        (controls)
+        h2.count aria-live="polite" { (count(frame, sheet, listing)) }
+        (grouping::back_to_rows(frame, sheet))
+        @if has_rows {
+            @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
             (column_chooser::shown(frame, sheet, listing))
             (cells::table(frame, sheet, listing))
             (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
@@ -196,14 +205,18 @@ pub(crate) fn result(
 }
 
 /// States how many rows a comparison skipped because of their odd cells.
+pub(crate) fn left_out_text(frame: &Frame, count: usize) -> Option<String> {
+    (count > 0).then(|| {
+        format!(
+            "{} {}",
+            number(frame, count),
+            frame.text(if count == 1 { ONE_LEFT_OUT } else { LEFT_OUT })
+        )
+    })
+}
+
 pub(crate) fn left_out(frame: &Frame, count: usize) -> Markup {
-    html! {
-        @if count > 0 {
-            p.warning role="note" {
-                (number(frame, count)) " " (frame.text(if count == 1 { ONE_LEFT_OUT } else { LEFT_OUT }))
-            }
-        }
-    }
+    html! { @if let Some(text) = left_out_text(frame, count) { p.warning role="note" { (text) } } }
 }
 
 /// Links to the pages around the `shown` rows. A page has `step` rows.

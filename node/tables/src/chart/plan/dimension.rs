@@ -1,12 +1,15 @@
 //! The columns that group rows in a chart, and how a set of rows is spread over their values.
 
+use super::totals;
+use crate::limits::{HANDMADE_ROWS_MAX, TOTALS_SEARCHED_MAX};
 use crate::model::column::Column;
-use crate::model::role::{Dictionary as _, Role, leading_year};
+use crate::model::role::{Dictionary as _, Role, likeness};
 use crate::query::group::measure::Measure;
 use crate::schema::{ColumnRole, Status};
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::text::kind::Kind;
+use crate::text::period::leading_year;
 
 /// A column whose values group rows.
 pub(super) struct Dimension<'t> {
@@ -23,6 +26,8 @@ pub(super) struct Dimension<'t> {
     likely_totals: Vec<u32>,
     /// The likely totals that the numbers of the whole table support.
     evident_totals: Vec<u32>,
+    /// The values that are sums of others, although nothing in their labels shows it.
+    pub(super) unlabelled_totals: Vec<u32>,
 }
 
 impl<'t> Dimension<'t> {
@@ -48,6 +53,7 @@ impl<'t> Dimension<'t> {
             stated_totals: cells.stated_totals(),
             likely_totals: cells.likely_totals(),
             evident_totals: Vec::new(),
+            unlabelled_totals: Vec::new(),
         })
     }
 
@@ -84,9 +90,39 @@ impl<'t> Dimension<'t> {
         (sums.iter().sum::<f64>() - totals).abs() > totals.abs() * 1.02
     }
 
+    /// Finds the totals of the whole table that its schema does not state.
+    pub(super) fn find_totals(&mut self, all_rows: &Bits, measure: &Measure<'_>) {
+        self.find_evident_totals(all_rows, measure);
+        let cells = self.cells;
+        if !self.is_text()
+            || self.is_time
+            || self.is_contents
+            || cells.len() > TOTALS_SEARCHED_MAX
+            || all_rows.count() > HANDMADE_ROWS_MAX
+        {
+            return;
+        }
+        let is_open = |code: &u32| {
+            *code < cells.column.ranked && !cells.column.denies_total(&cells.text(*code))
+        };
+        self.evident_totals.extend(totals::by_level(cells).into_iter().filter(is_open));
+        let sums: Vec<u32> =
+            totals::by_arithmetic(cells, all_rows, measure).into_iter().filter(is_open).collect();
+        let labelled = [&self.stated_totals, &self.likely_totals, &self.evident_totals];
+        self.unlabelled_totals = sums
+            .iter()
+            .copied()
+            .filter(|code| {
+                !labelled.iter().any(|it| it.contains(code))
+                    && likeness(&cells.text(*code)).is_none()
+            })
+            .collect();
+        self.evident_totals.extend(sums);
+    }
+
     /// Finds the likely totals that cover their parts in the whole table, so that no filter makes a
     /// total look like a part. The table need not list all parts of a total.
-    pub(super) fn find_evident_totals(&mut self, all_rows: &Bits, measure: &Measure<'_>) {
+    fn find_evident_totals(&mut self, all_rows: &Bits, measure: &Measure<'_>) {
         if self.likely_totals.is_empty() {
             return;
         }
@@ -108,7 +144,10 @@ impl<'t> Dimension<'t> {
     /// Returns the totals among some rows: those that are stated or evident, and those that look
     /// like a total and equal the sum of the other values in these rows.
     pub(super) fn totals(&self, rows: &Bits, measure: &Measure<'_>) -> Vec<u32> {
-        if self.stated_totals.is_empty() && self.likely_totals.is_empty() {
+        if self.stated_totals.is_empty()
+            && self.likely_totals.is_empty()
+            && self.evident_totals.is_empty()
+        {
             return Vec::new();
         }
         let counts = Counts::new(self.cells, rows);

@@ -2,6 +2,7 @@
 //!
 //! Invariant: every restriction is recorded, so that the caption can name it.
 
+use crate::text::period::leading_year;
 use core::cmp::Reverse;
 
 use super::dimension::{Counts, Dimension};
@@ -10,7 +11,7 @@ use super::{Chooser, Plan, Planner};
 use crate::chart::axis::Axis;
 use crate::chart::summary::How;
 use crate::limits::{CHART_FIXED_MAX, CHART_LINES_MAX};
-use crate::model::role::{Role, are_years, leading_year};
+use crate::model::role::{Role, are_years};
 use crate::schema::{ColumnRole, Summing};
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
@@ -36,6 +37,8 @@ pub(super) struct Selection<'t, 'p> {
     /// How many quarters of the axis must remain in a chart of single cells that nobody chose:
     /// two once a category is fixed at one of its parts, and three once the period is fixed.
     quarters_needed: usize,
+    /// Whether a column is fixed at an arbitrary part.
+    is_slice: bool,
 }
 
 impl<'t, 'p> Selection<'t, 'p> {
@@ -57,6 +60,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             only: Vec::new(),
             totals: Vec::new(),
             quarters_needed: 0,
+            is_slice: false,
         };
         for (cells, code) in &planner.only {
             if selection.has_value(*cells, *code) {
@@ -85,6 +89,12 @@ impl<'t, 'p> Selection<'t, 'p> {
                 self.leave_out(along.cells, &totals);
             }
         }
+        if let Some(by) = self.by.filter(|_| planner.wish.by.is_none()) {
+            let totals = by.totals(&self.rows, &planner.measure);
+            if Counts::new(by.cells, &self.rows).used >= totals.len() + CHART_LINES_MAX {
+                self.leave_out(by.cells, &totals);
+            }
+        }
         self.name_constants();
         let counts = Counts::new(along.cells, &self.rows);
         let axis = match self.steps_max(&counts) {
@@ -100,7 +110,13 @@ impl<'t, 'p> Selection<'t, 'p> {
         };
         let joins_others = planner.how == How::Count
             || (planner.how == How::Sum && self.by.is_some_and(is_addable));
+        let is_latest = |cells: &Cells<'_>| {
+            planner.named(Some(cells.column.key())).is_some_and(|it| it.is_time)
+                && planner.only.iter().all(|(it, _)| it.index != cells.index)
+        };
         Some(Plan {
+            is_guess: self.is_guess(),
+            latest: self.only.iter().map(|it| it.0).filter(is_latest).collect(),
             along: along.cells,
             axis,
             is_time: along.is_time,
@@ -111,6 +127,27 @@ impl<'t, 'p> Selection<'t, 'p> {
             only: self.only,
             totals: self.totals,
         })
+    }
+
+    /// Returns whether the rows or the totals were chosen without evidence in the labels.
+    fn is_guess(&self) -> bool {
+        let has_hidden_total = |one: &Dimension<'_>| {
+            !one.unlabelled_totals.is_empty() && {
+                let counts = Counts::new(one.cells, self.planner.rows);
+                counts.used > 1 && one.unlabelled_totals.iter().any(|it| counts.of(*it) > 0)
+            }
+        };
+        let is_used = |one: &&Dimension<'_>| {
+            self.by
+                .into_iter()
+                .chain([self.along])
+                .map(|it| it.cells)
+                .chain(self.totals.iter().map(|it| it.0))
+                .any(|it| it.index == one.cells.index)
+        };
+        self.is_slice
+            || (self.along.is_time && self.mixed_periods().is_some())
+            || self.planner.dimensions.iter().filter(is_used).any(has_hidden_total)
     }
 
     /// Returns the axis with a position for each value that is in use.
@@ -154,6 +191,13 @@ impl<'t, 'p> Selection<'t, 'p> {
     fn fix(&mut self, dimension: &Dimension<'t>) -> Option<()> {
         let measure = &self.planner.measure;
         if dimension.main_total(&self.rows, measure).is_none() {
+            // The latest period is no guess, and neither is the first measure that a file declares.
+            let is_natural = if dimension.is_time {
+                !self.along.is_time && has_dates_or_years(dimension.cells)
+            } else {
+                !dimension.column.meaning().units.is_empty()
+            };
+            self.is_slice |= !is_natural;
             self.quarters_needed = self.quarters_needed.max(2 + usize::from(dimension.is_time));
         }
         self.fix_at(dimension.cells, dimension.preferred(&self.rows, measure)?)
@@ -312,7 +356,9 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     /// Returns the first time column in which the rows differ, unless the chart shows the time.
     fn mixed_periods(&self) -> Option<Cells<'t>> {
-        if self.along.is_time || self.by.is_some_and(|by| by.is_time) {
+        if (self.along.is_time && has_dates_or_years(self.along.cells))
+            || self.by.is_some_and(|by| by.is_time)
+        {
             return None;
         }
         let times = self.others().into_iter().filter(|one| one.is_time).map(|one| one.cells);

@@ -57,7 +57,11 @@ pub(super) fn doubts(
         doubts.extend(uneven_row(sheet, layout, around));
     }
     let last = layout.data.end - 1;
-    if layout.data.len() > 1 && is_total(&sheet.row(last)) {
+    // A series may be called "Summa …" in all its rows.
+    if layout.data.len() > 1
+        && is_total(&sheet.row(last))
+        && sheet.row(last).label() != sheet.row(last - 1).label()
+    {
         doubts.push(Doubt::Total(last));
     }
     doubts

@@ -27,6 +27,7 @@ pub(super) enum Doubt {
     UnitsMisfit(usize),
     FirstRowMisfit(usize),
     FooterMisfit(usize),
+    FooterGone,
 }
 
 impl Doubt {
@@ -55,6 +56,7 @@ impl Doubt {
             Self::Total(row) => ("total-row", grid.row_number(row)),
             Self::SplitNumbers(row) => ("numbers-split", grid.row_number(row)),
             Self::Long(row) | Self::Short(row) => ("rows-uneven", grid.row_number(row)),
+            Self::FooterGone => ("schema-misfit", 0),
             Self::HeaderTooTall => ("schema-misfit", HEADER_ROWS_MAX),
             Self::HeaderMisfit(number)
             | Self::UnitsMisfit(number)
@@ -70,6 +72,7 @@ impl Doubt {
 
     fn swedish(self, n: usize, rival: usize) -> String {
         match self {
+            Self::FooterGone => "Raden som tidigare avslutade tabellen saknas.".to_owned(),
             Self::NoHeader(_) => format!(
                 "Ingen rad med kolumnernas namn hittades. Rad {n} lästes som den första raden med data."
             ),
@@ -189,6 +192,7 @@ impl Doubt {
                 "The data should begin in row {n}, but that row is missing or not below the \
                  header and units."
             ),
+            Self::FooterGone => "The row that used to end the table is missing.".to_owned(),
             Self::FooterMisfit(_) => format!(
                 "The last {n} rows should be notes, but that would leave no data. The end of the \
                  table was inferred."

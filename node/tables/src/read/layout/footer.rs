@@ -2,6 +2,7 @@
 //!
 //! Invariant: rows are taken for notes without a warning only if they are plainly notes.
 
+use crate::text::sentence::excerpt;
 use core::ops::Range;
 
 use super::doubt::Doubt;
@@ -13,7 +14,7 @@ const NOTE_WORDS: &str = "källa|källor|source|sources|not|noter|note|notes|anm
     anmärkningar|fotnot|fotnoter|footnote|footnotes|kommentar|kommentarer|obs|senast|senaste|\
     uppdaterad|last|updated|kilde|quelle|lähde";
 
-const TOTAL_WORDS: &str = "summa|totalt|total|sum|samtliga|totalsumma|grand total|totaal|totale|\
+const TOTAL_WORDS: &str = "summa|sammanlagt|totalt|total|sum|samtliga|totalsumma|grand total|totaal|totale|\
     gesamt|insgesamt|i alt|yhteensä";
 
 fn begins_with_note_word(text: &str) -> bool {
@@ -113,4 +114,31 @@ fn odd_last_block(sheet: &Sheet<'_>, rows: Range<usize>, profile: &Profile) -> O
     let is_odd =
         |row: &Row<'_>| !looks_like_data(row, profile) || (row.count == 1 && is_prose(row));
     sheet.sample(first..rows.end).iter().all(is_odd).then_some(first)
+}
+
+/// Returns the label of a row without its figures, so that `Total 2024` matches `Total 2025`.
+fn wording(row: &Row<'_>) -> String {
+    excerpt(&row.label().to_lowercase().matches(char::is_alphabetic).collect::<String>())
+}
+
+/// Returns the label of the first row below the data, if that row looks like data.
+pub(super) fn label(sheet: &Sheet<'_>, data: Range<usize>) -> Option<String> {
+    let row = (data.end < sheet.grid.rows).then(|| sheet.row(data.end))?;
+    looks_like_data(&row, &Profile::new(&sheet.sample(data))).then(|| wording(&row))
+}
+
+/// Finds the row with a stated label: `count` rows from the end, or else below all other data.
+pub(super) fn find(
+    sheet: &Sheet<'_>,
+    rows: Range<usize>,
+    label: &str,
+    count: usize,
+) -> Option<usize> {
+    let has_label = |row: &usize| *row > rows.start && wording(&sheet.row(*row)) == label;
+    let profile = Profile::new(&sheet.sample(rows.clone()));
+    let is_data = |row: &usize| looks_like_data(&sheet.row(*row), &profile);
+    rows.end.checked_sub(count).filter(has_label).or_else(|| {
+        let found = rows.clone().rev().take(FOOT_ROWS).find(has_label)?;
+        (found + 1..rows.end).find(is_data).is_none().then_some(found)
+    })
 }

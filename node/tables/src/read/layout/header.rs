@@ -2,9 +2,11 @@
 
 use super::doubt::Doubt;
 use super::evidence::{Verdict, is_label, judge};
-use super::sample::{Look, Profile, Row, Sheet, after, block, median};
+use super::sample::{Cell, Look, Profile, Row, Sheet, after, block, median};
 use super::{Layout, names, units};
 use crate::limits::{HEAD_ROWS, HEADER_ROWS_MAX, LAYOUT_SAMPLE_ROWS};
+use crate::text::date;
+use crate::text::sentence::is_listed;
 
 /// Infers the header, the units and the first row of data. The data runs to the end of the sheet.
 pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
@@ -29,8 +31,15 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     {
         first += marks;
     }
+    let has_stub = first > 0 && heads_numbers_only(&rows, first - 1);
+    if has_stub {
+        first -= 1;
+    } else if is_page_heading(&rows, first) {
+        first += 1;
+    }
     let (last, is_plain) = last_header_row(&rows, first);
     let verdict = match rows.get(first) {
+        Some(_) if has_stub => Verdict::Header,
         Some(_) if last > first && is_plain => Verdict::Header,
         Some(_) if last > first => Verdict::Doubtful,
         Some(row) if units::is_unit_row(after(&rows, first)) => judge(row, after(&rows, first + 1)),
@@ -54,11 +63,58 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
         .or_else(|| rival_below(header, data));
     match rival {
         Some(rival) => doubts.push(Doubt::OtherHeader { chosen, rival }),
-        None if verdict == Verdict::Doubtful => doubts.push(Doubt::HeaderMayBeData(chosen)),
+        None if verdict == Verdict::Doubtful || (data.is_empty() && first > 1) => {
+            doubts.push(Doubt::HeaderMayBeData(chosen));
+        }
         None => {}
     }
     doubts.extend(units.map(Doubt::Units));
     layout(header.iter().map(|row| row.index).collect(), units, begin)
+}
+
+/// Returns whether a row names the columns of numbers below it, and leaves the columns of labels
+/// without a heading, as statistics databases do.
+fn heads_numbers_only(rows: &[Row<'_>], position: usize) -> bool {
+    let (Some(row), below @ [next, ..]) = (rows.get(position), after(rows, position)) else {
+        return false;
+    };
+    let start = row.extent() - row.count;
+    let is_value = |column| !matches!(next.cell(column).look, Look::Words | Look::Blank);
+    !next.is_below_gap
+        && !row.has(Look::Number)
+        && row.extent() == next.extent()
+        && next.filled().any(|(column, _)| column < start)
+        && row.filled().all(|(column, _)| column >= start && is_value(column))
+        && (next.has(Look::Number)
+            || next.has(Look::Missing)
+            || judge(next, after(below, 0)) == Verdict::Data)
+}
+
+/// Returns whether a row is the heading of a printed report, with a text in each column, and the
+/// next row has the names.
+fn is_page_heading(rows: &[Row<'_>], position: usize) -> bool {
+    let (Some(row), [next, below @ ..]) = (rows.get(position), after(rows, position)) else {
+        return false;
+    };
+    let has_stamp = row.filled().any(|(_, cell)| {
+        let Some((words, last)) = cell.text.rsplit_once(' ') else { return false };
+        let is_page =
+            is_listed(&words.split(' ').next().unwrap_or_default().to_lowercase(), "sida sid page");
+        (is_page && last.starts_with(|it: char| it.is_ascii_digit()))
+            || date::value(last, false).is_some()
+    });
+    let is_name = |(column, cell): (usize, Cell<'_>)| {
+        cell.look == Look::Words
+            && !cell.text.contains(|it: char| it.is_ascii_digit())
+            && below.iter().all(|it| it.cell(column) != cell)
+    };
+    !row.filled().any(|(_, cell)| is_label(cell.text))
+        && (has_stamp || next.filled().filter(|(_, cell)| is_label(cell.text)).count() > 1)
+        && next.count == row.count
+        && !row.has_duplicates()
+        && !next.has_duplicates()
+        && !below.is_empty()
+        && next.filled().all(is_name)
 }
 
 /// Finds the first row that is more than half as full as the rows below it.
@@ -165,6 +221,12 @@ fn share_cell(upper: &Row<'_>, lower: &Row<'_>) -> bool {
     upper.cells != lower.cells && upper.filled().any(|(column, cell)| lower.cell(column) == cell)
 }
 
+/// Returns whether a row states what was measured in the periods below it.
+fn names_periods(upper: &Row<'_>, lower: &Row<'_>) -> bool {
+    let start = |row: &Row<'_>| row.filled().next().map(|(column, _)| column);
+    start(upper) == start(lower) && start(lower) > Some(0) && !lower.has(Look::Words)
+}
+
 /// Follows a header downwards. Returns its last row, and whether each added row was clearly needed.
 fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
     let (mut last, mut is_plain) = (first, true);
@@ -205,7 +267,9 @@ fn first_header_row(rows: &[Row<'_>], mut first: usize, last: usize) -> usize {
         && !(lower.is_below_gap || upper.has(Look::Number) || is_labelled_fact(upper))
         && !is_form_row(upper)
         && (upper.count > 1 || upper.cell(0).look == Look::Blank)
-        && (distinct(first - 1) > distinct(first) || share_cell(upper, lower))
+        && (distinct(first - 1) > distinct(first)
+            || share_cell(upper, lower)
+            || names_periods(upper, lower))
     {
         first -= 1;
     }

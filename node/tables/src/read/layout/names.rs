@@ -12,14 +12,59 @@ use crate::text::sentence::{excerpt, is_blank};
 pub(super) fn headings(grid: &Grid, layout: &Layout) -> Vec<Heading> {
     let texts =
         |row: &usize| (0..grid.drafts.len()).map(|column| grid.text(*row, column)).collect();
-    let mut names = join(&layout.header.iter().map(texts).collect::<Vec<Vec<&str>>>());
+    let rows: Vec<Vec<&str>> = layout.header.iter().map(texts).collect();
+    let mut names = join(&rows);
     names.resize(grid.drafts.len(), String::new());
-    let heading = |(column, name)| {
+    let aligned = join(&with_aligned_groups(rows));
+    let heading = |(column, name): (usize, String)| {
         let unit = layout.units.map(|row| excerpt(grid.text(row, column)));
         let unit = unit.filter(|unit| !units::is_placeholder(unit));
-        Heading { name, unit, ..Heading::default() }
+        let corrected =
+            aligned.get(column).map(|it| without_byte_order_mark(it)).filter(|it| *it != name);
+        Heading { corrected_name: corrected.map(str::to_owned), name, unit, ..Heading::default() }
     };
     names.into_iter().enumerate().map(heading).collect()
+}
+
+/// Removes a byte order mark that was quoted, or decoded as Windows-1252.
+fn without_byte_order_mark(name: &str) -> &str {
+    let rest = name.strip_prefix('\u{feff}').or_else(|| name.strip_prefix("ï»¿"));
+    rest.map_or(name, |rest| rest.trim_matches('"'))
+}
+
+/// Moves each group name that was typed above the middle of its columns to the first of them. The
+/// names below it repeat for each group, and so show where the groups begin.
+fn with_aligned_groups(mut rows: Vec<Vec<&str>>) -> Vec<Vec<&str>> {
+    for level in (1..rows.len()).rev() {
+        let Some([upper, lower]) = rows.get_mut(level - 1..=level) else { continue };
+        let mut places: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        for (column, name) in lower.iter().enumerate().filter(|(_, it)| !is_blank(it)) {
+            places.entry(name.trim()).or_default().push(column);
+        }
+        let Some(starts) = places.into_values().filter(|it| it.len() > 1).min() else { continue };
+        let width = starts
+            .iter()
+            .zip(starts.iter().skip(1))
+            .map(|(one, next)| next - one)
+            .min()
+            .unwrap_or(0);
+        let only_name = |start: &usize| {
+            let mut filled =
+                (*start..start + width).filter(|at| upper.get(*at).is_some_and(|it| !is_blank(it)));
+            filled.next().filter(|_| filled.next().is_none())
+        };
+        let names: Option<Vec<usize>> = starts.iter().map(only_name).collect();
+        let is_centred = |(name, start): (&usize, &usize)| name - start <= width / 2;
+        for (name, start) in names
+            .filter(|it| it.iter().zip(&starts).all(is_centred))
+            .into_iter()
+            .flatten()
+            .zip(starts)
+        {
+            upper.swap(start, name);
+        }
+    }
+    rows
 }
 
 /// Joins header rows of equal length into one name for each column.

@@ -56,6 +56,12 @@ pub(super) fn layout(sheet: &Sheet<'_>, dialect: &Dialect, doubts: &mut Vec<Doub
     layout.data.end = match dialect.footer_rows {
         // The end of the file was not read.
         _ if grid.is_cut => grid.rows,
+        Some(count @ 1..) if let Some(label) = &dialect.footer_label => {
+            footer::find(sheet, layout.data.clone(), label, count).unwrap_or_else(|| {
+                doubts.push(Doubt::FooterGone);
+                footer::infer(sheet, layout.data.clone(), doubts)
+            })
+        }
         Some(count) if count == 0 || count < layout.data.len() => grid.rows - count,
         stated => {
             doubts.extend(stated.map(Doubt::FooterMisfit));

@@ -77,6 +77,12 @@ pub(super) fn span(text: &str) -> Option<Span> {
     }
 }
 
+/// Returns the number of a month by its name.
+pub(crate) fn month(word: &str) -> Option<i64> {
+    let is_it = |name: &&str| word.eq_ignore_ascii_case(name);
+    (1..).zip(MONTHS).find(|(_, names)| names.iter().any(is_it)).map(|(month, _)| month)
+}
+
 /// Takes the next word or number, and the separators after it. The first may follow a weekday.
 fn next_part(rest: &mut &str, is_first: bool) -> Option<Part> {
     loop {
@@ -92,7 +98,7 @@ fn next_part(rest: &mut &str, is_first: bool) -> Option<Part> {
         }
         *rest = after.trim_start_matches(SEPARATORS);
         let is_in = |words: &[&str]| words.iter().any(|word| token.eq_ignore_ascii_case(word));
-        if let Some((month, _)) = (1..).zip(MONTHS).find(|(_, names)| is_in(names)) {
+        if let Some(month) = month(token) {
             return Some(Part::Month(month));
         }
         if is_in(&QUARTERS) {

@@ -1,10 +1,14 @@
 //! The correction of a table's default chart: its axis, measure, operation and lines, or none.
 
+use crate::admin::AdminUi;
+use crate::admin::files::Chosen;
+use crate::components::visualisation;
+use dela_tables::limits::CHART_TEXT_BYTES_MAX;
 use std::collections::BTreeMap;
 
 use dela_catalogue::language::Words;
 use dela_tables::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, TableSchema};
-use dela_tables::{Chart, Field, Kind, Role, TableFile};
+use dela_tables::{Chart, Kind, Role, TableFile};
 use maud::{Markup, html};
 
 use super::corrections::Forms;
@@ -25,9 +29,15 @@ const OPERATIONS: [(&str, Operation, Words); 4] = [
     ("median", Operation::Median, msg::MEDIAN),
 ];
 
-/// Returns the chart that is shown, or else the one that was chosen and cannot be drawn.
+/// Returns the chart that is shown, or else the one that was chosen and cannot be drawn. A column
+/// that follows the latest period is fixed at an empty value.
 fn current(file: &WaitingFile) -> Option<ChartSpec> {
-    file.chart.as_ref().map(Chart::spec).or_else(|| match &file.schemas.first()?.chart {
+    let shown = |chart: &Chart| {
+        let mut spec = chart.spec();
+        spec.only.extend(chart.latest.iter().map(|key| (key.clone(), String::new())));
+        spec
+    };
+    file.chart.as_ref().map(shown).or_else(|| match &file.schemas.first()?.chart {
         ChartChoice::Chosen(spec) => Some(spec.clone()),
         _ => None,
     })
@@ -36,12 +46,17 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
 /// The form for the chart.
 pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     let spec = current(forms.file).unwrap_or_default();
-    let role =
-        |place: usize| forms.table.and_then(|table| table.fields().get(place)).map(Field::role);
+    let drawn = forms.table.map(TableFile::chart_columns).unwrap_or_default();
+    let derived = drawn.iter().filter(|(name, _)| read.columns.iter().all(|it| it.name != *name));
+    let derived = derived
+        .map(|(name, role)| (name, Some(*role), (*role == Role::Measure).then_some(Kind::Number)));
+    let own = read.columns.iter().enumerate().map(|(place, it)| {
+        (&it.name, forms.table.and_then(|table| Some(table.fields().get(place)?.role())), it.kind)
+    });
+    let all: Vec<_> = derived.chain(own).collect();
     let list = |none: Option<Words>, is_offered: &dyn Fn(Option<Role>, Option<Kind>) -> bool| {
-        let columns = read.columns.iter().enumerate();
-        let columns = columns.filter(|(place, column)| is_offered(role(*place), column.kind));
-        let columns = columns.take(OFFERED_MAX).map(|(_, one)| (one.name.clone(), cut(&one.name)));
+        let columns = all.iter().filter(|(_, role, kind)| is_offered(*role, *kind));
+        let columns = columns.take(OFFERED_MAX).map(|(name, ..)| ((*name).clone(), cut(name)));
         let none = none.map(|label| (String::new(), forms.text(label).to_owned()));
         none.into_iter().chain(columns).collect::<Vec<_>>()
     };
@@ -52,9 +67,10 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     });
     let Some((first_axis, _)) = axes.first() else { return html! {} };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
-    let mut columns = forms.table.into_iter().flat_map(TableFile::fields);
-    let suggested = columns.find(|column| spec.along.is_empty() && column.role() == Role::Measure);
-    let measure = spec.measure.as_deref().or(suggested.map(Field::key)).unwrap_or_default();
+    let suggested = drawn.iter().find(|(_, role)| spec.along.is_empty() && *role == Role::Measure);
+    let measure = spec.measure.as_deref().or(suggested.map(|it| &*it.0)).unwrap_or_default();
+    let keeps_zeros = matches!(&read.chart, ChartChoice::Chosen(spec) if spec.keeps_zeros);
+    let zeros = [("", forms.text(msg::ZEROS_LATER)), ("real", forms.text(msg::ZEROS_REAL))];
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, forms.text(label)));
@@ -64,6 +80,9 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
         (forms.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
         (select(forms, Line::new("by", general::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
         @for (number, (name, value)) in spec.only.iter().enumerate() { (only(forms, number, name, value)) }
+        @if keeps_zeros || forms.file.chart.as_ref().is_some_and(|it| it.final_zeros > 0) {
+            (forms.fields().select(Line::new("zeros", msg::ZEROS, if keeps_zeros { "real" } else { "" }), &zeros))
+        }
         p.buttons {
             button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
             button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(msg::SUGGEST)) }
@@ -83,8 +102,12 @@ fn only(forms: &Forms<'_>, number: usize, name: &str, fixed: &str) -> Markup {
         div.field {
             label for=(id) { (forms.text(msg::ONLY)) " " (cut(name)) }
             select id=(id) name=(id) {
-                option value=(fixed) selected { (cut(fixed)) }
-                option value="" { (forms.text(msg::ONLY_IF_NEEDED)) }
+                @if fixed.is_empty() {
+                    option value="" selected { (forms.text(msg::LATEST)) }
+                } @else {
+                    option value=(fixed) selected { (cut(fixed)) }
+                    option value="" { (forms.text(msg::ONLY_IF_NEEDED)) }
+                }
                 @for value in others { option value=(value) { (cut(value)) } }
             }
         }
@@ -104,9 +127,10 @@ pub(super) fn apply(schema: &mut TableSchema, file: &WaitingFile, fields: &Field
 
 /// Returns the chosen chart, and marks its measure as one.
 fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> ChartSpec {
+    // The column may exist only for charts. With an unknown one, the page says that nothing is drawn.
     let named = |field| {
-        let column = schema.columns.iter().find(|column| column.name == fields.one(field));
-        column.map(|column| column.name.clone())
+        Some(fields.one(field).to_owned())
+            .filter(|it| (1..=CHART_TEXT_BYTES_MAX).contains(&it.len()))
     };
     let mut spec = ChartSpec::default();
     (spec.along, spec.measure) = (named("along").unwrap_or_default(), named("measure"));
@@ -118,6 +142,7 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
         None => Operation::Each,
     };
     spec.only = fixed_values(&spec, before, fields);
+    spec.keeps_zeros = fields.one("zeros") == "real";
     if let Some(measure) =
         schema.columns.iter_mut().find(|it| Some(&it.name) == spec.measure.as_ref())
     {
@@ -138,4 +163,47 @@ fn fixed_values(spec: &ChartSpec, before: &ChartSpec, fields: &Fields) -> BTreeM
         applies.then(|| (name.clone(), value.to_owned()))
     });
     fixed.collect()
+}
+
+/// Computes the charts to pick from, if none is drawn and none has been refused. It reads the disk.
+pub(in crate::admin) fn offered(file: &WaitingFile) -> Vec<Chart> {
+    let is_open = file.chart.is_none()
+        && !file.is_misfit()
+        && file.schemas.first().is_some_and(|it| it.chart == ChartChoice::Automatic);
+    let table = is_open.then(|| file.table()).flatten().filter(TableFile::fits_in_memory);
+    table.and_then(|it| it.chart_candidates().ok()).unwrap_or_default()
+}
+
+/// Shows those charts, each with a button. None is chosen in advance.
+pub(in crate::admin) fn candidates(
+    ui: &AdminUi<'_>,
+    target: Chosen<'_>,
+    file: &WaitingFile,
+) -> Markup {
+    let charts = offered(file);
+    html! {
+        @if !charts.is_empty() { form.candidates method="post" action=(ui.path(super::PATH)) {
+            (super::hidden_fields(ui, target, file))
+            input type="hidden" name="do" value="candidate";
+            h2 { (ui.text(msg::CANDIDATES)) }
+            p.hint { (ui.text(msg::CANDIDATES_HINT)) }
+            @for (number, chart) in charts.iter().enumerate() { div {
+                (visualisation::figure(ui.frame, chart))
+                button.button.second type="submit" name="candidate" value=(number) { (ui.text(msg::USE_CHART)) span.hidden { " (" (number + 1) ")" } }
+            } }
+            p { button.button.second type="submit" name="candidate" value="none" { (ui.text(msg::HIDE_CHART)) } }
+        } }
+    }
+}
+
+/// States one of those charts, or no chart. It reads the disk.
+pub(super) fn with_candidate(
+    mut schema: TableSchema,
+    file: &WaitingFile,
+    number: Option<usize>,
+) -> TableSchema {
+    let chosen = number.and_then(|number| offered(file).get(number).map(Chart::spec));
+    (schema.status, schema.chart) =
+        (Status::Confirmed, chosen.map_or(ChartChoice::None, ChartChoice::Chosen));
+    schema
 }

@@ -1,10 +1,12 @@
-//! The corrections of columns: name, type, unit, summing and totals.
+//! The corrections of columns: name, type, unit, summing, totals, conventions and periods.
 //!
 //! Invariant: a form covers a limited number of columns and refers to values by position, so it
 //! stays within the limits of a request however wide the table is.
 
 use dela_catalogue::language::Words;
-use dela_tables::schema::{ChartChoice, ColumnRole, ColumnSchema, Status, Summing, TableSchema};
+use dela_tables::schema::{
+    ChartChoice, ColumnRole, ColumnSchema, Convention, PeriodPart, Status, Summing, TableSchema,
+};
 use dela_tables::{Kind, TableFile};
 use maud::{Markup, html};
 
@@ -44,6 +46,46 @@ const SUMMINGS: [(&str, Summing, Words, Words); 3] = [
     ("always", Summing::Always, msg::ALWAYS, msg::ALWAYS_HINT),
 ];
 
+/// The choices of a list, by their values in the form.
+type Choices<T> = [(&'static str, Option<T>, Words)];
+
+const CONVENTIONS: &Choices<Convention> = &[
+    ("", None, msg::AS_WRITTEN),
+    ("fill-down", Some(Convention::FillDown), msg::FILL_DOWN),
+    ("time-of-day", Some(Convention::TimeOfDay), msg::TIMES),
+    ("footnote-marks", Some(Convention::FootnoteMarks), msg::FOOTNOTES),
+];
+
+const PERIODS: &Choices<PeriodPart> = &[
+    ("", None, msg::AUTOMATIC),
+    ("year", Some(PeriodPart::Year), msg::YEARS),
+    ("quarter", Some(PeriodPart::Quarter), msg::QUARTERS),
+    ("month", Some(PeriodPart::Month), msg::MONTHS),
+    ("week", Some(PeriodPart::Week), msg::WEEKS),
+    ("day", Some(PeriodPart::Day), msg::DAYS),
+    ("time", Some(PeriodPart::Time), msg::TIMES),
+    ("heading", Some(PeriodPart::Heading), msg::PERIOD_IN_NAME),
+    ("none", Some(PeriodPart::None), msg::NO),
+];
+
+fn list<T: Copy + PartialEq>(
+    forms: &Forms<'_>,
+    (name, label): (&str, Words),
+    choices: &Choices<T>,
+    stated: Option<T>,
+) -> Markup {
+    let value = choices.iter().find(|it| it.1 == stated).map_or("", |it| it.0);
+    forms.fields().select(
+        Line::new(name, label, value),
+        &choices.iter().map(|it| (it.0, forms.text(it.2))).collect::<Vec<_>>(),
+    )
+}
+
+/// Returns the choice that was sent, or else `before`.
+fn chosen<T: Copy>(choices: &Choices<T>, sent: Option<&str>, before: Option<T>) -> Option<T> {
+    choices.iter().find(|it| Some(it.0) == sent).map_or(before, |it| it.1)
+}
+
 /// One column, as it is read now.
 struct ColumnView<'a> {
     place: usize,
@@ -53,6 +95,8 @@ struct ColumnView<'a> {
     values: Option<Vec<String>>,
     /// Its values that are stated to be totals, or look like totals.
     totals: Vec<String>,
+    /// Its values that charts treat as totals. They are ticked, so that the publisher can deny them.
+    assumed_totals: Vec<String>,
     is_ambiguous: bool,
 }
 
@@ -60,12 +104,19 @@ impl<'a> ColumnView<'a> {
     /// Returns the columns of the form that begins at `from`. Reads the disk.
     fn page(read: &'a TableSchema, table: Option<&'a TableFile>, from: usize) -> Vec<Self> {
         let columns = read.columns.iter().enumerate().skip(from).take(COLUMNS_PER_FORM);
+        let keys: Vec<&str> = columns.clone().map(|(_, it)| &*it.name).collect();
+        let mut assumed = table
+            .filter(|it| it.fits_in_memory())
+            .map(|it| it.chart_totals(&keys))
+            .unwrap_or_default()
+            .into_iter();
         let shown = columns.map(|(place, schema)| Self {
             place,
             schema,
             table,
             values: table.and_then(|table| table.values(&schema.name, VALUES_EXAMINED).ok()),
             totals: table.and_then(|it| it.possible_totals(&schema.name).ok()).unwrap_or_default(),
+            assumed_totals: assumed.next().unwrap_or_default(),
             is_ambiguous: is_ambiguous(read, schema),
         });
         shown.collect()
@@ -152,7 +203,12 @@ impl<'a> ColumnView<'a> {
     /// for a column of categories the others.
     fn possible_totals(&self) -> Vec<&str> {
         let stated = self.schema.meaning.totals.iter().map(String::as_str);
-        let likely = self.totals.iter().map(String::as_str);
+        let likely = self
+            .assumed_totals
+            .iter()
+            .chain(&self.schema.meaning.not_totals)
+            .chain(&self.totals)
+            .map(String::as_str);
         let is_short = self.is_category() && !self.has_many_values();
         let mut values = Vec::new();
         for value in stated.chain(likely).chain(self.different().take_while(|_| is_short)) {
@@ -233,6 +289,8 @@ fn column(forms: &Forms<'_>, read: &TableSchema, shown: &ColumnView<'_>) -> Mark
                     (fields.radios(&shown.field("summing"), msg::SUMMING, None, summing, &summings))
                 }
                 (totals(forms, shown))
+                (list(forms, (&shown.field("convention"), msg::CONVENTION), CONVENTIONS, schema.meaning.convention))
+                (list(forms, (&shown.field("period"), msg::PERIOD), PERIODS, schema.meaning.period))
                 (forms.button("columns"))
             }
         }
@@ -254,7 +312,7 @@ fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
                     @let id = format!("{name}-{number}");
                     div.choice {
                         input id=(id) type="checkbox" name=(id) value="yes"
-                            checked[is_stated(value)];
+                            checked[is_stated(value) || shown.assumed_totals.iter().any(|it| it == value)];
                         label for=(id) {
                             (cut(value))
                             @if is_likely(value) { " " span.quiet { "(" (forms.text(msg::LIKELY_TOTAL)) ")" } }
@@ -291,6 +349,15 @@ pub(super) fn apply(
         let Some((name, column)) = name.zip(schema.columns.get_mut(shown.place)) else { continue };
         set_kind(column, &shown, fields.one(&shown.field("kind")));
         set_arithmetic(column, &shown, fields);
+        let meaning = &mut column.meaning;
+        meaning.period = chosen(PERIODS, fields.sent(&shown.field("period")), meaning.period);
+        meaning.convention =
+            chosen(CONVENTIONS, fields.sent(&shown.field("convention")), meaning.convention);
+        if meaning.convention != shown.schema.meaning.convention && column.kind == shown.schema.kind
+        {
+            // Other cells may have another type.
+            column.kind = None;
+        }
         fault = set_totals(column, &shown, fields).or(fault);
         let name = shortened(name);
         if name.is_empty() || name == shortened(&shown.schema.name) {
@@ -356,6 +423,9 @@ fn set_totals(
     let is_ticked = |number: usize| fields.one(&shown.field(&format!("totals-{number}"))) == "yes";
     let ticked = offered.iter().enumerate().filter(|(number, _)| is_ticked(*number));
     totals.splice(..0, ticked.map(|(_, value)| (*value).to_owned()));
+    let denied = &mut column.meaning.not_totals;
+    denied.extend(shown.assumed_totals.iter().filter(|it| offered.contains(&it.as_str())).cloned());
+    denied.retain(|it| !totals.contains(it));
     let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {
         return None;

@@ -78,6 +78,7 @@ pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
         @if let Some(fault) = fault { p.errors role="alert" { (ui.text(fault)) } }
         @else if is_chosen && file.chart.is_none() { p.errors role="alert" { (ui.text(msg::NOT_DRAWN)) } }
         @else if done == "corrected" { p.done role="status" { (ui.text(msg::IS_CORRECTED)) } }
+        (chart::candidates(ui, target, file))
         div.preview { (result(ui.frame, file, table)) }
         (misfit(ui, target, file))
         p.buttons { a.button href=(back) { (ui.text(msg::DONE)) } }
@@ -140,6 +141,10 @@ pub(super) async fn submit(
             })
             .await?;
         }
+        "candidate" => {
+            let (file, number) = (file.clone(), fields.one("candidate").parse().ok());
+            schema = blocking(move || Ok(chart::with_candidate(schema, &file, number))).await?;
+        }
         "chart" | "suggest-chart" | "no-chart" => chart::apply(&mut schema, &file, fields),
         _ => {}
     }
@@ -152,7 +157,10 @@ pub(super) async fn submit(
     }
     store(app, signed, target, corrected);
     match target {
-        Chosen::Dataset(_) if action == "reread" => {
+        Chosen::Draft(_) if action == "candidate" => {
+            redirect(language, "/share/dataset", [target.pair()], "")
+        }
+        Chosen::Dataset(_) if matches!(action, "reread" | "candidate") => {
             redirect(language, files::PATH, [target.pair()], "waiting")
         }
         _ => show(fault.unwrap_or("corrected")),

@@ -236,6 +236,7 @@ pub(super) fn set_rows(
     dialect.header_rows = Some(same.unwrap_or_else(|| chosen.header_rows(head)));
     (dialect.unit_row, dialect.first_row) = (chosen.units, chosen.first);
     dialect.footer_rows = chosen.footer;
+    dialect.footer_label = None;
 }
 
 /// A list of choices with owned texts.

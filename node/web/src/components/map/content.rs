@@ -16,8 +16,8 @@ const MARGIN: f64 = 28.0;
 /// The closest fitted views: of one place, of a few, and of many. The first two keep towns in view.
 const FIT_ZOOM_MAX: [f64; 3] = [9.5, 12.0, 17.0];
 
-/// The most places that are few: they are labelled, and shapes get a marker.
-pub(super) const FEW: usize = 30;
+/// The most places that are few: their shapes get a marker.
+const FEW: usize = 30;
 
 /// The most markers, and the most bytes of their links. Fewer are drawn for a long query.
 const MARKERS_MAX: usize = 45;
@@ -58,6 +58,10 @@ pub(crate) struct MapData {
     pub(super) lines: Path,
     /// The first places outside a fitted view.
     pub(super) strays: Vec<Marker>,
+    /// The coloured municipalities, in place of rows.
+    pub(super) regions: Option<super::regions::Regions>,
+    /// The sentence with the filters.
+    pub(crate) selection: Option<String>,
 }
 
 /// A place or a cluster.
@@ -118,6 +122,11 @@ impl Shape {
 }
 
 impl MapData {
+    /// Returns whether any row has a place.
+    pub(crate) const fn has_view(&self) -> bool {
+        self.view.is_some()
+    }
+
     pub(super) fn new(
         locator: &Locator<'_>,
         query: &Query,

@@ -4,11 +4,12 @@
 //! to follow it.
 
 use core::fmt::Write as _;
+use dela_core::site::Tiles;
 
 use dela_catalogue::language::Words;
 use maud::{Markup, html};
 
-use super::content::{FEW, MapData, Marker, Target};
+use super::content::{MapData, Marker, Target};
 use super::labels::{Labels, Style};
 use super::links::Links;
 use super::path::UNITS;
@@ -33,34 +34,61 @@ const OVERVIEW_SIZE: (f64, f64) = (70.0, 120.0);
 const BOX_PIXELS_MIN: f64 = 7.0;
 
 /// Draws a map with its notes. Without `links`, it is a picture.
-pub(super) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+    let undrawn = html! { @for note in data.undrawn(frame) { p.rests { (note) } } };
     let Some(view) = &data.view else {
-        return html! { div #map { (notes::rows(frame, data.counts)) } };
+        return html! { div #map { (undrawn) } };
     };
-    let title = notes::counted(frame, data.places, msg::PLACES);
+    let (title, details) = data.texts(frame);
     html! {
-        figure.chart.places #map {
-            figcaption { (title) }
+        figure.chart.places id=[links.map(|_| "map")] {
+            figcaption {
+                (title)
+                @if !details.is_empty() { p.quiet.rests { (details) } }
+                @if data.regions.is_some() { ul.legend { @for (colour, text) in data.legend(frame) {
+                    li { svg width="14" height="14" aria-hidden="true" { rect width="14" height="14" fill=(colour) {} } (text) }
+                } } }
+            }
             div.map-view {
                 @if let Some(links) = links {
                     (controls(frame, data, view, links))
                     a.map-skip href="#map-notes" { (frame.text(msg::SKIP)) }
                 }
-                div.map-box {
+                div.map-box data-view=[links.map(|it| it.view(Some(*view)))] {
                     svg.map role=(if links.is_some() { "group" } else { "img" })
                         aria-label=(format!("{}: {title}", frame.text(MAP))) {
-                        (drawing(frame, data, view, links))
+                        (drawing(frame, data, view, links, frame.site().tiles()))
                     }
                 }
             }
-            div.map-notes #map-notes {
+            div.map-notes id=[links.map(|_| "map-notes")] {
                 div {
-                    (notes::rows(frame, data.counts))
+                    (undrawn)
                     (notes::outside(frame, data, links))
+                    @if let Some(regions) = &data.regions { (regions.list(frame)) }
+                    @if let Some(links) = links { (notes::street_links(frame, data, view, links)) }
                     (notes::view(frame, data, view))
                     (notes::credit(frame))
                 }
                 @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
+            }
+        }
+    }
+}
+
+/// Draws a map at a place in an image. It has no tiles, because an image loads nothing.
+pub(crate) fn picture(
+    frame: &Frame,
+    data: &MapData,
+    (x, y): (f64, f64),
+    (width, height): (f64, f64),
+) -> Markup {
+    html! {
+        @if let Some(view) = &data.view {
+            style { (include_str!("picture.css")) }
+            svg.map x=(x) y=(y) width=(width) height=(height) viewBox=(format!("0 0 {} {}", view.size.0, view.size.1)) {
+                rect.land width="100%" height="100%" {}
+                (drawing(frame, data, view, None, None))
             }
         }
     }
@@ -96,8 +124,18 @@ fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup
     }
 }
 
-fn drawing(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) -> Markup {
-    let (tiles, mut labels) = (frame.site().tiles(), Labels::new(view.size));
+fn drawing(
+    frame: &Frame,
+    data: &MapData,
+    view: &View,
+    links: Option<&Links>,
+    tiles: Option<&Tiles>,
+) -> Markup {
+    let mut labels = Labels::new(view.size);
+    if let Some(regions) = &data.regions {
+        basemap::add_names(view, &mut labels, 0);
+        return html! { (basemap::scaled(view, &regions.shapes(view))) (labels.markup()) };
+    }
     for marker in &data.markers {
         let radius = if marker.places > 1 { TARGET_RADIUS } else { DOT_RADIUS + 1.0 };
         labels.add_marker(Area::at(marker.pixel).widened(radius));
@@ -107,7 +145,7 @@ fn drawing(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) ->
     if tiles.is_none() {
         basemap::add_towns(view, &mut labels, 3);
     }
-    for marker in data.markers.iter().filter(|it| it.places == 1 && data.markers.len() <= FEW) {
+    for marker in data.markers.iter().filter(|it| it.places == 1) {
         if let Target::Rows { name, .. } = &marker.target
             && !name.is_empty()
         {
@@ -149,7 +187,7 @@ fn marker(frame: &Frame, view: &View, marker: &Marker, links: Option<&Links>) ->
     };
     html! {
         @if let Some(links) = links {
-            a href=(links.target(&marker.target)) rel="nofollow" aria-label=(name) { (shape) }
+            a href=(links.target(&marker.target)) target=[links.window.filter(|_| matches!(marker.target, Target::Rows { .. }))] rel="nofollow" aria-label=(name) { (shape) }
         } @else {
             g { (shape) }
         }

@@ -9,18 +9,22 @@ use super::content::Target;
 use super::view::View;
 
 /// The parameter with the view.
-pub(super) const PARAMETER: &str = "_map";
+pub(crate) const PARAMETER: &str = "_map";
 
 /// The page of a table, with its current parameters.
 #[derive(Debug)]
-pub(super) struct Links {
+pub(crate) struct Links {
     /// The URL of the unfiltered table. It has a query.
     table: String,
     kept: Vec<(String, String)>,
+    /// The URL of the page with the map, if it has other parameters or another path.
+    own: Option<String>,
+    /// The `target` of the links that leave the map.
+    pub(crate) window: Option<&'static str>,
 }
 
 impl Links {
-    pub(super) fn new(language: &str, page: &str, question: &TableRequest) -> Self {
+    pub(crate) fn new(language: &str, page: &str, question: &TableRequest) -> Self {
         let number = question.table.to_string();
         let mut pairs = vec![("lang", language)];
         pairs.extend(question.file.as_deref().map(|file| ("_file", file)));
@@ -30,12 +34,17 @@ impl Links {
             .non_empty_pairs()
             .filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
         let kept = kept.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-        Self { table: url::with_query(page, pairs), kept }
+        Self { table: url::with_query(page, pairs), kept, own: None, window: None }
     }
 
     /// Links to a page whose URL already names the language and the table.
     pub(super) fn to_page(page: &str) -> Self {
-        Self { table: page.to_owned(), kept: Vec::new() }
+        Self { table: page.to_owned(), kept: Vec::new(), own: None, window: None }
+    }
+
+    /// Makes other views of the map open at this URL.
+    pub(crate) fn at(self, own: String) -> Self {
+        Self { own: Some(own), ..self }
     }
 
     fn with<'a>(&self, pairs: impl Iterator<Item = &'a (String, String)>, anchor: &str) -> String {
@@ -46,6 +55,12 @@ impl Links {
     /// Returns the URL of a view, or of the fitted one.
     pub(super) fn view(&self, view: Option<View>) -> String {
         let added = view.map(|view| (PARAMETER.to_owned(), view.parameter()));
+        if let Some(own) = &self.own {
+            return added.map_or_else(
+                || format!("{own}#map"),
+                |(name, value)| format!("{own}&{}#map", url::query([(&*name, &*value)])),
+            );
+        }
         self.with(self.kept.iter().chain(&added), "map")
     }
 

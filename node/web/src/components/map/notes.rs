@@ -1,8 +1,8 @@
 //! The texts beside a map: the rows that it leaves out, where it is, how exact it is, and its
 //! sources.
 
+use crate::components::text::shorten;
 use dela_catalogue::language::Words;
-use dela_tables::PlotCounts;
 use maud::{Markup, html};
 
 use super::basemap::{self, Accuracy};
@@ -16,6 +16,9 @@ use crate::i18n::{general, map as msg};
 /// The zoom level from which the nearest town is named, and its greatest distance in kilometres.
 const NEAR_ZOOM_MIN: f64 = 10.0;
 const NEAR_KILOMETRES_MAX: f64 = 100.0;
+
+/// The zoom level from which places are linked to a street map.
+const TOWN_ZOOM_MIN: f64 = 8.0;
 
 /// Returns a number with the singular or the plural of a text.
 pub(super) fn counted(frame: &Frame, count: usize, noun: [Words; 2]) -> String {
@@ -43,19 +46,70 @@ pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
     }
 }
 
-/// States how many rows are not drawn and why, and how many were turned.
-pub(super) fn rows(frame: &Frame, counts: PlotCounts) -> Markup {
-    let notes = [
-        (counts.unread, msg::UNREAD),
-        (counts.missing, msg::MISSING),
-        (counts.unsupported, msg::UNSUPPORTED),
-        (counts.implausible, msg::IMPLAUSIBLE),
-        (counts.turned, msg::TURNED),
-    ];
+impl MapData {
+    /// Returns its title and the sentences below it.
+    pub(crate) fn texts(&self, frame: &Frame) -> (String, String) {
+        self.ranking().map_or_else(
+            || {
+                (
+                    counted(frame, self.places, msg::PLACES),
+                    self.selection.clone().unwrap_or_default(),
+                )
+            },
+            |it| (it.title.clone(), it.details.clone()),
+        )
+    }
+
+    /// States what is not drawn and why, and how many rows were turned.
+    pub(super) fn undrawn(&self, frame: &Frame) -> Vec<String> {
+        let counts = self.counts;
+        let notes = [
+            (counts.unread, msg::UNREAD),
+            (counts.missing, msg::MISSING),
+            (counts.unsupported, msg::UNSUPPORTED),
+            (counts.implausible, msg::IMPLAUSIBLE),
+            (counts.turned, msg::TURNED),
+        ];
+        let unplaced = self.regions.iter().filter(|it| !it.unplaced.is_empty()).map(|it| {
+            format!(
+                "{} {} ({}).",
+                frame.text(msg::NOT_PLACED),
+                it.unplaced.len(),
+                shorten(&it.unplaced.join(", "), 200)
+            )
+        });
+        notes
+            .into_iter()
+            .filter(|it| it.0 > 0)
+            .map(|(count, text)| counted(frame, count, text))
+            .chain(unplaced)
+            .collect()
+    }
+
+    /// States everything that a picture of it leaves out.
+    pub(crate) fn omissions(&self, frame: &Frame) -> Vec<String> {
+        let mut notes = self.undrawn(frame);
+        notes.extend((self.outside > 0).then(|| counted(frame, self.outside, msg::OUTSIDE)));
+        notes.extend(
+            (self.polygons.is_thinned || self.lines.is_thinned)
+                .then(|| frame.text(msg::THINNED).to_owned()),
+        );
+        notes
+    }
+}
+
+/// Links each single place in view to a street map, if the view is that of a town.
+pub(super) fn street_links(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
+    let places: Vec<_> =
+        data.markers.iter().filter(|it| it.places == 1 && view.zoom >= TOWN_ZOOM_MIN).collect();
     html! {
-        @for (count, text) in notes {
-            @if count > 0 { p.rests { (counted(frame, count, text)) } }
-        }
+        @if !places.is_empty() { details.numbers open[places.len() == 1] {
+            summary { (frame.text(msg::STREET_MAP)) }
+            ul.strays { @for place in places {
+                @let (x, y) = view.panned((place.pixel.0 / view.size.0 - 0.5, place.pixel.1 / view.size.1 - 0.5)).position();
+                li { a href=(format!("https://www.openstreetmap.org/?mlat={y:.5}&mlon={x:.5}&zoom=17")) target=[links.window] { (name(frame, place)) } }
+            } }
+        } }
     }
 }
 
@@ -75,7 +129,7 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> M
                 @for stray in &data.strays {
                     li {
                         @if let Some(links) = links {
-                            a href=(links.target(&stray.target)) rel="nofollow" { (name(frame, stray)) }
+                            a href=(links.target(&stray.target)) target=[links.window] rel="nofollow" { (name(frame, stray)) }
                         } @else {
                             (name(frame, stray))
                         }

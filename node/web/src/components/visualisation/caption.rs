@@ -3,6 +3,7 @@
 //! Invariant: a caption names the operation, the unit, the fixed values, the filters and everything
 //! that is left out, so that the chart can be quoted without its page.
 
+use crate::components::ranking::{Bar, Ranking};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_tables::schema::Operation;
@@ -25,31 +26,52 @@ const PERIODS: [(usize, &[&str]); 3] =
     [(4, &["-01", "-K1", "-01-01"]), (7, &["", "-01"]), (10, &["", " 00:00"])];
 
 /// A sound chart, with the language and the filters that it is shown with.
-pub(crate) struct Caption<'a> {
+pub(crate) struct Caption {
     pub(super) language: Language,
-    pub(super) chart: &'a Chart,
-    query: Option<&'a Query>,
+    pub(super) chart: Chart,
+    query: Option<Query>,
     decimals: usize,
     /// The number of rows that were grouped, if each mark is a group.
     grouped_rows: Option<usize>,
 }
 
-impl<'a> Caption<'a> {
+impl Caption {
     /// Returns `None` for a chart that is not sound. `query` selected the chart's rows.
-    pub(crate) fn new(
-        language: Language,
-        chart: &'a Chart,
-        query: Option<&'a Query>,
-    ) -> Option<Self> {
-        chart.is_sound().then(|| {
-            let decimals = decimals(chart, chart.operation);
-            Self { language, chart, query, decimals, grouped_rows: None }
-        })
+    pub(crate) fn new(language: Language, chart: &Chart, query: Option<&Query>) -> Option<Self> {
+        chart.is_sound().then(|| Self::of_own(language, chart.clone(), query))
+    }
+
+    /// Like [`Self::new`], for a chart that this node computed, which may have any number of bars.
+    pub(crate) fn of_own(language: Language, chart: Chart, query: Option<&Query>) -> Self {
+        Self {
+            language,
+            decimals: decimals(&chart, chart.operation),
+            chart,
+            query: query.cloned(),
+            grouped_rows: None,
+        }
+    }
+
+    /// Returns its bars with their texts.
+    pub(crate) fn ranking(&self) -> Ranking {
+        let values = self.chart.series.iter().flat_map(|one| one.values.iter().copied());
+        let bar = |(label, value): (&String, _)| Bar {
+            label: self.label(label),
+            value,
+            text: self.value(value),
+            note: String::new(),
+        };
+        Ranking {
+            title: self.title(),
+            details: self.details(),
+            headings: [self.chart.along.clone(), self.measured()],
+            bars: self.chart.labels.iter().zip(values).map(bar).collect(),
+        }
     }
 
     /// Makes it the caption of groups of this many rows, whose values come from `operation`.
     pub(super) fn of_groups(self, rows: usize, operation: Operation) -> Self {
-        Self { decimals: decimals(self.chart, operation), grouped_rows: Some(rows), ..self }
+        Self { decimals: decimals(&self.chart, operation), grouped_rows: Some(rows), ..self }
     }
 
     const fn text(&self, words: Words) -> &'static str {
@@ -62,7 +84,7 @@ impl<'a> Caption<'a> {
 
     /// Returns the title, such as "Sum of Amount by month".
     pub(super) fn title(&self) -> String {
-        let chart = self.chart;
+        let chart = &self.chart;
         let has_label = |part: &str| chart.labels.iter().any(|label| label.contains(part));
         let period = match chart.step {
             Some(Step::Hour) if chart.joined_dates.is_some() => Some(msg::BY_HOUR),
@@ -72,12 +94,15 @@ impl<'a> Caption<'a> {
             Some(Step::Year) => Some(msg::BY_YEAR),
             _ => None,
         };
-        let along = period.map_or_else(
-            || format!("{} {}", self.text(msg::BY), name(&chart.along)),
-            |period| self.text(period).to_owned(),
-        );
-        let by = chart.by.as_ref().map(|by| format!(" {} {}", self.text(general::AND), name(by)));
-        format!("{} {along}{}", self.measured(), by.unwrap_or_default())
+        let along = period
+            .map(|it| self.text(it).to_owned())
+            .or_else(|| Some(format!("{} {}", self.text(msg::BY), heading(&chart.along)?)));
+        let by = chart
+            .by
+            .as_deref()
+            .and_then(heading)
+            .map(|by| format!("{} {by}", self.text(general::AND)));
+        [Some(self.measured()), along, by].into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// Names the operation, the measure and its unit.
@@ -93,22 +118,23 @@ impl<'a> Caption<'a> {
             Operation::Median => Some(self.text(msg::MEDIAN_OF)),
             _ => None,
         };
-        let measure = name(measure);
+        let measure = name(if measure == dela_tables::UNNAMED_MEASURE {
+            self.text(msg::VALUE)
+        } else {
+            measure
+        });
         let parts = [operation, Some(&measure), unit.as_deref()];
         parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// Returns the sentences below the title.
     pub(super) fn details(&self) -> String {
-        let chart = self.chart;
+        let chart = &self.chart;
         let mut sentences = Vec::new();
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(msg::AS_IN_FILE).to_owned());
         }
-        let conditions = self.conditions();
-        if !conditions.is_empty() {
-            sentences.push(format!("{} {}.", self.text(msg::SELECTION), conditions.join("; ")));
-        }
+        sentences.extend(selection(self.language, &chart.only, self.query.as_ref()));
         if !chart.units.is_empty() {
             let units =
                 chart.units.iter().map(|(of, unit)| format!("{} ({})", name(of), name(unit)));
@@ -128,26 +154,9 @@ impl<'a> Caption<'a> {
         sentences.join(" ")
     }
 
-    /// Lists the fixed values, and the reader's filters that do not merely repeat one.
-    fn conditions(&self) -> Vec<String> {
-        let only = self.chart.only.iter();
-        let mut conditions: Vec<String> =
-            only.map(|(column, value)| format!("{} = {}", name(column), name(value))).collect();
-        let Some(query) = self.query else { return conditions };
-        for filter in query.filters.iter().map(|filter| condition(self.language, filter)) {
-            if !conditions.contains(&filter) {
-                conditions.push(filter);
-            }
-        }
-        if !query.search.trim().is_empty() {
-            conditions.push(format!("{} {}", self.text(msg::ROW_CONTAINS), name(&query.search)));
-        }
-        conditions
-    }
-
     /// Returns a sentence for each kind of thing that the chart leaves out.
     fn omissions(&self) -> Vec<String> {
-        let chart = self.chart;
+        let chart = &self.chart;
         let mut sentences = Vec::new();
         let (label, shown) = match chart.step {
             // A line without a name has all the other values.
@@ -178,6 +187,7 @@ impl<'a> Caption<'a> {
         };
         let counts = [
             (msg::EARLIER_STEPS, chart.earlier_steps),
+            (msg::FINAL_ZEROS, chart.final_zeros),
             (without_number, chart.rows_without_number),
             (msg::INCOMPLETE_SUMS, chart.incomplete_sums),
             (without_label, chart.rows_without_label),
@@ -248,6 +258,40 @@ impl<'a> Caption<'a> {
         let marks = labels.iter().enumerate().map(|(place, label)| (place, self.label(label)));
         thinned(marks.collect())
     }
+}
+
+/// Returns the sentence with the fixed values, and the reader's filters that do not repeat one.
+pub(crate) fn selection(
+    language: Language,
+    only: &[(String, String)],
+    query: Option<&Query>,
+) -> Option<String> {
+    let fixed = only.iter().map(|(column, value)| Filter {
+        column: column.clone(),
+        comparison: Comparison::Exact,
+        value: value.clone(),
+    });
+    let mut conditions = Vec::new();
+    for filter in fixed.chain(query.iter().flat_map(|it| it.filters.clone())) {
+        let is_plain = heading(&filter.column).is_none()
+            && matches!(filter.comparison, Comparison::Exact | Comparison::In);
+        let text = if is_plain {
+            name(&filter.value.replace(BETWEEN, ", "))
+        } else {
+            condition(language, &filter)
+        };
+        conditions.extend((!conditions.contains(&text)).then_some(text));
+    }
+    let search = query.map(|it| it.search.trim()).filter(|it| !it.is_empty());
+    conditions
+        .extend(search.map(|it| format!("{} {}", msg::ROW_CONTAINS.text(language), name(it))));
+    (!conditions.is_empty())
+        .then(|| format!("{} {}.", msg::SELECTION.text(language), conditions.join("; ")))
+}
+
+/// Returns the name of a column, unless it has only a number.
+fn heading(key: &str) -> Option<String> {
+    key.strip_prefix("column_").is_none_or(|rest| rest.parse::<u16>().is_err()).then(|| name(key))
 }
 
 /// Describes a filter, such as "Amount ≥ 100".

@@ -52,13 +52,13 @@ impl GroupChart {
         if chart.step.is_some() {
             chart.along = sheet.label(&chart.along);
             chart.by = chart.by.take().map(|key| sheet.label(&key));
+            for (key, _) in &mut chart.only {
+                *key = sheet.label(key);
+            }
         }
         let drawn = measure.aggregate()?;
         chart.measure = Some(aggregate::name(language, table, drawn));
-        let mut query = request.query.clone();
-        for filter in &mut query.filters {
-            *filter = sheet.labelled(request, filter);
-        }
+        let query = sheet.labelled_query(request);
         let operation = match drawn.function {
             Function::Avg => Operation::Mean,
             _ => Operation::Sum,
@@ -67,7 +67,7 @@ impl GroupChart {
     }
 
     /// Returns its caption, or `None` if there is nothing to compare.
-    pub(crate) fn caption(&self, language: Language) -> Option<Caption<'_>> {
+    pub(crate) fn caption(&self, language: Language) -> Option<Caption> {
         let caption = Caption::new(language, &self.chart, Some(&self.query))?;
         Some(caption.of_groups(self.rows, self.operation))
     }

@@ -1,12 +1,15 @@
-//! Draws a table's chart as a self-contained SVG image, with its caption and source.
+//! Draws a figure as a self-contained SVG image, with its caption and source.
 //!
-//! Invariant: the image has no scripts, style sheets or external references, and all text is
+//! Invariant: the image has no scripts or external references, and all text is
 //! escaped.
 
+use crate::components::layout::Frame;
+use crate::components::map::{self, MapData};
+use crate::components::ranking::Ranking;
 use maud::{Markup, html};
 
 use super::caption::Caption;
-use super::{bar_ends, line_chart, spacing};
+use super::{Figure, line_chart, spacing};
 use crate::components::chart::{CHAR_EMS, anchor};
 use crate::components::text::shorten_trimmed;
 use crate::i18n::picture as msg;
@@ -42,27 +45,28 @@ struct Canvas {
     bottom: f64,
 }
 
-/// Draws a chart below the title of its table, and above `notes` and the lines of `source`.
+/// Draws a figure below a `heading`, and above `notes` and the lines of `source`.
 pub(crate) fn draw(
-    caption: &Caption<'_>,
-    table_title: Option<&str>,
+    frame: &Frame,
+    figure: &Figure,
+    heading: &str,
     notes: &[String],
     source: &[String],
 ) -> Markup {
-    let (title, details) = (caption.title(), caption.details());
+    let (title, details) = figure.texts(frame);
     let mut canvas = Canvas { parts: Vec::new(), bottom: MARGIN / 2.0 };
-    canvas.paragraph(table_title.unwrap_or_default(), 15.0, QUIET);
-    canvas.paragraph(&title, 22.0, INK);
-    canvas.paragraph(&details, 14.0, INK);
+    canvas.paragraph(heading, 24.0, INK);
+    canvas.paragraph(&title, 18.0, INK);
+    canvas.paragraph(&details, 14.0, QUIET);
     canvas.bottom += 16.0;
-    if caption.chart.step.is_some() {
-        canvas.lines(caption);
-    } else {
-        canvas.bars(caption);
+    match figure {
+        Figure::Lines(caption) => canvas.lines(caption),
+        Figure::Bars(ranking) => canvas.bars(&ranking.largest(frame.language)),
+        Figure::Map(data) => canvas.map(frame, data),
     }
     canvas.bottom += 8.0;
     for note in notes {
-        canvas.paragraph(note, 14.0, INK);
+        canvas.paragraph(note, 14.0, "#8a3b00");
     }
     canvas.bottom += 8.0;
     for line in source {
@@ -71,7 +75,7 @@ pub(crate) fn draw(
     let height = (canvas.bottom + MARGIN).ceil();
     html! {
         svg xmlns="http://www.w3.org/2000/svg" width=(WIDTH) height=(height)
-            viewBox=(format!("0 0 {WIDTH} {height}")) role="img" lang=(caption.language.tag())
+            viewBox=(format!("0 0 {WIDTH} {height}")) role="img" lang=(frame.language.tag())
             font-family="sans-serif" font-size=(SMALL) fill=(INK) {
             title { (title) }
             desc { (details) }
@@ -103,13 +107,13 @@ impl Canvas {
         self.bottom += 8.0;
     }
 
-    fn lines(&mut self, caption: &Caption<'_>) {
+    fn lines(&mut self, caption: &Caption) {
         let names: Vec<String> =
             caption.chart.series.iter().map(|series| caption.series_name(series)).collect();
         if caption.chart.by.is_some() {
             self.legend(&names);
         }
-        let (chart, spacing) = (line_chart(caption, "", "", &names), spacing(caption.chart));
+        let (chart, spacing) = (line_chart(caption, "", "", &names), spacing(&caption.chart));
         let ticks = chart.near_ticks();
         let rules: Vec<(f64, String)> =
             ticks.places().map(|value| (value, ticks.label(caption.language, value))).collect();
@@ -142,20 +146,35 @@ impl Canvas {
         }
     }
 
-    fn bars(&mut self, caption: &Caption<'_>) {
-        let chart = caption.chart;
-        let values = chart.series.iter().flat_map(|series| series.values.iter().copied());
-        let numbers: Vec<String> = values.map(|value| caption.value(value)).collect();
-        let widest = numbers.iter().map(|number| ems(number)).fold(0.0, f64::max);
+    fn map(&mut self, frame: &Frame, data: &MapData) {
+        const SIZE: (f64, f64) = (525.0, 600.0);
+        self.parts.push(map::picture(frame, data, (MARGIN, self.bottom.round()), SIZE));
+        let (x, mut y) = (2.0 * MARGIN + SIZE.0, self.bottom.round());
+        for (colour, text) in data.legend(frame) {
+            self.parts.push(html! {
+                rect x=(x) y=(y) width="28" height="18" fill=(colour) stroke=(QUIET) stroke-width="0.5" {}
+                text x=(x + 38.0) y=(y + 14.0) { (text) }
+            });
+            y += 26.0;
+        }
+        self.bottom += SIZE.1;
+        self.paragraph(&data.omissions(frame).join(" "), 14.0, INK);
+        self.paragraph(frame.text(crate::i18n::map::CREDIT), SMALL, QUIET);
+    }
+
+    fn bars(&mut self, ranking: &Ranking) {
+        let widest = ranking.bars.iter().map(|bar| ems(&bar.text)).fold(0.0, f64::max);
         let left = MARGIN + NAMES_WIDTH + 12.0;
         let width = WIDTH - MARGIN - left - widest * SMALL - 8.0;
-        for ((label, number), (from, to)) in chart.labels.iter().zip(numbers).zip(bar_ends(chart)) {
+        for (bar, from, to) in ranking.ends() {
             let (start, end) = (left + width * from.min(to), left + width * from.max(to));
             self.parts.push(html! {
                 rect x=(pixels(start)) y=(pixels(self.bottom)) width=(pixels(end - start)) height="16" fill=(STROKES[0].0) {}
-                text x=(pixels(end + 8.0)) y=(pixels(self.bottom + SMALL)) { (number) }
+                text x=(pixels(end + 8.0)) y=(pixels(self.bottom + SMALL)) { (bar.text) }
             });
-            for line in wrap(&caption.label(label), NAMES_WIDTH / SMALL) {
+            for line in
+                [&bar.label, &bar.note].into_iter().flat_map(|it| wrap(it, NAMES_WIDTH / SMALL))
+            {
                 self.parts.push(html! {
                     text x=(MARGIN + NAMES_WIDTH) y=(pixels(self.bottom + SMALL)) text-anchor="end" { (line) }
                 });

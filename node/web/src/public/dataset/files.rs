@@ -19,7 +19,7 @@ use dela_protocol::api::{DatasetView, FileReplicas};
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_protocol::id::FileId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
-use dela_tables::schema::{Status, TableSchema};
+use dela_tables::schema::{ChartChoice, Status, TableSchema};
 use dela_tables::{Chart, Table};
 use maud::{Markup, html};
 
@@ -135,17 +135,30 @@ pub(crate) struct Glance<'a> {
 }
 
 impl Glance<'_> {
-    /// Shows the warnings, the map, the chart and the first rows. `links` has the URLs of the chart
-    /// as an image and of the table's page.
-    pub(crate) fn show(&self, frame: &Frame, links: Option<(&str, &str)>) -> Markup {
+    /// Shows the warnings, the figures and the first rows.
+    pub(crate) fn show(&self, frame: &Frame) -> Markup {
+        html! { (self.warnings(frame)) (self.figures(frame, None)) (self.rows(frame)) }
+    }
+
+    fn warnings(&self, frame: &Frame) -> Markup {
         let signed = self.schema.map(|schema| schema.warnings.as_slice());
-        let warnings = self.table.map(Table::warnings).or(signed).unwrap_or_default();
-        let (download, page) = links.unzip();
-        let map = self.table.and_then(|table| map::glance(frame, table, page));
+        reading::warnings(frame, self.table.map(Table::warnings).or(signed).unwrap_or_default())
+    }
+
+    /// Shows the map and the chart, or the chart first if the publisher chose it. `page` is the URL of
+    /// the table's page.
+    fn figures(&self, frame: &Frame, page: Option<&str>) -> Markup {
+        let map = self.table.and_then(|table| map::glance(frame, table, page)).unwrap_or_default();
+        let chart = self.chart.map(|it| visualisation::figure(frame, it)).unwrap_or_default();
+        if self.schema.is_some_and(|it| matches!(it.chart, ChartChoice::Chosen(_))) {
+            html! { (chart) (map) }
+        } else {
+            html! { (map) (chart) }
+        }
+    }
+
+    fn rows(&self, frame: &Frame) -> Markup {
         html! {
-            (reading::warnings(frame, warnings))
-            @if let Some(map) = map { (map) }
-            @if let Some(chart) = self.chart { (visualisation::figure(frame, chart, download)) }
             @if let Some(outline) = self.outline { (self.first_rows(frame, outline)) }
             @if let Some(table) = self.table { (reading::remarks(frame, table)) }
         }
@@ -201,31 +214,78 @@ pub(crate) fn column_title(schema: Option<&TableSchema>, column: &ColumnOutline)
     cut(title.unwrap_or(&column.name))
 }
 
-/// Shows the files of a dataset, and the chart and map of its main table.
-pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Markup {
-    let origins = Origins::of(view);
-    let main = listed(view).find(|(.., has_rows)| *has_rows).map(|(file, ..)| file.name.as_str());
-    let computed = tables.main.as_deref().and_then(Table::default_chart);
-    let article = |(file, edition, has_rows): (&DataFile, &Edition, bool)| {
-        let (schema, is_main) = (tables.schemas.get(&file.name), main == Some(file.name.as_str()));
-        let signed = schema.and_then(|schema| schema.chart.as_ref());
-        let chart = if tables.main.is_some() { computed.as_ref() } else { signed };
+/// The parts of a dataset's page that come from its files.
+#[derive(Default)]
+pub(super) struct Shown {
+    /// The figures of the main table, or else its first rows, and its actions.
+    pub(super) lead: Markup,
+    /// The URL of a picture of its first figure.
+    pub(super) image: Option<String>,
+    pub(super) list: Markup,
+}
+
+pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown {
+    let (origins, mut shown, mut articles) = (Origins::of(view), Shown::default(), Vec::new());
+    let computed = tables.main.as_deref().map(Table::default_chart);
+    for (file, edition, has_rows) in listed(view) {
+        let (schema, origin) = (tables.schemas.get(&file.name), origins.of_file(&file.name));
+        let is_main = has_rows && shown.lead.0.is_empty();
         let glance = Glance {
             name: &file.name,
             outline: edition.tables.first().filter(|_| has_rows),
             schema: schema.and_then(|schema| schema.tables.first()),
-            chart: chart.filter(|_| is_main),
+            chart: computed.as_ref().or(schema.map(|it| &it.chart)).and_then(Option::as_ref),
             table: tables.main.as_deref().filter(|_| is_main),
         };
+        let warnings = html! {
+            @if let Some((origin, table)) = origin.zip(glance.outline) { (lacking(frame, origin, table)) }
+            (glance.warnings(frame))
+        };
+        let content = if is_main {
+            let link = |form: &str| {
+                frame.url(&format!("/dataset/{}/{form}", view.summary.id), [("_file", &*file.name)])
+            };
+            let figures = glance.figures(frame, Some(&link("table")));
+            shown.image = (!figures.0.is_empty()).then(|| link("chart.png"));
+            let (first, rest) = if shown.image.is_some() {
+                (figures, glance.rows(frame))
+            } else {
+                (glance.rows(frame), figures)
+            };
+            let quote = shown.image.as_ref().map(|_| link("quote"));
+            shown.lead = html! { div.files { (warnings) (first) (actions(frame, view, file, quote.as_deref())) } };
+            rest
+        } else {
+            html! { (actions(frame, view, file, None)) (warnings) (glance.rows(frame)) }
+        };
         let held = tables.holders.iter().find(|held| held.edition == edition.file);
-        shared(frame, view, (file, edition, held), (origins.of_file(&file.name), schema), &glance)
-    };
-    html! {
+        articles.push(shared(
+            frame,
+            view,
+            (file, edition, held),
+            (origin, schema),
+            (&glance, &content),
+        ));
+    }
+    shown.list = html! {
         @if !view.files.is_empty() {
             section.files aria-labelledby="files" {
                 h2 #files { (frame.text(msg::IN_SHORT)) }
-                @for file in listed(view) { (article(file)) }
+                @for article in articles { (article) }
             }
+        }
+    };
+    shown
+}
+
+fn actions(frame: &Frame, view: &DatasetView, file: &DataFile, quote: Option<&str>) -> Markup {
+    html! {
+        div.toolbar {
+            @if file.has_table() {
+                a.main href=(table_page(frame, view, &file.name, 0)) { (frame.text(msg::SHOW_ALL)) span.hidden { ": " (file.name) } }
+            }
+            @if let Some(link) = quote { (table::actions::quote_link(frame, link)) }
+            a href=(address(view, file)) download=(file.name) { (frame.text(general::DOWNLOAD)) span.hidden { ": " (file.name) } }
         }
     }
 }
@@ -259,11 +319,9 @@ fn shared(
     view: &DatasetView,
     (file, edition, held): (&DataFile, &Edition, Option<&FileReplicas>),
     (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
-    glance: &Glance<'_>,
+    (glance, content): (&Glance<'_>, &Markup),
 ) -> Markup {
-    let (address, shown) = (address(view, file), glance.outline);
-    let image = [("lang", frame.language.tag()), ("_file", file.name.as_str())];
-    let image = url::with_query(&format!("/dataset/{}/chart.svg", view.summary.id), image);
+    let shown = glance.outline;
     let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
     html! {
         article.file {
@@ -279,25 +337,12 @@ fn shared(
                     @if let Some(origin) = origin { " " (frame.text(general::FROM)) " " (external_link::address(&origin.address)) }
                 }
             }
-            div.buttons {
-                @if !edition.tables.is_empty() {
-                    a.button href=(table_page(frame, view, &file.name, 0)) {
-                        (frame.text(msg::SHOW_ALL)) span.hidden { ": " (file.name) }
-                    }
-                }
-                a.button.second[!edition.tables.is_empty()] href=(address) download=(file.name) {
-                    (frame.text(general::DOWNLOAD)) span.hidden { ": " (file.name) }
-                }
-            }
             (news(frame, view, file, schema))
             @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
                 (reading::no_table(frame, refusal))
             }
-            @if let Some(table) = shown {
-                @if let Some(origin) = origin { (lacking(frame, origin, table)) }
-                (glance.show(frame, Some((image.as_str(), table_page(frame, view, &file.name, 0).as_str()))))
-                (reading::status(frame, status.unwrap_or(Status::Inferred)))
-            }
+            (content)
+            @if shown.is_some() { (reading::status(frame, status.unwrap_or(Status::Inferred))) }
             @if let Some(held) = held {
                 p.quiet.holders { (holders::summary(frame.language, held)) }
                 (holders::names(frame.language, held))

@@ -83,18 +83,23 @@ pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: 
     }
 }
 
-/// Warns that a table is only an extract of its source, and names the restricted columns.
-pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Markup {
+/// Names the restricted columns of a table that is only an extract of its source.
+pub(crate) fn extract(frame: &Frame, table: &TableOutline) -> Option<String> {
     let is_swedish = frame.language == Language::Swedish;
     let parts = table.columns.iter().filter_map(|column| {
         let extent = Extent::read(&column.description).filter(Extent::is_part)?;
         Some(format!("{} ({})", column.name, extent.words(is_swedish)))
     });
     let parts: Vec<String> = parts.collect();
+    (!parts.is_empty()).then(|| parts.join(", "))
+}
+
+/// Warns that a table is only an extract of its source.
+pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Markup {
     html! {
-        @if !parts.is_empty() {
+        @if let Some(parts) = extract(frame, table) {
             p.warning role="note" {
-                strong { (frame.text(msg::PART)) } ": " (parts.join(", ")) ". "
+                strong { (frame.text(msg::PART)) } ": " (parts) ". "
                 (frame.text(msg::WHOLE)) " " (external_link::address(&origin.address))
             }
         }

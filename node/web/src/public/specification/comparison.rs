@@ -3,8 +3,18 @@
 //! Invariants: the title names the operation, all pages of bars have one scale from zero, and a
 //! publisher without matching rows is named rather than drawn as zero.
 
+mod figure;
 mod relation;
 
+use crate::components::map::MapState;
+use crate::components::visualisation;
+use crate::page::page_not_found;
+use crate::public::table::actions::folded;
+use crate::public::table::picture::Picture;
+use dela_core::tables::Origin;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::request::blocking_query;
 use std::collections::BTreeSet;
 
 use dela_core::combined::CombinedTable;
@@ -16,12 +26,12 @@ use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
 use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, QueryError, Refusal, Role};
 use maud::{Markup, html};
 
-pub(crate) use self::relation::Relation;
+use self::relation::Relation;
 use super::{Layout, Tab, invitation, lead, listed, publishers};
 use crate::components::aggregate;
 use crate::components::chart::{amount, stretch};
 use crate::components::layout::Frame;
-use crate::i18n::{files, general, groups, picture, specification as msg};
+use crate::i18n::{files, general, groups, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::cells::{aggregate_text, rounded};
@@ -49,6 +59,9 @@ pub(crate) struct Comparison {
     measure: Option<Aggregate>,
     relation: Relation,
     figures: Option<Result<(Figures, Population), Refusal>>,
+    pub(crate) picture: Picture,
+    /// The warnings that travel with the figure when it is quoted.
+    pub(crate) cautions: Vec<String>,
 }
 
 /// Returns the columns of amounts, the likeliest first.
@@ -97,9 +110,41 @@ fn is_by_name(sheet: &TableView) -> bool {
 }
 
 impl Comparison {
-    /// Runs the comparison, which reads the disk. It removes the sheet's parameters that do not
-    /// apply to it.
-    pub(crate) fn new(
+    /// Runs the comparison of a sheet's combined table.
+    pub(crate) async fn run(
+        app: &App,
+        frame: &Frame,
+        mut sheet: TableView,
+        state: MapState,
+    ) -> Result<(TableView, Self), ApiError> {
+        let Origin::Combined(source) = sheet.table.origin().clone() else {
+            return Err(page_not_found());
+        };
+        let (relation, frame) =
+            (Box::pin(Relation::take(app, &source, &mut sheet)).await?, frame.clone());
+        blocking_query(move || {
+            let mut compared = Self::new(&mut sheet, &source, relation)?;
+            if let Some(view) = compared.view(&frame, &source, &sheet) {
+                (compared.picture, compared.cautions) = (view.picture(state)?, view.cautions());
+            }
+            Ok::<_, QueryError>((sheet, compared))
+        })
+        .await
+    }
+
+    fn view<'a>(
+        &'a self,
+        frame: &'a Frame,
+        source: &'a CombinedTable,
+        sheet: &'a TableView,
+    ) -> Option<View<'a>> {
+        let (measure, (figures, population)) =
+            self.measure.as_ref().zip(self.figures.as_ref()?.as_ref().ok())?;
+        Some(View { frame, source, sheet, measure, figures, relation: &self.relation, population })
+    }
+
+    /// Reads the disk, and removes the sheet's parameters that do not apply to a comparison.
+    fn new(
         sheet: &mut TableView,
         source: &CombinedTable,
         relation: Relation,
@@ -115,6 +160,8 @@ impl Comparison {
         Ok(Self {
             choices: filters::choices(sheet)?,
             figures: figures.transpose()?,
+            picture: Picture::default(),
+            cautions: Vec::new(),
             measure,
             relation,
         })
@@ -156,25 +203,32 @@ pub(crate) fn page(
     comparison: &Comparison,
 ) -> Markup {
     let (specification, relation) = (&*source.specification, &comparison.relation);
+    let (view, picture) = (comparison.view(frame, source, sheet), &comparison.picture);
+    let measures = form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
+    let actions = picture.actions(frame, sheet, &html! {
+        (folded("extras", frame.text(msg::MEASURE), view.is_none(), &measures))
+        (filters::form(frame, sheet, &comparison.choices))
+        @if let Some(view) = view.as_ref().filter(|it| !it.figures.all.is_empty()) { (view.downloads()) }
+    });
     let content = html! {
         @if source.table.rows() == 0 {
             (invitation(frame, specification))
         } @else {
-            (filters::search(frame, sheet))
-            (filters::form(frame, sheet, &comparison.choices))
-            (form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source)))
             div #result {
                 (filters::active(frame, sheet))
-                @match comparison.measure.as_ref().zip(comparison.figures.as_ref()) {
-                    Some((measure, Ok((figures, population)))) => (View { frame, source, sheet, measure, figures, relation, population }.show()),
-                    Some((_, Err(refusal))) => (table::refused(frame, sheet, refusal)),
-                    None => div.errors role="alert" { p { (frame.text(msg::UNKNOWN_MEASURE)) } },
+                (actions)
+                @match (&view, &comparison.figures) {
+                    (Some(view), _) => (view.show(picture)),
+                    (_, Some(Err(refusal))) => (table::refused(frame, sheet, refusal)),
+                    _ => div.errors role="alert" { p { (frame.text(msg::UNKNOWN_MEASURE)) } },
                 }
             }
+            (filters::search(frame, sheet))
         }
     };
     let lead = lead(frame, source);
-    Layout { specification, tab: Tab::Comparison, lead, sheet: Some(sheet) }.around(frame, &content)
+    Layout { specification, tab: Tab::Comparison, lead, sheet: Some(sheet) }
+        .around(&picture.previewed(frame, sheet), &content)
 }
 
 /// Shows the form that chooses the measure and its relation.
@@ -184,7 +238,7 @@ fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>, relation: 
     html! {
         div.change.measures {
             form method="get" action=(format!("{}#result", sheet.path())) {
-                (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
+                (sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(sheet.chart.pairs().filter(|it| it.0 == visualisation::VIEW))))
                 (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
                 (relation)
                 button.button.second type="submit" { (frame.text(general::SHOW)) }
@@ -219,7 +273,7 @@ impl View<'_> {
         !self.measure.column.is_empty()
     }
 
-    fn show(&self) -> Markup {
+    fn show(&self, picture: &Picture) -> Markup {
         let Self { frame, sheet, figures, .. } = *self;
         if figures.all.is_empty() {
             let is_search = !sheet.given("_search").is_empty();
@@ -228,26 +282,16 @@ impl View<'_> {
                 (table::left_out(frame, figures.left_out))
             };
         }
-        let per = sheet.label(PUBLISHER).to_lowercase();
-        let is_plain = self.relation.basis == Basis::Total;
-        let title = if is_plain {
-            format!("{} {} {per}", self.measured(), frame.text(msg::PER))
-        } else {
-            format!("{}: {}", self.measured(), frame.text(self.relation.name).to_lowercase())
-        };
+        let (title, is_plain) = (self.title(), self.relation.basis == Basis::Total);
         let total = figures.all.len();
         let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
-        let is_total = is_plain && matches!(self.measure.function, Function::Sum | Function::Count);
+        let is_map = picture.figures.iter().any(|it| it.view() == visualisation::View::Map);
         html! {
-            h2 { (title) }
-            p.quiet.rests {
-                (frame.text(picture::RESTS_ON)) " " (rows(frame, figures.all.iter().map(|it| it.rows).sum())) ". "
-                @if let Some([earlier, later]) = figures.compared.map(|it| it.map(periods::span_text)) {
-                    (later) " " (frame.text(msg::COMPARED_WITH)) " " (earlier) ". "
-                } @else if let Some(period) = figures.periods.shared_text() { (frame.text(msg::PERIOD)) " " (period) ". " }
-                @if is_total { (frame.text(msg::NOT_ADJUSTED)) " " }
-                (frame.text(msg::CHOOSE_BAR))
+            (picture.switch(frame, sheet))
+            @if !is_map {
+                h2 { (title) }
+                p.quiet.rests { (self.details()) " " (frame.text(msg::CHOOSE_BAR)) }
             }
             (self.relation.source(frame, self.population))
             (self.period_warning())
@@ -255,14 +299,13 @@ impl View<'_> {
             (self.without_duplicates())
             (filters::exclude_totals(frame, sheet, &figures.warnings))
             (table::left_out(frame, figures.left_out))
-            (self.bars(&title, after..end))
-            @if total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
+            @if is_map { (picture.show(frame, sheet)) } @else { (self.bars(&title, after..end)) }
+            @if !is_map && total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
             @if self.measure.function == Function::Avg { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
             @if total > 2 { (self.order_link()) }
             @if self.relation.similar_to.is_none() { (self.unmatched()) }
             (self.sql_link())
             @if !is_plain || self.relation.similar_to.is_some() { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
-            (self.downloads())
         }
     }
 
@@ -437,6 +480,6 @@ impl View<'_> {
             is_grouped: true,
             has_places: false,
         };
-        downloads.section(self.frame)
+        downloads.action(self.frame)
     }
 }

@@ -1,11 +1,23 @@
 //! Previews of the most recently shared tables, for the home page.
 //!
 //! Invariants:
-//! - A preview is made from signed records alone, so it never reads a file or waits for a peer.
+//! - A preview is made from signed records and small local tables, so it never waits for a peer.
 //! - A chart is shown only if its schema is confirmed or declared. A table with warnings, and an
 //!   extract of a larger table, is only named, because a preview has no room for the caveats.
 
+use crate::components::map::{self, MapData, MapState};
+use crate::public::dataset::reading;
+use crate::public::specification::{Tab, names};
+use crate::public::table::listing::Listing;
+use crate::public::table::picture::{Charting, Picture};
+use crate::public::table::sheet::TableView;
 use core::cmp::Reverse;
+use dela_core::query::DatasetName;
+use dela_core::query::specifications::Specification;
+use dela_core::tables::Tables;
+use dela_http::request::table::TableRequest;
+use dela_tables::{Query, Request};
+use std::collections::BTreeSet;
 
 use dela_catalogue::calendar::Day;
 use dela_core::files::availability::is_served;
@@ -37,7 +49,10 @@ const CANDIDATES_MAX: usize = 16;
 
 /// The largest chart, in points and in bytes of HTML, so that four leave the page below 100 kB.
 const CHART_POINTS_MAX: usize = 200;
-const CHART_BYTES_MAX: usize = 14 * 1024;
+const CHART_BYTES_MAX: usize = 18 * 1024;
+
+/// The most rows of a table that is read for a preview.
+const TABLE_ROWS_MAX: u64 = 10_000;
 
 /// The most rows, columns and characters of a cell. They fit a phone without scrolling.
 const ROWS_MAX: usize = 5;
@@ -55,8 +70,14 @@ pub(super) struct Previews {
 }
 
 impl Previews {
-    /// Renders the newest tables, from as many agencies as possible.
-    pub(super) fn find(frame: &Frame, index: &Index, today: Day) -> Result<Self, IndexError> {
+    /// Renders the newest tables, from as many agencies as possible. Those with a chart or a map come
+    /// first, and the datasets of one combined table share a card.
+    pub(super) fn find(
+        frame: &Frame,
+        index: &Index,
+        tables: &Tables,
+        today: Day,
+    ) -> Result<Self, IndexError> {
         let found = index.search(&SearchRequest {
             filters: Filters::default().with_table(true),
             sort: Sort::Modified,
@@ -73,21 +94,67 @@ impl Previews {
             candidates.extend(newest.max_by_key(|candidate| candidate.edition.issued_at));
         }
         candidates.sort_by_key(|candidate| Reverse(candidate.edition.issued_at));
-        let (mut cards, mut agencies, mut named_only) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut cards, mut agencies, mut plain) = (Vec::new(), Vec::new(), Vec::new());
+        let mut combined = BTreeSet::new();
         while cards.len() < PREVIEWS_MAX && !candidates.is_empty() {
             let other = candidates.iter().position(|one| !agencies.contains(&one.dataset.agency));
             let candidate = candidates.remove(other.unwrap_or_default());
-            if let Some(preview) = candidate.preview(frame, index)? {
-                agencies.push(candidate.dataset.agency);
-                cards.push(candidate.card(frame, Some(&preview), today));
-            } else {
-                named_only.push(candidate);
+            if let Some(joined) =
+                index.specifications_of(&candidate.dataset.agency, &candidate.dataset.id)?.first()
+            {
+                if !combined.insert(joined.id) {
+                    continue;
+                }
+                if let Some(card) = combined_card(frame, tables, joined) {
+                    cards.push(card);
+                    continue;
+                }
+            }
+            let (figure, rows) = candidate.preview(frame, index, tables)?;
+            agencies.extend(figure.as_ref().or(rows.as_ref()).map(|_| candidate.dataset.agency));
+            match figure {
+                Some(figure) => cards.push(candidate.card(frame, Some(&figure), today)),
+                None => plain.push((candidate, rows)),
             }
         }
-        let rest = named_only.iter().take(PREVIEWS_MAX - cards.len());
-        cards.extend(rest.map(|candidate| candidate.card(frame, None, today)));
+        plain.sort_by_key(|(_, rows)| rows.is_none());
+        let rest = plain.iter().take(PREVIEWS_MAX - cards.len());
+        cards.extend(rest.map(|(candidate, rows)| candidate.card(frame, rows.as_ref(), today)));
         Ok(Self { total: found.total, cards })
     }
+}
+
+fn fits(figure: &Markup) -> bool {
+    (1..=CHART_BYTES_MAX).contains(&figure.0.len())
+}
+
+/// Returns the card of a combined table, if it is ready, whole and small, and has a figure.
+fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) -> Option<Markup> {
+    let source = tables
+        .combined_local(&specification.id.to_string())
+        .ok()?
+        .1
+        .filter(|it| !it.is_partial() && it.table.rows() as u64 <= TABLE_ROWS_MAX)?;
+    let publishers =
+        names(frame, &source.sources.iter().map(|it| &*it.participant.publisher).collect());
+    let sheet = TableView::of_combined(
+        source,
+        Tab::Rows.path(specification),
+        TableRequest::default(),
+        frame.language,
+    )
+    .ok()?;
+    let listing = Listing::new(&sheet).ok()?;
+    let picture = Picture::new(&sheet, &listing, MapState::default(), Charting::Computed).ok()?;
+    let (page, title) = (frame.path(sheet.path()), cut(&specification.title));
+    let card = html! {
+        h3 { a href=(page) { (title) } }
+        p.by { (publishers) }
+        (picture.figures.first()?.show(frame, None))
+        (reading::warnings(frame, &[sheet.table.outline().warnings(), &listing.warnings, &picture.warnings].concat()))
+        p.onward { a href=(page) { (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (title) } " (" (rows(frame, listing.total as u64)) ")" } }
+    };
+    Some(card).filter(fits)
 }
 
 /// The newest edition of a dataset's most recently shared file with a table.
@@ -98,10 +165,15 @@ struct Candidate<'a> {
 }
 
 impl Candidate<'_> {
-    /// Returns the table's chart or first rows, if they can be shown without caveats.
-    fn preview(&self, frame: &Frame, index: &Index) -> Result<Option<Markup>, IndexError> {
+    /// Returns the table's figure and its first rows, if they can be shown without caveats.
+    fn preview(
+        &self,
+        frame: &Frame,
+        index: &Index,
+        tables: &Tables,
+    ) -> Result<(Option<Markup>, Option<Markup>), IndexError> {
         let Self { dataset, name, edition } = self;
-        let Some(outline) = edition.tables.first() else { return Ok(None) };
+        let Some(outline) = edition.tables.first() else { return Ok((None, None)) };
         let named = DatasetRef { agency: dataset.agency, dataset: dataset.id };
         let signed = edition_schema(index, named, name, &edition.file)?;
         let schema = signed.as_ref().and_then(|signed| signed.tables.first());
@@ -110,10 +182,20 @@ impl Candidate<'_> {
             .iter()
             .any(|column| Extent::read(&column.description).is_some_and(|extent| extent.is_part()));
         if is_extract || schema.is_some_and(|schema| !schema.warnings.is_empty()) {
-            return Ok(None);
+            return Ok((None, None));
         }
         let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
-        Ok(chart.or_else(|| first_rows(frame, outline, schema)))
+        let map = || {
+            let shared = tables.edition(&DatasetName::Id(dataset.id), Some(name), None).ok()?;
+            let table = tables.open_local(&shared, 0).ok()?.filter(|it| {
+                it.rows() as u64 <= TABLE_ROWS_MAX && crate::public::table::picture::is_small(it)
+            })?;
+            let data =
+                MapData::read(&table, &Request::from(Query::default()), &MapState::default())
+                    .ok()??;
+            Some(map::figure(frame, &data, None)).filter(|it| data.has_view() && fits(it))
+        };
+        Ok((chart.or_else(map), first_rows(frame, outline, schema)))
     }
 
     fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
@@ -147,15 +229,15 @@ fn chart(frame: &Frame, signed: &EditionSchema) -> Option<Markup> {
     let chart = signed.chart.as_ref().filter(|chart| {
         is_vouched && chart.labels.len().saturating_mul(chart.series.len()) <= CHART_POINTS_MAX
     })?;
-    let figure = visualisation::figure(frame, chart, None);
-    (1..=CHART_BYTES_MAX).contains(&figure.0.len()).then_some(figure)
+    Some(visualisation::figure(frame, chart)).filter(fits)
 }
 
 fn is_unwrapped(column: &ColumnOutline) -> bool {
     matches!(column.kind.as_str(), "number" | "date" | "code")
 }
 
-/// Chooses columns whose first values fit whole. The first text, date and number are preferred.
+/// Chooses columns whose first values fit whole. A name, a date and a number are preferred, and
+/// identifiers, coordinates and dates of editing come last.
 fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
     let fits = |(place, column): &(usize, &ColumnOutline)| {
         let values = outline.first_rows.iter().take(ROWS_MAX).filter_map(|row| row.get(*place));
@@ -164,8 +246,20 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
         column.kind != "geometry" && (1..=limit).contains(&longest)
     };
     let mut columns: Vec<_> = outline.columns.iter().enumerate().filter(fits).collect();
-    let preferred = ["text", "date", "number"]
-        .map(|kind| columns.iter().find(|(_, column)| column.kind == kind).map(|(at, _)| *at));
+    let rank = |column: &ColumnOutline| {
+        let name = column.name.to_lowercase();
+        let has = |list: &str| {
+            name.split([' ', '_', '-']).any(|word| list.split(' ').any(|it| it == word))
+        };
+        let is_technical = has(
+            "id fid objectid uuid source x y lat lon latitud longitud latitude longitude uppdaterad updated",
+        );
+        (is_technical, !(name.ends_with("namn") || has("name titel title")))
+    };
+    columns.sort_by_key(|(_, column)| rank(column));
+    let preferred = ["text", "date", "number"].map(|kind| {
+        columns.iter().find(|(_, column)| column.kind == kind && !rank(column).0).map(|(at, _)| *at)
+    });
     columns.sort_by_key(|(place, _)| !preferred.contains(&Some(*place)));
     columns.truncate(COLUMNS_MAX);
     columns.sort_by_key(|(place, _)| *place);

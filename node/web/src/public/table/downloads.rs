@@ -6,10 +6,9 @@ use maud::{Markup, html};
 
 use super::sheet::TableView;
 use crate::components::layout::Frame;
-use crate::i18n::specification::{DOWNLOAD_RESULT, FOR_PROGRAMS};
+use crate::i18n::specification::FOR_PROGRAMS;
 use crate::i18n::{files as msg, general, groups};
 use crate::public::dataset::code_samples::{is_text, row_examples};
-use crate::public::dataset::files::rows;
 
 /// The most rows below the header of an Excel sheet.
 const SHEET_ROWS_MAX: usize = 1_048_575;
@@ -43,14 +42,16 @@ impl Downloads<'_> {
         }
     }
 
-    /// Shows them in one line, between a label and a link to their `terms`.
-    pub(crate) fn line(&self, frame: &Frame, terms: &Markup) -> Markup {
-        let label = if self.is_grouped {
-            frame.text(DOWNLOAD_RESULT).to_owned()
-        } else {
-            format!("{} {}:", frame.text(general::DOWNLOAD), rows(frame, self.rows as u64))
+    /// Shows all formats as one action, with a link to the licences of a combined table.
+    pub(crate) fn action(&self, frame: &Frame) -> Markup {
+        let licences = self.sheet.combined().map(|it| {
+            frame.path(&format!("/specification/{}/coverage#licences", it.specification.id))
+        });
+        let content = html! {
+            (self.section(frame))
+            @if let Some(link) = licences { p.rests { a href=(link) { (frame.text(general::LICENCES)) } } }
         };
-        html! { p.buttons.takeaway { span { (label) } (self.files(frame)) (terms) } }
+        super::actions::folded("takeaway", frame.text(general::DOWNLOAD), false, &content)
     }
 
     /// Returns the columns of the result that programs must not read as numbers.

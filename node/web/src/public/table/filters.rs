@@ -128,7 +128,7 @@ pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<Strin
         !(shown.iter().any(|one| one == name) && sheet.given(name) == *value)
     });
     html! {
-        details.filters {
+        details.filters name="actions" {
             summary { (frame.text(general::FILTERS)) }
             form method="get" action=(format!("{}#result", sheet.path())) {
                 (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))

@@ -51,7 +51,7 @@ pub(crate) struct Listing {
     pub(crate) total: usize,
     /// The number of the table's rows that pass the filters.
     pub(super) matching_rows: usize,
-    pub(super) left_out: usize,
+    pub(crate) left_out: usize,
     /// The warnings about the aggregates, and about a combined table.
     pub(crate) warnings: Vec<Warning>,
     /// The chart of all groups.
@@ -61,8 +61,12 @@ pub(crate) struct Listing {
 impl Listing {
     /// Runs a sheet's query.
     pub(crate) fn new(sheet: &TableView) -> Result<Self, QueryError> {
+        Self::of(sheet, sheet.request()?)
+    }
+
+    /// Runs another request on a sheet's table.
+    pub(super) fn of(sheet: &TableView, mut request: Request) -> Result<Self, QueryError> {
         let table = &sheet.table;
-        let mut request = sheet.request()?;
         if request.query.columns.is_empty() && !request.is_grouped() {
             let shown = sheet.fields().take(COLUMNS_SHOWN);
             request.query.columns = shown.map(|field| field.key().to_owned()).collect();

@@ -11,7 +11,9 @@ use dela_core::tables::{OpenTable, Origin};
 use dela_http::request::table::TableRequest;
 use dela_http::url;
 use dela_tables::specification::columns;
-use dela_tables::{Field, Filter, Kind, QueryError, Request, Unanswerable, is_grouping_parameter};
+use dela_tables::{
+    Field, Filter, Kind, Query, QueryError, Request, Unanswerable, is_grouping_parameter,
+};
 use maud::{Markup, html};
 
 use super::{combined, cut};
@@ -170,6 +172,21 @@ impl TableView {
         aggregate::with_name(self.language, &self.table, request, filter)
     }
 
+    /// Returns the query of a request, with names for people in its filters.
+    pub(crate) fn labelled_query(&self, request: &Request) -> Query {
+        Query {
+            filters: request.query.filters.iter().map(|it| self.labelled(request, it)).collect(),
+            ..request.query.clone()
+        }
+    }
+
+    /// Returns the path below which its figure is embedded and downloaded. The result of an SQL query
+    /// has none, because a visitor could put any figures in the publisher's name.
+    pub(crate) fn quote_path(&self) -> Option<&str> {
+        (!matches!(self.table.origin(), Origin::Sql(_)))
+            .then(|| self.path.strip_suffix("/table").unwrap_or(&self.path))
+    }
+
     /// Returns the parameters, without the empty fields that forms submit.
     pub(crate) fn non_empty_pairs(&self) -> impl Iterator<Item = (&str, &str)> {
         self.question.non_empty_pairs()
@@ -267,7 +284,8 @@ impl TableView {
         added: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
         // The options of the comparison would be filters on another page.
-        let is_own = |name: &str| path == self.path || !matches!(name, "_as" | "_similar_to");
+        let is_own =
+            |name: &str| path.starts_with(&self.path) || !matches!(name, "_as" | "_similar_to");
         let kept =
             self.non_empty_pairs().chain(self.chart.pairs().filter(|(name, _)| is_own(name)));
         let kept = kept.filter(|(name, value)| *name != "_after" && is_kept(name, value));
@@ -294,7 +312,7 @@ impl TableView {
 
     /// Returns the URL at which the API returns the whole result in a format, with further
     /// `options`.
-    pub(super) fn api(&self, format: &str, options: &[(&str, &str)]) -> String {
+    pub(crate) fn api(&self, format: &str, options: &[(&str, &str)]) -> String {
         let identity = self.identity();
         let mut pairs: Vec<(&str, &str)> =
             identity.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();

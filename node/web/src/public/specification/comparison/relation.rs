@@ -127,6 +127,29 @@ impl Relation {
         }
     }
 
+    /// Returns [`Self::source`] as text, for a figure that is shown on its own.
+    pub(super) fn source_text(&self, frame: &Frame, population: &Population) -> Option<String> {
+        let (source, table) = self.table.as_ref()?;
+        let year = population
+            .year
+            .map_or_else(|| frame.text(msg::NO_YEAR).to_owned(), |it| it.to_string());
+        let mut parts = vec![format!(
+            "{} {} ({}), {year}.",
+            frame.text(msg::POPULATION),
+            cut(&source.title),
+            cut(&source.rows.editions.first()?.origin.publisher)
+        )];
+        parts.extend(
+            self.similar_to
+                .iter()
+                .map(|it| format!("{} {}.", frame.text(msg::SIMILAR_SIZE), cut(it))),
+        );
+        parts.extend(
+            table.outline().warnings().iter().map(|it| reading::message(frame, &it.message)),
+        );
+        Some(parts.join(" "))
+    }
+
     /// Names the population table and its year, and the rule for similar sizes.
     pub(super) fn source(&self, frame: &Frame, population: &Population) -> Markup {
         html! {

@@ -1,0 +1,311 @@
+//! Gives a chart one time column, where the table has its periods in headings or in several columns.
+//!
+//! Invariant: the result is a copy for the chart alone. Its numbers are the table's cells.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::limits::{CHART_COLUMNS_EXAMINED, CHART_RESHAPED_CELLS_MAX};
+use crate::model::column::{Column, Heading, Values};
+use crate::model::grid::Draft;
+use crate::model::infer::{Notation, Stated, Typing};
+use crate::model::role::{Dictionary as _, likeness};
+use crate::model::table::{Table, unique_key};
+use crate::schema::{ColumnRole, Meaning, PeriodPart, TableSchema};
+use crate::store::bits::Bits;
+use crate::store::scan::{Cells, Scan};
+use crate::text::date;
+use crate::text::kind::Kind;
+use crate::text::period::{self, Dated, Form};
+use crate::text::sentence::is_blank;
+
+/// The name of the time column.
+const PERIOD: &str = "Period";
+/// The name of numbers whose headings are only periods.
+pub const UNNAMED_MEASURE: &str = "Värde";
+
+/// Returns whether a chart's column may be one that reshaping adds to those of a schema.
+pub(crate) fn may_be_derived(name: &str, schema: &TableSchema) -> bool {
+    let mut dated = schema.columns.iter().filter_map(|it| Dated::parse(&it.name));
+    name.starts_with(PERIOD) || dated.any(|it| name == it.subject || name == UNNAMED_MEASURE)
+}
+
+/// A table with one time column.
+pub(super) struct Reshaped {
+    pub(super) table: Table,
+    /// The number of its rows for each row of the original.
+    factor: u32,
+}
+
+impl Reshaped {
+    /// Returns `None` if the table needs no reshaping, or is too large for it.
+    pub(super) fn new(scan: &Scan<'_>) -> Option<Self> {
+        if scan.rows.saturating_mul(scan.table.columns.len()) > CHART_RESHAPED_CELLS_MAX {
+            return None;
+        }
+        let Some(Self { table, factor }) = unpivot(scan) else {
+            return Some(Self { table: join(scan)?, factor: 1 });
+        };
+        Some(Self { table: join(&Scan::in_memory(&table)).unwrap_or(table), factor })
+    }
+
+    /// Returns the rows that come from some rows of the original.
+    pub(super) fn rows(&self, original: &Bits) -> Bits {
+        let mut rows = Bits::none(self.table.rows);
+        for row in original.iter_from(0) {
+            rows.insert_range(row * self.factor..(row + 1) * self.factor);
+        }
+        rows
+    }
+}
+
+/// Reads a column into memory, with each row repeated.
+fn copy(cells: Cells<'_>, rows: usize, times: usize) -> Column {
+    let (mut values, mut codes) = (Values::default(), Vec::new());
+    cells.each(0..cells.len(), |_, text| {
+        values.add(text);
+    });
+    cells.codes(0..rows, &mut codes);
+    let codes = codes.into_iter().flat_map(|code| core::iter::repeat_n(code, times)).collect();
+    cells.column.with_cells(values, codes, (cells.column.ranked, cells.column.odd))
+}
+
+fn unsorted(heading: Heading, texts: impl Iterator<Item = impl AsRef<str>>) -> Column {
+    let mut draft = Draft::default();
+    let codes: Vec<u32> = texts.map(|text| draft.number(text.as_ref())).collect();
+    Column::unsorted(heading, draft.values, codes, false)
+}
+
+fn time_column(texts: impl Iterator<Item = impl AsRef<str>>) -> Column {
+    let meaning = Meaning { role: Some(ColumnRole::Time), ..Meaning::default() };
+    let mut column =
+        unsorted(Heading { name: PERIOD.to_owned(), meaning, ..Heading::default() }, texts);
+    column.set_type(column.tally(None).infer(&column.heading, column.clues, Stated::default()));
+    column
+}
+
+/// Makes a table of columns, and gives the new ones their keys.
+fn assemble(scan: &Scan<'_>, mut columns: Vec<Column>, rows: usize) -> Table {
+    let mut taken: BTreeSet<String> = columns.iter().map(|it| it.key.clone()).collect();
+    for column in columns.iter_mut().filter(|it| it.key.is_empty()) {
+        column.key = unique_key(column.name(), 1, &mut taken);
+    }
+    scan.table.with_columns(columns, rows)
+}
+
+/// Returns the columns of numbers with a period of the most common kind in their names.
+fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> {
+    let mut by_form: BTreeMap<Form, Vec<_>> = BTreeMap::new();
+    for cells in scan
+        .columns()
+        .filter(|it| matches!(it.column.meaning().period, None | Some(PeriodPart::Heading)))
+    {
+        if let Some(dated) = Dated::parse(cells.column.key()) {
+            by_form.entry(dated.form).or_default().push((dated, cells));
+        }
+    }
+    let mut dated = by_form.into_values().max_by_key(Vec::len)?;
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for (name, cells) in dated.iter().filter(|(_, it)| it.column.kind() == Kind::Number) {
+        // Two columns are a series only if the publisher says so.
+        *counts.entry(name.subject).or_default() +=
+            1 + usize::from(cells.column.meaning().period.is_some());
+    }
+    dated.retain(|(name, _)| counts.get(name.subject) >= Some(&3));
+    Some(dated)
+}
+
+/// Turns one column for each period into one row for each.
+fn unpivot(scan: &Scan<'_>) -> Option<Reshaped> {
+    let dated = dated_columns(scan)?;
+    let form = dated.first()?.0.form;
+    let (mut periods, mut subjects, mut places) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut seen = BTreeSet::new();
+    for (name, cells) in &dated {
+        periods.extend(seen.insert((true, name.period)).then_some(name.period));
+        subjects.extend(seen.insert((false, name.subject)).then_some(name.subject));
+        if places.insert((name.subject, name.period), *cells).is_some() {
+            return None;
+        }
+    }
+    // The labels of the rows stand before the periods.
+    let labels = scan
+        .columns()
+        .take(dated.first()?.1.index)
+        .map(|it| (it, it.column.proposed_role_with(&it)));
+    let labels: Vec<_> =
+        labels.filter(|(it, role)| *role != ColumnRole::Measure || it.index == 0).collect();
+    let has_own_years =
+        labels.iter().any(|(it, _)| it.column.ranked > 1 && part(*it) == Some(PeriodPart::Year));
+    let rows = scan.rows * periods.len();
+    if (has_own_years && form != Form::Season)
+        || rows.saturating_mul(labels.len() + subjects.len()) > CHART_RESHAPED_CELLS_MAX
+    {
+        return None;
+    }
+    let label = |(cells, role): (Cells<'_>, ColumnRole)| {
+        let mut column = copy(cells, scan.rows, periods.len());
+        column.heading.meaning.role = Some(match role {
+            ColumnRole::Identifier | ColumnRole::Other if column.kind == Kind::Text => {
+                ColumnRole::Category
+            }
+            ColumnRole::Identifier | ColumnRole::Measure => ColumnRole::Code,
+            role => role,
+        });
+        column
+    };
+    let mut columns: Vec<Column> = labels.into_iter().map(label).collect();
+    columns.push(time_column(periods.iter().cycle().take(rows)));
+    for subject in subjects {
+        let parts =
+            periods.iter().map(|it| places.get(&(subject, *it)).map(|it| copy(*it, scan.rows, 1)));
+        columns.push(measure(subject, &parts.collect::<Vec<_>>(), scan.rows)?);
+    }
+    Some(Reshaped { table: assemble(scan, columns, rows), factor: periods.len().try_into().ok()? })
+}
+
+/// Interleaves the columns of one subject. Returns `None` if their units differ.
+fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Column> {
+    let numeric = || parts.iter().flatten().filter(|it| it.kind == Kind::Number);
+    let mut heading = numeric().next_back()?.heading.clone();
+    if numeric().any(|it| it.heading.unit != heading.unit) {
+        return None;
+    }
+    if subject.is_empty() { UNNAMED_MEASURE } else { subject }.clone_into(&mut heading.name);
+    heading.meaning = Meaning {
+        role: Some(ColumnRole::Measure),
+        summing: heading.meaning.summing,
+        ..Meaning::default()
+    };
+    let cell = |row: usize, part: &Column| {
+        let text = part.value(row);
+        let plain = part.plain_number(text).map(|it| it.trim_end_matches(['%', ' ']).to_owned());
+        plain.unwrap_or_else(|| if is_blank(text) { "" } else { ".." }.to_owned())
+    };
+    let cells = (0..rows).flat_map(|row| {
+        parts.iter().map(move |it| it.as_ref().map(|it| cell(row, it)).unwrap_or_default())
+    });
+    let mut column = unsorted(heading, cells);
+    column.set_type(Typing { kind: Kind::Number, notation: Notation::default() });
+    Some(column)
+}
+
+/// Returns the part of a period that a column's cells are.
+fn part(cells: Cells<'_>) -> Option<PeriodPart> {
+    let column = cells.column;
+    if column.meaning().period.is_some() || !(1..=1_500).contains(&column.ranked) {
+        return column.meaning().period;
+    }
+    let all = |test: &dyn Fn(&str) -> bool| {
+        test(&cells.text(0)) && cells.count(1, |it| !test(it) && likeness(it).is_none()) == 0
+    };
+    // Plain numbers need a heading, but "mars" and "Q1" do not.
+    let has = |names: &str, read: fn(&str) -> Option<i64>| {
+        (column.kind() == Kind::Text || column.is_called(names)) && all(&|it| read(it).is_some())
+    };
+    if (column.is_called("år ar year årtal kalenderår period jahr vuosi aar")
+        || is_blank(column.name()))
+        && all(&|it| period::year(it).is_some())
+    {
+        Some(PeriodPart::Year)
+    } else if has("månad manad mån månadsnummer month måned monat", period::month) {
+        Some(PeriodPart::Month)
+    } else if has("kvartal kv quarter", period::quarter) {
+        Some(PeriodPart::Quarter)
+    } else if has("vecka veckonummer veckonr week uke uge", period::week) {
+        Some(PeriodPart::Week)
+    } else if has("dag day", day) {
+        Some(PeriodPart::Day)
+    } else {
+        all(&period::is_time_of_day).then_some(PeriodPart::Time)
+    }
+}
+
+fn day(text: &str) -> Option<i64> {
+    period::ordinal(text, "", 31)
+}
+
+/// Joins a year with its quarter, month, week or day, and a day with its time.
+fn join(scan: &Scan<'_>) -> Option<Table> {
+    use PeriodPart::{Day, Month, Quarter, Time, Week, Year};
+    let found: Vec<_> = scan
+        .columns()
+        .take(CHART_COLUMNS_EXAMINED)
+        .filter_map(|it| Some((part(it)?, it)))
+        .collect();
+    let find = |wanted: &PeriodPart| {
+        found
+            .iter()
+            .copied()
+            .filter(|(part, _)| part == wanted)
+            .min_by_key(|(_, it)| it.column.meaning().period.is_none())
+    };
+    // A column of dates that is at least as detailed is the better axis.
+    let detail =
+        found.iter().filter(|(part, _)| *part != Time).map(|(_, it)| it.column.ranked).max();
+    let dates = scan
+        .columns()
+        .find(|it| it.column.kind() == Kind::Date && Some(it.column.ranked) >= detail);
+    let ways: [&[PeriodPart]; 5] = [
+        &[Year, Month, Day, Time],
+        &[Year, Month, Day],
+        &[Year, Week],
+        &[Year, Month],
+        &[Year, Quarter],
+    ];
+    let parts: Vec<(PeriodPart, Cells<'_>)> = match (dates, find(&Time)) {
+        (Some(dates), Some(time))
+            if time.1.column.ranked > 1
+                && (time.1.index == dates.index + 1
+                    || time.1.column.meaning().period.is_some()) =>
+        {
+            vec![(PeriodPart::None, dates), time]
+        }
+        (Some(_), _) if found.iter().all(|(_, it)| it.column.meaning().period.is_none()) => {
+            return None;
+        }
+        _ => ways.iter().find_map(|way| way.iter().map(find).collect())?,
+    };
+    let pieces = parts.iter().map(|(part, cells)| {
+        let column = copy(*cells, scan.rows, 1);
+        let texts: Vec<_> = column.different().map(|it| piece(*part, it, &column)).collect();
+        (column, texts)
+    });
+    let pieces: Vec<_> = pieces.collect();
+    let text = |row| -> Option<String> {
+        pieces
+            .iter()
+            .map(|(column, texts)| texts.get(column.code(row) as usize)?.as_deref())
+            .collect()
+    };
+    // A year's total keeps its label, and so is not taken for a lost row.
+    let label = |row| {
+        pieces
+            .iter()
+            .map(|it| it.0.value(row))
+            .find(|it| likeness(it).is_some())
+            .unwrap_or_default()
+            .to_owned()
+    };
+    let mut time = time_column((0..scan.rows).map(|row| text(row).unwrap_or_else(|| label(row))));
+    if time.kind != Kind::Date {
+        time.set_type(Typing { kind: Kind::Date, notation: Notation::default() });
+    }
+    let mut columns = vec![time];
+    let others = scan.columns().filter(|it| parts.iter().all(|(_, part)| part.index != it.index));
+    columns.extend(others.map(|it| copy(it, scan.rows, 1)));
+    Some(assemble(scan, columns, scan.rows))
+}
+
+/// Returns a cell as its piece of a date in ISO 8601.
+fn piece(part: PeriodPart, text: &str, column: &Column) -> Option<String> {
+    Some(match part {
+        PeriodPart::Year => period::year(text)?.to_string(),
+        PeriodPart::Quarter => format!("-K{}", period::quarter(text)?),
+        PeriodPart::Month => format!("-{:02}", period::month(text)?),
+        PeriodPart::Week => format!("-W{:02}", period::week(text)?),
+        PeriodPart::Day => format!("-{:02}", day(text)?),
+        PeriodPart::Time if text.contains(':') => format!(" {}", text.trim()),
+        PeriodPart::Time => format!(" {}:00", text.trim().parse::<u8>().ok()?),
+        PeriodPart::Heading | PeriodPart::None => date::plain(text, column.writing.month_first)?,
+    })
+}

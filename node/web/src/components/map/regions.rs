@@ -1,0 +1,187 @@
+//! The map of municipalities that are coloured by value.
+//!
+//! Invariant: each value is on the map or is named as missing from it. A municipality with several
+//! values gets no colour.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use dela_catalogue::municipalities;
+use maud::{Markup, html};
+
+use super::MapState;
+use super::content::MapData;
+use super::path::{Line, Path};
+use super::view::{Area, SIZE, View, project};
+use crate::components::layout::Frame;
+use crate::components::ranking::{Bar, Ranking};
+use crate::i18n::map as msg;
+
+/// The colours from low to high, which differ in lightness, and that of a missing value.
+const COLOURS: [&str; 5] = ["#e3f0b4", "#9bd3ae", "#4aabb5", "#2672a8", "#1f3277"];
+const NO_COLOUR: &str = "#c9c5bd";
+
+/// The number of vertices that the municipalities in view share.
+const VERTICES_MAX: usize = 4_000;
+
+static BORDERS: LazyLock<BTreeMap<&str, Vec<Line>>> = LazyLock::new(|| {
+    let line = |ring: &Vec<(f64, f64)>| Line::new(ring.iter().copied().map(project).collect());
+    municipalities::all()
+        .iter()
+        .map(|it| (it.code, it.rings().iter().filter_map(line).collect()))
+        .collect()
+});
+
+/// Returns whether labels are municipalities. Towns and counties often have the same names, so
+/// nearly all must match, unless the `heading` says what they are.
+pub(crate) fn are_municipalities<'a>(
+    heading: &str,
+    labels: impl ExactSizeIterator<Item = &'a str>,
+) -> bool {
+    /// This many are enough to decide, and each takes a search.
+    const SAMPLE: usize = 40;
+    let (count, heading) = (labels.len(), heading.to_lowercase());
+    let sample: Vec<_> = labels.step_by(count.div_ceil(SAMPLE).max(1)).collect();
+    let found = sample.iter().filter(|it| municipalities::of_label(it).is_some()).count();
+    let is_stated = heading.contains("kommun") || heading.contains("municip");
+    let has_codes = sample
+        .iter()
+        .all(|it| it.starts_with(|first: char| first.is_ascii_digit()) && it.contains(' '));
+    found > 1
+        && if is_stated || has_codes {
+            found * 2 >= sample.len()
+        } else {
+            found * 10 >= sample.len() * 8 && (count > 100 || heading == "region")
+        }
+}
+
+#[derive(Debug)]
+pub(super) struct Regions {
+    pub(super) ranking: Ranking,
+    /// The value of each municipality, by its code.
+    placed: BTreeMap<&'static str, Bar>,
+    pub(super) unplaced: Vec<String>,
+    /// The least and the greatest value of each colour. They have about equally many values.
+    classes: Vec<(Bar, Bar)>,
+}
+
+impl MapData {
+    /// Colours the municipalities that the labels of a ranking name.
+    pub(crate) fn of_regions(ranking: Ranking, state: &MapState) -> Option<Self> {
+        let mut by_code: BTreeMap<_, Vec<&Bar>> = BTreeMap::new();
+        for bar in ranking.bars.iter().filter(|it| it.value.is_some()) {
+            by_code
+                .entry(municipalities::of_label(&bar.label).map(|it| it.code))
+                .or_default()
+                .push(bar);
+        }
+        let (mut placed, mut unplaced) = (BTreeMap::new(), Vec::new());
+        for (code, bars) in by_code {
+            match (code, bars.as_slice()) {
+                (Some(code), [bar]) => placed.extend([(code, (*bar).clone())]),
+                _ => unplaced.extend(bars.iter().map(|it| it.label.clone())),
+            }
+        }
+        let area = placed
+            .keys()
+            .filter_map(|it| BORDERS.get(it))
+            .flatten()
+            .map(|it| it.area)
+            .reduce(Area::and)?;
+        let view = state.view.unwrap_or_else(|| View::fitting(area, SIZE, 4.0, 7.0));
+        let regions =
+            Regions { classes: classes(placed.values().collect()), ranking, placed, unplaced };
+        Some(Self {
+            view: Some(view),
+            is_chosen: state.view.is_some(),
+            regions: Some(regions),
+            ..Self::default()
+        })
+    }
+
+    pub(crate) fn ranking(&self) -> Option<&Ranking> {
+        self.regions.as_ref().map(|it| &it.ranking)
+    }
+
+    /// Returns each colour with its range of values.
+    pub(crate) fn legend(&self, frame: &Frame) -> Vec<(&'static str, String)> {
+        let Some(regions) = &self.regions else { return Vec::new() };
+        let classes = regions.classes.iter().map(|(low, high)| {
+            (
+                regions.colour(low),
+                if low.text == high.text {
+                    low.text.clone()
+                } else {
+                    format!("{} – {}", low.text, high.text)
+                },
+            )
+        });
+        classes
+            .chain(
+                (regions.placed.len() < BORDERS.len())
+                    .then(|| (NO_COLOUR, frame.text(msg::NO_VALUE).to_owned())),
+            )
+            .collect()
+    }
+}
+
+/// Divides values into quantiles. Equal values stay together.
+fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
+    bars.sort_by(|one, other| {
+        one.value.unwrap_or_default().total_cmp(&other.value.unwrap_or_default())
+    });
+    let (mut rest, mut classes) = (bars.as_slice(), Vec::new());
+    for left in (1..=COLOURS.len()).rev() {
+        let Some((low, high)) = rest.first().zip(rest.get(rest.len().saturating_sub(1) / left))
+        else {
+            break;
+        };
+        classes.push(((*low).clone(), (*high).clone()));
+        rest = rest.split_at(rest.partition_point(|it| it.value <= high.value)).1;
+    }
+    classes
+}
+
+impl Regions {
+    fn colour(&self, bar: &Bar) -> &'static str {
+        let class = self.classes.partition_point(|(_, high)| high.value < bar.value);
+        let spread =
+            (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));
+        COLOURS.get(spread.unwrap_or(2)).unwrap_or(&NO_COLOUR)
+    }
+
+    pub(super) fn shapes(&self, view: &View) -> Markup {
+        let area = view.area();
+        let seen: Vec<_> = BORDERS
+            .iter()
+            .filter(|(_, lines)| lines.iter().any(|it| it.area.meets(area)))
+            .collect();
+        // Large municipalities use what the small ones leave.
+        let vertices_max = 2 * VERTICES_MAX / seen.len().max(100);
+        let mut by_colour: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (code, lines) in seen {
+            let bar = self.placed.get(code);
+            by_colour
+                .entry(bar.map_or(NO_COLOUR, |it| self.colour(it)))
+                .or_default()
+                .push((bar, Path::new(view, lines, vertices_max).data));
+        }
+        html! {
+            @for (colour, shapes) in by_colour { g.regions fill=(colour) {
+                @for (bar, path) in shapes { path d=(path) {
+                    @if let Some(bar) = bar { title { (bar.label) ": " (bar.text) } }
+                } }
+            } }
+        }
+    }
+
+    /// Lists all values.
+    pub(super) fn list(&self, frame: &Frame) -> Markup {
+        html! {
+            details.numbers {
+                summary { (frame.text(msg::VALUES)) }
+                ul { @for bar in &self.ranking.bars { li { (bar.label) ": " (bar.text) } } }
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! A comparison as a figure that can be shown as a map, embedded and downloaded.
+
+use dela_core::combined::periods::span_text;
+use dela_core::tables::comparison::Basis;
+use dela_tables::specification::columns::PUBLISHER;
+use dela_tables::{Function, QueryError};
+
+use crate::components::map::{MapData, MapState, are_municipalities};
+use crate::components::ranking::{Bar, Ranking};
+use crate::components::visualisation::caption::selection;
+use crate::components::visualisation::{Figure, View};
+use crate::i18n::{picture::RESTS_ON, specification as msg};
+use crate::public::dataset::files::rows;
+use crate::public::dataset::reading;
+use crate::public::table::picker::Picker;
+use crate::public::table::picture::Picture;
+use crate::public::table::{cut, left_out_text};
+
+impl super::View<'_> {
+    pub(super) fn title(&self) -> String {
+        if self.relation.basis == Basis::Total {
+            format!(
+                "{} {} {}",
+                self.measured(),
+                self.frame.text(msg::PER),
+                self.sheet.label(PUBLISHER).to_lowercase()
+            )
+        } else {
+            format!("{}: {}", self.measured(), self.frame.text(self.relation.name).to_lowercase())
+        }
+    }
+
+    /// States the rows and the periods that the values come from.
+    pub(super) fn details(&self) -> String {
+        let Self { frame, figures, .. } = *self;
+        let mut parts = vec![format!(
+            "{} {}.",
+            frame.text(RESTS_ON),
+            rows(frame, figures.all.iter().map(|it| it.rows).sum())
+        )];
+        parts.extend(match figures.compared.map(|it| it.map(span_text)) {
+            Some([earlier, later]) => {
+                Some(format!("{later} {} {earlier}.", frame.text(msg::COMPARED_WITH)))
+            }
+            None => {
+                figures.periods.shared_text().map(|it| format!("{} {it}.", frame.text(msg::PERIOD)))
+            }
+        });
+        let is_total = self.relation.basis == Basis::Total
+            && matches!(self.measure.function, Function::Sum | Function::Count);
+        parts.extend(is_total.then(|| frame.text(msg::NOT_ADJUSTED).to_owned()));
+        parts.join(" ")
+    }
+
+    pub(super) fn cautions(&self) -> Vec<String> {
+        let Self { frame, figures, .. } = *self;
+        let periods = figures.periods.differ().then(|| frame.text(msg::PERIODS_DIFFER).to_owned());
+        let warnings = figures.warnings.iter().map(|it| reading::message(frame, &it.message));
+        periods.into_iter().chain(warnings).chain(left_out_text(frame, figures.left_out)).collect()
+    }
+
+    pub(super) fn picture(&self, state: MapState) -> Result<Picture, QueryError> {
+        let Self { frame, sheet, figures, .. } = *self;
+        let has_periods = figures.periods.differ();
+        let bars = figures.all.iter().map(|it| Bar {
+            label: cut(&it.publisher),
+            value: it.value,
+            text: self.text(it),
+            note: self.notes(it, has_periods).join(" · "),
+        });
+        let filters =
+            selection(frame.language, &[], Some(&sheet.labelled_query(&sheet.request()?)));
+        let details =
+            [filters, Some(self.details()), self.relation.source_text(frame, self.population)];
+        let ranking = Ranking {
+            title: self.title(),
+            details: details.into_iter().flatten().collect::<Vec<_>>().join(" "),
+            headings: [sheet.label(PUBLISHER), self.title()],
+            bars: bars.collect(),
+        };
+        let mut picture = Picture::empty(state);
+        picture.picker = Picker::new(sheet, [PUBLISHER].into_iter(), None)?;
+        if are_municipalities("kommun", ranking.bars.iter().map(|it| &*it.label)) {
+            picture.views = vec![View::Chart, View::Map];
+        }
+        let map = (sheet.chart.view() == Some(View::Map))
+            .then(|| MapData::of_regions(ranking.clone(), &picture.state));
+        picture.figures.extend(
+            map.flatten()
+                .map(|it| Figure::Map(it.into()))
+                .or_else(|| (!ranking.bars.is_empty()).then_some(Figure::Bars(ranking))),
+        );
+        Ok(picture)
+    }
+}

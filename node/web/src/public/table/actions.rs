@@ -1,0 +1,110 @@
+//! The figures of a result on its page: the switch between views, and the row of actions.
+
+use dela_tables::Wish;
+use maud::{Markup, html};
+
+use super::picture::Picture;
+use super::sheet::TableView;
+use crate::components::layout::Frame;
+use crate::components::map::{self, Links};
+use crate::components::visualisation::{Figure, VIEW, View, options};
+use crate::i18n::{picture as msg, quote};
+use crate::public::dataset::reading;
+
+/// Links to the page on which a figure is embedded and cited.
+pub(crate) fn quote_link(frame: &Frame, link: &str) -> Markup {
+    html! { a #quote href=(link) rel="nofollow" { (frame.text(quote::QUOTE)) span.wordy { " " (frame.text(quote::OR_EMBED)) } } }
+}
+
+/// Returns an action that unfolds.
+pub(crate) fn folded(class: &str, name: &str, is_open: bool, content: &Markup) -> Markup {
+    html! { details class=(class) name="actions" open[is_open] { summary { (name) } (content) } }
+}
+
+impl Picture {
+    /// Returns the URL of its first figure in another form, such as `embed` or `chart.png`. The
+    /// parameter `without` is left out.
+    pub(crate) fn link(
+        &self,
+        frame: &Frame,
+        sheet: &TableView,
+        form: &str,
+        without: &str,
+    ) -> Option<String> {
+        let (view, place) = (self.figures.first()?.view(), self.state.parameter());
+        let place = place.as_deref().filter(|_| view == View::Map && without != map::PARAMETER);
+        let added = [(VIEW, view.word())].into_iter().chain(place.map(|it| (map::PARAMETER, it)));
+        Some(sheet.link_to(
+            &format!("{}/{form}", sheet.quote_path()?),
+            frame,
+            |name, _| name != VIEW && name != without,
+            added,
+        ))
+    }
+
+    /// Returns a frame whose link preview is its first figure.
+    pub(crate) fn previewed(&self, frame: &Frame, sheet: &TableView) -> Frame {
+        frame.with_image(self.link(frame, sheet, "chart.png", ""))
+    }
+
+    /// Shows the links to its views, if it has several.
+    pub(crate) fn switch(&self, frame: &Frame, sheet: &TableView) -> Markup {
+        let current = self.figures.first().map_or(View::Table, Figure::view);
+        html! {
+            @if self.views.len() > 1 { nav.views aria-label=(frame.text(msg::VIEWS)) {
+                @for view in &self.views {
+                    @let link = sheet.link(frame, |name, _| name != VIEW, [(VIEW, view.word())]);
+                    a href=(link) rel="nofollow" aria-current=[(*view == current).then_some("true")] { (view.name(frame)) }
+                }
+            } }
+        }
+    }
+
+    /// Shows its figures, below their warnings.
+    pub(crate) fn show(&self, frame: &Frame, sheet: &TableView) -> Markup {
+        let links = Links::new(frame.language.tag(), sheet.path(), &sheet.question);
+        let links = if sheet.chart.pairs().next().is_some() {
+            links.at(sheet.link(frame, |_, _| true, None))
+        } else {
+            links
+        };
+        html! {
+            (reading::warnings(frame, &self.warnings))
+            @if !self.figures.is_empty() { div.pictures #picture {
+                @for figure in &self.figures { section aria-label=(figure.view().name(frame)) { (figure.show(frame, Some(&links))) } }
+            } }
+            @if self.has_failed(sheet) { p { (frame.text(msg::NO_CHART)) } }
+        }
+    }
+
+    /// Returns whether the reader's choice gave no chart.
+    pub(super) fn has_failed(&self, sheet: &TableView) -> bool {
+        self.chart.is_none() && !self.columns.is_empty() && sheet.chart.wish() != Wish::default()
+    }
+
+    /// Shows the form that makes or changes the chart.
+    pub(crate) fn form(&self, frame: &Frame, sheet: &TableView) -> Markup {
+        let view =
+            sheet.chart.pairs().filter(|it| *it == (VIEW, View::Map.word()) && !self.has_places);
+        let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(view));
+        options::form(
+            frame,
+            &self.columns,
+            self.chart.as_ref(),
+            &sheet.chart,
+            &format!("{}#result", sheet.path()),
+            &kept,
+        )
+    }
+
+    /// Shows the row of actions: its own, and `others`.
+    pub(crate) fn actions(&self, frame: &Frame, sheet: &TableView, others: &Markup) -> Markup {
+        html! {
+            div.toolbar {
+                @if let Some(picker) = &self.picker { (picker.form(frame, sheet)) }
+                @if let Some(link) = self.link(frame, sheet, "quote", "") { (quote_link(frame, &link)) }
+                (others)
+            }
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! The list from which a reader picks the lines, bars or municipalities to show.
+//!
+//! The page redirects the form's parameters to an ordinary filter, so that a view has one URL.
+
+use dela_http::request::table::TableRequest;
+use dela_tables::schema::Operation;
+use dela_tables::{BETWEEN, Chart, Field, Kind, QueryError, Role};
+use maud::{Markup, html};
+
+use super::filters::equal_to;
+use super::sheet::TableView;
+use crate::components::layout::Frame;
+use crate::i18n::{general, picture as msg};
+
+/// The most values in the list, and their most bytes: all municipalities and counties fit.
+pub(super) const VALUES_MAX: usize = 400;
+const BYTES_MAX: usize = 6_000;
+
+const COLUMN: &str = "_pick_in";
+const VALUE: &str = "_pick";
+
+pub(crate) struct Picker {
+    field: Field,
+    values: Vec<String>,
+    /// The parameters that keep the chart as it is when its rows change.
+    chart: Vec<(String, String)>,
+    has_lines: bool,
+}
+
+impl Picker {
+    /// Lists the first of some columns that has a few names. It reads the disk.
+    pub(crate) fn new<'a>(
+        sheet: &TableView,
+        keys: impl Iterator<Item = &'a str>,
+        chart: Option<&Chart>,
+    ) -> Result<Option<Self>, QueryError> {
+        let has_names = |it: &&Field| {
+            (it.role() == Role::Category || it.column().kind() == Kind::Text)
+                && (2..=VALUES_MAX).contains(&it.distinct())
+        };
+        let found = keys.filter_map(|key| sheet.table.field(key)).find(has_names);
+        let Some(field) = found.filter(|_| sheet.quote_path().is_some()) else { return Ok(None) };
+        let mut values = sheet.table.values(field.key(), VALUES_MAX)?;
+        values.retain(|it| !it.trim().is_empty());
+        let fits = values.iter().map(String::len).sum::<usize>() <= BYTES_MAX;
+        let (has_lines, chart) =
+            chart.map(|it| (it.step.is_some(), parameters(sheet, it, field))).unwrap_or_default();
+        Ok(fits.then(|| Self { field: field.clone(), values, chart, has_lines }))
+    }
+
+    pub(super) fn form(&self, frame: &Frame, sheet: &TableView) -> Markup {
+        let (one, several) = (equal_to(&self.field), format!("{}__in", self.field.key()));
+        let list = sheet.given(&several);
+        let chosen: Vec<&str> = list
+            .split(if list.contains(BETWEEN) { BETWEEN } else { ',' })
+            .chain([sheet.given(&one)])
+            .collect();
+        let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs()).filter(|(name, _)| {
+            *name != one && *name != several && self.chart.iter().all(|it| it.0 != *name)
+        });
+        html! {
+            details.picker name="actions" {
+                summary { (frame.text(msg::SELECT)) span.wordy { " " (sheet.title(&self.field)) } }
+                form method="get" action=(sheet.path()) {
+                    (sheet.hidden_fields(frame, kept.chain(self.chart.iter().map(|it| (&*it.0, &*it.1))).chain([(COLUMN, self.field.key())])))
+                    fieldset data-find=(frame.text(msg::FIND)) {
+                        legend { (sheet.title(&self.field)) @if self.has_lines { ". " (frame.text(msg::SIX_LINES)) } }
+                        div { @for value in &self.values {
+                            label { input type="checkbox" name=(VALUE) value=(value) checked[chosen.contains(&&**value)]; (sheet.wording(&self.field, value)) }
+                        } }
+                    }
+                    button.button type="submit" { (frame.text(general::SHOW)) }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the parameters that draw a chart again, with a line or bar for each value of a column.
+fn parameters(sheet: &TableView, chart: &Chart, picked: &Field) -> Vec<(String, String)> {
+    let how = match chart.operation {
+        Operation::Sum => Some("sum"),
+        Operation::Mean => Some("mean"),
+        Operation::Median => Some("median"),
+        _ => None,
+    };
+    let choices = [
+        ("_along", Some(&*chart.along)),
+        ("_measure", chart.measure.as_deref().or(Some("-"))),
+        ("_how", how),
+        ("_by", chart.step.map(|_| picked.key())),
+    ];
+    let choices =
+        choices.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned())));
+    // Totals and latest periods are found again, but the publisher's values are not.
+    let dela_tables::schema::ChartChoice::Chosen(spec) = &sheet.table.schema().chart else {
+        return choices.collect();
+    };
+    let fixed =
+        chart.only.iter().filter(|(key, _)| key != picked.key() && spec.only.contains_key(key));
+    choices
+        .chain(
+            fixed.filter_map(|(key, value)| {
+                Some((equal_to(sheet.table.field(key)?), value.clone()))
+            }),
+        )
+        .collect()
+}
+
+/// A submitted list.
+pub(crate) struct Picked {
+    column: String,
+    values: Vec<String>,
+}
+
+impl Picked {
+    /// Removes the form's parameters from a query. Returns `None` if it was not submitted.
+    pub(crate) fn take(question: &mut TableRequest) -> Option<Self> {
+        let column = question.take(COLUMN)?;
+        Some(Self {
+            column,
+            values: question.rest.extract_if(.., |it| it.0 == VALUE).map(|it| it.1).collect(),
+        })
+    }
+
+    /// Returns the URL of the result.
+    pub(crate) fn location(&self, frame: &Frame, sheet: &TableView) -> String {
+        let between = if self.values.iter().any(|it| it.contains(',')) { BETWEEN } else { ',' };
+        let name = sheet.table.field(&self.column).and_then(|field| match self.values.len() {
+            0 => None,
+            1 => Some(equal_to(field)),
+            _ => Some(format!("{}__in", field.key())),
+        });
+        format!(
+            "{}#result",
+            sheet.link(
+                frame,
+                |_, _| true,
+                name.as_deref().zip(Some(&*self.values.join(&between.to_string())))
+            )
+        )
+    }
+}

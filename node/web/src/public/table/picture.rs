@@ -1,0 +1,223 @@
+//! Chooses the figures of a result. Its page, its embed and its image all get them from here.
+//!
+//! Invariant: a figure is drawn from all matching rows of the stored table, or not at all.
+
+use dela_tables::schema::{ChartChoice, Summing};
+use dela_tables::specification::columns::PUBLISHER;
+use dela_tables::{
+    Aggregate, Chart, Field, Function, GroupBy, Period, Query, QueryError, Request, Role,
+    TableFile, Warning, Wish,
+};
+
+use super::keep_refusal;
+use super::listing::Listing;
+use super::picker::{self, Picker};
+use super::sheet::TableView;
+use crate::components::map::{MapData, MapState, are_municipalities};
+use crate::components::visualisation::caption::{Caption, selection};
+use crate::components::visualisation::{Figure, View};
+
+/// The most rows of a combined table that are summed for a page that has not asked for a chart.
+const UNASKED_ROWS_MAX: usize = 500_000;
+
+/// Returns whether a table is charted like any query, in some milliseconds.
+pub(crate) fn is_small(table: &TableFile) -> bool {
+    table.fits_in_memory() && table.loaded_bytes() <= 2 * 1024 * 1024
+}
+
+/// The origin of the chart of a table's rows.
+pub(crate) enum Charting {
+    Computed,
+    /// The default chart that its publisher signed, which saves a pass over a large table.
+    Signed(Option<Box<Chart>>),
+}
+
+/// The figures of a result, and the choices that a reader has.
+#[derive(Default)]
+pub(crate) struct Picture {
+    /// The figures to show. The first is the one that is quoted.
+    pub(crate) figures: Vec<Figure>,
+    /// The views that the result has.
+    pub(crate) views: Vec<View>,
+    /// The warnings about sums that only a figure has.
+    pub(crate) warnings: Vec<Warning>,
+    pub(crate) state: MapState,
+    pub(crate) picker: Option<Picker>,
+    pub(super) chart: Option<Chart>,
+    /// The columns from which another chart can be made.
+    pub(super) columns: Vec<(String, Role)>,
+    pub(super) has_places: bool,
+}
+
+impl Picture {
+    /// Returns a picture without figures.
+    pub(crate) fn empty(state: MapState) -> Self {
+        Self { state, ..Self::default() }
+    }
+
+    /// Computes the figures of a listed result. It reads the disk.
+    pub(crate) fn new(
+        sheet: &TableView,
+        listing: &Listing,
+        state: MapState,
+        charting: Charting,
+    ) -> Result<Self, QueryError> {
+        let mut picture = Self::empty(state);
+        if listing.total == 0 || listing.matching_rows == 0 {
+            return Ok(picture);
+        }
+        if listing.request.is_grouped() {
+            picture.add_groups(sheet, listing);
+            let keys = listing.request.groups.iter().rev().map(|it| &*it.column);
+            picture.picker = Picker::new(sheet, keys, None)?;
+        } else {
+            let Query { filters, search, .. } = listing.request.query.clone();
+            let request =
+                Request::from(Query { filters, search, limit: usize::MAX, ..Query::default() });
+            picture.add_places(sheet, &request)?;
+            if sheet.combined().is_some() {
+                picture.add_publishers(sheet, request, listing.matching_rows)?;
+            } else {
+                picture.add_chart(sheet, &request.query, charting)?;
+            }
+        }
+        picture.views.push(View::Table);
+        picture.figures.retain(|it| sheet.chart.view().is_none_or(|view| view == it.view()));
+        Ok(picture)
+    }
+
+    fn add(&mut self, figure: Option<Figure>) {
+        self.views.extend(figure.as_ref().map(Figure::view));
+        self.figures.extend(figure);
+    }
+
+    fn add_groups(&mut self, sheet: &TableView, listing: &Listing) {
+        self.add(
+            listing.chart.as_ref().and_then(|it| it.caption(sheet.language)).map(Figure::from),
+        );
+    }
+
+    fn add_places(&mut self, sheet: &TableView, request: &Request) -> Result<(), QueryError> {
+        if sheet.quote_path().is_some()
+            && let Some(mut data) = MapData::read(&sheet.table, request, &self.state)?
+        {
+            data.selection = selection(sheet.language, &[], Some(&sheet.labelled_query(request)));
+            self.has_places = true;
+            self.add(Some(Figure::Map(data.into())));
+        }
+        Ok(())
+    }
+
+    /// Adds each publisher's monthly sums, if the specification allows them.
+    fn add_publishers(
+        &mut self,
+        sheet: &TableView,
+        mut request: Request,
+        rows: usize,
+    ) -> Result<(), QueryError> {
+        self.picker = Picker::new(sheet, [PUBLISHER].into_iter(), None)?;
+        let is_summed = |key: &str| {
+            sheet
+                .table
+                .field(key)
+                .is_some_and(|it| it.column().meaning().summing == Summing::Always)
+        };
+        let events = sheet.combined().and_then(|it| it.specification.definition.event_columns());
+        let Some((date, amount)) = events.filter(|it| is_summed(it.1)) else { return Ok(()) };
+        if sheet.chart.view().map_or(rows > UNASKED_ROWS_MAX, |it| it != View::Chart) {
+            self.views.push(View::Chart);
+            return Ok(());
+        }
+        request.groups =
+            vec![GroupBy::new(date, Some(Period::Month)), GroupBy::new(PUBLISHER, None)];
+        request.aggregates = vec![Aggregate::new(amount, Function::Sum)];
+        if let Ok(sums) = keep_refusal(Listing::of(sheet, request))? {
+            self.add_groups(sheet, &sums);
+            // The lines show the period that each publisher covers.
+            self.warnings = sums
+                .warnings
+                .into_iter()
+                .filter(|it| it.code != "unequal-periods" && sums.chart.is_some())
+                .collect();
+        }
+        Ok(())
+    }
+
+    /// Adds the chart of a file's rows, and the map of its values by municipality.
+    fn add_chart(
+        &mut self,
+        sheet: &TableView,
+        query: &Query,
+        charting: Charting,
+    ) -> Result<(), QueryError> {
+        let (table, wish) = (&sheet.table, sheet.chart.wish());
+        let rows = table.matching_rows(query)?;
+        self.chart = match charting {
+            Charting::Computed => table.chart(&rows, &wish)?,
+            Charting::Signed(chart) => chart.map(|it| *it),
+        };
+        if table.outline().is_whole() && (rows.count() > 1 || self.chart.is_some()) {
+            self.columns = table.chart_columns();
+        }
+        self.add(
+            self.chart
+                .as_ref()
+                .and_then(|it| Caption::new(sheet.language, it, Some(query)))
+                .map(Figure::from),
+        );
+        if wish != Wish::default() || matches!(table.schema().chart, ChartChoice::Chosen(_)) {
+            self.figures.reverse();
+            self.views.reverse();
+        }
+        let Some(chart) = &self.chart else {
+            self.picker = Picker::new(sheet, wish.along.into_iter(), None)?;
+            return Ok(());
+        };
+        let municipal = municipal_column(sheet)?;
+        let shown = if chart.step.is_some() {
+            chart.by.as_deref().or(wish.by)
+        } else {
+            Some(&*chart.along)
+        };
+        let others = sheet.fields().filter(|it| it.role() == Role::Category).map(Field::key);
+        self.picker =
+            Picker::new(sheet, shown.into_iter().chain(municipal).chain(others), Some(chart))?;
+        let Some(key) = municipal.filter(|_| !self.has_places) else { return Ok(()) };
+        self.views.push(View::Map);
+        if sheet.chart.view() == Some(View::Map) {
+            let mut spec = chart.spec();
+            (spec.along, spec.by) = (key.to_owned(), None);
+            // A column that only repeats the municipalities, as their codes do, is not fixed either.
+            let count = |name: &str| table.field(name).map(Field::distinct);
+            spec.only.retain(|name, _| count(name) != count(key));
+            let ranking = table
+                .ranking(&rows, &spec)?
+                .map(|it| Caption::of_own(sheet.language, it, Some(query)).ranking());
+            self.figures.extend(
+                ranking
+                    .and_then(|it| MapData::of_regions(it, &self.state))
+                    .map(|it| Figure::Map(it.into())),
+            );
+        }
+        Ok(())
+    }
+}
+
+/// Finds the column with municipalities. Names are preferred to codes.
+fn municipal_column(sheet: &TableView) -> Result<Option<&str>, QueryError> {
+    let mut fields: Vec<_> = sheet
+        .fields()
+        .filter(|it| it.role() == Role::Category && it.distinct() <= picker::VALUES_MAX)
+        .take(6)
+        .collect();
+    fields.sort_by_key(|it| it.column().kind() != dela_tables::Kind::Text);
+    for key in fields.into_iter().map(Field::key) {
+        if are_municipalities(
+            key,
+            sheet.table.values(key, picker::VALUES_MAX)?.iter().map(String::as_str),
+        ) {
+            return Ok(Some(key));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,197 @@
+//! Serves a chart, map or comparison for use elsewhere: as an embed, a picture or numbers.
+//!
+//! Invariant: every request computes the figure from the table, with the same parameters as its
+//! page. Nothing is served once the data has been removed.
+
+mod pages;
+mod png;
+mod source;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE, VARY};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::routing::get;
+use dela_http::app::App;
+use dela_http::error::{ApiError, Kind, Situation};
+use dela_http::request::table::ESCAPE_FORMULAS;
+use dela_http::request::{Segment, blocking};
+use dela_http::response::attachment::attachment_disposition;
+use dela_tables::{QueryError, spreadsheet_field};
+
+use self::source::Source;
+use crate::components::layout::Frame;
+use crate::components::visualisation::{Figure, image};
+use crate::page::{PageRequest, respond, visible, with_status};
+use crate::public::dataset::reading;
+use crate::public::specification::Tab;
+use crate::public::specification::comparison::Comparison;
+use crate::public::table::left_out_text;
+use crate::public::table::picture::Picture;
+use crate::public::table::sheet::TableView;
+use crate::specification_page::uncached;
+use crate::table_page::{Opened, contents};
+
+#[derive(Clone, Copy)]
+enum Form {
+    Page,
+    Embed,
+    Svg,
+    Png,
+    Csv,
+}
+
+pub(crate) fn routes() -> Router<App> {
+    let mut router = Router::new();
+    for (base, tab) in [
+        ("/dataset/{id}", None),
+        ("/specification/{id}", Some(Tab::Rows)),
+        ("/specification/{id}/compare", Some(Tab::Comparison)),
+    ] {
+        for (name, form) in [
+            ("quote", Form::Page),
+            ("embed", Form::Embed),
+            ("chart.svg", Form::Svg),
+            ("chart.png", Form::Png),
+            ("chart.csv", Form::Csv),
+        ] {
+            let handler = move |app, id, request| async move {
+                uncached(Box::pin(serve(app, id, request, tab, form)).await)
+            };
+            router = router.route(&format!("{base}/{name}"), get(handler));
+        }
+    }
+    router
+}
+
+async fn serve(
+    app: App,
+    Segment(id): Segment,
+    mut request: PageRequest,
+    tab: Option<Tab>,
+    form: Form,
+) -> Result<Response, ApiError> {
+    let quoted = Box::pin(Quoted::new(&app, &id, tab, &mut request)).await;
+    let quoted = match form {
+        Form::Page => return Ok(respond(blocking(move || pages::quote(&quoted?)).await, &request)),
+        Form::Embed => {
+            return Ok(match blocking(move || pages::embed(&quoted?)).await {
+                Ok(page) => respond(Ok(page), &request),
+                Err(error) => with_status(
+                    respond(Ok(pages::missing(&request, &error)), &request),
+                    error.status(),
+                ),
+            });
+        }
+        Form::Svg | Form::Png | Form::Csv => quoted?,
+    };
+    let stem = quoted.sheet.table.download_stem();
+    let attached = |extension| attachment_disposition(&format!("{stem}.{extension}"));
+    let (media_type, disposition, body) = match form {
+        Form::Csv => {
+            let Some(rows) = quoted.figure()?.numbers(request.language) else {
+                return Ok(Redirect::temporary(
+                    &quoted.sheet.api("csv", &[(ESCAPE_FORMULAS, "true")]),
+                )
+                .into_response());
+            };
+            let line = |row: &Vec<String>| {
+                row.iter().map(|it| spreadsheet_field(it, ',')).collect::<Vec<_>>().join(",")
+                    + "\r\n"
+            };
+            (
+                "text/csv; charset=utf-8",
+                attached("csv"),
+                rows.iter().map(line).collect::<String>().into(),
+            )
+        }
+        Form::Png => (
+            "image/png",
+            attached("png").replacen("attachment", "inline", 1),
+            png::cached(blocking(move || quoted.svg()).await?).await?,
+        ),
+        _ => (
+            "image/svg+xml; charset=utf-8",
+            attached("svg"),
+            blocking(move || quoted.svg()).await?.into(),
+        ),
+    };
+    let headers = [
+        (CONTENT_TYPE, media_type),
+        (CONTENT_DISPOSITION, &disposition),
+        (CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'"),
+        (VARY, "accept-language"),
+    ];
+    Ok((headers, body).into_response())
+}
+
+/// A figure with everything that must be shown beside it.
+struct Quoted {
+    frame: Frame,
+    sheet: Arc<TableView>,
+    picture: Picture,
+    source: Source,
+}
+
+impl Quoted {
+    async fn new(
+        app: &App,
+        id: &str,
+        tab: Option<Tab>,
+        request: &mut PageRequest,
+    ) -> Result<Self, ApiError> {
+        let Opened { sheet, frame, state, .. } =
+            Box::pin(Opened::new(app, id, tab, request)).await?;
+        let (sheet, picture, cautions) = if tab == Some(Tab::Comparison) {
+            let (sheet, compared) = Box::pin(Comparison::run(app, &frame, sheet, state)).await?;
+            (Arc::new(sheet), compared.picture, compared.cautions)
+        } else {
+            let sheet = Arc::new(sheet);
+            let contents = Box::pin(contents(app, &sheet, state)).await?;
+            let listing = contents.listing.map_err(QueryError::Refused)?;
+            let warnings = listing
+                .warnings
+                .iter()
+                .chain(&contents.picture.warnings)
+                .map(|it| reading::message(&frame, &it.message));
+            let cautions = warnings.chain(left_out_text(&frame, listing.left_out)).collect();
+            (sheet, contents.picture, cautions)
+        };
+        let app = app.clone();
+        blocking(move || {
+            Source::new(&app, &frame, &sheet, cautions).map(|source| Self {
+                frame,
+                sheet,
+                picture,
+                source,
+            })
+        })
+        .await
+    }
+
+    fn figure(&self) -> Result<&Figure, ApiError> {
+        self.picture.figures.first().ok_or_else(|| {
+            let hint = if self.sheet.request().is_ok_and(|it| it.is_grouped()) {
+                "a chart needs at least two groups, and an aggregate that is a number"
+            } else {
+                "choose a chart with _measure, _along and _how, or use fewer filters"
+            };
+            ApiError::new(Kind::NotFound, "these rows have no chart", hint)
+                .because(Situation::NoChart)
+        })
+    }
+
+    fn svg(&self) -> Result<String, ApiError> {
+        let Source { heading, warnings, credit, identity, .. } = &self.source;
+        let drawn = image::draw(
+            &self.frame,
+            self.figure()?,
+            heading,
+            warnings,
+            &[core::slice::from_ref(credit), identity].concat(),
+        );
+        // XML allows neither control characters nor these two.
+        Ok(visible(drawn.into_string()).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}"))
+    }
+}

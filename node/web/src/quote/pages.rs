@@ -1,0 +1,160 @@
+//! The embedded figure, and the page with its embed codes, downloads and citation.
+
+use dela_catalogue::language::Words;
+use dela_http::error::{ApiError, Kind};
+use dela_http::request::table::EDITION;
+use maud::{DOCTYPE, Markup, html};
+
+use super::Quoted;
+use crate::components::map::{self, Links};
+use crate::components::visualisation::Figure;
+use crate::i18n::language::Language;
+use crate::i18n::table::COPY_CITATION;
+use crate::i18n::{general, quote as msg};
+use crate::page::PageRequest;
+
+fn document(language: Language, title: &str, main: &Markup) -> Markup {
+    html! {
+        (DOCTYPE)
+        html lang=(language.tag()) {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="robots" content="noindex";
+                title { (title) }
+                link rel="stylesheet" href="/style.css";
+                link rel="icon" href="/icon.svg" type="image/svg+xml";
+                script src="/script.js" defer {}
+            }
+            body.embed { main { h1 { (title) } (main) } }
+        }
+    }
+}
+
+/// Returns the page that other sites show in a frame.
+pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
+    let Quoted { frame, sheet, source, .. } = quoted;
+    let mut links = Links::new(frame.language.tag(), sheet.path(), &sheet.question)
+        .at(quoted.link("embed", map::PARAMETER));
+    links.window = Some("_blank");
+    let main = html! {
+        (quoted.shown(Some(&links))?)
+        p.credit {
+            (source.credit) " "
+            a href=(quoted.page()) target="_blank" { (frame.text(msg::EXPLORE)) } " · "
+            a href={ (quoted.link("quote", "")) "#report" } target="_blank" { (frame.text(msg::REPORT)) }
+        }
+    };
+    Ok(document(frame.language, &source.heading, &main))
+}
+
+/// Returns the page that takes the place of an embed without a figure.
+pub(super) fn missing(request: &PageRequest, error: &ApiError) -> Markup {
+    let is_fixed = request.table_request().is_ok_and(|it| matches!(it.edition(), Ok(Some(_))));
+    let message = match error.kind {
+        _ if error.status().is_server_error() => msg::UNAVAILABLE,
+        Kind::Gone | Kind::NotFound if is_fixed => msg::GONE,
+        _ => msg::NOT_SHOWN,
+    };
+    let page = request.here.split("/embed").next().unwrap_or("/");
+    let main =
+        html! { p { a href=(page) target="_blank" { (msg::EXPLORE.text(request.language)) } } };
+    document(request.language, message.text(request.language), &main)
+}
+
+pub(super) fn quote(quoted: &Quoted) -> Result<Markup, ApiError> {
+    let Quoted { frame, sheet, source, picture } = quoted;
+    let title = format!("{} {}", frame.text(msg::QUOTE), frame.text(msg::OR_EMBED));
+    let latest = quoted.link("embed", EDITION);
+    let main = html! {
+        div.wide.narrow.sheet.quote {
+            p.by { a href=(quoted.page()) { (source.heading) } }
+            h1 { (title) }
+            (quoted.code("latest", msg::LATEST, &latest)?)
+            @if let Some(hash) = source.edition { (quoted.code("fixed", msg::FIXED, &format!("{latest}&{EDITION}={hash}"))?) }
+            p.quiet.rests { (frame.text(if source.edition.is_some() { msg::FIXED_HINT } else { msg::COMBINED_HINT })) }
+            div.toolbar { @for (form, name) in [("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)] {
+                a href=(quoted.link(form, "")) download rel="nofollow" { (frame.text(name)) }
+            } }
+            section.preview { h2 { (source.heading) } (quoted.shown(None)?) p.credit { (source.credit) } }
+            h2 { (frame.text(msg::CITATION)) }
+            p #citation { (source.citation) }
+            (quoted.copy_button(&source.citation, COPY_CITATION))
+            p { a href=(frame.path(&format!("/feeds/editions/{}.atom", source.id))) { (frame.text(msg::FEED)) } }
+            (quoted.report())
+        }
+    };
+    let head = html! { meta name="robots" content="noindex"; };
+    Ok(picture.previewed(frame, sheet).around(
+        &format!("{title} – {}", source.heading),
+        &head,
+        &main,
+    ))
+}
+
+impl Quoted {
+    fn link(&self, form: &str, without: &str) -> String {
+        self.picture.link(&self.frame, &self.sheet, form, without).unwrap_or_default()
+    }
+
+    fn page(&self) -> String {
+        self.sheet.link(&self.frame, |_, _| true, None)
+    }
+
+    fn shown(&self, links: Option<&Links>) -> Result<Markup, ApiError> {
+        Ok(html! {
+            @for warning in &self.source.warnings { p.warning.rests role="note" { (warning) } }
+            (self.figure()?.show(&self.frame, links))
+        })
+    }
+
+    fn copy_button(&self, text: &str, name: Words) -> Markup {
+        html! { button.small type="button" hidden data-copy=(text) data-copied=(self.frame.text(general::COPIED)) { (self.frame.text(name)) } }
+    }
+
+    fn code(&self, id: &str, label: Words, link: &str) -> Result<Markup, ApiError> {
+        let (frame, figure) = (&self.frame, self.figure()?);
+        let height = 70 * self.source.warnings.len().min(4)
+            + match figure {
+                Figure::Lines(_) => 620,
+                Figure::Bars(it) => {
+                    260 + it
+                        .largest(frame.language)
+                        .bars
+                        .iter()
+                        .map(|it| if it.note.is_empty() { 32 } else { 64 })
+                        .sum::<usize>()
+                }
+                Figure::Map(_) => 800,
+            };
+        let title = format!("{}: {}", self.source.heading, figure.texts(frame).0);
+        let code = html! { iframe src=[frame.absolute(link)] title=(title) width="100%" height=(height) style="border:0" loading="lazy" {} }.into_string();
+        Ok(html! {
+            div.field {
+                label for=(id) { (frame.text(label)) }
+                textarea id=(id) readonly rows="3" { (code) }
+                (self.copy_button(&code, msg::COPY))
+            }
+        })
+    }
+
+    /// Shows the form that opens a submission about the data.
+    fn report(&self) -> Markup {
+        let Self { frame, source, .. } = self;
+        let title = format!("{} {}", frame.text(msg::ERROR_IN), source.heading);
+        html! {
+            div.change #report { form method="get" action="/ask" {
+                input type="hidden" name="lang" value=(frame.language.tag());
+                input type="hidden" name="title" value=(title);
+                input type="hidden" name="text" value=[frame.absolute(&self.page())];
+                @if source.edition.is_some() {
+                    input type="hidden" name="about" value=(source.id);
+                } @else { div {
+                    label for="about" { (frame.text(msg::WHOSE)) }
+                    select #about name="about" { @for (name, id) in source.datasets.iter().take(400) { option value=(id) { (name) } } }
+                } }
+                button.button.second type="submit" { (frame.text(msg::REPORT)) }
+            } }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! The source, licence, date and warnings of a quoted figure.
+
+use dela_core::publish::edition_files::SharedEdition;
+use dela_tables::Table;
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::vocabulary::licence_label;
+use dela_core::publish::in_language;
+use dela_core::query::DatasetName;
+use dela_core::tables::Origin;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_http::tables::citation;
+use dela_os::clock::now;
+use dela_protocol::id::{EntityId, FileId};
+
+use crate::components::layout::Frame;
+use crate::i18n::{general, links, quote as msg};
+use crate::page::page_not_found;
+use crate::public::dataset::{extract, licences};
+use crate::public::specification::names;
+use crate::public::table::cut;
+use crate::public::table::sheet::TableView;
+
+#[derive(Default)]
+pub(super) struct Source {
+    /// The id of the dataset or specification.
+    pub(super) id: String,
+    pub(super) heading: String,
+    pub(super) warnings: Vec<String>,
+    /// The publishers, the licences and the date.
+    pub(super) credit: String,
+    /// The lines that identify the data exactly.
+    pub(super) identity: Vec<String>,
+    pub(super) citation: String,
+    /// `None` for a combined table, whose earlier states are not kept.
+    pub(super) edition: Option<FileId>,
+    /// A dataset of each publisher, for reports of errors.
+    pub(super) datasets: BTreeMap<String, EntityId>,
+}
+
+impl Source {
+    /// Reads the disk. `cautions` are the warnings about the figure's own query.
+    pub(super) fn new(
+        app: &App,
+        frame: &Frame,
+        sheet: &TableView,
+        cautions: Vec<String>,
+    ) -> Result<Self, ApiError> {
+        let (language, outline, mut source) =
+            (frame.language, sheet.table.outline(), Self::default());
+        let rows = app.tables.source("", &sheet.table)?.rows;
+        source.datasets =
+            rows.editions.into_iter().map(|it| (it.origin.publisher, it.origin.dataset)).collect();
+        let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
+        let page = sheet.quote_path().and_then(|it| frame.absolute(it)).unwrap_or_default();
+        let mut warnings = outline.warnings().to_vec();
+        let (dated, terms): (_, Vec<_>) = match sheet.table.origin() {
+            Origin::Edition(shared, index) => {
+                source.add_edition(app, frame, (shared, *index, outline), &publishers)?
+            }
+            Origin::Combined(combined) => {
+                let dated =
+                    format!(". {} {}", frame.text(msg::AS_OF), Day::of(now()).long(language));
+                (source.id, source.heading) =
+                    (combined.specification.id.to_string(), cut(&combined.specification.title));
+                source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
+                source.identity.push(format!("Version {}", combined.version));
+                warnings.extend(
+                    combined
+                        .warnings
+                        .iter()
+                        .filter(|it| ["partial", "not-shared", "no-licence"].contains(&&*it.code))
+                        .cloned(),
+                );
+                (dated, rows.licences.iter().map(|it| licence_label(it, language)).collect())
+            }
+            Origin::Sql(_) => return Err(page_not_found()),
+        };
+        let terms = if terms.is_empty() {
+            frame.text(general::NO_LICENCE).to_owned()
+        } else {
+            cut(&terms.join(", "))
+        };
+        source.credit = format!(
+            "{} {publishers}{dated}. {}: {terms}.",
+            frame.text(msg::SOURCE),
+            frame.text(general::LICENCE)
+        );
+        source.identity.push(page);
+        let mut seen = BTreeSet::new();
+        source.warnings.extend(
+            warnings
+                .iter()
+                .map(|it| in_language(&it.message, language))
+                .chain(cautions)
+                .filter(|it| seen.insert(it.clone())),
+        );
+        Ok(source)
+    }
+
+    /// Describes a table of an edition. Returns the text after its publisher, and its licences.
+    fn add_edition(
+        &mut self,
+        app: &App,
+        frame: &Frame,
+        (shared, index, outline): (&SharedEdition, usize, &Table),
+        publishers: &str,
+    ) -> Result<(String, Vec<String>), ApiError> {
+        let language = frame.language;
+        let (view, edition) =
+            (app.index.dataset(&DatasetName::Id(shared.dataset()))?, &shared.edition);
+        let file =
+            view.files.iter().find(|it| it.name == shared.name).ok_or_else(page_not_found)?;
+        let (title, agency) = (cut(frame.title(&view.summary.title).0), &view.summary.agency_name);
+        let table = outline
+            .title()
+            .filter(|it| *it != title && (edition.tables.len() > 1 || *it != outline.source()));
+        self.heading = table.map_or_else(|| title.clone(), |it| format!("{title}: {}", cut(it)));
+        (self.id, self.edition) = (view.summary.id.to_string(), Some(edition.file));
+        self.citation =
+            citation(&frame.absolute("/").unwrap_or_default(), &view, file, edition, language);
+        self.identity.push(format!(
+            "{} {}, BLAKE3 {}",
+            frame.text(msg::FILE),
+            shared.name,
+            edition.file
+        ));
+        let parts = edition.tables.get(index).and_then(|it| extract(frame, it));
+        self.warnings.extend(parts.map(|it| format!("{}: {it}.", frame.text(links::PART))));
+        // Any agency can name any publisher.
+        let signer = if *agency == publishers {
+            String::new()
+        } else {
+            format!(", {} {}", frame.text(general::PASSED_ON_BY), cut(agency))
+        };
+        Ok((
+            format!(
+                "{signer}. {} {}",
+                frame.text(msg::EDITION),
+                Day::of(edition.issued_at).long(language)
+            ),
+            licences(language, &view.resource).into_iter().map(|it| it.label).collect(),
+        ))
+    }
+}
