@@ -53,6 +53,7 @@ mod page_errors;
 mod partial_tables;
 mod peer_downloads;
 mod pxweb;
+mod quoting;
 mod removal;
 mod replicas;
 mod requests;

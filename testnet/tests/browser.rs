@@ -13,5 +13,6 @@ mod joining;
 mod journey;
 mod phone_tables;
 mod pictures;
+mod quoting;
 mod replicas;
 mod site;

@@ -15,9 +15,10 @@ const LINES_MAX: usize = 800;
 
 /// The maximum number of packages in Cargo.lock. libp2p takes some 260, DataFusion 80, tantivy 70,
 /// the HTTP server 60, single sign-on 42, table formats and their test oracles 36, encrypted key
-/// files 21, MCP 14 and web sockets 6. A commit that raises it states the benefit and the cost of
+/// files 21, MCP 14 and web sockets 6. Pictures of charts take 35.
+/// A commit that raises it states the benefit and the cost of
 /// the new packages.
-const PACKAGES_MAX: usize = 823;
+const PACKAGES_MAX: usize = 858;
 
 /// The direct and indirect dependencies that the protocol may have, without features. Each was
 /// checked for its use of clocks, randomness and files.

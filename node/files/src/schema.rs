@@ -126,3 +126,28 @@ impl Instructions {
         blake3::hash(&json.expect("instructions have only texts, numbers and lists")).to_string()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reader_that_ignores_a_convention_sees_no_confirmation() {
+        let json = r#"{"tables": [{"status": "confirmed", "columns": [{"convention": "fill-down"}]}, {"status": "confirmed"}]}"#;
+        let schema = EditionSchema::decode(json).unwrap();
+        let signed = schema.encode();
+        assert_eq!(EditionSchema::decode(&signed), Some(schema));
+        // Release 0.2.0 only parses the JSON. This release will meet later conventions.
+        let readings: [EditionSchema; 2] = [
+            serde_json::from_str(&signed).unwrap(),
+            EditionSchema::decode(&signed.replace("fill-down", "later")).unwrap(),
+        ];
+        for EditionSchema { tables, .. } in readings {
+            assert_eq!(
+                (tables[0].status, &*tables[0].warnings[0].code),
+                (Status::Inferred, OUTDATED_READER)
+            );
+            assert_eq!((tables[1].status, tables[1].warnings.len()), (Status::Confirmed, 0));
+        }
+    }
+}

@@ -282,6 +282,18 @@ mod tests {
         drop(all);
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn a_client_gets_two_pictures_a_second_and_delays_nobody_else() {
+        let (limits, start) = (Arc::new(Limits::default()), tokio::time::Instant::now());
+        for (address, millis) in
+            [("192.0.2.1", 0), ("192.0.2.2", 0), ("192.0.2.1", 500), ("192.0.2.1", 1_000)]
+        {
+            let context = RequestContext { client: client(address), limits: Arc::clone(&limits) };
+            context.serve(crate::request::blocking_picture(|| Ok(()))).await.unwrap();
+            assert_eq!(start.elapsed().as_millis(), millis, "{address}");
+        }
+    }
+
     #[test]
     fn clients_that_hold_nothing_are_forgotten() {
         let limit = ConcurrencyLimit::new(4, 2);

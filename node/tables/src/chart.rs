@@ -165,7 +165,7 @@ fn in_shape<T>(
     draw: impl for<'s> FnOnce(&'s Scan<'s>, &Bits) -> T,
 ) -> T {
     let has = |table: &Table, key: &str| table.columns.iter().any(|it| it.key == key);
-    match reshape::Reshaped::new(scan) {
+    match reshape::Reshaped::new(scan, scan.rows) {
         Some(it) if named.iter().all(|key| has(&it.table, key) || !has(scan.table, key)) => {
             draw(&Scan::in_memory(&it.table), &it.rows(rows))
         }

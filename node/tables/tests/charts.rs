@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 
 use super::tables;
 
-fn inferred(text: &str) -> Table {
+pub(super) fn inferred(text: &str) -> Table {
     tables(text.as_bytes()).remove(0)
 }
 
 /// Reads a file by a schema in its JSON form.
-fn read_by(text: &str, schema: Value) -> Table {
+pub(super) fn read_by(text: &str, schema: Value) -> Table {
     let schema: TableSchema = serde_json::from_value(schema).unwrap();
     read_with(text.as_bytes(), Hint::default(), &[schema]).unwrap().remove(0)
 }
@@ -44,7 +44,7 @@ fn describe(chart: Option<Chart>) -> String {
     text
 }
 
-fn default(table: &Table) -> String {
+pub(super) fn default(table: &Table) -> String {
     assert_eq!(table.default_chart(), chart(table, &[], &Wish::default()));
     describe(table.default_chart())
 }
@@ -144,7 +144,7 @@ fn months_in_a_column_of_their_own_are_periods_too() {
     }
     let table = confirmed(&text, &[summed("Antal", "within_periods")]);
     let places = describe(chart(&table, &[], &along("Plats")));
-    assert_eq!(places, "Each of Antal along Plats, År is 2024, Månad is 2; all: 40 4");
+    assert_eq!(places, "Each of Antal along Plats, Period is 2024-02; all: 40 4");
 }
 
 #[test]
@@ -203,7 +203,11 @@ fn the_total_row_of_a_ledger_is_left_out_of_its_sums() {
 fn overlapping_categories_are_fixed() {
     let columns = [summed("Antal", "always"), json!({ "name": "Område", "never_added": true })];
     let table = confirmed(&districts(|_, _| None), &columns);
-    assert_eq!(default(&table), "Each of Antal along År, Område is Del 0; all: 10 11 12");
+    assert_eq!(default(&table), "Sum of Antal along Område; all: 54 51 48 45 42 39 36 33");
+    assert_eq!(
+        describe(chart(&table, &[], &along("År"))),
+        "Each of Antal along År, Område is Del 0; all: 10 11 12"
+    );
     let lines = chart(&table, &[], &Wish { by: Some("Område"), ..Wish::default() }).unwrap();
     assert!(lines.series.iter().all(|line| line.name.is_some()), "no line adds the others");
 }

@@ -29,11 +29,7 @@ const FIXTURE_PICTURES: [Picture; 4] = [
     ("andelar.txt", "nothing", 0),
     ("badplatser.geojson", "nothing", 3),
     ("befolkning.csv", "Each of Antal along År", 0),
-    (
-        "flyttningar.px",
-        "Each of Flyttningar along period, region is Hela kommunen, typ is Inflyttade",
-        0,
-    ),
+    ("flyttningar.px", "Each of Flyttningar along period, region is Hela kommunen", 0),
 ];
 
 const FILES: [Expected; 18] = [
@@ -63,7 +59,7 @@ const PICTURES: [Picture; 18] = [
     ("COVID-19-Todesfaelle_Bundeslaender.csv", "Each of Todesfaelle along Datum", 0),
     (
         "Fotnoter.px",
-        "Sum of Migration along period, type is Inmigrated, region is 00 Sweden, age is 0",
+        "Each of Migration along age, type is Inmigrated, region is 00 Sweden, period is 2005",
         0,
     ),
     ("Fylker-S.geojson", "nothing", 15),
@@ -78,8 +74,7 @@ const PICTURES: [Picture; 18] = [
     ("mapping_station.txt", "nothing", 0),
     (
         "parameeter.csv", // typos: svenska
-        "Each of vaartus along haldusasutus, \
-         parameeter is Elekter (summa esimese leibkonnaliikme kohta), mod_kpv is 2017-11-27", // typos: svenska
+        "nothing",
         0,
     ),
     ("sharkweb_data_2017_B1.txt", "nothing", 0),

@@ -264,7 +264,8 @@ fn a_value_that_only_resembles_a_total_has_no_warning() {
     assert!(!warns_of_totals(&text("Text", "Hela huset", 20), "Belopp__sum"));
     assert!(warns_of_totals(&text("Text", "Hela landet", 700), "Belopp__sum"));
     assert!(!warns_of_totals(&text("Födelseland", "Sverige", 900), "Belopp__sum"));
-    assert!(warns_of_totals(&text("Region", "Sverige", 900), "Belopp__sum"));
+    assert!(!warns_of_totals(&text("Region", "Sverige", 900), "Belopp__sum"));
+    assert!(warns_of_totals("Region;Belopp\nSkåne;400\nSverige;900\nHalland;300\n", "Belopp__sum"));
 }
 
 #[test]

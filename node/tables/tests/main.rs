@@ -19,6 +19,7 @@ mod old_workbooks;
 mod privacy;
 mod questions;
 mod schemas;
+mod shapes;
 mod specifications;
 mod stored;
 mod summaries;

@@ -127,8 +127,7 @@ DATA=
 5 1 4 1 3 1
 4 0 4 1 4 2;
 "#;
-    let said =
-        "Each of Flyttningar along period, region is Hela kommunen, typ is Inflyttade; all: 9 8 7";
+    let said = "Each of Flyttningar along period, region is Hela kommunen; Inflyttade: 9 8 7; Överskott: 1 2 3";
     assert_eq!(shown(text), said);
     // The result is the same after the table is stored and loaded.
     let (read, rows) = table(text);

@@ -11,7 +11,7 @@ use super::requests::assert_has;
 use super::{get, write};
 
 /// Shares a file with one of the node's own datasets, and returns that dataset.
-async fn share(node: &Node, name: &str, file: &str) -> DatasetView {
+pub(super) async fn share(node: &Node, name: &str, file: &str) -> DatasetView {
     let own = format!("/api/v1/datasets?agency={}&kind=dataset", node.own);
     let id = get(node, &own).await.json::<SearchPage>().datasets[0].id;
     let path = format!("/api/v1/datasets/{id}/files?name={name}");
@@ -34,7 +34,7 @@ fn districts(base: u32) -> String {
 }
 
 /// Parses an image as XML, and returns the names of its elements and its visible text.
-fn parse(svg: &str) -> (Vec<String>, String) {
+pub(super) fn parse(svg: &str) -> (Vec<String>, String) {
     let mut reader = quick_xml::Reader::from_str(svg);
     let (mut elements, mut texts) = (Vec::new(), Vec::new());
     loop {
@@ -61,7 +61,8 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     );
 
     let page = get(&node, &format!("{table}&_how=sum&Omr%C3%A5de__differs=Del+0")).await.text();
-    let link = format!("/dataset/{id}/chart.svg?lang=en&amp;Omr%C3%A5de__differs=Del");
+    let link =
+        format!("/dataset/{id}/chart.png?lang=en&amp;_file=antal.csv&amp;Omr%C3%A5de__differs=Del");
     assert_has(&page, &["Sum of Antal by year", "Selection: Område ≠ Del 0.", ">728<", &link]);
     assert_has(&page, &["missing values: 1.", "they are incomplete: 1.", "s1 dots"]);
     assert!(!page.contains(">621<"), "the incomplete sum is a gap: {page}");

@@ -107,7 +107,8 @@ async fn the_downloads_and_the_chart_have_the_result_that_is_shown() {
     for (button, magic) in [(">Parquet</a>", "PAR1"), (">Excel (xlsx)</a>", "PK")] {
         assert!(get(&node, &link(&shown, button)).await.body.starts_with(magic.as_bytes()));
     }
-    let image = page(&node, &link(&shown, "Download the chart")).await;
+    let quote = page(&node, &link(&shown, ">Quote<")).await;
+    let image = page(&node, &link(&quote, "Picture (SVG)")).await;
     let caption = ["Sum of Belopp by Leverantör", "Selection: Enhet = Skola. Based on 3 rows."];
     assert_has(&shown, &caption);
     assert_has(&image, &caption);

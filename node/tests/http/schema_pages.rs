@@ -111,7 +111,7 @@ async fn one_click_confirms_the_table_and_the_chart_that_were_shown() {
 
     let shown = hidden_field(&review, "shown");
     assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["The file has been shared."]);
-    assert_has(&clerk.public("", "").await, &[CONFIRMED, CHART, "chart.svg", "Cite this edition"]);
+    assert_has(&clerk.public("", "").await, &[CONFIRMED, CHART, "chart.png", "Cite this edition"]);
     assert_has(&clerk.public("/table", "").await, &[CONFIRMED]);
 }
 
@@ -365,4 +365,47 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
     assert_has(&clerk.corrections("&rows=0&filled=2").await, &[">Strand 140<", "1–1 of 1"]);
     assert_has(&clerk.corrections("&rows=7").await, &["could not be shown"]);
     assert_eq!(clerk.files().await, [("bad.csv".to_owned(), 1)]);
+}
+
+#[tokio::test]
+async fn a_chart_that_needs_a_guess_is_offered_to_the_publisher() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = |year: u32| {
+        format!(
+            "År;Ort;Kön;Antal\n{year};Aby;män;5\n{year};Aby;kvinnor;6\n{year};Beby;män;20\n{year};Beby;kvinnor;23\n"
+        )
+    };
+    assert_has(
+        &clerk.upload("folk.csv", &file(2024)).await,
+        &["No chart is shown.", "Use this chart", "Show no chart"],
+    );
+    let review = clerk.correct(&[("do", "candidate"), ("candidate", "0")]).await;
+    assert_lacks(&review, &["No chart is shown.", "Use this chart"]);
+    clerk.accept().await;
+    clerk.put("folk.csv", &file(2025)).await;
+    assert_eq!(clerk.public("/chart.csv", "").await, "Ort,Sum of Antal\r\nBeby,43\r\nAby,11\r\n");
+    assert_has(&clerk.public("", "").await, &[CONFIRMED, "År = 2025"]);
+}
+
+#[tokio::test]
+async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Nämnd;Hus;Belopp\nSkola;Ek;100\n;Al;200\nOmsorg;Bok;400\n;Lind;700\n";
+    assert_has(&clerk.upload("a.csv", file).await, &["may also hold for the empty cells"]);
+    assert_has(&clerk.corrections("").await, &["name=\"c1-totals-0\" value=\"yes\" checked"]);
+    clerk
+        .correct(&[
+            ("do", "columns"),
+            ("c0-name", "Nämnd"),
+            ("c0-convention", "fill-down"),
+            ("c1-name", "Hus"),
+        ])
+        .await;
+    clerk.accept().await;
+    clerk.put("a.csv", &file.replace("Omsorg", "Vård")).await;
+    assert_has(&clerk.csv().await, &["Skola,Al,200", "Vård,Lind,700"]);
+    assert_has(&clerk.public("/chart.csv", "").await, &["Lind,700"]);
+    assert_has(&clerk.public("", "").await, &[CONFIRMED]);
 }

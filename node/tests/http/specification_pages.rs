@@ -118,7 +118,7 @@ async fn a_search_does_not_match_the_names_and_hashes_of_sources() {
 async fn the_downloads_are_above_the_table_and_keep_the_filters() {
     let (node, path, _) = ledger().await;
     let rows = page(&node, &format!("{path}?lang=en&mottagare=Bygg+AB&_after=1")).await;
-    let top = between(&rows, "Download 3 rows:", "class=\"tabs\"");
+    let top = between(&rows, "<summary>Download<", "id=\"rows\"");
     assert!(!top.contains("GeoJSON"), "{top}");
     for format in ["Excel (xlsx)", "CSV for Excel", "CSV<", "Parquet"] {
         assert_eq!(get(&node, &link(top, format)).await.header("x-total-count"), "3", "{format}");

@@ -105,7 +105,7 @@ async fn amounts_follow_the_language_and_codes_stay_codes() {
                 assert!(page.contains(&format!(">{cell}</td>")), "{path} lacks {cell}: {page}");
             }
             assert!(page.contains("dtype={&quot;Kommunkod&quot;: str"), "{page}");
-            let (top, _) = page.split_once("<table").unwrap();
+            let (_, top) = page.split_once("class=\"toolbar\"").unwrap();
             assert!(
                 top.contains("download=\"belopp.csv\"") || top.contains("_format=xlsx"),
                 "{top}"

@@ -350,6 +350,5 @@ async fn csv_for_spreadsheets_escapes_formulas_and_csv_for_programs_is_exact() {
     for link in links.filter(|link| link.contains("_format=csv")) {
         downloads.push(get(&node, &link.replace("&amp;", "&")).await.text());
     }
-    // The links are both above and below the table.
-    assert_eq!(downloads, [semicolon, comma, semicolon, comma]);
+    assert_eq!(downloads, [semicolon, comma]);
 }

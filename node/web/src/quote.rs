@@ -72,6 +72,11 @@ async fn serve(
     tab: Option<Tab>,
     form: Form,
 ) -> Result<Response, ApiError> {
+    // Since release 0.2.0, this URL has given the chart of a table that also has a map.
+    if matches!((form, tab), (Form::Svg, None)) && request.table_request()?.take("_view").is_none()
+    {
+        request.query.push_str("&_view=chart");
+    }
     let quoted = Box::pin(Quoted::new(&app, &id, tab, &mut request)).await;
     let quoted = match form {
         Form::Page => return Ok(respond(blocking(move || pages::quote(&quoted?)).await, &request)),

@@ -32,7 +32,10 @@ pub(crate) fn violations(browser: &Browser, axe: &str) -> Vec<String> {
 /// Opens every disclosure, checks that the page is accessible and fits the window, and returns its
 /// text.
 pub(crate) fn check_expanded(browser: &Browser, axe: &str) -> String {
-    browser.run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
+    browser.run(
+        "document.querySelectorAll('details').forEach((it) => { it.name = ``; it.open = true })",
+        &[],
+    );
     assert_eq!(violations(browser, axe), Vec::<String>::new(), "{}", browser.address());
     let fits = browser.run("return document.documentElement.scrollWidth <= innerWidth", &[]);
     assert_eq!(fits, true, "{}", browser.address());

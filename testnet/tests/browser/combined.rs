@@ -32,7 +32,7 @@ pub(super) fn sql_path(ledger: &str) -> String {
 fn compare_municipalities(browser: &Browser, site: &Site, ledger: &str) {
     browser.go(&format!("{}/?lang=sv", site.second()));
     browser.follow(&format!("a[href^='{ledger}/compare']"));
-    assert_eq!(browser.text("#result h2"), "Summa av Belopp (kr) per kommun");
+    assert_eq!(browser.text("#result > h2"), "Summa av Belopp (kr) per kommun");
     assert_eq!(count(browser, ".comparison tbody tr"), 4);
     let all = browser.text(".comparison td");
     browser.type_into("#row-search", "Skolmat");
@@ -114,7 +114,7 @@ fn the_pages_of_specifications_are_accessible_and_fit_the_window() {
                 browser.text("main")
             );
             browser.run(
-                "document.querySelectorAll('details').forEach((it) => { it.open = true })",
+                "document.querySelectorAll('details').forEach((it) => { it.name = ``; it.open = true })",
                 &[],
             );
             assert_eq!(violations(&browser, &axe), [] as [&str; 0], "{path} in {language}");

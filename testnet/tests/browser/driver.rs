@@ -94,7 +94,7 @@ impl Browser {
     }
 
     /// Sends a command and returns its value.
-    fn post(&self, path: &str, body: &Value) -> Value {
+    pub(crate) fn post(&self, path: &str, body: &Value) -> Value {
         let address = format!("{}{path}", self.session);
         let mut answer = self.agent.post(&address).send_json(body).unwrap();
         let mut answer: Value = answer.body_mut().with_config().limit(1 << 28).read_json().unwrap();
@@ -113,7 +113,7 @@ impl Browser {
     }
 
     /// Sends a Chrome `DevTools` Protocol command.
-    fn devtools(&self, command: &str, parameters: &Value) -> Value {
+    pub(crate) fn devtools(&self, command: &str, parameters: &Value) -> Value {
         self.post("/goog/cdp/execute", &json!({ "cmd": command, "params": parameters }))
     }
 
@@ -187,7 +187,7 @@ impl Browser {
     }
 
     /// Runs an action that navigates, and waits until the new page has loaded.
-    fn leave(&self, action: impl FnOnce()) {
+    pub(crate) fn leave(&self, action: impl FnOnce()) {
         let page = self.element("html");
         action();
         let begun = Instant::now();

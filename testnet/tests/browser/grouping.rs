@@ -10,6 +10,7 @@ const TEMPERATURE: &str = "Vattentemperatur (°C)";
 fn group(browser: &Browser, site: &Site, language: &str, by: &str) {
     let id = site.bathing_samples();
     browser.go(&format!("{}/dataset/{id}/table?lang={language}", site.first()));
+    browser.click(".extras summary");
     browser.click(".grouping summary");
     browser.click(&format!("#group_group option[value='{by}']"));
     browser.click("#group_calculate option[value=max]");

@@ -96,6 +96,7 @@ fn a_phone_without_scripts_shows_every_value_and_sorts_cards() {
     assert_eq!(browser.text("#rows tbody td"), "Klippan");
     assert_at_the_rows(&browser);
 
+    browser.click(".extras summary");
     browser.click(".column-choice summary");
     browser.click(".column-choice input[name=_col][value=Badplats]");
     browser.click(".column-choice input[name=_col][value='Besökare']");

@@ -86,6 +86,7 @@ fn the_main_pages_show_their_content() {
 #[test]
 fn the_combined_pages_show_their_content() {
     let mut site = Site::with_files();
+    up::confirm_schemas(&site.cluster, &[0]).unwrap();
     let [places, ledger] = site.combine();
     let (browser, url) = (Browser::of(DESK), |path: &str| format!("{}{path}", site.second()));
     check(&browser, "combined", &url(&places), ["Badplatser", "från 5 kommuner"]);

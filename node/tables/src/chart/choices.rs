@@ -5,11 +5,11 @@ use super::plan::Planner;
 use super::reshape::Reshaped;
 use super::{Chart, How, Wish, in_shape};
 use crate::limits::RANKED_MAX;
-use crate::model::role::Role;
+use crate::model::column::Column;
+use crate::model::role::{Contents as _, Role};
 use crate::query::RowSet;
-use crate::schema::ChartSpec;
+use crate::schema::{ChartSpec, ColumnRole};
 use crate::store::bits::Bits;
-use crate::store::scan::Scan;
 use crate::store::{QueryError, TableFile};
 
 /// The most charts that a publisher is offered.
@@ -20,18 +20,31 @@ impl TableFile {
     /// Returns the columns that a chart can use, with their roles. Those that exist only for charts
     /// take the place of the columns that they are made from.
     pub fn chart_columns(&self) -> Vec<(String, Role)> {
-        let list =
-            |scan: &Scan<'_>| scan.columns().map(|it| (it.column.key.clone(), it.role())).collect();
-        let scan = self.scan();
-        Reshaped::new(&scan).map_or_else(|| list(&scan), |it| list(&Scan::in_memory(&it.table)))
+        let shape = Reshaped::new(&self.scan(), self.rows().min(1));
+        let role = |it: &Column| match it.meaning().role {
+            _ if let Some(field) = self.field(&it.key).filter(|field| field.key() == it.key) => {
+                field.role()
+            }
+            Some(ColumnRole::Time) => Role::Time,
+            _ => Role::Measure,
+        };
+        shape
+            .as_ref()
+            .map_or(self.outline(), |it| &it.table)
+            .columns
+            .iter()
+            .map(|it| (it.key.clone(), role(it)))
+            .collect()
     }
 
     /// Returns a few charts that need a guess or arithmetic, and so a person's choice.
     pub fn chart_candidates(&self) -> Result<Vec<Chart>, QueryError> {
         let scan = self.scan();
         let found = in_shape(&scan, &Bits::all(scan.rows), &[], |scan, rows| {
-            let measures =
-                scan.columns().filter(|it| it.role() == Role::Measure).take(CANDIDATES_MAX);
+            let measures = scan
+                .columns()
+                .filter(|it| it.role() == Role::Measure && !it.column.name().is_empty())
+                .take(CANDIDATES_MAX);
             let measures = measures.map(|it| (How::Each, Some(it.column.key())));
             let ways = [(How::Sum, None), (How::Each, None)]
                 .into_iter()
@@ -44,11 +57,17 @@ impl TableFile {
                 let is_sensible = |it: &Planner<'_, '_>| {
                     how != How::Sum
                         || it.measure.cells.is_some_and(|it| {
-                            it.column.is_named_amount()
-                                && !it.column.mentions("värde value per andel")
+                            (it.column.is_named_amount() || it.are_whole())
+                                && !it
+                                    .column
+                                    .mentions("värde verdi value per andel medel index poäng")
                         })
                 };
-                let Some(planner) = planner.filter(is_sensible) else { continue };
+                let Some(planner) =
+                    planner.filter(is_sensible).filter(|_| how != How::Count || found.len() < 2)
+                else {
+                    continue;
+                };
                 let charts = planner.plans().filter_map(|plan| Marks::from_plan(&planner, plan));
                 for chart in charts.map(|it| Chart::from_marks(&it)).filter(Chart::is_sound).take(2)
                 {

@@ -313,7 +313,9 @@ impl Lines {
         // A single high value does not make a line worth showing.
         let is_short =
             |code: u32| found > CHART_LINES_MAX && !adds_up && counts.of(code) * 2 < counts.most;
-        let has_others = found > CHART_LINES_MAX && plan.joins_others;
+        // A line of very many others would flatten the named ones.
+        let has_others =
+            (CHART_LINES_MAX + 1..=3 * CHART_LINES_MAX).contains(&found) && plan.joins_others;
         let mut order: Vec<_> =
             counts.codes().map(|code| (is_short(code), size(code), code)).collect();
         keep_first(&mut order, CHART_LINES_MAX - usize::from(has_others), |one, other| {

@@ -40,6 +40,9 @@ const MEASURES_MAX: usize = 8;
 /// A longer list than all municipalities is ranked only if its subject is clear.
 const CATEGORIES_MAX: usize = 400;
 
+/// The warnings that values may stand under the wrong heading or label.
+const MISREAD: [&str; 3] = ["another-table", "labels-missing", "numbers-split"];
+
 /// Words in the names of measures that are one part of a whole.
 const PARTS: &str = "kvinnor män flickor pojkar women men female male females males";
 
@@ -111,6 +114,11 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             return Self::from_wish(scan, rows, *wish, chooser);
         }
         match &scan.table.chart {
+            ChartChoice::Automatic
+                if scan.table.warnings.iter().any(|it| MISREAD.contains(&&*it.code)) =>
+            {
+                None
+            }
             ChartChoice::Automatic => Self::from_wish(scan, rows, *wish, Chooser::Nobody),
             ChartChoice::Chosen(spec) => Self::from_spec(scan, rows, spec)
                 .filter(|it| scan.table.status != Status::Inferred || it.how == How::Each),
@@ -320,7 +328,12 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             // Without arithmetic, the longest axis leaves the fewest columns to fix. Of equally
             // long ones, that with the longest words has the names.
             let is_by_length = self.how == How::Each && class > 2;
-            let size = if is_by_length { (used, one.cells.text_bytes()) } else { (0, 0) };
+            let size = if is_by_length {
+                (used, one.cells.text_bytes())
+            } else {
+                // Weather stations name the day or month that an interval represents.
+                (usize::from(one.column.mentions("representativ representativt")), 0)
+            };
             Some(((class, Reverse(size)), one))
         });
         let mut ranked: Vec<_> = ranked.collect();
@@ -363,7 +376,11 @@ fn main_measure<'t>(
         let total = cells.range().filter(|_| column.is_named_total());
         (claim, total.map_or(0.0, |(_, greatest)| greatest), cells)
     });
-    let claims: Vec<_> = claims.collect();
+    let mut claims: Vec<_> = claims.collect();
+    // A total that is less than the first amount is not a total of it.
+    if let Some((_, size, cells)) = claims.iter_mut().find(|it| it.0.1) {
+        *size = cells.range().map_or(0.0, |(_, greatest)| greatest.next_down());
+    }
     let (claim, _, best) =
         claims.iter().min_by(|one, other| other.0.cmp(&one.0).then(other.1.total_cmp(&one.1)))?;
     let stands_out = *claim != (false, false, None);

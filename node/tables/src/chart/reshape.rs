@@ -37,15 +37,15 @@ pub(super) struct Reshaped {
 }
 
 impl Reshaped {
-    /// Returns `None` if the table needs no reshaping, or is too large for it.
-    pub(super) fn new(scan: &Scan<'_>) -> Option<Self> {
+    /// Reshapes the first `count` rows. Returns `None` if the table needs no reshaping, or is too large for it.
+    pub(super) fn new(scan: &Scan<'_>, count: usize) -> Option<Self> {
         if scan.rows.saturating_mul(scan.table.columns.len()) > CHART_RESHAPED_CELLS_MAX {
             return None;
         }
-        let Some(Self { table, factor }) = unpivot(scan) else {
-            return Some(Self { table: join(scan)?, factor: 1 });
+        let Some(Self { table, factor }) = unpivot(scan, count) else {
+            return Some(Self { table: join(scan, count)?, factor: 1 });
         };
-        Some(Self { table: join(&Scan::in_memory(&table)).unwrap_or(table), factor })
+        Some(Self { table: join(&Scan::in_memory(&table), table.rows).unwrap_or(table), factor })
     }
 
     /// Returns the rows that come from some rows of the original.
@@ -115,7 +115,7 @@ fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> 
 }
 
 /// Turns one column for each period into one row for each.
-fn unpivot(scan: &Scan<'_>) -> Option<Reshaped> {
+fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
     let dated = dated_columns(scan)?;
     let form = dated.first()?.0.form;
     let (mut periods, mut subjects, mut places) = (Vec::new(), Vec::new(), BTreeMap::new());
@@ -136,14 +136,14 @@ fn unpivot(scan: &Scan<'_>) -> Option<Reshaped> {
         labels.filter(|(it, role)| *role != ColumnRole::Measure || it.index == 0).collect();
     let has_own_years =
         labels.iter().any(|(it, _)| it.column.ranked > 1 && part(*it) == Some(PeriodPart::Year));
-    let rows = scan.rows * periods.len();
+    let rows = count * periods.len();
     if (has_own_years && form != Form::Season)
         || rows.saturating_mul(labels.len() + subjects.len()) > CHART_RESHAPED_CELLS_MAX
     {
         return None;
     }
     let label = |(cells, role): (Cells<'_>, ColumnRole)| {
-        let mut column = copy(cells, scan.rows, periods.len());
+        let mut column = copy(cells, count, periods.len());
         column.heading.meaning.role = Some(match role {
             ColumnRole::Identifier | ColumnRole::Other if column.kind == Kind::Text => {
                 ColumnRole::Category
@@ -157,8 +157,8 @@ fn unpivot(scan: &Scan<'_>) -> Option<Reshaped> {
     columns.push(time_column(periods.iter().cycle().take(rows)));
     for subject in subjects {
         let parts =
-            periods.iter().map(|it| places.get(&(subject, *it)).map(|it| copy(*it, scan.rows, 1)));
-        columns.push(measure(subject, &parts.collect::<Vec<_>>(), scan.rows)?);
+            periods.iter().map(|it| places.get(&(subject, *it)).map(|it| copy(*it, count, 1)));
+        columns.push(measure(subject, &parts.collect::<Vec<_>>(), count)?);
     }
     Some(Reshaped { table: assemble(scan, columns, rows), factor: periods.len().try_into().ok()? })
 }
@@ -225,7 +225,7 @@ fn day(text: &str) -> Option<i64> {
 }
 
 /// Joins a year with its quarter, month, week or day, and a day with its time.
-fn join(scan: &Scan<'_>) -> Option<Table> {
+fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
     use PeriodPart::{Day, Month, Quarter, Time, Week, Year};
     let found: Vec<_> = scan
         .columns()
@@ -266,7 +266,7 @@ fn join(scan: &Scan<'_>) -> Option<Table> {
         _ => ways.iter().find_map(|way| way.iter().map(find).collect())?,
     };
     let pieces = parts.iter().map(|(part, cells)| {
-        let column = copy(*cells, scan.rows, 1);
+        let column = copy(*cells, count, 1);
         let texts: Vec<_> = column.different().map(|it| piece(*part, it, &column)).collect();
         (column, texts)
     });
@@ -286,14 +286,14 @@ fn join(scan: &Scan<'_>) -> Option<Table> {
             .unwrap_or_default()
             .to_owned()
     };
-    let mut time = time_column((0..scan.rows).map(|row| text(row).unwrap_or_else(|| label(row))));
+    let mut time = time_column((0..count).map(|row| text(row).unwrap_or_else(|| label(row))));
     if time.kind != Kind::Date {
         time.set_type(Typing { kind: Kind::Date, notation: Notation::default() });
     }
     let mut columns = vec![time];
     let others = scan.columns().filter(|it| parts.iter().all(|(_, part)| part.index != it.index));
-    columns.extend(others.map(|it| copy(it, scan.rows, 1)));
-    Some(assemble(scan, columns, scan.rows))
+    columns.extend(others.map(|it| copy(it, count, 1)));
+    Some(assemble(scan, columns, count))
 }
 
 /// Returns a cell as its piece of a date in ISO 8601.

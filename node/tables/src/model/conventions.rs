@@ -112,8 +112,11 @@ impl Table {
             return Vec::new();
         };
         let items = written(inner);
-        let has_numbers =
-            self.columns.iter().skip(sparse.len() + 1).any(|it| it.kind == Kind::Number);
+        let has_numbers = self
+            .columns
+            .iter()
+            .skip(sparse.len() + 1)
+            .any(|it| it.kind == Kind::Number && !is_blank(it.name()));
         let is_measure =
             |it: &Column| !is_blank(it.name()) && it.proposed_role() == ColumnRole::Measure;
         if !has_numbers

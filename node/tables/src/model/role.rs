@@ -500,7 +500,7 @@ pub(crate) fn likeness(text: &str) -> Option<Likeness> {
     let is_name = split_words(text).skip(1).any(|word| word.starts_with(char::is_uppercase));
     let is_label = is_open_range
         || has_zero_code
-        || TOTAL_VALUES.contains(&lower.as_str())
+        || TOTAL_VALUES.contains(&lower.trim_matches(|it: char| !it.is_alphanumeric()))
         || lower.split(' ').next() == Some("s:a")
         || is_listed(words.last().unwrap_or(first), TOTALS);
     if is_label {

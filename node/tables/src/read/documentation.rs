@@ -21,7 +21,7 @@ const EXPLAINING: &str = "om about info information notice note notes noter ante
     dokumentation förklaring förklaringar teckenförklaring definitioner definitions legend \
     innehåll innehållsförteckning contents försättsblad titelsida cover introduktion introduction \
     inledning instruktion instruktioner instructions variabler variabellista variables fält fields \
-    kodbok codebook dictionary disclaimer terms";
+    kodbok codebook dictionary disclaimer terms vägledning läsanvisning guidance";
 
 /// Returns the words of a sheet's name or of the last part of a path, in lower case.
 fn words(name: &str) -> Vec<String> {
@@ -98,6 +98,8 @@ fn is_notes(table: &Table) -> bool {
     match table.columns() {
         _ if !is_short_text(table) => false,
         [only] if is_prose(only) => true,
+        // A sentence is no heading.
+        [_, text] if text.name().split_whitespace().count() > 12 && is_prose(text) => true,
         columns => {
             is_accompanying(&table.source)
                 || (columns.len() <= 4 && has_documentation_name(&table.source))

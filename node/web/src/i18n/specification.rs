@@ -309,3 +309,4 @@ pub(crate) const DOWNLOADS_TOTALS: Words = words(
     "Talen är avrundade. ”Citera” har dem som CSV, och ”Ladda ner” har totalerna.",
     "The figures are rounded. “Quote” has them as CSV, and “Download” has the totals.",
 );
+pub(crate) const MEASURES: Words = words("Mått", "Measure");

@@ -142,8 +142,9 @@ fn invitation(frame: &Frame, specification: &Specification) -> Markup {
     html! { p { a.button href=(link) { (frame.text(msg::JOIN)) } } }
 }
 
-/// Names the participants, and states whose rows are missing.
-fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
+/// Returns the publishers whose shared rows are missing, those that share only some of their data,
+/// and those that share none.
+fn incomplete(source: &CombinedTable) -> [BTreeSet<&str>; 3] {
     let included = publishers(source);
     let missing = || source.missing.iter().map(|it| (it.participant.publisher.as_str(), it.reason));
     let lost = missing().filter(|(_, reason)| reason.makes_partial()).map(|(name, _)| name);
@@ -151,6 +152,34 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
     let absent = missing().map(|(name, _)| name);
     let (lacking, absent): (BTreeSet<&str>, BTreeSet<&str>) =
         absent.filter(|name| !lost.contains(name)).partition(|name| included.contains(name));
+    [lost, lacking, absent]
+}
+
+/// Returns the warnings of [`lead`] as text, for a figure that is shown away from its page.
+pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
+    let [lost, lacking, _] = incomplete(source);
+    let partial = source.is_partial().then(|| {
+        format!(
+            "{} {} {}.",
+            frame.text(msg::PARTIAL),
+            frame.text(msg::PARTIAL_FROM),
+            names(frame, &lost)
+        )
+    });
+    partial
+        .into_iter()
+        .chain(
+            (!lacking.is_empty()).then(|| {
+                format!("{} {}.", frame.text(msg::NOT_ALL_SHARED), names(frame, &lacking))
+            }),
+        )
+        .collect()
+}
+
+/// Names the participants, and states whose rows are missing.
+fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
+    let included = publishers(source);
+    let [lost, lacking, absent] = incomplete(source);
     let why = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
     html! {
         p.lede {

@@ -2,6 +2,7 @@
 
 use dela_core::publish::edition_files::SharedEdition;
 use dela_tables::Table;
+use dela_tables::specification::columns::PUBLISHER;
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_catalogue::calendar::Day;
@@ -19,7 +20,7 @@ use crate::components::layout::Frame;
 use crate::i18n::{general, links, quote as msg};
 use crate::page::page_not_found;
 use crate::public::dataset::{extract, licences};
-use crate::public::specification::names;
+use crate::public::specification::{gaps, names};
 use crate::public::table::cut;
 use crate::public::table::sheet::TableView;
 
@@ -53,6 +54,9 @@ impl Source {
         let rows = app.tables.source("", &sheet.table)?.rows;
         source.datasets =
             rows.editions.into_iter().map(|it| (it.origin.publisher, it.origin.dataset)).collect();
+        if source.datasets.contains_key(sheet.given(PUBLISHER)) {
+            source.datasets.retain(|name, _| name == sheet.given(PUBLISHER));
+        }
         let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
         let page = sheet.quote_path().and_then(|it| frame.absolute(it)).unwrap_or_default();
         let mut warnings = outline.warnings().to_vec();
@@ -67,13 +71,9 @@ impl Source {
                     (combined.specification.id.to_string(), cut(&combined.specification.title));
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
                 source.identity.push(format!("Version {}", combined.version));
-                warnings.extend(
-                    combined
-                        .warnings
-                        .iter()
-                        .filter(|it| ["partial", "not-shared", "no-licence"].contains(&&*it.code))
-                        .cloned(),
-                );
+                source.warnings = gaps(frame, combined);
+                warnings
+                    .extend(combined.warnings.iter().filter(|it| it.code == "no-licence").cloned());
                 (dated, rows.licences.iter().map(|it| licence_label(it, language)).collect())
             }
             Origin::Sql(_) => return Err(page_not_found()),
@@ -122,7 +122,7 @@ impl Source {
         self.citation =
             citation(&frame.absolute("/").unwrap_or_default(), &view, file, edition, language);
         self.identity.push(format!(
-            "{} {}, BLAKE3 {}",
+            "{} {}. BLAKE3 {}",
             frame.text(msg::FILE),
             shared.name,
             edition.file

@@ -61,11 +61,14 @@ impl<'t> Dimension<'t> {
         self.column.kind() == Kind::Text
     }
 
-    /// Returns whether it is text only because its numbers could not be read, and so has no names.
+    /// Returns whether it has no names, but case numbers or numbers that could not be read.
     pub(super) fn has_unread_numbers(&self) -> bool {
         let is_number = |text: &str| {
             let digits = text.trim().trim_start_matches('-');
+            let count = |test: fn(char) -> bool| text.matches(test).count();
             digits.chars().all(|character| character.is_ascii_digit() || ", .".contains(character))
+                || count(char::is_numeric) > count(char::is_alphabetic).max(5)
+                    && self.column.ranked > 20
         };
         self.is_text()
             && self.column.meaning().role.is_none()
@@ -177,6 +180,23 @@ impl<'t> Dimension<'t> {
             let common = totals.iter().copied().filter(|code| counts.of(*code) * 2 > counts.most);
             common.max_by(|one, other| size(one).total_cmp(&size(other)))
         })
+    }
+
+    /// Returns whether some rows have such a total as [`Self::is_subtotal`] finds.
+    pub(super) fn has_subtotals(&self, rows: &Bits) -> bool {
+        self.likely_totals.len() > 1 && {
+            let counts = Counts::new(self.cells, rows);
+            self.likely_totals.iter().any(|it| counts.of(*it) > 0 && self.is_subtotal(*it))
+        }
+    }
+
+    /// Returns whether a total is one of several that each name their subject, as "Total sheep" does.
+    pub(super) fn is_subtotal(&self, code: u32) -> bool {
+        let text = self.cells.text(code);
+        let subject = text.trim().split_once(' ').filter(|(first, _)| likeness(first).is_some());
+        self.stated_totals.is_empty()
+            && self.likely_totals.len() > 1
+            && subject.is_some_and(|(_, rest)| likeness(rest).is_none())
     }
 
     /// Chooses the value to fix it at: a total, the latest period, or else the first of the values

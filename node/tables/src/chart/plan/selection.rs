@@ -145,7 +145,12 @@ impl<'t, 'p> Selection<'t, 'p> {
                 .chain(self.totals.iter().map(|it| it.0))
                 .any(|it| it.index == one.cells.index)
         };
+        let has_many_codes = |by: &Dimension<'_>| {
+            !by.is_text() && Counts::new(by.cells, &self.rows).used > CHART_LINES_MAX
+        };
         self.is_slice
+            || self.by.into_iter().chain([self.along]).any(|it| it.has_subtotals(&self.rows))
+            || self.by.is_some_and(has_many_codes)
             || (self.along.is_time && self.mixed_periods().is_some())
             || self.planner.dimensions.iter().filter(is_used).any(has_hidden_total)
     }
@@ -190,7 +195,9 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     fn fix(&mut self, dimension: &Dimension<'t>) -> Option<()> {
         let measure = &self.planner.measure;
-        if dimension.main_total(&self.rows, measure).is_none() {
+        let total = dimension.main_total(&self.rows, measure);
+        self.is_slice |= total.is_some_and(|it| dimension.is_subtotal(it));
+        if total.is_none() {
             // The latest period is no guess, and neither is the first measure that a file declares.
             let is_natural = if dimension.is_time {
                 !self.along.is_time && has_dates_or_years(dimension.cells)
@@ -272,7 +279,11 @@ impl<'t, 'p> Selection<'t, 'p> {
                 .into_iter()
                 .filter(|(split, _)| *split > count)
                 .max_by_key(|(split, one)| (*split, one.is_text(), Reverse(one.cells.index)))?;
-            if split == marks.rows() && self.chooses_lines() && !best.column.meaning().never_added {
+            if split == marks.rows()
+                && self.chooses_lines()
+                && (!best.column.meaning().never_added
+                    || best.column.ranked as usize <= CHART_LINES_MAX)
+            {
                 self.by = Some(best);
             } else {
                 self.fix(best)?;
@@ -338,8 +349,7 @@ impl<'t, 'p> Selection<'t, 'p> {
         let categories = self.others().into_iter().filter(|one| one.role == ColumnRole::Category);
         let mut counted = categories.map(|one| (one, Counts::new(one.cells, &self.rows)));
         let Some((first, counts)) = counted.find(|(_, counts)| counts.used > 1) else { return };
-        let is_plain = first.is_text() && !first.column.meaning().never_added;
-        if is_plain && counts.used <= CHART_LINES_MAX && counts.rows() == self.rows.count() {
+        if first.is_text() && counts.used <= CHART_LINES_MAX && counts.rows() == self.rows.count() {
             self.by = Some(first);
         }
     }

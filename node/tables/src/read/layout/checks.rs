@@ -51,7 +51,16 @@ pub(super) fn doubts(
     let below = (layout.data.end..sheet.grid.rows).take(FOOT_ROWS).find(is_lost);
     let mut doubts: Vec<Doubt> =
         above.or(units).into_iter().chain(below).map(Doubt::Skipped).collect();
-    let other = other_table(sheet, layout, repeated);
+    let other = other_table(sheet, layout, repeated).or_else(|| {
+        sample
+            .iter()
+            .find(|row| {
+                names_amounts(row, &profile)
+                    && repeated.binary_search(&row.index).is_err()
+                    && row.index > layout.data.start + 2
+            })
+            .map(|row| row.index)
+    });
     doubts.extend(other.map(Doubt::OtherTable));
     if other.is_none() {
         doubts.extend(uneven_row(sheet, layout, around));
@@ -65,6 +74,18 @@ pub(super) fn doubts(
         doubts.push(Doubt::Total(last));
     }
     doubts
+}
+
+/// Returns whether a row has several different names, and no number, in the columns of numbers.
+fn names_amounts(row: &Row<'_>, profile: &Profile) -> bool {
+    let names = row.contrasts(profile).map(|column| row.cell(column).text);
+    let names: Vec<_> = names
+        .filter(|it| it.len() > 3 && !it.contains(|mark: char| mark.is_ascii_digit()))
+        .collect();
+    names.len() > 2
+        && names.len() * 2 > profile.amounts().count()
+        && !row.has(Look::Number)
+        && names.iter().any(|it| Some(it) != names.first())
 }
 
 /// Returns whether a row has nothing but markers for missing values.

@@ -197,9 +197,15 @@ fn are_facts(facts: &[Row<'_>], rows: &[Row<'_>], position: usize) -> bool {
         widest < row.extent() && median(below.iter().map(Row::extent)).is_some_and(|n| n > widest);
     let are_pairs = widest == 2 && facts.len() <= PAIRS_MAX;
     let names_all = contrasts > 0 && contrasts == profile.amounts().count();
-    !is_table
-        && ((is_wider && (row.is_below_gap || contrasts > 0 || facts.len() > 1))
-            || (row.is_below_gap && names_all && (are_pairs || below.len() >= 3 * facts.len())))
+    // A weather station lists its positions in a small table above its observations.
+    let is_dwarfed = row.is_below_gap
+        && names_all
+        && facts.len() <= PAIRS_MAX
+        && below.len() >= if facts.len() + 3 < position { 2 } else { 10 } * facts.len();
+    is_dwarfed
+        || !is_table
+            && ((is_wider && (row.is_below_gap || contrasts > 0 || facts.len() > 1))
+                || (row.is_below_gap && names_all && (are_pairs || below.len() >= 3 * facts.len())))
 }
 
 /// Counts the distinct names that some header rows give the columns.
@@ -221,6 +227,15 @@ fn share_cell(upper: &Row<'_>, lower: &Row<'_>) -> bool {
     upper.cells != lower.cells && upper.filled().any(|(column, cell)| lower.cell(column) == cell)
 }
 
+/// Returns whether two rows have the first and the second lines of the same group names.
+fn continues(upper: &Row<'_>, lower: &Row<'_>) -> bool {
+    let start = upper.filled().next().map_or(0, |it| it.0);
+    upper.count > 1
+        && start + upper.count < upper.extent()
+        && upper.count * 2 <= upper.extent() + 1
+        && upper.filled().map(|it| it.0).eq(lower.filled().map(|it| it.0))
+}
+
 /// Returns whether a row states what was measured in the periods below it.
 fn names_periods(upper: &Row<'_>, lower: &Row<'_>) -> bool {
     let start = |row: &Row<'_>| row.filled().next().map(|(column, _)| column);
@@ -233,7 +248,9 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
     while last + 1 - first < HEADER_ROWS_MAX
         && let Some([.., upper, next]) = rows.get(first..=last + 1)
         && let Some(header) = rows.get(first..=last)
-        && !(next.is_below_gap || upper.has(Look::Number) || next.cells == upper.cells)
+        && !((next.is_below_gap && !share_cell(upper, next))
+            || upper.has(Look::Number)
+            || next.cells == upper.cells)
     {
         let profile = Profile::new(after(rows, last + 1));
         let (names, contrasts) = (joined(header), next.contrasts(&profile).count());
@@ -248,7 +265,7 @@ fn last_header_row(rows: &[Row<'_>], first: usize) -> (usize, bool) {
                 && (contrasts > 0 || is_label(next.label())));
         let is_likely = contrasts > 1
             && next.cell(profile.first()).look == Look::Blank
-            && !next.has_duplicates()
+            && (last > first || !next.has_duplicates())
             && !units::is_unit_row(after(rows, last));
         if !next.has_only_names(&profile) || !(is_needed || is_likely) {
             break;
@@ -264,18 +281,22 @@ fn first_header_row(rows: &[Row<'_>], mut first: usize, last: usize) -> usize {
     let distinct = |first: usize| distinct_names(rows.get(first..=last).unwrap_or_default());
     while last + 1 - first < HEADER_ROWS_MAX
         && let Some([upper, lower]) = first.checked_sub(1).and_then(|above| rows.get(above..=first))
-        && !(lower.is_below_gap || upper.has(Look::Number) || is_labelled_fact(upper))
+        && !((lower.is_below_gap && !share_cell(upper, lower))
+            || upper.has(Look::Number)
+            || is_labelled_fact(upper))
         && !is_form_row(upper)
         && (upper.count > 1 || upper.cell(0).look == Look::Blank)
         && (distinct(first - 1) > distinct(first)
             || share_cell(upper, lower)
-            || names_periods(upper, lower))
+            || names_periods(upper, lower)
+            || (first < last && continues(upper, lower)))
     {
         first -= 1;
     }
     while last - first > 1
         && let Some([upper, lower]) = rows.get(first..=first + 1)
         && upper.count >= lower.count
+        && !continues(upper, lower)
         && distinct(first + 1) == distinct(first)
     {
         first += 1;

@@ -65,6 +65,16 @@ impl Path {
         }
         Self { data, is_thinned: lines.len() < count }
     }
+
+    /// Returns the data of an area, or of a small square if the area is too small to have a shape.
+    pub(super) fn at_least_a_dot(view: &View, rings: &[Line], vertices_max: usize) -> String {
+        let mut data = Self::new(view, rings, vertices_max).data;
+        if let Some(ring) = rings.first().filter(|_| data.is_empty()) {
+            let (x, y) = view.pixel(ring.area.centre());
+            write_line(&mut data, &[(x - 1.0, y), (x, y - 1.0), (x + 1.0, y), (x, y + 1.0)], true);
+        }
+        data
+    }
 }
 
 /// Removes the vertices that are near the previous one, and the lines that this leaves no shape.

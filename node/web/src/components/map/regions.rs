@@ -164,7 +164,7 @@ impl Regions {
             by_colour
                 .entry(bar.map_or(NO_COLOUR, |it| self.colour(it)))
                 .or_default()
-                .push((bar, Path::new(view, lines, vertices_max).data));
+                .push((bar, Path::at_least_a_dot(view, lines, vertices_max)));
         }
         html! {
             @for (colour, shapes) in by_colour { g.regions fill=(colour) {

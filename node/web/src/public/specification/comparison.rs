@@ -206,7 +206,7 @@ pub(crate) fn page(
     let (view, picture) = (comparison.view(frame, source, sheet), &comparison.picture);
     let measures = form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
     let actions = picture.actions(frame, sheet, &html! {
-        (folded("extras", frame.text(msg::MEASURE), view.is_none(), &measures))
+        (folded("extras", frame.text(msg::MEASURES), view.is_none(), &measures))
         (filters::form(frame, sheet, &comparison.choices))
         @if let Some(view) = view.as_ref().filter(|it| !it.figures.all.is_empty()) { (view.downloads()) }
     });

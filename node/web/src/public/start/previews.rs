@@ -7,7 +7,7 @@
 
 use crate::components::map::{self, MapData, MapState};
 use crate::public::dataset::reading;
-use crate::public::specification::{Tab, names};
+use crate::public::specification::{Tab, gaps, names};
 use crate::public::table::listing::Listing;
 use crate::public::table::picture::{Charting, Picture};
 use crate::public::table::sheet::TableView;
@@ -147,11 +147,17 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
     let listing = Listing::new(&sheet).ok()?;
     let picture = Picture::new(&sheet, &listing, MapState::default(), Charting::Computed).ok()?;
     let (page, title) = (frame.path(sheet.path()), cut(&specification.title));
+    let warnings =
+        sheet.table.outline().warnings().iter().chain(&listing.warnings).chain(&picture.warnings);
+    let notes: BTreeSet<_> = warnings
+        .map(|it| reading::message(frame, &it.message))
+        .chain(gaps(frame, sheet.combined()?))
+        .collect();
     let card = html! {
         h3 { a href=(page) { (title) } }
         p.by { (publishers) }
         (picture.figures.first()?.show(frame, None))
-        (reading::warnings(frame, &[sheet.table.outline().warnings(), &listing.warnings, &picture.warnings].concat()))
+        @for note in notes { p.quiet.rests { "⚠ " (note) } }
         p.onward { a href=(page) { (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (title) } " (" (rows(frame, listing.total as u64)) ")" } }
     };
     Some(card).filter(fits)

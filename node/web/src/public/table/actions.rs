@@ -60,7 +60,7 @@ impl Picture {
         }
     }
 
-    /// Shows its figures, below their warnings.
+    /// Shows its figures and their warnings.
     pub(crate) fn show(&self, frame: &Frame, sheet: &TableView) -> Markup {
         let links = Links::new(frame.language.tag(), sheet.path(), &sheet.question);
         let links = if sheet.chart.pairs().next().is_some() {
@@ -69,10 +69,10 @@ impl Picture {
             links
         };
         html! {
-            (reading::warnings(frame, &self.warnings))
             @if !self.figures.is_empty() { div.pictures #picture {
                 @for figure in &self.figures { section aria-label=(figure.view().name(frame)) { (figure.show(frame, Some(&links))) } }
             } }
+            (reading::warnings(frame, &self.warnings))
             @if self.has_failed(sheet) { p { (frame.text(msg::NO_CHART)) } }
         }
     }
