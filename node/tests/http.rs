@@ -69,6 +69,7 @@ mod specification_pages;
 mod specifications;
 mod spellings;
 mod strict;
+mod suggestions;
 mod table_downloads;
 mod table_page;
 mod table_schemas;

@@ -86,6 +86,12 @@ pub fn of_publisher(name: &str) -> Option<&'static Municipality> {
     })
 }
 
+/// Returns whether a publisher has the name of a municipality, known or not.
+#[doc(hidden)]
+pub fn is_named_as_one(name: &str) -> bool {
+    name.ends_with(" kommun") || of_publisher(name).is_some()
+}
+
 /// Finds the municipality that a table's cell stands for: `2480`, `Umeå`, `2480 Umeå` or `Umeå kommun`.
 #[doc(hidden)]
 pub fn of_label(label: &str) -> Option<&'static Municipality> {

@@ -50,6 +50,7 @@ mod listing;
 pub(crate) mod months;
 mod names;
 mod notes;
+pub(crate) mod opportunities;
 mod quality;
 mod relations;
 mod released;
@@ -121,6 +122,7 @@ struct Caches {
     usage_totals: Mutex<usage::CachedTotals>,
     failed_searches: VersionedCache<State, Day, Arc<Vec<Sought>>>,
     unanswered: VersionedCache<State, AgencyId, Vec<Timestamp>>,
+    opportunities: VersionedCache<(State, usize), (), Arc<opportunities::Opportunities>>,
     directory: specifications::Directory,
 }
 

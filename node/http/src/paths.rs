@@ -45,7 +45,8 @@ pub(crate) fn is_audited_form(path: &str) -> bool {
 /// Returns the role that is needed to view an admin page or submit its form. An unlisted path needs
 /// the highest role.
 pub fn required_role(method: &Method, path: &str) -> Role {
-    const READABLE: [&str; 10] = [
+    const READABLE: [&str; 11] = [
+        "/share/suggestions",
         "/share/jobs",
         "/share",
         "/share/datasets",
@@ -57,7 +58,8 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         "/share/replicas/copies",
         "/share/specifications",
     ];
-    const PUBLISHING: [&str; 15] = [
+    const PUBLISHING: [&str; 16] = [
+        "/share/suggestions",
         "/share/jobs",
         "/share/health/mail",
         "/share/held",

@@ -27,7 +27,7 @@ const LINK: &str = "https://data.sjovik.example/prover.csv";
 /// The name of the file that is read from [`LINK`].
 const LINKED_NAME: &str = "data.sjovik.example_prover.csv";
 
-fn turtle(name: &str, properties: &str) -> String {
+pub(super) fn turtle(name: &str, properties: &str) -> String {
     format!(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> . @prefix dct: <http://purl.org/dc/terms/> .
          <https://data.sjovik.example/{name}> a dcat:Dataset ; dct:title \"{name}\"@sv ;

@@ -303,7 +303,7 @@ pub(crate) fn council_key() -> SecretKey {
     SecretKey::from_bytes(&[31; 32])
 }
 
-fn profile(agency: &AgencyId, name: &str) -> Statement {
+pub(crate) fn profile(agency: &AgencyId, name: &str) -> Statement {
     let iri = profile_iri(agency);
     let subject = Name::Iri(iri.clone());
     let homepage = Object::Iri("https://example.org/".to_owned());

@@ -14,7 +14,7 @@ use super::{Answer, get, id_of, send, write};
 
 const BATHING: &str = "https://data.sjovik.example/bad";
 
-fn note(name: &str, kind: NoteKind, title: &str) -> Note {
+pub(super) fn note(name: &str, kind: NoteKind, title: &str) -> Note {
     let swedish = |text: &str| Text { text: text.to_owned(), language: Some("sv".to_owned()) };
     Note {
         title: vec![swedish(title)],
@@ -23,13 +23,13 @@ fn note(name: &str, kind: NoteKind, title: &str) -> Note {
     }
 }
 
-fn answer(name: &str, to: &Note, state: Option<RequestState>) -> Note {
+pub(super) fn answer(name: &str, to: &Note, state: Option<RequestState>) -> Note {
     let about = vec![to.iri.clone()];
     Note { about, state, ..note(name, NoteKind::Answer, "Svar") }
 }
 
 /// Signs notes as the node's own agency or as the other one.
-fn sign(node: &Node, of_own: bool, notes: &[Note]) {
+pub(super) fn sign(node: &Node, of_own: bool, notes: &[Note]) {
     let statements: Vec<_> = notes.iter().map(|note| note.statement().unwrap()).collect();
     node.world.lock().unwrap().publish(of_own, &statements);
 }

@@ -14,7 +14,7 @@ use super::requests::ok;
 use super::{Answer, get, send, write};
 
 const ALL: &str = "/api/v1/specifications";
-const IRI: &str = "https://www.spec.example/beaches/1.0";
+pub(super) const IRI: &str = "https://www.spec.example/beaches/1.0";
 const FILE: &str = "Badplats;depth;extra\nEkudden;2,5;a\nNorra;deep;b\n";
 
 fn schema() -> Value {
@@ -53,18 +53,18 @@ async fn dataset(node: &Node, more: Value) -> Value {
     ok(&post(node, "/api/v1/datasets", &new).await)
 }
 
-fn body(name: &str, definition: Vec<u8>) -> SpecificationBody {
+pub(super) fn body(name: &str, definition: Vec<u8>) -> SpecificationBody {
     let mut body = SpecificationBody::default();
     (body.key, body.title) = (SpecificationBody::key_of(name), name.to_owned());
     (body.iris, body.definition) = (vec![IRI.to_owned()], definition);
     body
 }
 
-fn definition() -> Vec<u8> {
+pub(super) fn definition() -> Vec<u8> {
     Definition::import(schema().to_string().as_bytes(), &[]).unwrap().0.encode()
 }
 
-fn other_signs(node: &Node, statements: &[Statement]) {
+pub(super) fn other_signs(node: &Node, statements: &[Statement]) {
     node.world.lock().unwrap().publish(false, statements);
 }
 

@@ -51,6 +51,7 @@ mod setup;
 mod sign_in;
 mod sources;
 mod specifications;
+mod suggestions;
 mod tokens;
 mod trash;
 mod waiting;
@@ -161,6 +162,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(joining::membership::JOIN_PATH, post(joining::membership::join))
         .route(joining::membership::LEAVE_PATH, post(joining::membership::leave))
         .merge(specifications::routes())
+        .merge(suggestions::routes())
         .route(trash::PATH, get(trash::list))
         .route("/share/trash/file", get(trash::download))
         .route("/share/trash/delete", post(trash::delete))

@@ -33,6 +33,9 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     let file = site.cluster.folder().join("stränder.csv");
     fs::write(&file, content.replace("jetty", "pier")).unwrap();
     browser.go(&format!("{}/share?lang=sv", site.first()));
+    assert!(check().contains("Dela ”Badplatser”"));
+    browser.follow("#suggestions a[href^='/share/suggestions/start']");
+    assert!(check().contains("Fyll i mallen"));
     browser.choose_file(&file);
     assert!(check().contains("Filen liknar specifikationen Badplatser"));
     browser.follow(".suggestion button");

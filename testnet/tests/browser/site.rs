@@ -141,7 +141,7 @@ impl Site {
 }
 
 /// The paths of the signed-in pages.
-const TASKS: [&str; 18] = [
+const TASKS: [&str; 19] = [
     "/share",
     "/share/setup",
     "/share/federation/invite",
@@ -153,6 +153,7 @@ const TASKS: [&str; 18] = [
     "/share/links",
     "/share/health",
     "/share/trash",
+    "/share/suggestions",
     "/share/specifications",
     "/share/specifications/draft",
     "/share/replicas",

@@ -58,7 +58,7 @@ pub struct Specification {
     /// The BLAKE3 hash of the signed definition.
     pub digest: [u8; 32],
     /// The [`iri_key`] of each IRI.
-    keys: Vec<String>,
+    pub(super) keys: Vec<String>,
 }
 
 impl Specification {

@@ -342,6 +342,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "removed|remove the replica rule for {agency}",
     ),
     // The agency and its federation
+    (
+        &["POST /share/suggestions/dismiss"],
+        "avfärdade|avfärda ett förslag",
+        "dismissed|dismiss a suggestion",
+    ),
+    (
+        &["POST /share/suggestions/restore"],
+        "återställde|återställa ett förslag",
+        "restored|restore a suggestion",
+    ),
     (&["POST /share/setup/dismiss"], "dolde|dölja de första stegen", "hid|hide the first steps"),
     (
         &["POST /share/setup"],

@@ -1,5 +1,5 @@
-//! The overview at `/share`: problems, pending decisions, the first steps of a new node, and all
-//! tasks.
+//! The overview at `/share`: problems, pending decisions, the first steps of a new node,
+//! suggestions and all tasks.
 
 use axum::response::Response;
 use dela_catalogue::language::Words;
@@ -11,7 +11,8 @@ use maud::{Markup, html};
 use super::auth::SignedIn;
 use super::files::{Chosen, chooser};
 use super::{
-    AdminUi, govern, health, links, notes, replicas, setup, sign_in, specifications, tokens, trash,
+    AdminUi, govern, health, links, notes, replicas, setup, sign_in, specifications, suggestions,
+    tokens, trash,
 };
 use crate::i18n::jobs;
 use crate::i18n::notes::moderation;
@@ -54,6 +55,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
         @if let Some((details, steps)) = details.zip(steps) {
             (first_steps::guide(ui, details, steps, &file))
         }
+        (suggestions::first(app, ui, problems.as_ref().map_or(&[], |it| &it.list)))
         // Until there is data, the first steps have the file chooser.
         @if ui.may_open("/share/dataset") && steps.is_none_or(|steps| steps.has_data) {
             section.first {

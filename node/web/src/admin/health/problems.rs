@@ -13,12 +13,12 @@ use crate::i18n::admin::failures;
 use crate::public::dataset::date;
 
 /// The most problems on the overview, which must leave room for the tasks.
-const ON_OVERVIEW_MAX: usize = 5;
+pub(in crate::admin) const ON_OVERVIEW_MAX: usize = 5;
 
 const TITLE: Words = words("Problem att åtgärda", "Problems to resolve");
 const URGENT: Words = words("Brådskande:", "Urgent:");
 const SINCE: Words = words("Sedan", "Since");
-const DATASET: Words = words("Öppna datamängden", "Open the dataset");
+pub(in crate::admin) const DATASET: Words = words("Öppna datamängden", "Open the dataset");
 const SHOW_ALL: Words = words("Visa alla problem", "Show all problems");
 const UNKNOWN: Words = words(
     "Det går inte att kontrollera om något behöver åtgärdas.",

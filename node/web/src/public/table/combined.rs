@@ -42,8 +42,7 @@ pub(super) fn hidden_columns(table: &TableFile) -> Result<BTreeSet<String>, Quer
 
 /// Returns whether all publishers in a table are municipalities.
 pub(crate) fn is_municipal(source: &CombinedTable) -> bool {
-    let is_one =
-        |name: &str| name.ends_with(" kommun") || municipalities::of_publisher(name).is_some();
+    let is_one = municipalities::is_named_as_one;
     !source.sources.is_empty() && source.sources.iter().all(|it| is_one(&it.participant.publisher))
 }
 

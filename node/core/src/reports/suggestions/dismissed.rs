@@ -1,0 +1,60 @@
+//! The ids of the suggestions that staff have dismissed.
+
+use std::io;
+
+use dela_os::state_file::{self, StateFileError};
+use parking_lot::Mutex;
+
+use crate::ops::health::DataFolder;
+
+const FILE_NAME: &str = "dismissed-suggestions";
+const FORM: &str = "dela dismissed suggestions 1";
+
+/// The most ids that are kept. The oldest are forgotten.
+const IDS_MAX: usize = 2_000;
+
+/// Held from reading the file until it is replaced.
+static WRITING: Mutex<()> = Mutex::new(());
+
+/// Returns the ids, oldest first. A damaged file counts as empty.
+pub(super) fn read(folder: &DataFolder) -> io::Result<Vec<String>> {
+    let Some(folder) = folder.path() else { return Ok(Vec::new()) };
+    match state_file::read_or_default(&folder.join(FILE_NAME), FORM) {
+        Ok(ids) => Ok(ids),
+        Err(StateFileError::System(error)) => Err(error),
+        Err(error) => {
+            tracing::warn!(%error, "ignoring the damaged list of dismissed suggestions");
+            Ok(Vec::new())
+        }
+    }
+}
+
+/// Adds or removes an id.
+pub(super) fn set(folder: &DataFolder, id: &str, is_dismissed: bool) -> io::Result<()> {
+    let path = folder.path().ok_or_else(|| io::Error::other("the node has no data folder"))?;
+    let _writing = WRITING.lock();
+    let mut ids = read(folder)?;
+    ids.retain(|it| it != id);
+    ids.extend(is_dismissed.then(|| id.to_owned()));
+    ids.drain(..ids.len().saturating_sub(IDS_MAX));
+    state_file::write(&path.join(FILE_NAME), FORM, &ids)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_list_starts_again_and_a_full_one_forgets_the_oldest() {
+        let data = tempfile::tempdir().unwrap();
+        let (folder, file) = (DataFolder::new(data.path()), data.path().join(FILE_NAME));
+        std::fs::write(&file, "cut o").unwrap();
+        set(&folder, "a", true).unwrap();
+        assert_eq!(read(&folder).unwrap(), ["a"]);
+
+        let ids: Vec<_> = (0..=IDS_MAX).map(|it| it.to_string()).collect();
+        state_file::write(&file, FORM, &&ids[..IDS_MAX]).unwrap();
+        set(&folder, &ids[IDS_MAX], true).unwrap();
+        assert_eq!(read(&folder).unwrap(), ids[1..]);
+    }
+}

@@ -1,0 +1,143 @@
+//! What the agency is advised to do next.
+
+use axum::http::StatusCode;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::MadeToken;
+use dela_protocol::id::EntityId;
+use dela_protocol::note::{Note, NoteKind, RequestState};
+
+use super::file_distributions::{publish, turtle};
+use super::fixture::{empty_node, node, profile};
+use super::notes::{answer, note, sign};
+use super::requests::{assert_has, between, ok};
+use super::share::{Browser, hidden_field};
+use super::specifications::{IRI, body, definition, other_signs};
+use super::write;
+
+const ALL: &str = "/share/suggestions?lang=en";
+const OVERVIEW: &str = "/share?lang=en";
+const DISMISS: &str = "/share/suggestions/dismiss";
+
+/// Returns the open suggestions on a page, as HTML.
+async fn open(browser: &Browser<'_>, path: &str) -> Vec<String> {
+    let page = browser.get(path).await.text();
+    between(&page, "id=\"suggestions\"", "</ul>").split("<li>").skip(1).map(str::to_owned).collect()
+}
+
+async fn count(browser: &Browser<'_>, text: &str) -> usize {
+    open(browser, ALL).await.iter().filter(|it| it.contains(text)).count()
+}
+
+fn request(name: &str, about: &[&str]) -> Note {
+    let about = about.iter().map(|it| (*it).to_owned()).collect();
+    Note { about, ..note(name, NoteKind::Request, name) }
+}
+
+#[tokio::test]
+async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
+    let node = node();
+    let (browser, follows) = (Browser::sign_in(&node).await, format!("dct:conformsTo <{IRI}>"));
+    let [beaches, spam] = ["<b>Beaches", "Spam"].map(|name| body(name, definition()));
+    other_signs(&node, &[beaches.statement(&node.other), spam.statement(&node.other)]);
+    assert_eq!(count(&browser, "No other member shares").await, 2);
+    let hide = format!("/api/v1/hidden/{}", EntityId::of(&node.other, &spam.iri(&node.other)));
+    ok(&write(&node, "PUT", &hide, "application/json", r#"{"reason": "Spam"}"#).await);
+    assert_eq!(count(&browser, "Spam").await, 0);
+
+    let two = format!("{}\n{}", turtle("a", &follows), turtle("b", &follows));
+    node.world.lock().unwrap().other_publishes(&two);
+    assert_has(&open(&browser, OVERVIEW).await[1], &["One other member shares"]);
+    other_signs(&node, &[profile(&node.other, "Aby kommun")]);
+    let shown = open(&browser, OVERVIEW).await;
+    assert_has(&shown[0], &["Share “&lt;b&gt;Beaches”", "One other municipality shares"]);
+    assert_has(&shown[1], &["raises the quality score"]);
+    let start = browser.get(&between(&shown[0], "href=\"", "\"").replace("&amp;", "&")).await;
+    assert_has(&start.text(), &["template.xlsx", "type=\"file\"", "/share/jobs"]);
+
+    publish(&node, "ours", &follows).await;
+    assert_eq!(count(&browser, "Beaches").await, 0);
+}
+
+#[tokio::test]
+async fn only_open_requests_that_concern_the_agency_are_suggested() {
+    let node = node();
+    let browser = Browser::sign_in(&node).await;
+    let theme =
+        |code| format!("http://publications.europa.eu/resource/authority/data-theme/{code}");
+    let requests = [
+        request("Ours", &[&profile_iri(&node.own), &theme("ENVI")]),
+        request("Noise", &[&theme("ENVI")]),
+        request("Courts", &[&theme("JUST")]),
+        request("Theirs", &[&profile_iri(&node.other), &theme("ENVI")]),
+    ];
+    sign(&node, false, &requests);
+    let shown = open(&browser, ALL).await;
+    assert_eq!(shown.len(), 3, "{shown:?}");
+    assert_has(&shown[0], &["Answer “Ours”", "addressed to you"]);
+    assert_has(&shown[2], &["Answer “Noise”", "in its theme"]);
+    sign(&node, true, &[answer("yes", &requests[0], Some(RequestState::Planned))]);
+    assert_eq!(count(&browser, "Ours").await, 0);
+}
+
+#[tokio::test]
+async fn one_member_cannot_flood_the_list() {
+    let node = node();
+    let (browser, own) = (Browser::sign_in(&node).await, profile_iri(&node.own));
+    sign(
+        &node,
+        true,
+        &[Note { created: Some("2020-01-01".to_owned()), ..request("Resident", &[&own]) }],
+    );
+    sign(
+        &node,
+        false,
+        &(0..200).map(|it| request(&format!("Spam{it}"), &[&own])).collect::<Vec<_>>(),
+    );
+    let first = open(&browser, OVERVIEW).await;
+    let spam: Vec<_> = first.iter().filter(|it| it.contains("Spam")).collect();
+    assert_eq!((first.len(), spam.len()), (3, 1), "{first:?}");
+    assert_has(&first.concat(), &["Resident"]);
+    assert_eq!(count(&browser, "Spam").await, 10);
+    browser.post(DISMISS, &[("suggestion", &hidden_field(spam[0], "suggestion"))]).await;
+    assert_eq!(count(&browser, "Spam").await, 9);
+}
+
+#[tokio::test]
+async fn an_overdue_dataset_is_on_the_overview_once() {
+    let node = node();
+    let browser = Browser::sign_in(&node).await;
+    let monthly = "<http://publications.europa.eu/resource/authority/frequency/MONTHLY>";
+    let id = publish(
+        &node,
+        "late",
+        &format!("dct:modified \"2020-01-01\" ; dct:accrualPeriodicity {monthly}"),
+    )
+    .await;
+    assert_has(&open(&browser, ALL).await[0], &["is overdue", &format!("/dataset/{id}")]);
+    assert_eq!(browser.get(OVERVIEW).await.text().matches("is overdue").count(), 1);
+}
+
+#[tokio::test]
+async fn a_new_agency_gets_suggestions_that_only_publishers_can_dismiss() {
+    let node = empty_node();
+    let browser = Browser::sign_in(&node).await;
+    let token = write(
+        &node,
+        "POST",
+        "/api/v1/tokens",
+        "application/json",
+        r#"{"name": "reader", "role": "read"}"#,
+    )
+    .await;
+    let reader = Browser::sign_in_with(&node, &token.json::<MadeToken>().token).await;
+    let (fields, title) = ([("suggestion", "first-dataset")], "Share a list");
+    assert_eq!(reader.post(DISMISS, &fields).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(browser.post_bare(DISMISS, &fields, &[]).await.status, StatusCode::FORBIDDEN);
+    assert_eq!((count(&reader, title).await, count(&reader, "<form").await), (1, 0));
+
+    browser.post(DISMISS, &fields).await;
+    assert_eq!(count(&reader, title).await, 0);
+    assert_has(between(&browser.get(ALL).await.text(), "id=\"dismissed\"", "</ul>"), &[title]);
+    browser.post("/share/suggestions/restore", &fields).await;
+    assert_eq!(count(&reader, title).await, 1);
+}

@@ -1,0 +1,159 @@
+//! What to do next: the first suggestions on the overview, and a page with the others.
+
+use axum::Router;
+use axum::response::Response;
+use axum::routing::{get, post};
+use dela_catalogue::language::{Language, Words, words};
+use dela_core::reports::suggestions::{Action, Suggestion};
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_protocol::api::NodeProblem;
+use maud::{Markup, html};
+
+use super::AdminUi;
+use super::auth::{SignedIn, Submitted, run_blocking};
+use super::files::{Chosen, chooser};
+use super::health::problems;
+use super::joining::{combined_link, template_link};
+use super::layout::redirect;
+use crate::i18n::{admin, general};
+use crate::page::PageResult;
+
+const PATH: &str = "/share/suggestions";
+const START_PATH: &str = "/share/suggestions/start";
+const DISMISS_PATH: &str = "/share/suggestions/dismiss";
+const RESTORE_PATH: &str = "/share/suggestions/restore";
+
+const ON_OVERVIEW: usize = 3;
+const PER_PAGE: usize = 20;
+
+const TITLE: Words = words("Att göra härnäst", "What to do next");
+const ALL: Words = words("Alla förslag", "All suggestions");
+const MORE: Words = words("Fler förslag", "More suggestions");
+const NONE: Words =
+    words("Det finns inga förslag just nu.", "There are no suggestions at the moment.");
+const DISMISS: Words = words("Avfärda", "Dismiss");
+const DISMISSED: Words = words("Avfärdade förslag", "Dismissed suggestions");
+const RESTORE: Words = words("Föreslå igen", "Suggest again");
+const HOW: Words = words(
+    "Fyll i mallen eller använd en fil som ni redan har. I nästa steg väljer du specifikationen och kontrollerar kolumnerna.",
+    "Fill in the template, or use a file that you already have. In the next step you choose the specification and check the columns.",
+);
+
+pub(super) fn routes() -> Router<App> {
+    Router::new()
+        .route(PATH, get(list))
+        .route(START_PATH, get(start))
+        .route(DISMISS_PATH, post(|app, form| set_dismissed(app, form, true)))
+        .route(RESTORE_PATH, post(|app, form| set_dismissed(app, form, false)))
+}
+
+/// Shows the first suggestions, apart from those that the overview already lists as problems.
+pub(super) fn first(app: &App, ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Markup {
+    // The page of all suggestions explains a failure.
+    let all = app.reporter().suggestions(problems, ui.language()).unwrap_or_default();
+    let is_listed =
+        |id: &String| problems.iter().take(problems::ON_OVERVIEW_MAX).any(|it| it.id == *id);
+    let open =
+        all.iter().filter(|it| !it.is_dismissed && !it.problem.as_ref().is_some_and(is_listed));
+    html! {
+        section #suggestions {
+            h2 { (ui.text(TITLE)) }
+            ul.own { @for suggestion in open.take(ON_OVERVIEW) { (item(app, ui, suggestion, "/share")) } }
+            p { a href=(ui.path(PATH)) { (ui.text(ALL)) } }
+        }
+    }
+}
+
+fn all(app: &App, language: Language) -> Result<Vec<Suggestion>, ApiError> {
+    let reporter = app.reporter();
+    Ok(reporter.suggestions(&reporter.problems(language)?.list, language)?)
+}
+
+async fn list(app: App, signed: SignedIn) -> Response {
+    let from: usize = signed.param("from").parse().unwrap_or_default();
+    let shown = signed.show(app.clone(), move |_, ui| {
+        let all = all(&app, ui.language())?;
+        let (dismissed, open): (Vec<_>, Vec<_>) = all.iter().skip(from).take(PER_PAGE).partition(|it| it.is_dismissed);
+        let next = from.saturating_add(PER_PAGE);
+        let main = html! {
+            h1 { (ui.text(TITLE)) }
+            @if all.iter().all(|it| it.is_dismissed) { p { (ui.text(NONE)) } }
+            ul.own #suggestions { @for suggestion in open { (item(&app, ui, suggestion, PATH)) } }
+            @if !dismissed.is_empty() {
+                h2 { (ui.text(DISMISSED)) }
+                ul.own #dismissed { @for suggestion in dismissed { (item(&app, ui, suggestion, PATH)) } }
+            }
+            @if next < all.len() {
+                p { a href=(ui.path_with(PATH, [("from", &*next.to_string())])) { (ui.text(MORE)) } }
+            }
+        };
+        Ok(ui.around(ui.text(TITLE), PATH, &main))
+    });
+    shown.await
+}
+
+fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
+    let Suggestion { id, title, reason, .. } = suggestion;
+    let (href, label) = match suggestion.action {
+        Action::Follow(id) => (
+            ui.path_with(START_PATH, [("id", &*id.to_string())]),
+            words("Börja dela", "Start sharing"),
+        ),
+        Action::Answer(id) => {
+            (ui.path(&format!("/note/{id}")), words("Läs önskemålet", "Read the request"))
+        }
+        Action::Update(id) => (ui.path(&format!("/dataset/{id}")), problems::DATASET),
+        Action::Improve => (
+            ui.path_with("/quality", [("agency", &*app.index.own().to_string())]),
+            words("Se hur", "See how"),
+        ),
+        Action::Import => (ui.path("/share/import"), admin::IMPORT),
+        _ => (ui.path("/share/dataset"), general::NEW_DATASET),
+    };
+    let (path, change) =
+        if suggestion.is_dismissed { (RESTORE_PATH, RESTORE) } else { (DISMISS_PATH, DISMISS) };
+    html! {
+        li {
+            div { strong { (title) } div.quiet { (reason) } }
+            @if ui.may_open(path) {
+                (ui.link_button(&href, label, title))
+                (ui.form(path, &[("suggestion", id), ("back", &back)], &html! {
+                    button.plain type="submit" { (ui.text(change)) span.hidden { " " (title) } }
+                }))
+            }
+        }
+    }
+}
+
+/// Offers the template of a specification, an upload and a job.
+async fn start(app: App, signed: SignedIn) -> PageResult {
+    let specification = app.specification(&signed.param("id")).await?;
+    let shown = signed.show(app, move |_, ui| {
+        let main = html! {
+            h1 { (specification.title) }
+            p { (ui.text(HOW)) }
+            p { (template_link(ui, &specification)) " · " (combined_link(ui, &specification)) }
+            (chooser(ui.frame, ui.csrf_token, Chosen::Draft(""), false))
+        };
+        Ok(ui.around(&specification.title, PATH, &main))
+    });
+    Ok(shown.await)
+}
+
+async fn set_dismissed(app: App, submitted: Submitted, is_dismissed: bool) -> PageResult {
+    let (language, id) =
+        (submitted.signed.language(), submitted.fields.one("suggestion").to_owned());
+    let saved = run_blocking(move || {
+        // It may have ended since the page was shown.
+        let Some(found) = all(&app, language)?.into_iter().find(|it| it.id == id) else {
+            return Ok(());
+        };
+        app.reporter()
+            .set_dismissed(&found, is_dismissed)
+            .map_err(|error| ApiError::internal_for_operator(&error))
+    });
+    saved.await?;
+    let back = if submitted.fields.one("back") == PATH { PATH } else { "/share" };
+    redirect(language, back, [], "suggestions")
+}
