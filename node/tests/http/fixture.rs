@@ -19,6 +19,7 @@ use dela_node::counting::Counting;
 use dela_node::domain::Domains;
 use dela_node::fetch::{Limits, Networks};
 use dela_node::files::Files;
+use dela_node::health::DataFolder;
 use dela_node::hidden::Hidden;
 use dela_node::history::History;
 use dela_node::http::{Access, App, router};
@@ -111,6 +112,12 @@ impl Node {
     pub(crate) fn govern(&self, federation: Federation) {
         let world = self.world.lock().unwrap();
         world.live.send_modify(|live| live.council = Arc::new(federation));
+    }
+
+    /// Gives the node a new problem tracker, which knows only what is in the data folder.
+    pub(crate) fn reopen_data_folder(&mut self) {
+        self.app = self.app.clone().with_data_folder(DataFolder::new(self.dir.path()));
+        self.router = router(self.app.clone());
     }
 
     /// Returns the number of files in a subfolder of the data folder.

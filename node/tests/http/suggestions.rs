@@ -81,7 +81,8 @@ async fn only_open_requests_that_concern_the_agency_are_suggested() {
 
 #[tokio::test]
 async fn one_member_cannot_flood_the_list() {
-    let node = node();
+    let mut node = node();
+    node.reopen_data_folder();
     let (browser, own) = (Browser::sign_in(&node).await, profile_iri(&node.own));
     sign(
         &node,
@@ -119,7 +120,8 @@ async fn an_overdue_dataset_is_on_the_overview_once() {
 
 #[tokio::test]
 async fn a_new_agency_gets_suggestions_that_only_publishers_can_dismiss() {
-    let node = empty_node();
+    let mut node = empty_node();
+    node.reopen_data_folder();
     let browser = Browser::sign_in(&node).await;
     let token = write(
         &node,

@@ -91,7 +91,7 @@ impl HealthReporter<'_> {
             own,
             requests(
                 &found.in_themes,
-                &say.of("Ni har data inom samma tema.", "You have data in its theme."),
+                &say.of("Ni har data inom samma ämne.", "You have data in its theme."),
                 say,
             ),
             specifications(&found, |it| it.peers == 0, say),

@@ -6,8 +6,6 @@ use core::time::Duration;
 use dela_catalogue::language::Language;
 use dela_core::ops::problems::overdue::UpdateDeadline;
 use dela_node::clock::now;
-use dela_node::health::DataFolder;
-use dela_node::http::router;
 use dela_node::live::Arrival;
 use dela_protocol::api::{
     HealthChecks, HealthState, NodeProblem, NodeProblemList, Source, Trouble, TroubleKind,
@@ -52,12 +50,6 @@ async fn import(node: &Node, datasets: &[String]) {
 
 fn monthly(modified: &str) -> String {
     format!("dct:accrualPeriodicity <{FREQUENCY}/MONTHLY> ; dct:modified \"{modified}\"")
-}
-
-/// Gives the node a new tracker, which knows only what is in the data folder.
-fn restart(node: &mut Node) {
-    node.app = node.app.clone().with_data_folder(DataFolder::new(node.dir.path()));
-    node.router = router(node.app.clone());
 }
 
 /// Runs a new webhook dispatcher once, and returns the texts of all messages that mention `word`.
@@ -199,7 +191,7 @@ async fn problems_beyond_the_limit_are_counted_and_displace_none() {
 async fn a_failing_check_keeps_its_start_and_its_notice_across_a_restart() {
     let (mut node, program) = (empty_node(), Program::start(&[]));
     node.make_keys();
-    restart(&mut node);
+    node.reopen_data_folder();
     let (message, hint) = ("the clock is skewed".to_owned(), "set it".to_owned());
     let skew = vec![Trouble { kind: TroubleKind::Clock, message, hint, since: now() }];
     let clock = async |node: &Node| {
@@ -214,7 +206,7 @@ async fn a_failing_check_keeps_its_start_and_its_notice_across_a_restart() {
 
     // After a restart, the node needs its peers to detect the skew again.
     node.world.lock().unwrap().alert(Vec::new());
-    restart(&mut node);
+    node.reopen_data_folder();
     assert_eq!(clock(&node).await, None);
     assert_eq!(announced(&node, &program, "skewed").len(), 1);
     node.world.lock().unwrap().alert(skew);
@@ -245,7 +237,7 @@ async fn a_suspension_is_an_urgent_problem() {
 async fn a_backup_is_missing_then_stale_and_then_good() {
     let mut node = empty_node();
     node.make_keys();
-    restart(&mut node);
+    node.reopen_data_folder();
     let ids =
         async || problems(&node, "backup").await.into_iter().map(|it| it.id).collect::<Vec<_>>();
     assert_eq!(ids().await, ["backup-missing"]);

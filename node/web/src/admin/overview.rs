@@ -5,7 +5,7 @@ use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::Council;
 use dela_http::app::App;
-use dela_protocol::api::{CouncilReport, MotionProgress};
+use dela_protocol::api::{CouncilReport, HealthState, MotionProgress};
 use maud::{Markup, html};
 
 use super::auth::SignedIn;
@@ -43,6 +43,9 @@ fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
     let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
     let file = chooser(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
     let problems = app.reporter().problems(ui.language());
+    let found: &[_] = problems.as_ref().map_or(&[], |it| &it.list);
+    let suggested = suggestions::first(app, ui, found);
+    let suggests_first = steps.is_none() && found.iter().all(|it| it.state != HealthState::Bad);
     let main = html! {
         h1 { (ui.text(msg::NAME)) }
         (tokens::reminder(ui))
@@ -51,11 +54,12 @@ fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
         @if unanswered > 0 && ui.may_open(notes::PATH) {
             p.warning { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
         }
+        @if suggests_first { (suggested) }
         (health::problems::first(ui, problems.as_ref().ok().map(|it| it.list.as_slice())))
         @if let Some((details, steps)) = details.zip(steps) {
             (first_steps::guide(ui, details, steps, &file))
         }
-        (suggestions::first(app, ui, problems.as_ref().map_or(&[], |it| &it.list)))
+        @if !suggests_first { (suggested) }
         // Until there is data, the first steps have the file chooser.
         @if ui.may_open("/share/dataset") && steps.is_none_or(|steps| steps.has_data) {
             section.first {

@@ -95,6 +95,8 @@ async fn list(app: App, signed: SignedIn) -> Response {
 
 fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
     let Suggestion { id, title, reason, .. } = suggestion;
+    // Screen readers announce this with each button, and repairs share their title.
+    let subject = if suggestion.problem.is_some() { reason } else { title };
     let (href, label) = match suggestion.action {
         Action::Follow(id) => (
             ui.path_with(START_PATH, [("id", &*id.to_string())]),
@@ -117,9 +119,9 @@ fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Mar
         li {
             div { strong { (title) } div.quiet { (reason) } }
             @if ui.may_open(path) {
-                (ui.link_button(&href, label, title))
+                (ui.link_button(&href, label, subject))
                 (ui.form(path, &[("suggestion", id), ("back", &back)], &html! {
-                    button.plain type="submit" { (ui.text(change)) span.hidden { " " (title) } }
+                    button.plain type="submit" { (ui.text(change)) span.hidden { " " (subject) } }
                 }))
             }
         }
