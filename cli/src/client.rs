@@ -15,6 +15,7 @@ mod files;
 mod held;
 mod jobs;
 mod links;
+mod network;
 mod notes;
 mod publishing;
 mod removals;

@@ -5,6 +5,7 @@
 
 mod agencies;
 mod audit_log;
+mod campaign;
 mod check;
 mod completions;
 mod doctor;
@@ -26,6 +27,7 @@ mod quality;
 mod reference;
 mod removal;
 mod replicas;
+mod report;
 mod rows;
 mod schema;
 mod search;
@@ -83,6 +85,8 @@ pub(crate) enum Command {
     #[command(alias = "trace")]
     AuditLog(audit_log::AuditLogArgs),
     Quality(quality::QualityArgs),
+    Report(report::ReportArgs),
+    Campaign(campaign::CampaignArgs),
     Watch(watch::WatchArgs),
     Completions(completions::CompletionsArgs),
     #[command(hide = true)]
@@ -111,6 +115,8 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Job(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
+        Command::Report(args) => args.run(global, output),
+        Command::Campaign(args) => args.run(global, output),
         Command::Trash(args) => args.run(global, output),
         Command::Replicas(args) => args.run(global, output),
         Command::Hide(args) => args.run(global, output),

@@ -159,6 +159,7 @@ impl Node {
         wiring.start_link_checker(&links, &index, &publisher)?;
         courier::start(&index, &outbound, config.discover, &tasks);
         let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
+        tasks.spawn("monthly summaries", publisher.clone().follow_months(stop.clone()));
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
         let withdrawals = wiring.start_withdrawals(publisher.clone());
         let (access, metrics) = (access(&config, &identity, address)?, Metrics::new());

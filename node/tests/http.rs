@@ -46,6 +46,7 @@ mod links;
 mod maps;
 mod marks;
 mod mcp;
+mod network;
 mod notes;
 mod notices;
 mod own_files;

@@ -7,6 +7,7 @@
 
 mod admissions;
 mod agencies;
+mod campaigns;
 mod check;
 mod combined;
 mod council;
@@ -32,6 +33,7 @@ mod problem;
 mod quality;
 mod removals;
 mod replicas;
+mod report;
 mod sources;
 mod specifications;
 mod sql;
@@ -44,6 +46,7 @@ pub use agencies::{
     AgencyKeys, AgencyList, AgencyProfile, AgencySort, AgencyState, AgencySummary, AgencyThrottled,
     ForkSummary,
 };
+pub use campaigns::{CampaignList, CampaignParty, CampaignProgress, CampaignSummary, NewCampaign};
 pub use check::{CheckReport, Finding, Severity};
 pub use combined::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
 pub use council::{
@@ -94,6 +97,9 @@ pub use replicas::{
     AgencyReplicas, DatasetReplicas, FileRemoval, FileReplicas, NewReplicaRule, OwnReplicas,
     RemovalList, RemovalParty, ReplicaCandidate, ReplicaCopy, ReplicaCopyList, ReplicaHolder,
     ReplicaOverview, ReplicaRuleReport, ReplicaScope, ShortfallList,
+};
+pub use report::{
+    MaturityEvidence, MaturityQuestion, NetworkReport, ReportFigure, ReportMonth, ReportSection,
 };
 pub use sources::{
     NewSource, Outcome, Source, SourceChange, SourceError, SourceKind, SourceList, SourceReport,

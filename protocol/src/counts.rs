@@ -143,7 +143,7 @@ impl Counts {
 }
 
 /// Returns whether `text` is a month in the format `2026-12`.
-fn is_month(text: &str) -> bool {
+pub(crate) fn is_month(text: &str) -> bool {
     let Some((year, month)) = text.split_once('-') else { return false };
     let are_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
     year.len() == 4

@@ -27,6 +27,8 @@
 pub mod agency;
 pub mod api;
 pub mod bucket;
+#[doc(hidden)]
+pub mod campaign;
 pub mod catalogue;
 pub(crate) mod codec;
 pub(crate) mod cose;
@@ -60,6 +62,8 @@ pub mod set_digest;
 pub mod sim;
 pub mod specification;
 pub mod store;
+#[doc(hidden)]
+pub mod summary;
 pub mod table_schema;
 pub mod time;
 pub mod wire;

@@ -528,6 +528,21 @@ pub const SPECIFICATIONS_PER_AGENCY_MAX: usize = 100;
 /// compared with each of them.
 pub const SPECIFICATIONS_MAX: usize = 5_000;
 
+/// The most characters in a campaign's title: two lines.
+pub const CAMPAIGN_TITLE_CHARS_MAX: usize = 120;
+
+/// The most characters in a campaign's description: a few paragraphs.
+pub const CAMPAIGN_DESCRIPTION_CHARS_MAX: usize = 2_000;
+
+/// The most campaigns of one agency that nodes show, so that it cannot fill the list.
+pub const CAMPAIGNS_PER_AGENCY_MAX: usize = 10;
+
+/// The most figures in a monthly summary, which leaves room for later releases.
+pub const SUMMARY_FIGURES_MAX: usize = 64;
+
+/// The most specifications in a monthly summary, which keeps it to a few kilobytes.
+pub const SUMMARY_SPECIFICATIONS_MAX: usize = 200;
+
 /// The maximum total size of the specifications that a node shows. They are kept in memory, and
 /// one with hundreds of aliases takes 40 KB.
 pub const SPECIFICATIONS_BYTES_MAX: usize = 32 * 1024 * 1024;

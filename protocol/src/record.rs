@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::Bytes;
 
 use crate::agency::{Agency, Signer};
+use crate::campaign::CampaignBody;
 use crate::codec::{self, CodecError};
 use crate::cose::{self, Domain};
 use crate::counts::Counts;
@@ -20,6 +21,7 @@ use crate::id::{AgencyId, EntityId, FederationId, RecordId};
 use crate::key::KeyError;
 use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
 use crate::specification::SpecificationBody;
+use crate::summary::MonthlySummary;
 use crate::table_schema::FileSchemas;
 use crate::time::Timestamp;
 
@@ -351,12 +353,21 @@ impl Record {
             | RecordKind::Catalogue
             | RecordKind::Profile
             | RecordKind::Note => Some(Description::validate(self.body())?.to_owned()),
+            CampaignBody::KIND => CampaignBody::of(self).map(|it| it.iri()),
+            MonthlySummary::KIND => {
+                MonthlySummary::of(self).map(|it| MonthlySummary::iri(&it.month))
+            }
             Offer::KIND => self.offer().map(|_| Offer::iri().to_owned()),
             SpecificationBody::KIND => self.specification().map(|it| it.iri(&self.agency())),
             RecordKind::Later(_) => {
                 self.file_schemas().map(|it| FileSchemas::iri(&it.dataset, &it.name))
             }
         })
+    }
+
+    /// Returns whether it has the entity and the body of a statement.
+    pub(crate) fn states(&self, statement: &Statement) -> bool {
+        statement.entity(&self.agency()) == self.entity() && statement.body == self.body()
     }
 
     /// Returns its replica offer, if the body is a valid one for the record's entity.

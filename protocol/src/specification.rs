@@ -99,11 +99,6 @@ impl SpecificationBody {
 
     /// Returns the first field that breaks its limits.
     pub fn invalid_field(&self) -> Option<Field> {
-        let is_text = |text: &str, chars_max: usize, allowed: &[char]| {
-            let is_hidden = |c: char| c.is_control() || is_bidi_control(c);
-            text.chars().count() <= chars_max
-                && !text.contains(|c: char| is_hidden(c) && !allowed.contains(&c))
-        };
         let is_iri = |iri: &String| {
             iri.contains(':')
                 && iri.len() <= SPECIFICATION_IRI_BYTES_MAX
@@ -131,6 +126,13 @@ impl SpecificationBody {
     pub fn statement(&self, agency: &AgencyId) -> Statement {
         Statement { iri: self.iri(agency), kind: Self::KIND, body: self.encode() }
     }
+}
+
+/// Returns whether a text is short enough, and has no invisible characters but those `allowed`.
+pub(crate) fn is_text(text: &str, chars_max: usize, allowed: &[char]) -> bool {
+    let is_hidden = |c: char| c.is_control() || is_bidi_control(c);
+    text.chars().count() <= chars_max
+        && !text.contains(|c: char| is_hidden(c) && !allowed.contains(&c))
 }
 
 /// A field of a [`SpecificationBody`] that has limits.

@@ -27,6 +27,7 @@ mod population;
 mod processor;
 mod propagation;
 mod replicas;
+mod report;
 mod round;
 mod search;
 mod table;
@@ -91,7 +92,7 @@ pub struct Arguments {
     // Ten times the maximum is a file of nearly 1 GiB, the most that can be shared.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(500..=550_000))]
     table_rows: Option<u64>,
-    /// Combine the ledgers of this many municipalities (default 290)
+    /// Use this many municipalities in combined and report (default 290)
     #[arg(long, value_name = "N", conflicts_with = "quick")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=500))]
     municipalities: Option<u64>,
@@ -151,6 +152,8 @@ enum Measurement {
     Import,
     /// Response time and size of the web pages of a node with many datasets
     Pages,
+    /// Response time and size of the network's report and a campaign, with every figure checked
+    Report,
     /// CPU time to share and query large tables, beside DuckDB
     Tables,
     /// CPU time to read, group, download and run SQL on two kinds of ledger, beside DuckDB
@@ -207,6 +210,7 @@ impl Measurement {
             Self::Search => search::measure(settings),
             Self::Import => import::measure(settings),
             Self::Pages => pages::measure(settings),
+            Self::Report => report::measure(settings),
             Self::Tables => tables::measure(settings),
             Self::Analysis => tables::analysis::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
@@ -233,6 +237,7 @@ impl Measurement {
             Self::Search => search::NAME,
             Self::Import => import::NAME,
             Self::Pages => pages::NAME,
+            Self::Report => report::NAME,
             Self::Tables => tables::NAME,
             Self::Analysis => tables::analysis::NAME,
             Self::WideTables => tables::wide::NAME,

@@ -40,6 +40,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("search", 2),
         ("import", 1),
         ("pages", 51),
+        ("report", 12),
         ("tables", 0),
         ("transfer", 3),
         ("movement", 2),
@@ -93,4 +94,17 @@ fn the_table_says_whether_a_target_is_met() {
         count += 1;
     }
     assert_eq!(count, 2, "{text}");
+}
+
+#[test]
+fn the_report_on_290_municipalities_equals_its_model_and_its_pages_are_small() {
+    let output = Command::new(env!("CARGO_BIN_EXE_dela-testnet"))
+        .args(["bench", "--json", "--only=report", "--records=4000", "--repeats=1"])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let table: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let rows = table["rows"].as_array().unwrap().iter();
+    let sizes: Vec<_> = rows.filter(|it| it["what"].as_str().unwrap().ends_with("size")).collect();
+    assert!(sizes.len() == 4 && sizes.iter().all(|it| it["met"] == true), "{sizes:?}");
 }

@@ -161,6 +161,24 @@ fn the_data_folder_of_7a183b7_opens_whole() {
     assert!(!fs::read_to_string(member.log()).unwrap().contains("migrating"));
 }
 
+/// Starts a node on a release's data folder, or on its restored backup.
+fn start_from(fixture: &Path, is_backup: bool) -> anyhow::Result<Cluster> {
+    let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1))?;
+    let data = cluster.members[0].data.clone();
+    if is_backup {
+        let mut restore = Command::new(PROGRAM);
+        restore.args(["node", "--", "--data"]).arg(&data).arg("restore");
+        assert!(restore.arg(fixture.join("backup.tar")).status()?.success());
+        // The fixture's federation has no other node here to recover from.
+        let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
+        cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
+    } else {
+        unpack(&fixture.join("data.tar.gz"), &data);
+    }
+    cluster.start_all()?;
+    Ok(cluster)
+}
+
 #[test]
 fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
     const VISITS: &str = "dc395ca967349d37e91fcab16975ac9c";
@@ -169,19 +187,8 @@ fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
     let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/a148f8ce");
     let input = |name: &str| fs::read_to_string(fixture.join("input").join(name)).unwrap();
     for is_backup in [false, true] {
-        let mut cluster = Cluster::prepare_alone(Path::new(PROGRAM), sample::agencies(1)).unwrap();
+        let mut cluster = start_from(&fixture, is_backup).unwrap();
         let data = cluster.members[0].data.clone();
-        if is_backup {
-            let mut restore = Command::new(PROGRAM);
-            restore.args(["node", "--", "--data"]).arg(&data).arg("restore");
-            assert!(restore.arg(fixture.join("backup.tar")).status().unwrap().success());
-            // The fixture's federation has no other node here to recover from.
-            let wrapper = ["sh", "-c", "exec \"$@\" --reset-catalogue", "sh"];
-            cluster.members[0].wrapper = wrapper.map(str::to_owned).to_vec();
-        } else {
-            unpack(&fixture.join("data.tar.gz"), &data);
-        }
-        cluster.start_all().unwrap();
         // A backup has no other agency's records.
         let (datasets, rows) = if is_backup { (1, 2) } else { (2, 3) };
         let is_ready = |status: &Status| status.datasets == datasets && status.search_behind == 0;
@@ -214,5 +221,32 @@ fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
             assert!(stored.any(|file| fs::read(file.path()).is_ok_and(|it| it == held.as_bytes())));
         }
         assert!(!has_set_aside(&data));
+    }
+}
+
+#[test]
+fn the_data_folder_and_the_backup_of_0_3_0_open_whole() {
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.3.0");
+    for is_backup in [false, true] {
+        let mut cluster = start_from(&fixture, is_backup).unwrap();
+        cluster.wait_for(0, "the dataset", |it| it.datasets == 1 && it.search_behind == 0).unwrap();
+        let member = &cluster.members[0];
+        let campaign = member.client.campaigns().unwrap().value.campaigns.remove(0);
+        let joined = member.client.campaign(&campaign.id).unwrap().value.joined.remove(0);
+        assert_eq!(joined.since.as_deref(), Some("2026-11"));
+        assert_eq!(member.client.rows(&joined.dataset.unwrap(), &[]).unwrap().value.total, 2);
+        for (command, expected) in [
+            (&["report", "2026-11", "--csv"][..], "2026-11,signed,datasets,datasets,Datasets,1,,1"),
+            (&["report", "2026-11"], "New members: Provby kommun"),
+            (&["report", "--maturity"], "Machine-readable: 1 of 1"),
+            (&["campaign"], "Alla delar sina besök"),
+            (&["held"], "besok.csv"),
+            (&["job", "list"], "folder:ut"),
+        ] {
+            let output = crate::governing::dela(&cluster, 0, command);
+            assert!(output.contains(expected), "{output}");
+        }
+        assert_eq!(fs::read_dir(member.data.join("removal-statements")).unwrap().count(), 1);
+        assert!(member.data.join("dismissed-suggestions").exists() && !has_set_aside(&member.data));
     }
 }

@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Context as _, ensure};
 use dela_cli::{InputFormat, PublishOptions, Upload};
-use dela_protocol::api::{SpecificationList, SpecificationView};
+use dela_protocol::api::{NewCampaign, SpecificationList, SpecificationView};
 use serde::Serialize;
 use serde_json::json;
 
@@ -31,6 +31,15 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
         if find(author, &specification)?.is_none() {
             add_specification(author, &specification)?;
         }
+    }
+    if author.client.campaigns()?.value.campaigns.is_empty() {
+        let mut new = NewCampaign::default();
+        (new.specification, new.title) =
+            (LEDGER.iri.to_owned(), "Alla kommuner delar sin leverantörsreskontra".to_owned());
+        let year: u32 =
+            format!("{:.4}", author.client.status()?.value.started_at.to_string()).parse()?;
+        (new.deadline, new.municipalities) = (format!("{}-03", year + 1), true);
+        author.client.announce_campaign(&new)?;
     }
     if let Some(havsvik) = member(0) {
         share(&havsvik.client, &HAVSVIK_BATHING_PLACES)?;

@@ -44,6 +44,7 @@ use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
 use crate::tasks::{self, Tasks};
 
+mod campaigns;
 mod commit;
 mod concerns;
 pub(crate) mod content_kind;
@@ -77,6 +78,7 @@ mod shares;
 mod shrink;
 pub mod specifications;
 mod strict;
+mod summaries;
 mod transaction;
 mod trash;
 mod usage;
@@ -538,7 +540,7 @@ impl Publisher {
 
     /// Withdraws all of the agency's entries that no source owns, in one publication, and reports
     /// the files that move to the trash. The agency's specifications are withdrawn too, each with a
-    /// warning.
+    /// warning, and so are its campaigns.
     pub async fn withdraw_all_with_files(
         &self,
         dry_run: bool,
@@ -546,6 +548,9 @@ impl Publisher {
         let request = ImportRequest { dry_run, allow_shrink: true, ..ImportRequest::default() };
         let mut outcome =
             self.import_read_with(Reading::default(), &request, UploadPolicy::Withdraw).await?;
+        if !dry_run {
+            self.withdraw_campaigns(None).await?;
+        }
         self.withdraw_specifications(&mut outcome.base).await?;
         Ok(outcome)
     }

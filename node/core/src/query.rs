@@ -36,13 +36,17 @@ use crate::query::history::History;
 use crate::telemetry::Counts;
 
 mod agencies;
+mod campaigns;
+pub(crate) mod census;
 mod churn;
 pub mod daily;
 mod datasets;
+pub(crate) mod deadline;
 mod entries;
 mod events;
 mod federation;
 mod feed;
+pub(crate) mod figures;
 pub mod hidden;
 pub mod history;
 mod insight;
@@ -52,12 +56,14 @@ mod names;
 mod notes;
 pub(crate) mod opportunities;
 mod quality;
+mod record_cache;
 mod relations;
 mod released;
 mod roles;
 mod search_source;
 pub mod specifications;
 mod start_page;
+pub(crate) mod summaries;
 mod usage;
 mod versioned_cache;
 mod visible;
@@ -124,6 +130,9 @@ struct Caches {
     unanswered: VersionedCache<State, AgencyId, Vec<Timestamp>>,
     opportunities: VersionedCache<(State, usize), (), Arc<opportunities::Opportunities>>,
     directory: specifications::Directory,
+    campaigns: campaigns::Cache,
+    census: census::Cache,
+    summaries: Mutex<summaries::Cache>,
 }
 
 /// The search indexer's progress at the last readiness check.

@@ -1,10 +1,11 @@
 //! Reports that combine several services: health, notifications, replicas, the annual report,
-//! suggestions, time series and the resolution of RowStore ids.
+//! the network's report, suggestions, time series and the resolution of RowStore ids.
 //!
 //! This is the top layer of the crate. It returns plain data and knows nothing about HTTP or HTML.
 
 pub mod annual;
 pub mod health;
+pub mod network;
 pub mod notices;
 pub mod replicas;
 pub mod rowstore;

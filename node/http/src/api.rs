@@ -3,6 +3,7 @@
 
 pub(crate) mod admissions;
 pub(crate) mod agencies;
+pub(crate) mod campaigns;
 pub(crate) mod check;
 pub(crate) mod combined;
 pub(crate) mod council;
@@ -30,6 +31,7 @@ pub(crate) mod quality;
 pub(crate) mod rdf;
 pub(crate) mod removals;
 pub(crate) mod replicas;
+pub(crate) mod report;
 pub(crate) mod rows;
 pub(crate) mod schemas;
 pub(crate) mod sources;

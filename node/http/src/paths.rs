@@ -58,7 +58,8 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         "/share/replicas/copies",
         "/share/specifications",
     ];
-    const PUBLISHING: [&str; 16] = [
+    const PUBLISHING: [&str; 17] = [
+        "/share/campaigns",
         "/share/suggestions",
         "/share/jobs",
         "/share/health/mail",

@@ -17,10 +17,10 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::api::{
-    admissions, agencies, check, council, dataset_table, datasets, editions, events, federation,
-    files, health, hidden, imports, inventory, links, nodes, notes, openapi, operations,
-    own_records, peers, publish, quality, rdf, removals, replicas, rows, schemas, sources,
-    statistics, status, tokens, trash, uploads, usage,
+    admissions, agencies, campaigns, check, council, dataset_table, datasets, editions, events,
+    federation, files, health, hidden, imports, inventory, links, nodes, notes, openapi,
+    operations, own_records, peers, publish, quality, rdf, removals, replicas, report, rows,
+    schemas, sources, statistics, status, tokens, trash, uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -54,6 +54,8 @@ fn slow_routes() -> OpenApiRouter<App> {
         .routes(routes!(sources::accept))
         .routes(routes!(own_records::export_records))
         .merge(trash::routes())
+        .merge(campaigns::routes())
+        .merge(report::routes())
         .merge(crate::api::held::routes())
         .merge(crate::api::jobs::routes())
         .routes(routes!(health::test_mail))

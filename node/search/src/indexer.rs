@@ -17,6 +17,7 @@ use std::time::Instant;
 use dela_protocol::id::EntityId;
 use parking_lot::{Condvar, Mutex};
 
+use crate::facts::Derived;
 use crate::{Document, Search, SearchError, Writer};
 
 /// The minimum time between two commits.
@@ -77,6 +78,17 @@ pub trait Source: Send + 'static {
         entity: &EntityId,
     ) -> Result<Option<(Document, Vec<String>)>, SourceError> {
         Ok(self.document(entity)?.map(|document| (document, Vec::new())))
+    }
+
+    /// Like [`Self::document`], with all that is derived from the entity.
+    #[doc(hidden)]
+    fn derived_document(
+        &self,
+        entity: &EntityId,
+    ) -> Result<Option<(Document, Derived)>, SourceError> {
+        Ok(self
+            .conforming_document(entity)?
+            .map(|(document, keys)| (document, Derived::new(keys, None))))
     }
 }
 
@@ -196,8 +208,8 @@ impl<S: Source> Follower<S> {
     fn apply(&mut self, changes: &[(u64, EntityId)]) -> Result<(), IndexerError> {
         let entities: BTreeSet<&EntityId> = changes.iter().map(|(_, entity)| entity).collect();
         for entity in entities {
-            match self.source.conforming_document(entity).map_err(IndexerError::Source)? {
-                Some((document, keys)) => self.writer.put_conforming(&document, &keys)?,
+            match self.source.derived_document(entity).map_err(IndexerError::Source)? {
+                Some((document, derived)) => self.writer.put_derived(&document, &derived)?,
                 None => self.writer.remove(entity),
             }
         }
@@ -216,9 +228,9 @@ impl<S: Source> Follower<S> {
         self.writer.clear()?;
         self.writer.set_behind(true);
         for entity in self.source.entities() {
-            let found = self.source.conforming_document(&entity).map_err(IndexerError::Source)?;
-            if let Some((document, keys)) = found {
-                self.writer.put_conforming(&document, &keys)?;
+            let found = self.source.derived_document(&entity).map_err(IndexerError::Source)?;
+            if let Some((document, derived)) = found {
+                self.writer.put_derived(&document, &derived)?;
             }
         }
         self.writer.set_behind(false);

@@ -32,6 +32,8 @@ mod condition;
 mod counted;
 mod dismax;
 mod facets;
+#[doc(hidden)]
+pub mod facts;
 mod filter_values;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;

@@ -23,7 +23,7 @@ use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
 /// The schema version. Increase it whenever indexing changes, so that existing indexes are rebuilt.
-pub(crate) const VERSION: u32 = 12;
+pub(crate) const VERSION: u32 = 13;
 
 /// How many URL words are indexed per entry, enough for a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;
@@ -73,6 +73,8 @@ pub(crate) struct Fields {
     pub(crate) points: Field,
     /// When the record was signed, in milliseconds.
     pub(crate) signed: Field,
+    /// When a dataset becomes overdue, in milliseconds.
+    pub(crate) overdue: Field,
     pub(crate) refinement: RefinementFields,
     /// The field of each term, in the order of [`Term::ALL`].
     terms: [Field; Term::ALL.len()],
@@ -153,6 +155,7 @@ pub(crate) fn schema() -> (Schema, Fields) {
         form_marks: builder.add_u64_field("form_marks", FAST),
         points: builder.add_u64_field("points", FAST),
         signed: builder.add_u64_field("signed", FAST),
+        overdue: builder.add_u64_field("overdue", FAST),
         refinement: RefinementFields::new(&mut builder),
         licence_spelling: builder.add_text_field("licence_spelling", whole("raw")),
         licence_id_spelling: builder.add_text_field("licence_id_spelling", whole("raw")),

@@ -187,7 +187,7 @@ pub const fn note_words(kind: NoteKind) -> Words {
 }
 
 /// Parses the name of a kind of note.
-fn note_named(name: &str) -> Option<NoteKind> {
+pub(crate) fn note_named(name: &str) -> Option<NoteKind> {
     NoteKind::ALL.into_iter().find(|kind| kind.name() == name)
 }
 

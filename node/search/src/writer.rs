@@ -9,6 +9,7 @@ use dela_protocol::id::EntityId;
 use tantivy::indexer::LogMergePolicy;
 use tantivy::{IndexWriter, Searcher, SegmentMeta, Term};
 
+use crate::facts::Derived;
 use crate::schema::DocumentBuilder;
 use crate::{Document, Search, SearchError, schema};
 
@@ -151,10 +152,21 @@ impl Writer {
         document: &Document,
         keys: &[String],
     ) -> Result<(), SearchError> {
+        self.put_derived(document, &Derived::new(keys.to_vec(), None))
+    }
+
+    pub(crate) fn put_derived(
+        &mut self,
+        document: &Document,
+        derived: &Derived,
+    ) -> Result<(), SearchError> {
         self.remove(&document.id);
         self.seen.add(&document.id);
         let mut filled = self.builder.fill(document);
-        for key in keys {
+        if let Some(at) = derived.overdue_at {
+            filled.add_u64(self.search.inner.fields.overdue, at.as_millis());
+        }
+        for key in &derived.specifications {
             let field = self.search.inner.fields.specification;
             filled.add_bytes(field, &schema::specification_key(key));
         }

@@ -23,6 +23,7 @@ use super::i18n::language::Language;
 
 mod ask;
 mod auth;
+mod campaigns;
 mod confirm;
 mod dataset;
 mod dataset_form;
@@ -163,6 +164,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(joining::membership::LEAVE_PATH, post(joining::membership::leave))
         .merge(specifications::routes())
         .merge(suggestions::routes())
+        .merge(campaigns::routes())
         .route(trash::PATH, get(trash::list))
         .route("/share/trash/file", get(trash::download))
         .route("/share/trash/delete", post(trash::delete))

@@ -36,13 +36,15 @@ use crate::admin;
 use crate::page::{PageRequest, mark_as_html, visible};
 
 /// The first path segments of the public pages.
-const PAGES: [&str; 18] = [
+const PAGES: [&str; 21] = [
     "",
     "about",
     "accessibility",
     "agencies",
     "agency",
     "ask",
+    "campaign",
+    "campaigns",
     "dataset",
     "federation",
     "insight",
@@ -51,6 +53,7 @@ const PAGES: [&str; 18] = [
     "notes",
     "privacy",
     "quality",
+    "report",
     "search",
     "sources",
     "specification",

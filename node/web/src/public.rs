@@ -3,10 +3,12 @@
 pub(crate) mod about;
 pub(crate) mod agency;
 pub(crate) mod annual_report;
+pub(crate) mod campaigns;
 pub(crate) mod council;
 pub(crate) mod dataset;
 pub(crate) mod federation;
 pub(crate) mod handlers;
+pub(crate) mod network_report;
 pub(crate) mod notes;
 pub(crate) mod quality;
 pub(crate) mod schema_org;

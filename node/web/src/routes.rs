@@ -6,7 +6,7 @@ use dela_core::site::OwnPage;
 use dela_http::{App, WebUi};
 
 use crate::page::{PageRequest, not_found};
-use crate::public::handlers;
+use crate::public::{campaigns, handlers, network_report};
 use crate::{admin, assets, error_page, quote, specification_page, sql_page, table_page};
 
 /// Returns the router of the whole server: the web UI, the APIs and the feeds.
@@ -43,6 +43,10 @@ fn pages() -> Router<App> {
         .route("/insight/agencies", get(handlers::agency_comparison))
         .route("/insight/uses", get(handlers::uses))
         .route("/insight/sought", get(handlers::failed_searches))
+        .route("/report", get(network_report::page))
+        .route("/report/{figure}", get(network_report::entries))
+        .route("/campaigns", get(campaigns::list))
+        .route("/campaign/{id}", get(campaigns::page))
         .route("/quality", get(handlers::quality))
         .route("/sources", get(handlers::sources))
         .route("/about", about(OwnPage::About))

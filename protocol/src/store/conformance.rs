@@ -54,6 +54,12 @@ pub struct Publisher {
 impl Publisher {
     /// Returns the agency with this number, in the open federation `conformance`.
     pub fn numbered(number: u64) -> Self {
+        Self::created_at(number, Timestamp::from_millis(1))
+    }
+
+    /// Like [`Self::numbered`], for an agency whose keys were made at this time.
+    #[doc(hidden)]
+    pub fn created_at(number: u64, issued_at: Timestamp) -> Self {
         let mut secret = [7; 32];
         for (to, from) in secret.iter_mut().zip(number.to_be_bytes()) {
             *to = from;
@@ -65,7 +71,7 @@ impl Publisher {
             next_key_commitment: key.public().commitment(),
             recovery_threshold: 0,
             recovery_keys: Vec::new(),
-            issued_at: Timestamp::from_millis(1),
+            issued_at,
         };
         let agency = Agency::open(vec![inception.sign_inception(&key)])
             .expect("an inception we signed establishes its agency");

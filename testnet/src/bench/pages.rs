@@ -78,15 +78,33 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     cluster.wait_longer_for(0, INDEXING_TIMEOUT, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    progress(&format!("{NAME}: requesting pages ..."));
-    let mut pages = pages(&largest);
+    time_pages(NAME, settings, &mut cluster, pages(&largest), datasets)
+}
+
+/// Times named paths at the first node.
+pub(super) fn time_pages(
+    benchmark: &'static str,
+    settings: &Settings,
+    cluster: &mut Cluster,
+    paths: Vec<(&'static str, String)>,
+    datasets: u64,
+) -> anyhow::Result<Vec<Row>> {
+    progress(&format!("{benchmark}: requesting pages ..."));
+    let page = |(name, path)| Page {
+        name,
+        path,
+        bytes: Vec::new(),
+        warm: Vec::new(),
+        changed: Vec::new(),
+    };
+    let mut pages: Vec<_> = paths.into_iter().map(page).collect();
     let requests = if settings.quick { 1 } else { REQUESTS };
     let changes = if settings.quick { 1 } else { CHANGES };
     let mut published = 0;
     for _ in 0..settings.repeats {
         for page in &mut pages {
             for _ in 0..changes {
-                change(&mut cluster, published)?;
+                change(cluster, published)?;
                 published += 1;
                 let (took, _) = timed(cluster.member(0)?, &page.path)?;
                 page.changed.push(took);
@@ -98,22 +116,23 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             }
         }
     }
-    Ok(pages.into_iter().flat_map(|page| rows(page, datasets)).collect())
+    Ok(pages.into_iter().flat_map(|page| rows(benchmark, page, datasets)).collect())
 }
 
-fn rows(page: Page, datasets: u64) -> [Row; 3] {
+fn rows(benchmark: &'static str, page: Page, datasets: u64) -> [Row; 3] {
     let Page { name, bytes, warm, changed, .. } = page;
     [
-        Row::new(NAME, format!("{name}, {datasets} datasets"), Unit::Milliseconds, warm)
+        Row::new(benchmark, format!("{name}, {datasets} datasets"), Unit::Milliseconds, warm)
             .at_most(MILLISECONDS_MAX),
         Row::new(
-            NAME,
+            benchmark,
             format!("{name}, first request after a change"),
             Unit::Milliseconds,
             changed,
         )
         .at_most(MILLISECONDS_MAX),
-        Row::new(NAME, format!("{name}, uncompressed size"), Unit::Bytes, bytes).at_most(BYTES_MAX),
+        Row::new(benchmark, format!("{name}, uncompressed size"), Unit::Bytes, bytes)
+            .at_most(BYTES_MAX),
     ]
 }
 
@@ -137,8 +156,11 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
             _ => (datasets - first) / (others - agency + 1),
         };
         let publisher = Publisher::numbered(agency);
-        let statements = core::iter::once(profile(&publisher, agency)?)
-            .chain((first..first + count).map(statement));
+        let statements = core::iter::once(profile(
+            &publisher,
+            &format!("Provmyndigheten för mätningar {agency}"),
+        )?)
+        .chain((first..first + count).map(statement));
         let records = (1..)
             .zip(statements)
             .map(|(seq, statement)| publisher.sign(Position { epoch: 0, seq }, &statement));
@@ -189,23 +211,22 @@ fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns an agency's profile, with a name of realistic length.
-fn profile(publisher: &Publisher, number: u64) -> anyhow::Result<Statement> {
+/// Returns an agency's profile.
+pub(super) fn profile(publisher: &Publisher, name: &str) -> anyhow::Result<Statement> {
     let iri = profile_iri(&publisher.id());
     let subject = Node::Iri(iri.clone());
-    let name = format!("Provmyndigheten för mätningar {number}");
     let triples = [
         (subject.clone(), term::RDF_TYPE.to_owned(), Object::Iri(term::FOAF_AGENT.to_owned())),
-        (subject, term::FOAF_NAME.to_owned(), Object::plain(&name)),
+        (subject, term::FOAF_NAME.to_owned(), Object::plain(name)),
     ];
     let description =
         Description::new(&iri, triples).context("could not build the agency's profile")?;
     Ok(Statement::describe(RecordKind::Profile, &description))
 }
 
-fn pages(example: &ExampleIds) -> Vec<Page> {
+fn pages(example: &ExampleIds) -> Vec<(&'static str, String)> {
     let ExampleIds { agency, dataset } = example;
-    let paths = [
+    vec![
         ("start page", "/".to_owned()),
         ("empty search", "/search".to_owned()),
         ("search for one word", "/search?q=luftkvalitet".to_owned()),
@@ -223,15 +244,7 @@ fn pages(example: &ExampleIds) -> Vec<Page> {
         ("quality of an agency", format!("/quality?agency={agency}")),
         ("source list", "/sources".to_owned()),
         ("sign-in page", "/share".to_owned()),
-    ];
-    let page = |(name, path)| Page {
-        name,
-        path,
-        bytes: Vec::new(),
-        warm: Vec::new(),
-        changed: Vec::new(),
-    };
-    paths.map(page).into()
+    ]
 }
 
 /// Publishes one more dataset, and waits until it is searchable.

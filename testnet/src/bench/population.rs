@@ -37,6 +37,16 @@ pub(super) fn short(publisher: &Publisher, position: Position, number: u64, titl
     publisher.dataset(position, &format!("https://data.example/{number}"), title)
 }
 
+/// Returns the signer of the agency with this number.
+pub(super) fn signer(publisher: &Publisher, agency: u64) -> anyhow::Result<Signer> {
+    let mut secret = [7; 32];
+    for (to, from) in secret.iter_mut().zip(agency.to_be_bytes()) {
+        *to = from;
+    }
+    Signer::new(&publisher.agency, SecretKey::from_bytes(&secret))
+        .context("the key does not belong to the agency")
+}
+
 /// Signs an agency's next head. It links to the current head, because two unlinked heads would be a
 /// fork.
 pub(super) fn head_after(
@@ -44,13 +54,8 @@ pub(super) fn head_after(
     catalogue: &Catalogue,
     position: Position,
 ) -> anyhow::Result<Head> {
-    let mut secret = [7; 32];
-    for (to, from) in secret.iter_mut().zip(agency.to_be_bytes()) {
-        *to = from;
-    }
     let publisher = Publisher::numbered(agency);
-    let signer = Signer::new(&publisher.agency, SecretKey::from_bytes(&secret));
-    let signer = signer.context("the key does not belong to the agency")?;
+    let signer = signer(&publisher, agency)?;
     let commitment = Commitment {
         previous: catalogue.head.as_ref().map_or(HeadId::NONE, Head::id),
         ..publisher.head(catalogue, position).commitment()

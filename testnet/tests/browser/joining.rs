@@ -3,7 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use dela_testnet::sample::joined::neighbour_datasets;
+use dela_testnet::cluster::Cluster;
+use dela_testnet::sample::joined::{BATHING_PLACES, neighbour_datasets};
+use dela_testnet::{sample, up};
 
 use super::accessibility::{axe, check_expanded};
 use super::driver::{Browser, PHONE};
@@ -53,4 +55,56 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     browser.go(&format!("{}/share/specifications?lang=en", site.first()));
     browser.follow("#followed .datasets a");
     assert!(check().contains("Mapped columns: 9 of 9."));
+}
+
+#[test]
+fn a_clerk_joins_a_campaign_in_eight_clicks() {
+    let mut agencies = sample::agencies(2);
+    // Only a real municipality has a place on the map.
+    "Habo kommun".clone_into(&mut agencies[0].name);
+    let cluster =
+        Cluster::start(Path::new(env!("CARGO_BIN_EXE_dela-testnet")), agencies, None).unwrap();
+    let (mut site, axe, browser) = (Site::of(cluster), axe(), Browser::of(PHONE));
+    let check = || check_expanded(&browser, &axe);
+    up::import(
+        &site.cluster.members[0].client,
+        &sample::agencies(1)[0]
+            .catalogue
+            .unwrap()
+            .replace("Havsviks kommun", "Habo kommun")
+            .replace(BATHING_PLACES.iri, "urn:example:other"),
+    )
+    .unwrap();
+    up::add_specification(&site.cluster.members[1], &BATHING_PLACES).unwrap();
+    site.cluster.wait_for_agreement(1).unwrap();
+    sign_in(&browser, &site);
+    browser.go(&format!("{}/share/campaigns?lang=sv", site.first()));
+    browser.type_into("#title", "Bad i hela landet");
+    browser.click("#municipalities");
+    browser.follow("main .buttons button");
+    assert!(check().contains("inte ett kommande datum"));
+    browser.type_into("#deadline", "2099-03");
+    browser.follow("main .buttons button");
+    assert!(check().contains("Habo: Saknas"));
+    let file = site.cluster.folder().join("stränder.csv");
+    fs::write(&file, neighbour_datasets()[1].files[0].bytes).unwrap();
+
+    browser.go(&format!("{}/share?lang=sv", site.first()));
+    assert!(check().contains("Kampanj: Bad i hela landet"));
+    browser.follow("#suggestions a[href^='/share/suggestions/start']");
+    browser.choose_file(&file);
+    browser.follow(".suggestion button");
+    browser.follow("button[value=follow]");
+    browser.follow(".dataset-form .buttons button");
+    browser.follow("form[action^='/share/dataset/publish'] button");
+    check();
+    browser.follow("main a[href^='/campaign/']");
+    assert!(check().contains("Habo: Deltar"));
+    browser.follow("main a[href^='/specification/']");
+    assert!(check().contains("Sälhällan"));
+
+    site.cluster.wait_for_agreement(1).unwrap();
+    let [own, other] =
+        [0, 1].map(|it| site.cluster.members[it].client.network_report(&[]).unwrap().value);
+    assert_eq!(own, other);
 }

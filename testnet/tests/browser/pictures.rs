@@ -43,7 +43,9 @@ fn check_open(browser: &Browser, name: &str, [heading, content]: [&str; 2]) {
 
 #[test]
 fn the_main_pages_show_their_content() {
-    let mut site = Site::start();
+    let mut site = Site::with_files();
+    up::confirm_schemas(&site.cluster, &[0]).unwrap();
+    up::write_notes(&site.cluster, &[0, 1]).unwrap();
     let second = sample::agencies(2)[1].catalogue.unwrap();
     up::import(&site.cluster.members[1].client, second).unwrap();
     site.cluster.wait_for_agreement(64).unwrap();
@@ -61,6 +63,7 @@ fn the_main_pages_show_their_content() {
         ("statistics", "/insight".to_owned(), ["Statistik", "Öppen licens"]),
         ("quality", "/quality".to_owned(), ["Statistik", "av 405 poäng"]),
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
+        ("report", "/report".to_owned(), ["Nätverkets rapport", "Uppdaterade i tid"]),
         ("year", format!("/agency/{agency}/year"), ["Vårt år", agency_name]),
     ];
     let dark = Reader { dark: true, ..DESK };

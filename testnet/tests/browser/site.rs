@@ -65,6 +65,10 @@ impl Site {
         let turtle = turtle.replace("https://node.example", &cluster.members[0].http);
         let imported = up::import(&cluster.members[0].client, &turtle).unwrap();
         cluster.wait_for_agreement(imported.datasets).unwrap();
+        Self::of(cluster)
+    }
+
+    pub(crate) const fn of(cluster: Cluster) -> Self {
         Self { cluster, shared: None }
     }
 
@@ -126,6 +130,9 @@ impl Site {
             "/insight/uses".to_owned(),
             "/insight/sought".to_owned(),
             format!("/agency/{agency}/year"),
+            "/report".to_owned(),
+            "/report/open".to_owned(),
+            "/campaigns".to_owned(),
             "/notes".to_owned(),
             "/ask".to_owned(),
             "/quality".to_owned(),

@@ -51,6 +51,7 @@ fn every_released_setting_takes_effect() {
                 // A list of tables is printed one field to a line.
                 let value = value
                     .strip_prefix("[{url=")
+                    .or_else(|| value.strip_prefix("[{address="))
                     .and_then(|it| it.split(',').next())
                     .unwrap_or(value);
                 // The value is looked for under any key, because the old key may be an alias.

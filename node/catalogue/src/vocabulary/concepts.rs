@@ -17,9 +17,16 @@ pub struct Concept {
     pub english: &'static str,
     /// Its code in another standard: `sv` for the language `SWE`.
     pub(super) other_code: Option<&'static str>,
+    annex_section: Option<u8>,
 }
 
 impl Concept {
+    /// Returns which of the six high-value categories it is, or is a part of, from 1.
+    #[doc(hidden)]
+    pub const fn annex_section(&self) -> Option<u8> {
+        self.annex_section
+    }
+
     /// Returns the label in a language: English for `en`, else Swedish.
     pub fn label(&self, language: &str) -> &'static str {
         if language.starts_with("en") { self.english } else { self.swedish }
@@ -38,7 +45,9 @@ pub(super) fn read(vocabulary: &str) -> Vec<Concept> {
         let mut parts = line.split('\t');
         let is_of_it = parts.next() == Some(vocabulary);
         let (code, swedish, english) = (parts.next()?, parts.next()?, parts.next()?);
-        is_of_it.then(|| Concept { code, swedish, english, other_code: parts.next() })
+        let other_code = parts.next().filter(|it| !it.is_empty());
+        let annex_section = parts.next().and_then(|it| it.parse().ok());
+        is_of_it.then_some(Concept { code, swedish, english, other_code, annex_section })
     };
     lines.filter_map(concept).collect()
 }

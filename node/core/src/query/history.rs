@@ -149,6 +149,13 @@ impl History {
         stored.days.get(&agency.copied()).cloned().unwrap_or_default()
     }
 
+    /// Returns an agency's last day up to and including `date`.
+    pub(super) fn at(&self, agency: AgencyId, date: &str) -> Option<HistoryPoint> {
+        let stored = self.inner.stored.lock();
+        let days = stored.days.get(&Some(agency))?;
+        days.get(days.partition_point(|it| *it.date <= *date).checked_sub(1)?).cloned()
+    }
+
     /// Returns the log position up to which changes were counted, and the number of records that
     /// each complete catalogue had then.
     pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {

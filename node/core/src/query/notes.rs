@@ -197,6 +197,12 @@ impl Index {
         Ok(times)
     }
 
+    /// Returns whether a request is waiting for an answer, unless it only supports another.
+    pub(super) fn is_waiting(&self, request: &EntityId) -> Result<Option<bool>, IndexError> {
+        let Some(record) = self.parts.reader.newest(request)? else { return Ok(None) };
+        Ok(self.summary(&record)?.filter(|it| !has_joined(it)).map(|it| is_unanswered(&it)))
+    }
+
     /// Returns one note with its answers and supporting requests.
     pub fn note(&self, name: &DatasetName) -> Result<NoteView, IndexError> {
         let record = self.record(name)?;

@@ -14,11 +14,13 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::note::Note;
 use dela_protocol::record::{Record, RecordKind};
 use dela_search::Document;
+use dela_search::facts::Derived;
 use dela_search::indexer::{Source, SourceError};
 use dela_tables::specification::iri_key;
 
 use super::agencies::{description, profile_in};
 use super::datasets::{dataset_kind, modified, public_editions};
+use super::deadline::UpdateDeadline;
 use super::specifications::conforms_to;
 use super::visible::VisibleReader;
 use super::{IndexError, VersionedCache};
@@ -57,8 +59,8 @@ impl SearchSource {
         }
     }
 
-    /// Returns an entity's document, and the keys of the specifications that it follows.
-    fn find(&self, entity: &EntityId) -> Result<Option<(Document, Vec<String>)>, IndexError> {
+    /// Returns an entity's document, with its specifications and its deadline.
+    fn find(&self, entity: &EntityId) -> Result<Option<(Document, Derived)>, IndexError> {
         let Some(record) = self.changed(entity)? else { return Ok(None) };
         let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
         let Some(description) = description(&record)? else { return Ok(None) };
@@ -72,6 +74,7 @@ impl SearchSource {
         // Only datasets are scored.
         let scored = (kind == DatasetKind::Dataset)
             .then(|| Marks::with_files(&description, &resource, files));
+        let overdue_at = UpdateDeadline::of(&resource, files).map(|it| it.overdue_at);
         let signed_at = changed_at(record.issued_at(), &resource, files);
         if !files.is_empty() {
             resource = with_files(&resource, files).into_owned();
@@ -100,7 +103,10 @@ impl SearchSource {
             tables: editions.iter().flat_map(Editions::tables).cloned().collect(),
             note,
         };
-        Ok(Some((document, iris.iter().map(|iri| iri_key(iri)).collect())))
+        Ok(Some((
+            document,
+            Derived::new(iris.iter().map(|iri| iri_key(iri)).collect(), overdue_at),
+        )))
     }
 }
 
@@ -138,6 +144,13 @@ impl Source for SearchSource {
         &self,
         entity: &EntityId,
     ) -> Result<Option<(Document, Vec<String>)>, SourceError> {
+        Ok(self.find(entity)?.map(|(document, derived)| (document, derived.specifications)))
+    }
+
+    fn derived_document(
+        &self,
+        entity: &EntityId,
+    ) -> Result<Option<(Document, Derived)>, SourceError> {
         Ok(self.find(entity)?)
     }
 }

@@ -4,7 +4,7 @@
 //! by [`iri_key`].
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use dela_catalogue::vocabulary;
@@ -18,7 +18,7 @@ use dela_protocol::time::Timestamp;
 use dela_tables::specification::{Definition, iri_key};
 
 use super::agencies::description;
-use super::{DatasetName, Index, IndexError, get_or_try_insert, printable};
+use super::{DatasetName, Index, IndexError, printable};
 
 mod directory;
 
@@ -233,7 +233,6 @@ impl Index {
         &self,
         specification: &Specification,
     ) -> Result<Vec<Participant>, IndexError> {
-        let mut names = BTreeMap::new();
         let mut participants = Vec::new();
         for (agency, dataset) in self.conforming(&specification.keys)? {
             // The search index may be behind the store.
@@ -242,8 +241,8 @@ impl Index {
             if !specification.is_among(&keys) {
                 continue;
             }
-            let agency_name =
-                get_or_try_insert(&mut names, agency, || self.profile(&agency))?.name.clone();
+            let Some(catalogue) = self.shown_catalogue(&agency) else { continue };
+            let agency_name = self.profile_of(&catalogue)?.name;
             let named = DatasetKey { agency, dataset };
             participants.push(participant(named, agency_name, Resource::of(&description)));
         }

@@ -1,7 +1,7 @@
 //! What the agency should publish or correct next.
 //!
 //! Invariants:
-//! - The kinds of suggestions take turns, so the first few differ from each other.
+//! - The kinds of suggestions take turns, and so do the members that they come from.
 //! - The limit for each member applies before dismissals, so dismissing never brings in more.
 
 use core::cmp::Reverse;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use dela_catalogue::language::{Language, words};
-use dela_protocol::api::{NodeProblem, NoteSummary};
+use dela_protocol::api::{CampaignSummary, NodeProblem, NoteSummary};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::{AgencyId, EntityId};
 
@@ -40,6 +40,8 @@ pub struct Suggestion {
     pub problem: Option<String>,
     /// Whether staff have dismissed it.
     pub is_dismissed: bool,
+    /// The member whose record it comes from.
+    member: Option<AgencyId>,
 }
 
 /// The first step of a suggestion.
@@ -62,7 +64,7 @@ pub enum Action {
 
 impl Suggestion {
     const fn new(id: String, action: Action, title: String, reason: String) -> Self {
-        Self { id, title, reason, action, problem: None, is_dismissed: false }
+        Self { id, title, reason, action, problem: None, is_dismissed: false, member: None }
     }
 }
 
@@ -79,6 +81,9 @@ impl HealthReporter<'_> {
         } else {
             first_datasets(say)
         };
+        let campaigns = campaigns(&self.index.campaigns_for_own()?, &found, say);
+        let covered: Vec<_> = campaigns.iter().map(|it| it.action).collect();
+        let is_free = |it: &Unfollowed| !covered.contains(&Action::Follow(it.specification.id));
         let kinds = [
             repairs(problems, links::KIND, &say.of("Laga en länk", "Repair a link")),
             requests(
@@ -86,7 +91,8 @@ impl HealthReporter<'_> {
                 &say.of("Det är ställt till er.", "It is addressed to you."),
                 say,
             ),
-            specifications(&found, |it| it.peers > 0, say),
+            campaigns,
+            specifications(&found, |it| it.peers > 0 && is_free(it), say),
             repairs(problems, overdue::KIND, &say.of("Uppdatera en datamängd", "Update a dataset")),
             own,
             requests(
@@ -94,7 +100,7 @@ impl HealthReporter<'_> {
                 &say.of("Ni har data inom samma ämne.", "You have data in its theme."),
                 say,
             ),
-            specifications(&found, |it| it.peers == 0, say),
+            specifications(&found, |it| it.peers == 0 && is_free(it), say),
         ];
         let dismissed = dismissed::read(self.folder).unwrap_or_else(|error| {
             tracing::warn!(%error, "cannot read the dismissed suggestions");
@@ -110,6 +116,14 @@ impl HealthReporter<'_> {
             }
         }
         ranked.sort_by_key(|(turn, it)| (it.is_dismissed, *turn));
+        let mut next_turns = BTreeMap::new();
+        for (turn, suggestion) in ranked.iter_mut().filter(|it| it.1.member.is_some()) {
+            let next = next_turns.entry(suggestion.member).or_insert(0);
+            *turn = (*turn).max(*next);
+            // It then comes after the other suggestions of the following turn.
+            *next = *turn + 2;
+        }
+        ranked.sort_by_key(|(turn, it)| (it.is_dismissed, *turn));
         Ok(ranked.into_iter().map(|it| it.1).collect())
     }
 
@@ -120,7 +134,7 @@ impl HealthReporter<'_> {
 }
 
 /// Orders items by weight. A member's second item counts half, its third a third, and so on.
-fn shared_fairly<T>(items: impl Iterator<Item = (AgencyId, usize, T)>) -> Vec<T> {
+fn shared_fairly(items: impl Iterator<Item = (AgencyId, usize, Suggestion)>) -> Vec<Suggestion> {
     let mut items: Vec<_> = items.collect();
     items.sort_by_key(|(_, weight, _)| Reverse(*weight));
     let (mut counts, mut kept) = (BTreeMap::new(), Vec::new());
@@ -128,16 +142,36 @@ fn shared_fairly<T>(items: impl Iterator<Item = (AgencyId, usize, T)>) -> Vec<T>
         let count = counts.entry(member).or_insert(0);
         *count += 1;
         if *count <= PER_MEMBER_MAX {
-            kept.push(((Reverse(weight * 1_000 / *count), *count), item));
+            kept.push((
+                (Reverse(weight * 1_000 / *count), *count),
+                Suggestion { member: Some(member), ..item },
+            ));
         }
     }
     kept.sort_by_key(|it| it.0);
     kept.into_iter().map(|it| it.1).collect()
 }
 
+/// Suggests the campaign with the first deadline for each specification.
+fn campaigns(all: &[CampaignSummary], found: &Opportunities, say: Localiser) -> Vec<Suggestion> {
+    let mut open: BTreeMap<_, _> =
+        found.specifications.iter().map(|it| (it.specification.id.to_string(), it)).collect();
+    shared_fairly(all.iter().filter_map(|it| {
+let Unfollowed { specification, members, .. } = open.remove(&it.specification)?;
+let (title, author, deadline) = (quoted(&specification.title), quoted(&it.agency_name), &it.deadline);
+let reason = say.of(
+format!("{author} ber er dela ”{title}” senast {deadline}. Medlemmar som redan gör det: {members}."),
+format!("{author} asks you to share “{title}” by {deadline}. Members that already do: {members}."),
+);
+let title = format!("{}: {}", say.of("Kampanj", "Campaign"), it.title);
+let suggestion = Suggestion::new(format!("campaign-{}", it.id), Action::Follow(specification.id), title, reason);
+Some((it.agency.parse().ok()?, *members, suggestion))
+}))
+}
+
 fn specifications(
     found: &Opportunities,
-    is_wanted: fn(&Unfollowed) -> bool,
+    is_wanted: impl Fn(&Unfollowed) -> bool,
     say: Localiser,
 ) -> Vec<Suggestion> {
     let is_municipal = found.group == Some(PeerGroup::Municipalities);

@@ -343,6 +343,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     // The agency and its federation
     (
+        &["POST /share/campaigns", "POST /api/v1/campaigns"],
+        "utlyste|utlysa en kampanj",
+        "announced|announce a campaign",
+    ),
+    (
+        &["POST /share/campaigns/withdraw", "DELETE /api/v1/campaigns/{id}"],
+        "återkallade|återkalla en kampanj",
+        "withdrew|withdraw a campaign",
+    ),
+    (
         &["POST /share/suggestions/dismiss"],
         "avfärdade|avfärda ett förslag",
         "dismissed|dismiss a suggestion",

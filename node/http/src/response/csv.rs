@@ -12,6 +12,7 @@ pub(crate) const MEDIA_TYPE: &str = "text/csv; charset=utf-8; header=present";
 #[derive(Debug)]
 pub struct Table {
     text: String,
+    delimiter: char,
     /// Whether the current row already has a cell.
     begun: bool,
 }
@@ -19,7 +20,11 @@ pub struct Table {
 impl Table {
     /// Starts a table with its header row.
     pub fn new(columns: &[&str]) -> Self {
-        let mut table = Self { text: String::new(), begun: false };
+        Self::separated_by(',', columns)
+    }
+
+    pub(crate) fn separated_by(delimiter: char, columns: &[&str]) -> Self {
+        let mut table = Self { text: String::new(), delimiter, begun: false };
         for column in columns {
             table.text(column);
         }
@@ -35,7 +40,7 @@ impl Table {
 
     /// Adds a text cell, which is escaped so that it cannot run as a formula.
     pub fn text(&mut self, text: &str) -> &mut Self {
-        self.cell(&spreadsheet_field(text, ','))
+        self.cell(&spreadsheet_field(text, self.delimiter))
     }
 
     /// Adds a cell with a number.
@@ -45,6 +50,11 @@ impl Table {
 
     /// Adds a cell with a number, or an empty cell for `None`.
     pub(crate) fn optional(&mut self, number: Option<u64>) -> &mut Self {
+        self.cell(&number.map(|number| number.to_string()).unwrap_or_default())
+    }
+
+    /// Adds a cell with a number that may be negative, or an empty cell for `None`.
+    pub(crate) fn signed(&mut self, number: Option<i64>) -> &mut Self {
         self.cell(&number.map(|number| number.to_string()).unwrap_or_default())
     }
 
@@ -66,7 +76,7 @@ impl Table {
 
     fn cell(&mut self, field: &str) -> &mut Self {
         if self.begun {
-            self.text.push(',');
+            self.text.push(self.delimiter);
         }
         self.text.push_str(field);
         self.begun = true;

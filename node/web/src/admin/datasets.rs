@@ -22,8 +22,10 @@ use super::findings::technical;
 use super::joining::combined_link;
 use super::layout::redirect;
 use crate::i18n::language::Localised as _;
+use crate::i18n::network;
 use crate::i18n::{admin as msg, files, general};
 use crate::page::PageResult;
+use crate::public::campaigns;
 use crate::public::dataset::date;
 
 /// How many datasets one page lists.
@@ -55,7 +57,10 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
             let id: Option<EntityId> = id.parse().ok();
             let followed = id.map(|id| index.specifications_of(&index.own(), &id)).transpose()?;
             let followed = followed.unwrap_or_default();
-            Ok(page(ui, &DatasetsView { words, done, id, followed, waiting, found }))
+            let mut campaigns = index.campaigns_for_own()?;
+            campaigns
+                .retain(|it| followed.iter().any(|one| one.id.to_string() == it.specification));
+            Ok(page(ui, &DatasetsView { words, done, id, followed, campaigns, waiting, found }))
         })
         .await
 }
@@ -66,6 +71,7 @@ struct DatasetsView {
     id: Option<EntityId>,
     /// The specifications of the dataset that was just published.
     followed: Vec<Arc<Specification>>,
+    campaigns: Vec<dela_protocol::api::CampaignSummary>,
     waiting: Vec<Postponed>,
     found: Option<SearchPage>,
 }
@@ -116,6 +122,7 @@ fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
             }
         }
         @for one in &shown.followed { p { (combined_link(ui, one)) } }
+        @for one in &shown.campaigns { p { (ui.text(network::CAMPAIGN)) ": " (campaigns::link(ui.frame, one)) } }
     }
 }
 

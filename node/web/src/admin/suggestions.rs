@@ -16,7 +16,7 @@ use super::files::{Chosen, chooser};
 use super::health::problems;
 use super::joining::{combined_link, template_link};
 use super::layout::redirect;
-use crate::i18n::{admin, general};
+use crate::i18n::{admin, general, network};
 use crate::page::PageResult;
 
 const PATH: &str = "/share/suggestions";
@@ -60,7 +60,11 @@ pub(super) fn first(app: &App, ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Ma
         section #suggestions {
             h2 { (ui.text(TITLE)) }
             ul.own { @for suggestion in open.take(ON_OVERVIEW) { (item(app, ui, suggestion, "/share")) } }
-            p { a href=(ui.path(PATH)) { (ui.text(ALL)) } }
+            p {
+                a href=(ui.path(PATH)) { (ui.text(ALL)) } " · "
+                a href=(ui.path("/campaigns")) { (ui.text(network::CAMPAIGNS)) } " · "
+                a href=(ui.path("/report")) { (ui.text(network::REPORT)) }
+            }
         }
     }
 }

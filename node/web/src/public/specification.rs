@@ -243,7 +243,7 @@ fn listed<'a>(frame: &Frame, texts: impl ExactSizeIterator<Item = &'a str>, max:
 }
 
 /// Returns the end of a list that leaves out `count` items.
-fn and_more(frame: &Frame, count: usize) -> String {
+pub(super) fn and_more(frame: &Frame, count: usize) -> String {
     if count == 0 {
         return String::new();
     }

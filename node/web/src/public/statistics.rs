@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use super::quality::decimal;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{general, insight as msg, uses as used};
+use crate::i18n::{general, insight as msg, network, uses as used};
 
 mod breakdown;
 mod comparison;
@@ -33,6 +33,8 @@ pub(crate) enum View {
     Quality,
     Uses,
     FailedSearches,
+    Report,
+    Campaigns,
 }
 
 /// Returns the tabs of the statistics pages, which keep the chosen agency.
@@ -43,12 +45,14 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
         (View::Quality, "/quality", msg::QUALITY),
         (View::Uses, "/insight/uses", used::TITLE),
         (View::FailedSearches, "/insight/sought", used::FAILED_SEARCHES),
+        (View::Report, "/report", network::REPORT),
+        (View::Campaigns, "/campaigns", network::CAMPAIGNS),
     ];
     html! {
         nav.tabs aria-label=(frame.text(msg::VIEWS)) {
-            // The comparison and the failed searches always cover all agencies.
+            // Some pages always cover all agencies.
             @for (of, path, name) in views {
-                @let agency = agency.filter(|_| !matches!(of, View::Comparison | View::FailedSearches));
+                @let agency = agency.filter(|_| !matches!(of, View::Comparison | View::FailedSearches | View::Campaigns));
                 a href=(frame.url(path, agency.map(|id| ("agency", id))))
                     aria-current=[(of == view).then_some("page")] { (frame.text(name)) }
             }

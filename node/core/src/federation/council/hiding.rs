@@ -5,6 +5,7 @@
 //! is removed from the file.
 
 use dela_protocol::api::{HiddenEntry, HiddenList};
+use dela_protocol::campaign::CampaignBody;
 use dela_protocol::dcat::Resource;
 use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
 use dela_protocol::time::Timestamp;
@@ -34,10 +35,12 @@ impl Council {
             return Err(CouncilError::NoReason);
         }
         let record = self.index.record(name)?;
-        if let Some(body) = record.specification() {
+        let specification = record.specification().map(|it| (it.iri(&record.agency()), it.title));
+        if let Some((iri, title)) =
+            specification.or_else(|| CampaignBody::of(&record).map(|it| (it.iri(), it.title)))
+        {
             let (id, agency, reason) = (record.entity(), record.agency(), reason.to_owned());
-            let iri = body.iri(&agency);
-            return Ok(HiddenEntry { id, agency, iri, title: body.title, reason, at: now });
+            return Ok(HiddenEntry { id, agency, iri, title, reason, at: now });
         }
         let described = self.index.described(name)?;
         let resource = Resource::of(&described.description);

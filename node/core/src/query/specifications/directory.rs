@@ -1,8 +1,5 @@
 //! The cache of all specifications in the store.
 //!
-//! The first request scans the record labels of the store. Later ones follow the change log, so a
-//! request reads nothing from the disk unless the store has changed.
-//!
 //! Invariant: the selection within the limits depends only on the records. Agencies take turns, so
 //! one with many specifications cannot displace the first ones of another.
 
@@ -10,22 +7,18 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId, RecordId};
 use dela_protocol::limits::{
     SPECIFICATIONS_BYTES_MAX, SPECIFICATIONS_MAX, SPECIFICATIONS_PER_AGENCY_MAX,
 };
-use dela_protocol::record::Record;
+use dela_protocol::record::{Record, RecordKind};
 use dela_protocol::specification::SpecificationBody;
-use dela_store::Reader;
 use dela_tables::specification::{Definition, iri_key};
 use parking_lot::Mutex;
 
 use super::Specification;
+use crate::query::record_cache::{Extract, RecordCache};
 use crate::query::{Index, IndexError};
-
-/// After more changes than this, a scan of the labels is cheaper than reading each changed record.
-const FOLLOWED_MAX: usize = 2_000;
 
 /// The specifications of all agencies.
 #[derive(Debug, Default)]
@@ -33,12 +26,8 @@ pub(in crate::query) struct Directory(Mutex<Cached>);
 
 #[derive(Debug, Default)]
 struct Cached {
-    /// The last change that is included, once the store has been scanned.
-    through: Option<u64>,
     /// The records of the specification kind, valid or not.
-    records: BTreeMap<AgencyId, BTreeMap<EntityId, Label>>,
-    /// Each catalogue as of its last scan. The store replaces it with every commit.
-    scanned: BTreeMap<AgencyId, Arc<Catalogue>>,
+    labels: RecordCache<Label>,
     /// The selected records, decoded. An invalid one is `None`.
     decoded: BTreeMap<RecordId, Option<Arc<Specification>>>,
 }
@@ -50,9 +39,11 @@ struct Label {
     bytes: usize,
 }
 
-impl Label {
-    fn of(record: &Record) -> Self {
-        Self { record: record.id(), bytes: record.body().len() }
+impl Extract for Label {
+    const KIND: RecordKind = SpecificationBody::KIND;
+
+    fn of(record: &Record) -> Option<Self> {
+        Some(Self { record: record.id(), bytes: record.body().len() })
     }
 }
 
@@ -60,15 +51,17 @@ impl Directory {
     /// Returns the visible specifications, ordered by title.
     pub(super) fn list(&self, index: &Index) -> Result<Vec<Arc<Specification>>, IndexError> {
         let mut cached = self.0.lock();
-        cached.update(index.reader())?;
+        cached.labels.update(index.reader())?;
         let mut names = BTreeMap::new();
-        for catalogue in cached.records.keys().filter_map(|agency| index.shown_catalogue(agency)) {
+        for catalogue in
+            cached.labels.records.keys().filter_map(|agency| index.shown_catalogue(agency))
+        {
             names.insert(catalogue.id(), index.profile_of(&catalogue)?.name);
         }
         let is_visible = |agency: &AgencyId, id: &EntityId| {
             names.contains_key(agency) && !index.hidden().hides(id)
         };
-        let selected = select(&cached.records, is_visible);
+        let selected = select(&cached.labels.records, is_visible);
         let wanted: BTreeSet<RecordId> = selected.iter().map(|(.., label)| label.record).collect();
         cached.decoded.retain(|record, _| wanted.contains(record));
         let mut list = Vec::new();
@@ -90,61 +83,6 @@ impl Directory {
         }
         list.sort_by_cached_key(|one| (one.title.to_lowercase(), one.id));
         Ok(list)
-    }
-}
-
-impl Cached {
-    /// Brings `records` up to date with the store.
-    fn update(&mut self, reader: &Reader) -> Result<(), IndexError> {
-        let last = reader.last_change()?;
-        let behind = self.through.and_then(|through| last.checked_sub(through));
-        if behind == Some(0) {
-            return Ok(());
-        }
-        let behind = behind.and_then(|count| usize::try_from(count).ok());
-        let changes = match (self.through, behind) {
-            (Some(through), Some(count)) if count <= FOLLOWED_MAX => {
-                let changes = reader.changes_after(through, count)?;
-                // The log may have dropped the oldest of them.
-                let first = changes.first().map(|change| change.number);
-                Some(changes).filter(|_| first == Some(through + 1))
-            }
-            _ => None,
-        };
-        match changes {
-            Some(changes) => {
-                for change in changes {
-                    let record = reader.newest_of(&change.agency, &change.entity)?;
-                    let of_agency = self.records.entry(change.agency).or_default();
-                    match record.filter(is_specification) {
-                        Some(record) => of_agency.insert(change.entity, Label::of(&record)),
-                        None => of_agency.remove(&change.entity),
-                    };
-                }
-            }
-            None => self.scan(reader)?,
-        }
-        self.records.retain(|_, of_agency| !of_agency.is_empty());
-        self.through = Some(last);
-        Ok(())
-    }
-
-    /// Reads the labels of the catalogues that have changed since their last scan.
-    fn scan(&mut self, reader: &Reader) -> Result<(), IndexError> {
-        for catalogue in reader.catalogues() {
-            let agency = catalogue.id();
-            if self.scanned.get(&agency).is_some_and(|known| Arc::ptr_eq(known, &catalogue)) {
-                continue;
-            }
-            let mut of_agency = BTreeMap::new();
-            for record in reader.records_of_kind(&agency, SpecificationBody::KIND) {
-                let record = record?;
-                of_agency.insert(record.entity(), Label::of(&record));
-            }
-            self.records.insert(agency, of_agency);
-            self.scanned.insert(agency, catalogue);
-        }
-        Ok(())
     }
 }
 

@@ -125,11 +125,14 @@ impl MapData {
     }
 }
 
-/// Divides values into quantiles. Equal values stay together.
+/// Divides values into quantiles. Equal values stay together, and a few get a colour each.
 fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
     bars.sort_by(|one, other| {
         one.value.unwrap_or_default().total_cmp(&other.value.unwrap_or_default())
     });
+    if bars.chunk_by(|one, next| one.value == next.value).count() <= COLOURS.len() {
+        bars.dedup_by_key(|it| it.value);
+    }
     let (mut rest, mut classes) = (bars.as_slice(), Vec::new());
     for left in (1..=COLOURS.len()).rev() {
         let Some((low, high)) = rest.first().zip(rest.get(rest.len().saturating_sub(1) / left))
@@ -147,7 +150,8 @@ impl Regions {
         let class = self.classes.partition_point(|(_, high)| high.value < bar.value);
         let spread =
             (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));
-        COLOURS.get(spread.unwrap_or(2)).unwrap_or(&NO_COLOUR)
+        let only = if bar.value == Some(0.0) { 0 } else { 2 };
+        COLOURS.get(spread.unwrap_or(only)).unwrap_or(&NO_COLOUR)
     }
 
     pub(super) fn shapes(&self, view: &View) -> Markup {

@@ -230,9 +230,6 @@ pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Markup {
 
 /// Lists the municipalities that have no rows in the table, folded.
 fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
-    let names = |county: &str| -> Vec<&str> {
-        absent.iter().filter(|one| one.county == county).map(|one| one.name).collect()
-    };
     html! {
         @if absent.is_empty() {
             p.good { "✓ " (frame.text(msg::ALL_MUNICIPALITIES)) }
@@ -242,12 +239,22 @@ fn by_county(frame: &Frame, absent: &[&Municipality]) -> Markup {
                     (frame.text(msg::ABSENT_MUNICIPALITIES)) " (" (absent.len()) " "
                     (frame.text(general::OF)) " " (municipalities::all().len()) ")"
                 }
-                dl lang="sv" {
-                    @for county in municipalities::counties() {
-                        @let names = names(county.code);
-                        @if !names.is_empty() { dt { (county.name) } dd { (names.join(", ")) } }
-                    }
-                }
+                (counties(absent))
+            }
+        }
+    }
+}
+
+/// Lists municipalities under their counties.
+pub(crate) fn counties(absent: &[&Municipality]) -> Markup {
+    let names = |county: &str| -> Vec<&str> {
+        absent.iter().filter(|one| one.county == county).map(|one| one.name).collect()
+    };
+    html! {
+        dl lang="sv" {
+            @for county in municipalities::counties() {
+                @let names = names(county.code);
+                @if !names.is_empty() { dt { (county.name) } dd { (names.join(", ")) } }
             }
         }
     }

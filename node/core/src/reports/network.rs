@@ -1,0 +1,299 @@
+//! The network's report for a month or a year.
+//!
+//! Invariants: an unknown figure is never given as zero. A change covers only the members that are
+//! known at both ends, so a missing summary does not look like a loss.
+
+use core::cmp::Reverse;
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::{Language, Words, words};
+use dela_protocol::api::{NetworkReport, ReportFigure, ReportMonth, ReportSection};
+use dela_protocol::id::{AgencyId, EntityId};
+
+use crate::ops::health::Localiser;
+use crate::query::census::{Member, REQUESTS_PER_MEMBER_MAX};
+use crate::query::figures::{Figure, Totals};
+use crate::query::{Index, IndexError};
+
+mod maturity;
+mod period;
+mod snapshot;
+
+pub use period::Period;
+use snapshot::{Snapshot, Sources, sum};
+
+/// The number of agencies that are named for their improvement.
+const IMPROVED_MAX: usize = 10;
+
+static NOTHING: Totals = Totals::ZERO;
+
+/// Returns the report on all members, or one member's part of it.
+pub fn report(
+    index: &Index,
+    period: Period,
+    agency: Option<&AgencyId>,
+    language: Language,
+) -> Result<NetworkReport, IndexError> {
+    let sources = Sources::read(index, agency, period.today)?;
+    let (before, after) = (sources.at(period.first.before(1)), sources.at(period.last));
+    let mut report = NetworkReport::default();
+    report.period = period.name();
+    report.months = period.months().map(|it| sources.at(it).overview).collect();
+    let new = sources.members.iter().filter(|it| (period.first..=period.last).contains(&it.joined));
+    report.new_members = new.map(|it| it.name.clone()).collect();
+    let comparison = Comparison { sources, before, after, period, agency, language };
+    report.compared = comparison.pairs().count() as u64;
+    report.sections = comparison.sections(index)?;
+    report.notes = comparison.notes();
+    report.maturity = maturity::evidence(&report.sections, language);
+    report.previous = comparison.before.overview;
+    Ok(report)
+}
+
+/// Returns the label of a figure and the entries that it counts today, or `None` if no figure has
+/// that name.
+pub fn entries(
+    index: &Index,
+    name: &str,
+    agency: Option<&AgencyId>,
+    language: Language,
+) -> Result<Option<(&'static str, Vec<EntityId>)>, IndexError> {
+    let Some((figure, _)) = Figure::ALL.into_iter().find(|it| it.1 == name) else {
+        return Ok(None);
+    };
+    let today = Period::current(dela_os::clock::now()).today;
+    Ok(Some((figure.label(language), index.counted_by(figure, agency, today)?)))
+}
+
+/// Names what the figures of a month rest on.
+pub fn basis(month: &ReportMonth) -> Words {
+    match month.basis.as_str() {
+        "current" => words("dagens signerade poster", "today's signed records"),
+        "signed" => words("signerade månadssummor", "signed monthly summaries"),
+        "local" => words("nodens lokala historik", "this node's local history"),
+        _ => words("okänt", "unknown"),
+    }
+}
+
+struct Comparison<'a> {
+    sources: Sources<'a>,
+    before: Snapshot,
+    after: Snapshot,
+    period: Period,
+    agency: Option<&'a AgencyId>,
+    language: Language,
+}
+
+fn row(name: &str, label: &str, value: Option<u64>) -> ReportFigure {
+    let mut row = ReportFigure::default();
+    (row.name, row.label, row.value) = (name.to_owned(), label.to_owned(), value);
+    row
+}
+
+impl Comparison<'_> {
+    /// Returns the members that are known at both ends. A new member began with nothing.
+    fn pairs(&self) -> impl Iterator<Item = (&Member, &Totals, &Totals)> {
+        let all = self.sources.members.iter().zip(&self.before.totals).zip(&self.after.totals);
+        all.filter_map(|((member, before), after)| {
+            let before =
+                if member.joined < self.period.first { before.as_deref()? } else { &NOTHING };
+            Some((member, before, after.as_deref()?))
+        })
+    }
+
+    fn count(
+        &self,
+        name: &str,
+        label: &str,
+        page: String,
+        value: impl Fn(&Totals) -> Option<u32>,
+    ) -> ReportFigure {
+        let mut row = row(name, label, sum(&self.after.totals, &value));
+        let changes =
+            self.pairs().map(|it| Some(i64::from(value(it.2)?) - i64::from(value(it.1)?)));
+        row.change = changes.reduce(|sum, it| Some(sum? + it?)).flatten();
+        row.page = (self.after.overview.basis == "current").then_some(page);
+        row
+    }
+
+    /// Counts the members for which a condition holds.
+    fn share(
+        &self,
+        name: &str,
+        label: &str,
+        page: String,
+        holds: impl Fn(&Totals) -> Option<bool>,
+    ) -> ReportFigure {
+        let mut row = self.count(name, label, page, |it| holds(it).map(u32::from));
+        row.of = row.value.and(Some(self.after.overview.counted));
+        row
+    }
+
+    fn figures(&self, first: Figure, last: Figure) -> Vec<ReportFigure> {
+        let filter = self.agency.map(|id| format!("?agency={id}")).unwrap_or_default();
+        let wanted = Figure::ALL.into_iter().filter(|it| (first..=last).contains(&it.0));
+        let rows = wanted.map(|(figure, name)| {
+            let page = format!("/report/{name}{filter}");
+            let mut row = self.count(name, figure.label(self.language), page, |it| it.get(figure));
+            row.of = row
+                .value
+                .and(figure.whole())
+                .and_then(|whole| sum(&self.after.totals, |it| it.get(whole)));
+            row
+        });
+        rows.collect()
+    }
+
+    fn sections(&self, index: &Index) -> Result<Vec<ReportSection>, IndexError> {
+        let mut specifications = Vec::new();
+        for one in index.specifications()? {
+            let (label, page) = (
+                format!("{} ({})", one.title, one.agency_name),
+                format!("/specification/{}/coverage", one.id),
+            );
+            specifications
+                .push(self.share(&one.id.to_string(), &label, page, |it| it.follows(&one.id)));
+        }
+        specifications.sort_by_key(|it| Reverse(it.value));
+        let sections = [
+            ("members", words("Medlemmar", "Members"), self.members()),
+            (
+                "datasets",
+                words("Datamängder", "Datasets"),
+                self.figures(Figure::Datasets, Figure::AccessUrl),
+            ),
+            (
+                "high_value",
+                words("Värdefulla datamängder", "High-value datasets"),
+                self.figures(Figure::HighValue, Figure::Mobility),
+            ),
+            (
+                "specifications",
+                words(
+                    "Medlemmar som följer en specifikation",
+                    "Members that follow a specification",
+                ),
+                specifications,
+            ),
+            ("use", words("Användning", "Use"), self.uses()),
+            (
+                "requests",
+                words("Önskemål om data", "Requests for data"),
+                self.figures(Figure::Answered, Figure::Waiting),
+            ),
+            (
+                "improved",
+                words(
+                    "Störst ökning av öppna, maskinläsbara datamängder",
+                    "Largest gains in open, machine-readable datasets",
+                ),
+                self.improved(),
+            ),
+        ];
+        let sections = sections.map(|(name, label, figures)| {
+            let mut section = ReportSection::default();
+            (section.name, section.figures) = (name.to_owned(), figures);
+            label.text(self.language).clone_into(&mut section.label);
+            section
+        });
+        Ok(sections.into())
+    }
+
+    fn members(&self) -> Vec<ReportFigure> {
+        let (say, count) = (Localiser(self.language), self.after.overview.members);
+        let label = say.of("Medlemmar som delar data", "Members that share data");
+        let sharing = self.share("sharing", &label, "/insight/agencies".to_owned(), |it| {
+            Some(it.get(Figure::Datasets)? > 0)
+        });
+        let mut all = row("members", &say.of("Medlemmar", "Members"), Some(count));
+        all.change = count.checked_signed_diff(self.before.overview.members);
+        all.page.clone_from(&sharing.page);
+        vec![all, sharing]
+    }
+
+    fn uses(&self) -> Vec<ReportFigure> {
+        let (say, uses) =
+            (Localiser(self.language), self.sources.uses(self.period.first, self.period.last));
+        let mut rows = vec![
+            row("views", &say.of("Visningar, minst", "Views, at least"), uses.map(|it| it.opened)),
+            row(
+                "downloads",
+                &say.of("Nedladdningar, minst", "Downloads, at least"),
+                uses.map(|it| it.files),
+            ),
+            row(
+                "queries",
+                &say.of("Tabellfrågor, minst", "Table queries, at least"),
+                uses.map(|it| it.tables),
+            ),
+        ];
+        rows.extend(self.figures(Figure::Reuses, Figure::Reuses));
+        rows
+    }
+
+    fn improved(&self) -> Vec<ReportFigure> {
+        let gains = self.pairs().filter_map(|(member, before, after)| {
+            let count = after.get(Figure::Reusable)?;
+            let gain = count.checked_sub(before.get(Figure::Reusable)?).filter(|it| *it > 0)?;
+            let mut row = row(&member.id.to_string(), &member.name, Some(count.into()));
+            (row.change, row.of) = (Some(gain.into()), after.get(Figure::Datasets).map(u64::from));
+            row.page = Some(format!("/report?period={}&agency={}", self.period.name(), member.id));
+            Some(row)
+        });
+        let mut rows: Vec<_> = gains.collect();
+        rows.sort_by_key(|it| Reverse(it.change));
+        rows.truncate(IMPROVED_MAX);
+        rows
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let (say, compared) = (Localiser(self.language), self.pairs().count());
+        let ReportMonth { counted, members, .. } = self.after.overview;
+        let [from, to] = [&self.before, &self.after].map(|it| basis(&it.overview).text(say.0));
+        let previous = &self.before.overview.month;
+        let mut notes = vec![
+            say.of(
+                format!("Underlag: {to}, för {counted} av {members} medlemmar."),
+                format!("Source: {to}, for {counted} of {members} members."),
+            ),
+            if self.before.overview.members == 0 {
+                say.of("Ingen var medlem före perioden.", "Nobody was a member before the period.")
+            } else {
+                say.of(
+format!("Förändringar är netto sedan slutet av {previous} (underlag: {from}) och gäller {compared} av {members} medlemmar."),
+format!("Changes are net since the end of {previous} (source: {from}), and cover {compared} of {members} members."),
+)
+            },
+            say.of(
+                "Användning räknas för avslutade månader, vid de noder som signerar den.",
+                "Use is counted for months that have ended, at the nodes that sign it.",
+            ),
+        ];
+        if self.after.overview.basis == "current" {
+            let today = Day::of(self.period.today);
+            notes.insert(
+                0,
+                say.of(
+                    format!("Perioden pågår, och siffrorna är från {today}."),
+                    format!("The period has not ended, and the figures are from {today}."),
+                ),
+            );
+        }
+        if let Some(Member { name, .. }) = self.agency.and(self.sources.members.first()) {
+            notes.insert(
+                0,
+                say.of(
+                    format!("Gäller bara det som {name} har signerat."),
+                    format!("This covers only what {name} has signed."),
+                ),
+            );
+        }
+        if self.sources.census.has_uncounted_requests {
+            notes.push(say.of(
+                format!("Bara de {REQUESTS_PER_MEMBER_MAX} senaste önskemålen per medlem räknas."),
+                format!("Only each member's newest {REQUESTS_PER_MEMBER_MAX} requests count."),
+            ));
+        }
+        notes
+    }
+}

@@ -1,0 +1,99 @@
+//! The members' figures at the end of a month.
+//!
+//! Invariant: signed and local figures are never added up, so a month that has any summary is the
+//! same at every node.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use dela_protocol::api::ReportMonth;
+use dela_protocol::counts::Uses;
+use dela_protocol::id::AgencyId;
+use dela_protocol::time::Timestamp;
+
+use crate::query::census::{Census, Member};
+use crate::query::figures::{Figure, Totals};
+use crate::query::months::Month;
+use crate::query::{Index, IndexError};
+
+/// Everything that a report is made from.
+pub(super) struct Sources<'a> {
+    index: &'a Index,
+    this_month: Month,
+    pub(super) census: Arc<Census>,
+    pub(super) members: Vec<Member>,
+    /// In the order of `members`.
+    summaries: Vec<BTreeMap<Month, Arc<Totals>>>,
+    uses: Vec<BTreeMap<Month, Uses>>,
+}
+
+pub(super) struct Snapshot {
+    pub(super) overview: ReportMonth,
+    /// In the order of [`Sources::members`]. `None` is unknown, or not yet a member.
+    pub(super) totals: Vec<Option<Arc<Totals>>>,
+}
+
+impl<'a> Sources<'a> {
+    pub(super) fn read(
+        index: &'a Index,
+        agency: Option<&AgencyId>,
+        today: Timestamp,
+    ) -> Result<Self, IndexError> {
+        let (census, mut members) = (index.census(today)?, index.members(today)?);
+        members.retain(|it| agency.is_none_or(|id| *id == it.id));
+        let summaries =
+            members.iter().map(|it| index.signed_totals(&it.id)).collect::<Result<_, _>>()?;
+        let uses = members.iter().map(|it| index.signed_uses(&it.id)).collect::<Result<_, _>>()?;
+        Ok(Self { index, this_month: Month::of(today), census, members, summaries, uses })
+    }
+
+    /// Sums the uses in those of the months that have ended, if any were counted.
+    pub(super) fn uses(&self, first: Month, last: Month) -> Option<Uses> {
+        let all = self.uses.iter().flat_map(|it| it.range(first..=last));
+        all.filter(|it| *it.0 < self.this_month).map(|it| *it.1).reduce(|mut sum, it| {
+            sum.add(it);
+            sum
+        })
+    }
+
+    pub(super) fn at(&self, month: Month) -> Snapshot {
+        let date = month.last_day().to_string();
+        let read = |basis: &'static str| {
+            let members = self.members.iter().zip(&self.summaries);
+            let totals = members.map(|(member, signed)| match basis {
+                _ if member.joined > month => None,
+                "current" => Some(Arc::new(
+                    self.census.totals.get(&member.id).cloned().unwrap_or(Totals::ZERO),
+                )),
+                "signed" => signed.get(&month).cloned(),
+                _ => self.index.local_totals(member.id, &date).map(Arc::new),
+            });
+            let totals: Vec<_> = totals.collect();
+            totals.iter().any(Option::is_some).then_some((basis, totals))
+        };
+        let found = if month == self.this_month {
+            read("current")
+        } else {
+            read("signed").or_else(|| read("local"))
+        };
+        let (basis, totals) = found.unwrap_or_else(|| ("unknown", vec![None; self.members.len()]));
+        let count = |figure| sum(&totals, |it| it.get(figure));
+        let mut overview = ReportMonth::default();
+        (overview.month, overview.basis) = (month.to_string(), basis.to_owned());
+        overview.members = self.members.iter().filter(|it| it.joined <= month).count() as u64;
+        overview.counted = totals.iter().flatten().count() as u64;
+        (overview.datasets, overview.open) = (count(Figure::Datasets), count(Figure::Open));
+        (overview.scheduled, overview.fresh) = (count(Figure::Scheduled), count(Figure::Fresh));
+        overview.machine_readable = count(Figure::MachineReadable);
+        overview.uses = self.uses(month, month).map(Uses::total);
+        Snapshot { overview, totals }
+    }
+}
+
+/// Sums a figure over the counted members. It is unknown if one of them lacks it.
+pub(super) fn sum(
+    totals: &[Option<Arc<Totals>>],
+    value: impl Fn(&Totals) -> Option<u32>,
+) -> Option<u64> {
+    totals.iter().flatten().map(|it| value(it).map(u64::from)).reduce(|sum, it| Some(sum? + it?))?
+}

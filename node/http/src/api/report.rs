@@ -1,0 +1,150 @@
+//! The network's report, as JSON and for spreadsheets.
+
+use axum::Json;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::language::Language;
+use dela_core::reports::network::{self, Period};
+use dela_os::clock::now;
+use dela_protocol::api::NetworkReport;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::app::App;
+use crate::error::{ApiError, ApiResult, Kind};
+use crate::request::openapi::{AgencyParameter, LanguageParameter};
+use crate::request::{Parameters, blocking, shown};
+use crate::response::csv::{self, Table};
+
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new().routes(routes!(report)).routes(routes!(spreadsheet))
+}
+
+impl App {
+    /// Returns the network's report for a period as it was typed, or for this month.
+    pub async fn network_report(
+        &self,
+        period: Option<String>,
+        agency: Option<String>,
+        language: Language,
+    ) -> ApiResult<NetworkReport> {
+        let period = match period.filter(|it| !it.trim().is_empty()) {
+            None => Period::current(now()),
+            Some(text) => Period::parse(&text, now()).ok_or_else(|| {
+                ApiError::new(
+                    Kind::BadRequest,
+                    format!("{} is not a month or a year that has begun", shown(&text)),
+                    "write the period as 2026-11 or 2026",
+                )
+            })?,
+        };
+        let index = self.index.clone();
+        blocking(move || {
+            let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
+            network::report(&index, period, agency.as_ref(), language)
+        })
+        .await
+    }
+}
+
+/// Get the network's report
+///
+/// Nodes that show the same records return the same figures, except for months marked `local`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/report",
+    operation_id = "network_report",
+    tag = "insight",
+    params(
+        ("period" = Option<String>, Query,
+            description = "A month or a year, such as `2026-11` or `2026` (default: this month)"),
+        AgencyParameter,
+        LanguageParameter,
+    ),
+    responses((status = 200, body = NetworkReport, description = "The report"))
+)]
+async fn report(app: App, mut parameters: Parameters) -> ApiResult<Json<NetworkReport>> {
+    let (period, agency) = (parameters.one("period")?, parameters.one("agency")?);
+    let language = parameters.language()?;
+    parameters.finish()?;
+    app.network_report(period, agency, language).await.map(Json)
+}
+
+/// Download the network's report
+///
+/// Has a row for each figure, and an empty cell for an unknown value. In Swedish, semicolons
+/// separate the cells, as Swedish spreadsheet programs expect.
+#[utoipa::path(
+    get,
+    path = "/api/v1/report.csv",
+    operation_id = "network_report_csv",
+    tag = "insight",
+    params(
+        ("period" = Option<String>, Query,
+            description = "A month or a year, such as `2026-11` or `2026` (default: this month)"),
+        AgencyParameter,
+        LanguageParameter,
+    ),
+    responses((status = 200, body = String, content_type = "text/csv", description = "The report"))
+)]
+async fn spreadsheet(app: App, mut parameters: Parameters) -> ApiResult<Response> {
+    let (period, agency) = (parameters.one("period")?, parameters.one("agency")?);
+    let language = parameters.language()?;
+    parameters.finish()?;
+    let report = app.network_report(period, agency, language).await?;
+    let table = table(&report, if language == Language::Swedish { ';' } else { ',' });
+    let disposition = format!("attachment; filename=\"report-{}.csv\"", report.period);
+    let headers = [(CONTENT_TYPE, csv::MEDIA_TYPE.to_owned()), (CONTENT_DISPOSITION, disposition)];
+    // Excel reads UTF-8 only after a byte order mark.
+    Ok((headers, format!("\u{feff}{}", table.into_string())).into_response())
+}
+
+fn table(report: &NetworkReport, delimiter: char) -> Table {
+    let mut table = Table::separated_by(
+        delimiter,
+        &["period", "basis", "section", "name", "label", "value", "of", "change"],
+    );
+    let mut row = |texts: [&str; 5], value, of, change| {
+        texts
+            .into_iter()
+            .fold(table.row(), Table::text)
+            .optional(value)
+            .optional(of)
+            .signed(change);
+    };
+    let (period, basis) = (&report.period, report.months.last().map_or("", |it| &it.basis));
+    for section in &report.sections {
+        for it in &section.figures {
+            row([period, basis, &section.name, &it.name, &it.label], it.value, it.of, it.change);
+        }
+    }
+    for it in &report.months {
+        for (name, value, of) in [
+            ("counted", Some(it.counted), Some(it.members)),
+            ("datasets", it.datasets, None),
+            ("open", it.open, it.datasets),
+            ("machine_readable", it.machine_readable, it.datasets),
+            ("fresh", it.fresh, it.scheduled),
+            ("uses", it.uses, None),
+        ] {
+            row([&it.month, &it.basis, "months", name, ""], value, of, None);
+        }
+    }
+    for question in &report.maturity.questions {
+        for it in &question.figures {
+            let label = format!("{}: {}", question.subject, it.label);
+            row(
+                [period, basis, &report.maturity.edition, &question.number, &label],
+                it.value,
+                it.of,
+                None,
+            );
+        }
+    }
+    let new = report.new_members.iter().map(|it| ("new_members", it));
+    let notes = report.notes.iter().chain([&report.maturity.caveat]).map(|it| ("notes", it));
+    for (section, text) in new.chain(notes) {
+        row([period, "", section, "", text], None, None, None);
+    }
+    table
+}

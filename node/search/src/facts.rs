@@ -1,0 +1,118 @@
+//! The facts about each dataset and note that reports count, read from the index's columns.
+
+use dela_catalogue::vocabulary;
+use dela_protocol::api::DatasetKind;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::note::NoteKind;
+use dela_protocol::time::Timestamp;
+use tantivy::columnar::StrColumn;
+use tantivy::{DocId, SegmentReader};
+
+use crate::collecting::{first_ordinal, text_at};
+use crate::term::note_named;
+use crate::{Search, SearchError, Term, schema};
+
+/// What is indexed beside a [`Document`](crate::Document), which is released and cannot grow.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Derived {
+    /// The keys of the specifications that a dataset follows.
+    pub specifications: Vec<String>,
+    pub(crate) overdue_at: Option<Timestamp>,
+}
+
+impl Derived {
+    /// Creates it for a dataset that becomes overdue at this time, if ever.
+    pub const fn new(specifications: Vec<String>, overdue_at: Option<Timestamp>) -> Self {
+        Self { specifications, overdue_at }
+    }
+}
+
+/// The facts about a dataset or a note.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct Facts {
+    /// Its id.
+    pub id: EntityId,
+    /// The agency that signed it.
+    pub agency: AgencyId,
+    /// When it, or its newest edition, was signed.
+    pub signed_at: Timestamp,
+    /// The kind of a note, or `None` for a dataset.
+    pub note: Option<NoteKind>,
+    /// Its quality marks.
+    pub marks: u64,
+    /// The marks that any of its distributions has.
+    pub distribution_marks: u64,
+    /// Whether it states a licence.
+    pub has_licence: bool,
+    /// A bit for each of its high-value categories, numbered from 1.
+    pub categories: u8,
+    /// When it becomes overdue.
+    pub overdue_at: Option<Timestamp>,
+}
+
+impl Search {
+    /// Passes the facts about every dataset and note to `visit`, in no particular order.
+    pub fn visit_facts(&self, visit: &mut dyn FnMut(Facts)) -> Result<(), SearchError> {
+        let searcher = self.inner.reader.searcher();
+        let mut segments = searcher.segment_readers().iter();
+        self.inner.check_damage(segments.try_for_each(|it| visit_segment(it, visit)))
+    }
+}
+
+/// A column of terms, each of which is parsed once.
+struct Parsed<T>(Option<StrColumn>, Vec<Option<T>>);
+
+impl<T: Copy> Parsed<T> {
+    fn new(
+        segment: &SegmentReader,
+        term: Term,
+        parse: fn(&str) -> Option<T>,
+    ) -> tantivy::Result<Self> {
+        let (column, mut values) = (segment.fast_fields().str(term.name())?, Vec::new());
+        for ordinal in 0..column.as_ref().map_or(0, |it| it.num_terms() as u64) {
+            values.push(text_at(column.as_ref(), ordinal)?.as_deref().and_then(parse));
+        }
+        Ok(Self(column, values))
+    }
+
+    fn of(&self, doc: DocId) -> impl Iterator<Item = T> {
+        let ordinals = self.0.iter().flat_map(move |it| it.term_ords(doc));
+        ordinals.filter_map(|it| *self.1.get(usize::try_from(it).ok()?)?)
+    }
+}
+
+fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tantivy::Result<()> {
+    let agencies = Parsed::new(segment, Term::Agency, |it| it.parse().ok())?;
+    let kinds = Parsed::new(segment, Term::Kind, schema::kind_named)?;
+    let notes = Parsed::new(segment, Term::Note, note_named)?;
+    let categories = Parsed::new(segment, Term::HighValue, |it| {
+        vocabulary::high_value_category(it)?.annex_section()
+    })?;
+    let columns = segment.fast_fields();
+    let (high, low) = (columns.u64("id_high")?, columns.u64("id_low")?);
+    let (marks, of_forms) = (columns.u64("marks")?, columns.u64("form_marks")?);
+    let (signed, overdue) = (columns.u64("signed")?, columns.u64("overdue")?);
+    let licences = columns.str(Term::Licence.name())?;
+    for doc in segment.doc_ids_alive() {
+        let note = notes.of(doc).next();
+        if (note.is_some() || kinds.of(doc).next() == Some(DatasetKind::Dataset))
+            && let Some(agency) = agencies.of(doc).next()
+            && let Some(id) = high.first(doc).zip(low.first(doc))
+        {
+            visit(Facts {
+                id: schema::joined(id),
+                agency,
+                note,
+                signed_at: Timestamp::from_millis(signed.first(doc).unwrap_or_default()),
+                marks: marks.first(doc).unwrap_or_default(),
+                distribution_marks: of_forms.values_for_doc(doc).fold(0, |all, it| all | it),
+                has_licence: first_ordinal(licences.as_ref(), doc).is_some(),
+                categories: categories.of(doc).fold(0, |all, it| all | 1 << it),
+                overdue_at: overdue.first(doc).map(Timestamp::from_millis),
+            });
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,221 @@
+//! Campaigns, monthly summaries and the network's report. The agencies exist since January 2026.
+
+use axum::http::StatusCode;
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::{CampaignProgress, NetworkReport, ReportFigure};
+use dela_protocol::campaign::CampaignBody;
+use dela_protocol::note::{Note, NoteKind};
+use dela_protocol::record::Statement;
+use dela_protocol::summary::MonthlySummary;
+use dela_protocol::time::Timestamp;
+use serde_json::json;
+
+use super::file_distributions::{publish, turtle};
+use super::fixture::{Node, empty_node, node, profile};
+use super::notes::{note, sign};
+use super::requests::{assert_has, between, ok, request_with};
+use super::share::Browser;
+use super::specifications::{IRI, add, body, definition, other_signs};
+use super::{Answer, get, write};
+
+const CAMPAIGNS: &str = "/api/v1/campaigns";
+
+async fn report(node: &Node, period: &str) -> NetworkReport {
+    get(node, &format!("/api/v1/report?period={period}")).await.json()
+}
+
+fn figure<'a>(report: &'a NetworkReport, name: &str) -> &'a ReportFigure {
+    report.sections.iter().flat_map(|it| &it.figures).find(|it| it.name == name).unwrap()
+}
+
+fn summary(month: &str, datasets: u32, open: u32) -> Statement {
+    MonthlySummary::new(month.to_owned(), [&[datasets, open][..], &[0; 18]].concat()).statement()
+}
+
+async fn sign_summary(node: &Node, day: &str) {
+    node.publisher
+        .sign_summary(Timestamp::parse_rfc3339(&format!("{day}T00:01:00Z")).unwrap())
+        .await
+        .unwrap();
+}
+
+async fn announce(node: &Node, title: &str, deadline: &str) -> Answer {
+    let new = json!({ "specification": IRI, "title": title, "deadline": deadline, "municipalities": true });
+    write(node, "POST", CAMPAIGNS, "application/json", &new.to_string()).await
+}
+
+#[test]
+fn the_encodings_are_fixed() {
+    let id = dela_protocol::id::EntityId::from_bytes([b'i'; 16]);
+    let campaign = CampaignBody::new(id, "T".into(), "2027-03-31".into()).statement();
+    assert_eq!(
+        (campaign.kind.number(), &*campaign.body),
+        (12, &b"\x85Piiiiiiiiiiiiiiii\x61T\x60\x6a2027-03-31\xf4"[..])
+    );
+    let summary = MonthlySummary::new("2026-12".into(), vec![2, 1]).statement();
+    assert_eq!(
+        (summary.kind.number(), &*summary.body),
+        (13, &b"\x83\x672026-12\x82\x02\x01\x80"[..])
+    );
+}
+
+#[tokio::test]
+async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
+    let node = empty_node();
+    publish(&node, "a", "dct:license <http://creativecommons.org/publicdomain/zero/1.0/>").await;
+    let position = node.index.own_position().unwrap();
+    sign_summary(&node, "2026-01-02").await;
+    assert_eq!(node.index.own_position().unwrap(), position, "it was no member in December");
+    sign_summary(&node, "2026-02-01").await;
+    publish(&node, "b", "dct:issued \"2026\"").await;
+    sign_summary(&node, "2026-02-02").await;
+    sign_summary(&node, "2026-03-20").await;
+    other_signs(&node, &[summary("2026-01", 50, 5)]);
+
+    let (january, february) = (report(&node, "2026-01").await, report(&node, "2026-2").await);
+    assert_eq!((figure(&january, "open").value, figure(&january, "open").of), (Some(6), Some(51)));
+    let datasets = figure(&february, "datasets");
+    assert_eq!((datasets.value, datasets.change, &datasets.page), (Some(2), Some(1), &None));
+    assert_has(&february.notes[0], &["signed monthly summaries, for 1 of 2"]);
+    assert_eq!((january.new_members.len(), february.new_members.len()), (2, 0));
+}
+
+#[tokio::test]
+async fn months_without_a_valid_summary_are_local_or_unknown() {
+    let node = node();
+    other_signs(
+        &node,
+        &[
+            summary("2026-01", 1, 2),
+            Statement { body: vec![0xff], ..summary("2026-02", 1, 1) },
+            Statement { iri: "urn:example:second".into(), ..summary("2026-03", 1, 1) },
+            MonthlySummary::new("2026-04".into(), vec![1]).statement(),
+            summary("2026-06", 7, 1),
+        ],
+    );
+    node.history.record(node.index.today("2026-05-31", None, &[].into()).unwrap()).unwrap();
+    let months = report(&node, "2026").await.months;
+    let found: Vec<_> = months.iter().map(|it| (&*it.basis, it.datasets)).collect();
+    assert_eq!(found[..4], [("unknown", None); 4]);
+    assert_eq!(
+        found[4..6],
+        [("local", Some(node.index.status().unwrap().datasets)), ("signed", Some(7))]
+    );
+    assert_eq!(figure(&report(&node, "2026-05").await, "fresh").value, None);
+    assert_has(
+        &get(&node, "/report?period=2026-05&lang=en").await.text(),
+        &["local history", "unknown"],
+    );
+    for period in ["2099", "2026-13", "may", "0"] {
+        assert_eq!(
+            get(&node, &format!("/api/v1/report?period={period}")).await.status,
+            StatusCode::BAD_REQUEST
+        );
+    }
+}
+
+#[tokio::test]
+async fn current_figures_match_the_statistics_and_link_to_their_entries() {
+    let node = node();
+    sign(&node, false, &[note("a", NoteKind::Request, "A"), note("b", NoteKind::Use, "B")]);
+    other_signs(&node, &[profile(&node.other, "=1+1;x")]);
+    let (report, insight) = (report(&node, "").await, ok(&get(&node, "/api/v1/insight").await));
+    for (name, field) in [
+        ("datasets", "datasets"),
+        ("open", "open_licence"),
+        ("machine_readable", "machine_readable"),
+    ] {
+        assert_eq!(figure(&report, name).value, insight[field].as_u64());
+    }
+    for name in ["datasets", "open", "reuses", "requests_waiting"] {
+        let figure = figure(&report, name);
+        let page = get(&node, figure.page.as_ref().unwrap()).await.text();
+        let listed = between(&page, "class=\"entries\"", "</ul>").matches("<li>").count() as u64;
+        assert!(listed > 0 && figure.value == Some(listed), "{figure:?}");
+    }
+    assert_eq!((report.maturity.questions.len(), report.maturity.unanswered.len()), (18, 4));
+    let csv = get(&node, "/api/v1/report.csv?period=2026-01&language=sv").await.text();
+    assert_has(
+        &csv,
+        &["\u{feff}period;", "unknown;datasets;datasets;Datamängder;;;\r\n", "\"'=1+1;x\""],
+    );
+}
+
+#[tokio::test]
+async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
+    let node = empty_node();
+    add(&node).await;
+    for (title, deadline) in
+        [(" ", "2099-03"), ("A", "2020-01-01"), ("A", "2099-02-30"), ("19121212-1212", "2099-03")]
+    {
+        assert_eq!(
+            announce(&node, title, deadline).await.status,
+            StatusCode::UNPROCESSABLE_ENTITY,
+            "{title}"
+        );
+    }
+    assert_eq!(request_with(&node, "POST", CAMPAIGNS, &[]).await.status, StatusCode::UNAUTHORIZED);
+    let id = ok(&announce(&node, "First", "2099/1/5").await)["id"].as_str().unwrap().to_owned();
+    assert_eq!(ok(&announce(&node, "<b>Beaches", "2099-02").await)["deadline"], "2099-02-28");
+    other_signs(&node, &[profile(&node.other, "Habo kommun")]);
+    let datasets = [("a", "Parker"), ("b", "Kultur, Habo kommun"), ("c", "Hjo kommun")].map(|(name, publisher)| {
+turtle(name, &format!("dct:conformsTo <{IRI}> ; dct:publisher [ <http://xmlns.com/foaf/0.1/name> {publisher:?} ]"))
+});
+    node.world.lock().unwrap().other_publishes(&datasets.join("\n"));
+
+    let path = format!("{CAMPAIGNS}/{}", &id[..8]);
+    let progress: CampaignProgress = get(&node, &path).await.json();
+    let joined: Vec<_> = progress.joined.iter().map(|it| (&*it.name, it.via.as_deref())).collect();
+    assert_eq!(joined, [("Habo kommun", None), ("Hjo kommun", Some("Habo kommun"))]);
+    assert_has(
+        &get(&node, &format!("/campaign/{id}?lang=en")).await.text(),
+        &["&lt;b&gt;Beaches", "<title>Hjo: Joined", "<title>Håbo: Non-member"],
+    );
+    ok(&write(&node, "DELETE", &path, "application/json", "").await);
+    assert_eq!(get(&node, &path).await.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
+    let node = empty_node();
+    let mut statements = vec![profile(&node.other, "Spam kommun")];
+    for number in 0..30 {
+        let specification = body(&format!("S{number}"), definition()).statement(&node.other);
+        let campaign = CampaignBody::new(
+            specification.entity(&node.other),
+            "Urgent".into(),
+            "2099-01-01".into(),
+        );
+        statements.extend([specification, campaign.statement()]);
+    }
+    other_signs(&node, &statements);
+    sign(
+        &node,
+        false,
+        &[Note { about: vec![profile_iri(&node.own)], ..note("a", NoteKind::Request, "A") }],
+    );
+    let browser = Browser::sign_in(&node).await;
+    let overview = browser.get("/share?lang=en").await.text();
+    assert_eq!(between(&overview, "id=\"suggestions\"", "</ul>").matches("Spam kommun").count(), 1);
+    let id = node.index.campaigns().unwrap().remove(0).id;
+    let withdrawn =
+        write(&node, "DELETE", &format!("{CAMPAIGNS}/{id}"), "application/json", "").await;
+    assert_eq!(withdrawn.status, StatusCode::UNPROCESSABLE_ENTITY);
+    ok(&write(
+        &node,
+        "PUT",
+        &format!("/api/v1/hidden/{id}"),
+        "application/json",
+        r#"{"reason": "Spam"}"#,
+    )
+    .await);
+    assert_eq!(
+        browser
+            .get("/share/suggestions?lang=en")
+            .await
+            .text()
+            .matches("<strong>Campaign: ")
+            .count(),
+        9
+    );
+}

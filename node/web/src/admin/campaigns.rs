@@ -1,0 +1,109 @@
+//! The page on which staff announce, edit and withdraw the agency's campaigns.
+
+use axum::Router;
+use axum::http::StatusCode;
+use axum::routing::{get, post};
+use dela_core::publish::PublishError;
+use dela_core::query::Index;
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_protocol::api::NewCampaign;
+use maud::{Markup, html};
+
+use super::AdminUi;
+use super::auth::{SignedIn, Submitted};
+use super::field::{Fields, Line};
+use super::layout::redirect;
+use crate::i18n::network as msg;
+use crate::page::{PageResult, with_status};
+use crate::public::campaigns::link;
+use crate::public::table::cut;
+
+const PATH: &str = "/share/campaigns";
+const WITHDRAW_PATH: &str = "/share/campaigns/withdraw";
+
+pub(super) fn routes() -> Router<App> {
+    Router::new().route(PATH, get(form).post(announce)).route(WITHDRAW_PATH, post(withdraw))
+}
+
+async fn form(app: App, signed: SignedIn) -> PageResult {
+    let (id, mut new) = (signed.param("id"), NewCampaign::default());
+    if !id.is_empty() {
+        let old = app.campaign(&id).await?;
+        (new.specification, new.title, new.description) =
+            (old.specification, old.title, old.description);
+        (new.deadline, new.municipalities) = (old.deadline, old.municipalities);
+    }
+    Ok(signed.show(app, move |index, ui| page(index, ui, &new, None)).await)
+}
+
+fn page(
+    index: &Index,
+    ui: &AdminUi<'_>,
+    new: &NewCampaign,
+    error: Option<&str>,
+) -> Result<Markup, ApiError> {
+    let (own, fields) =
+        (index.own().to_string(), Fields { language: ui.language(), faults: &[], kept: &[] });
+    let specifications = index.specifications()?;
+    let options: Vec<_> = specifications
+        .iter()
+        .map(|it| (it.id.to_string(), format!("{} ({})", cut(&it.title), cut(&it.agency_name))))
+        .collect();
+    let options: Vec<_> = options.iter().map(|it| (&*it.0, &*it.1)).collect();
+    let chosen = options.iter().find(|it| it.0 == new.specification).or(options.first());
+    let main = html! {
+        h1 { (ui.text(msg::CAMPAIGNS)) }
+        p { (ui.text(msg::CAMPAIGNS_TEXT)) }
+        ul.own { @for it in index.campaigns()?.iter().filter(|it| it.agency == own) { li {
+            div { (link(ui.frame, it)) div.quiet { (ui.text(msg::DEADLINE)) " " (it.deadline) } }
+            (ui.link_button(&ui.path_with(PATH, [("id", &*it.id)]), msg::EDIT, &it.title))
+            details {
+                summary { (ui.text(msg::WITHDRAW)) "…" span.hidden { " " (it.title) } }
+                (ui.form(WITHDRAW_PATH, &[("campaign", &it.id)], &ui.button(msg::WITHDRAW, &it.title)))
+            }
+        } } }
+        h2 { (ui.text(msg::ANNOUNCE)) }
+        @if let Some(error) = error { p.error role="alert" { "⚠ " (error) } }
+        @if let Some((chosen, _)) = chosen {
+            (ui.form(PATH, &[], &html! {
+                (fields.select(Line::new("specification", msg::SPECIFICATION, chosen).hint(msg::SPECIFICATION_HINT), &options))
+                (fields.line(Line::new("title", msg::TITLE, &new.title).required()))
+                (fields.area(Line::new("description", msg::WHY, &new.description), 4))
+                (fields.line(Line::new("deadline", msg::DEADLINE, &new.deadline).hint(msg::DEADLINE_HINT).required()))
+                (ui.checkbox("municipalities", "municipalities", msg::FOR_MUNICIPALITIES, new.municipalities))
+                p.buttons { button.button type="submit" { (ui.text(msg::ANNOUNCE)) } }
+            }))
+        } @else {
+            p { a href=(ui.path("/share/specifications")) { (ui.text(msg::NEEDS_SPECIFICATION)) } }
+        }
+    };
+    Ok(ui.around(ui.text(msg::CAMPAIGNS), PATH, &main))
+}
+
+async fn announce(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let mut new = NewCampaign::default();
+    [new.specification, new.title, new.description, new.deadline] =
+        ["specification", "title", "description", "deadline"].map(|it| fields.one(it).to_owned());
+    new.municipalities = fields.one("municipalities") == "yes";
+    let (id, language) = (app.specification(&new.specification).await?.id, signed.language());
+    match app.publisher.announce_campaign(id, new.clone(), language).await {
+        Err(PublishError::Dataset { message, hint }) => {
+            let shown = signed.show(app, move |index, ui| {
+                page(
+                    index,
+                    ui,
+                    &new,
+                    Some(&format!("{}: {message}; {hint}.", ui.text(msg::NOT_ANNOUNCED))),
+                )
+            });
+            Ok(with_status(shown.await, StatusCode::UNPROCESSABLE_ENTITY))
+        }
+        campaign => redirect(language, &format!("/campaign/{}", campaign?.id), [], ""),
+    }
+}
+
+async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    app.publisher.withdraw_campaigns(Some(app.campaign(fields.one("campaign")).await?)).await?;
+    redirect(signed.language(), PATH, [], "")
+}

@@ -1,0 +1,186 @@
+//! The list of campaigns, and the page with a campaign's progress.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::municipalities;
+use dela_http::App;
+use dela_os::clock::now;
+use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
+use maud::{Markup, html};
+
+use super::specification::{and_more, coverage};
+use super::statistics::{View, figure, month, tabs};
+use super::table::{cut, number, pages};
+use crate::components::chart::{self, Chart, Series};
+use crate::components::layout::Frame;
+use crate::components::map::{self, MapData, MapState};
+use crate::components::ranking::{Bar, Ranking};
+use crate::i18n::{general, network as msg};
+use crate::page::{PageRequest, PageResult, PathId};
+
+/// The number of campaigns or participants on a page, and the most missing members that are named.
+const LISTED: usize = 30;
+const MISSING_MAX: usize = 400;
+/// The most months in the chart.
+const MONTHS_MAX: usize = 24;
+
+pub(crate) async fn list(app: App, request: PageRequest) -> PageResult {
+    let after = request.parse(|it| it.parsed("after", "a number"))?.unwrap_or_default();
+    let shown = request.show(app, move |index, frame| {
+        let all = index.campaigns()?;
+        let main = html! {
+            div.wide {
+                h1 { (frame.text(msg::CAMPAIGNS)) }
+                p.lede { (frame.text(msg::CAMPAIGNS_TEXT)) }
+                (tabs(frame, View::Campaigns, None))
+                @if all.is_empty() { p { (frame.text(msg::NO_CAMPAIGNS)) } }
+                ul.specifications { @for it in all.iter().skip(after).take(LISTED) {
+                    li { h2 { (link(frame, it)) } (facts(frame, it)) }
+                } }
+                (paging(frame, "/campaigns", after, all.len()))
+                p { a href=(frame.path("/share/campaigns")) { (frame.text(msg::ANNOUNCE)) } }
+            }
+        };
+        Ok(frame.around(frame.text(msg::CAMPAIGNS), &html! {}, &main))
+    });
+    Ok(shown.await)
+}
+
+fn paging(frame: &Frame, path: &str, after: usize, total: usize) -> Markup {
+    let link = |after: usize| frame.url(path, [("after", &*after.to_string())]);
+    let shown = after.min(total)..after.saturating_add(LISTED).min(total);
+    html! { @if total > LISTED { (pages(frame, shown, total, LISTED, link)) } }
+}
+
+pub(crate) fn link(frame: &Frame, campaign: &CampaignSummary) -> Markup {
+    html! { a href=(frame.path(&format!("/campaign/{}", campaign.id))) { (campaign.title) } }
+}
+
+fn facts(frame: &Frame, campaign: &CampaignSummary) -> Markup {
+    let has_ended = campaign.deadline < Day::of(now()).to_string();
+    html! {
+        p.by {
+            strong { (frame.text(if has_ended { msg::ENDED } else { msg::DEADLINE })) " " (campaign.deadline) } " · "
+            (frame.text(if campaign.municipalities { msg::FOR_MUNICIPALITIES } else { msg::FOR_ALL })) " · "
+            (frame.text(msg::ANNOUNCED_BY)) " "
+            a href=(frame.path(&format!("/agency/{}", campaign.agency))) { (cut(&campaign.agency_name)) }
+        }
+    }
+}
+
+pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResult {
+    let after = request.parse(|it| it.parsed("after", "a number"))?.unwrap_or_default();
+    let campaign = app.campaign(&id?.0).await?;
+    Ok(request
+        .show(app, move |index, frame| Ok(show(frame, &*index.campaign_progress(campaign)?, after)))
+        .await)
+}
+
+fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
+    let CampaignProgress { campaign, joined, missing, outside, .. } = progress;
+    let count = |label, all: &[CampaignParty]| {
+        figure(frame.text(label), &number(frame, all.len()), &html! {})
+    };
+    let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|it| cut(&it.name)).collect();
+    let absent: Vec<_> = outside
+        .iter()
+        .filter_map(|it| municipalities::of_label(it.municipality.as_ref()?))
+        .collect();
+    let main = html! {
+        div.wide {
+            p.by { a href=(frame.path("/campaigns")) { (frame.text(msg::CAMPAIGNS)) } }
+            h1 { (campaign.title) }
+            (facts(frame, campaign))
+            @for line in campaign.description.lines().filter(|it| !it.trim().is_empty()) { p { (line) } }
+            dl.figures {
+                (count(msg::JOINED, joined)) (count(msg::MISSING, missing))
+                @if campaign.municipalities { (count(msg::OUTSIDE, outside)) }
+            }
+            p.options {
+                a href=(frame.url("/share/suggestions/start", [("id", &*campaign.specification)])) { (frame.text(msg::JOIN)) }
+                a href=(frame.path(&format!("/specification/{}", campaign.specification))) { (frame.text(msg::SEE_TABLE)) }
+            }
+            @if let Some(data) = regions(frame, progress) { (map::figure(frame, &data, None)) }
+            (over_time(frame, joined))
+            div.halves {
+                section #joined {
+                    h2 { (frame.text(msg::JOINED)) }
+                    p.quiet { (frame.text(msg::JOINED_TEXT)) }
+                    ul.entries { @for it in joined.iter().skip(after).take(LISTED) { li {
+                        @if let Some(id) = &it.dataset { a href=(frame.path(&format!("/dataset/{id}"))) { (cut(&it.name)) } }
+                        @if let Some(since) = &it.since { ", " (month(frame.language, since)) }
+                        @if let Some(via) = &it.via { ", " (frame.text(general::PASSED_ON_BY)) " " (cut(via)) }
+                    } } }
+                    (paging(frame, &format!("/campaign/{}", campaign.id), after, joined.len()))
+                }
+                section #missing {
+                    @if !names.is_empty() {
+                        h2 { (frame.text(msg::MISSING)) }
+                        p { (names.join(", ")) (and_more(frame, missing.len() - names.len())) }
+                    }
+                    @if !absent.is_empty() { details.remarks { summary { (frame.text(msg::OUTSIDE)) } (coverage::counties(&absent)) } }
+                }
+            }
+        }
+    };
+    frame.around(&campaign.title, &html! {}, &main)
+}
+
+/// Colours the municipalities by their part, if the campaign concerns any.
+fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
+    let CampaignProgress { joined, missing, outside, .. } = progress;
+    let groups = [
+        (joined, 2.0, msg::JOINED),
+        (missing, 1.0, msg::STATE_MISSING),
+        (outside, 0.0, msg::STATE_OUTSIDE),
+    ];
+    let bars = groups.into_iter().flat_map(|(parties, value, text)| {
+        let known =
+            parties.iter().filter_map(|it| municipalities::of_label(it.municipality.as_ref()?));
+        known.map(move |it| Bar {
+            label: it.name.to_owned(),
+            value: Some(value),
+            text: frame.text(text).to_owned(),
+            note: String::new(),
+        })
+    });
+    let details = match joined.iter().filter(|it| it.municipality.is_none()).count() {
+        0 => String::new(),
+        count => format!("{} {count}", frame.text(msg::UNMAPPED)),
+    };
+    let ranking = Ranking {
+        title: frame.text(msg::MAP).to_owned(),
+        details,
+        headings: Default::default(),
+        bars: bars.collect(),
+    };
+    MapData::of_regions(ranking, &MapState::default())
+}
+
+fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Markup {
+    let (mut day, mut names, mut counts) = (Day::of(now()), Vec::new(), Vec::new());
+    while names.len() < MONTHS_MAX && counts.first() != Some(&0) {
+        let name = format!("{:.7}", day.to_string());
+        counts
+            .insert(0, joined.iter().filter(|it| it.since.as_ref() <= Some(&name)).count() as u64);
+        names.insert(0, month(frame.language, &name));
+        day = day.month_begin().before(1);
+    }
+    let values = counts.iter().map(|it| Some(chart::drawn(*it))).collect();
+    let chart = Chart {
+        id: "progress",
+        title: frame.text(msg::JOINED_CHART),
+        description: frame.text(msg::IN_TABLE).to_owned(),
+        marks: chart::marks(&names),
+        language: frame.language,
+        series: vec![Series { label: frame.text(msg::JOINED), values }],
+    };
+    html! {
+        @if names.len() > 1 {
+            (chart.columns())
+            details.numbers {
+                summary { (frame.text(msg::CHART_VALUES)) }
+                ul { @for (name, count) in names.iter().zip(counts) { li { (name) ": " (count) } } }
+            }
+        }
+    }
+}

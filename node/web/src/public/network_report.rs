@@ -1,0 +1,251 @@
+//! The network's report, and the entries behind each of its figures.
+
+use dela_core::query::{DatasetName, IndexError};
+use dela_core::reports::network;
+use dela_http::request::Segment;
+use dela_http::{App, url};
+use dela_protocol::api::{
+    MaturityEvidence, NetworkReport, ReportFigure, ReportMonth, ReportSection,
+};
+use dela_protocol::dcat::Resource;
+use dela_protocol::record::RecordKind;
+use maud::{Markup, html};
+
+use super::specification::and_more;
+use super::statistics::{View, figure, month, percent, tabs};
+use super::table::{cut, number, pages};
+use crate::components::chart::{self, Chart, Series};
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{general, insight, network as msg, year};
+use crate::page::{PageRequest, PageResult, PathId, page_not_found};
+
+/// The most rows in a section, new members that are named, and entries on a page.
+const ROWS_MAX: usize = 25;
+const NAMES_MAX: usize = 60;
+const ENTRIES: usize = 50;
+
+const KEY_FIGURES: [&str; 5] = ["members", "datasets", "open", "machine_readable", "fresh"];
+
+pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
+    let (period, agency) = request.parse(|it| Ok((it.one("period")?, it.one("agency")?)))?;
+    let report = app.network_report(period, agency.clone(), request.language).await?;
+    Ok(request.show(app, move |_, frame| Ok(show(frame, &report, agency.as_deref()))).await)
+}
+
+fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
+    let title = format!("{}, {}", frame.text(msg::REPORT), period_name(frame, &report.period));
+    let figures = report.sections.iter().flat_map(|it| &it.figures);
+    let new: Vec<_> = report.new_members.iter().take(NAMES_MAX).map(|it| cut(it)).collect();
+    let main = html! {
+        div.wide.report {
+            h1 { (title) }
+            (tabs(frame, View::Report, agency))
+            (tools(frame, report, agency))
+            dl.figures { @for it in figures.filter(|it| KEY_FIGURES.contains(&&*it.name)) {
+                @if it.of.is_some() { (figure(&it.label, &share(frame, it.value, it.of), &count(frame, it))) }
+                @else { (figure(&it.label, &known(frame, it.value), &html! { (frame.text(msg::CHANGE)) ": " (change(frame, it)) })) }
+            } }
+            p.quiet { (report.notes.join(" ")) }
+            @if !new.is_empty() {
+                p { strong { (frame.text(msg::NEW_MEMBERS)) ": " } (new.join(", ")) (and_more(frame, report.new_members.len() - new.len())) }
+            }
+            div.parts { @for it in report.sections.iter().filter(|it| !it.figures.is_empty()) { (section(frame, it)) } }
+            (progress(frame, &report.months))
+            (evidence(frame, &report.maturity))
+        }
+    };
+    frame.around(&title, &html! {}, &main)
+}
+
+fn period_name(frame: &Frame, period: &str) -> String {
+    if period.contains('-') { month(frame.language, period) } else { period.to_owned() }
+}
+
+fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
+    let of = |period| [("period", period)].into_iter().chain(agency.map(|it| ("agency", it)));
+    let download = url::with_query(
+        "/api/v1/report.csv",
+        of(&*report.period).chain([("language", frame.language.tag())]),
+    );
+    let previous = report.previous.month.as_str();
+    let shortcuts = match report.period.split_once('-') {
+        Some((year, _)) => vec![previous, year],
+        None => previous.get(..4).into_iter().collect(),
+    };
+    html! {
+        form.options action="/report" {
+            input type="hidden" name="lang" value=(frame.language.tag());
+            @if let Some(agency) = agency { input type="hidden" name="agency" value=(agency); }
+            label for="period" { (frame.text(msg::PERIOD)) }
+            input #period name="period" size="8" value=(report.period);
+            button.small type="submit" { (frame.text(msg::SHOW)) }
+            @for period in shortcuts { a href=(frame.url("/report", of(period))) rel="nofollow" { (period_name(frame, period)) } }
+            a href=(download) { (frame.text(msg::SPREADSHEET)) }
+            button.small type="button" hidden data-print { (frame.text(year::PRINT)) }
+        }
+    }
+}
+
+fn known(frame: &Frame, value: Option<u64>) -> String {
+    value.map_or_else(|| frame.text(msg::UNKNOWN).to_owned(), |it| frame.language.number(it))
+}
+
+fn share(frame: &Frame, value: Option<u64>, of: Option<u64>) -> String {
+    value
+        .zip(of)
+        .map_or_else(|| known(frame, None), |(part, whole)| percent(frame.language, part, whole))
+}
+
+fn count(frame: &Frame, figure: &ReportFigure) -> Markup {
+    html! {
+        (known(frame, figure.value))
+        @if let Some(of) = figure.of { " " (frame.text(general::OF)) " " (frame.language.number(of)) }
+    }
+}
+
+fn change(frame: &Frame, figure: &ReportFigure) -> String {
+    match figure.change {
+        None => "–".to_owned(),
+        Some(0) => "0".to_owned(),
+        Some(it) => format!(
+            "{}{}",
+            if it < 0 { '−' } else { '+' },
+            frame.language.number(it.unsigned_abs())
+        ),
+    }
+}
+
+fn link(frame: &Frame, page: Option<&String>, text: &str) -> Markup {
+    let Some(page) = page else { return html! { (text) } };
+    let separator = if page.contains('?') { '&' } else { '?' };
+    html! { a href={ (page) (separator) "lang=" (frame.language.tag()) } rel="nofollow" { (text) } }
+}
+
+fn section(frame: &Frame, section: &ReportSection) -> Markup {
+    html! {
+        section id=(section.name) {
+            h2 { (section.label) }
+            table {
+                thead { tr {
+                    th scope="col" { (frame.text(msg::FIGURE)) }
+                    @for name in [msg::COUNT, msg::CHANGE] { th.number scope="col" { (frame.text(name)) } }
+                } }
+                tbody { @for it in section.figures.iter().take(ROWS_MAX) { tr {
+                    th scope="row" { (link(frame, it.page.as_ref(), &cut(&it.label))) }
+                    td.number { (known(frame, it.value)) @if it.of > Some(0) { " " span.quiet { "(" (share(frame, it.value, it.of)) ")" } } }
+                    td.number { (change(frame, it)) }
+                } } }
+            }
+            @if section.figures.len() > ROWS_MAX {
+                p { "…" (and_more(frame, section.figures.len() - ROWS_MAX)) ". " (frame.text(msg::REST)) }
+            }
+        }
+    }
+}
+
+fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
+    let months: Vec<_> = months.iter().filter(|it| it.members > 0).collect();
+    let names: Vec<_> = months.iter().map(|it| month(frame.language, &it.month)).collect();
+    let line = |label, value: fn(&ReportMonth) -> Option<u64>| Series {
+        label: frame.text(label),
+        values: months.iter().map(|it| value(it).map(chart::drawn)).collect(),
+    };
+    let chart = Chart {
+        id: "progress",
+        title: frame.text(msg::CHART),
+        description: frame.text(msg::IN_TABLE).to_owned(),
+        marks: chart::marks(&names),
+        language: frame.language,
+        series: vec![
+            line(general::DATASETS, |it| it.datasets),
+            line(insight::OPEN_LICENCE, |it| it.open),
+            line(insight::MACHINE_READABLE, |it| it.machine_readable),
+        ],
+    };
+    let amounts = [
+        msg::COUNTED,
+        general::DATASETS,
+        insight::OPEN_LICENCE,
+        insight::MACHINE_READABLE,
+        msg::FRESH,
+        msg::USES,
+    ];
+    let columns = [(msg::MONTH, Flow::Brief), (msg::BASIS, Flow::Text)]
+        .into_iter()
+        .chain(amounts.map(|it| (it, Flow::Amount)));
+    let columns = columns.map(|(name, flow)| Column::new(frame.text(name).to_owned(), flow));
+    let rows = months.iter().zip(names).map(|(it, name)| {
+        let cells = [
+            frame.text(network::basis(it)).to_owned(),
+            format!("{} {} {}", it.counted, frame.text(general::OF), it.members),
+            known(frame, it.datasets),
+            share(frame, it.open, it.datasets),
+            share(frame, it.machine_readable, it.datasets),
+            share(frame, it.fresh, it.scheduled),
+            known(frame, it.uses),
+        ];
+        [Cell::plain(name).heading()].into_iter().chain(cells.map(Cell::plain)).collect()
+    });
+    html! {
+        @if months.len() > 1 { section {
+            h2 { (frame.text(insight::OVER_TIME)) }
+            @if months.iter().filter(|it| it.counted > 0).count() > 1 { (chart.lines()) }
+            (DataTable::new(frame.text(insight::OVER_TIME), columns.collect(), rows.collect()).show())
+        } }
+    }
+}
+
+fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Markup {
+    html! {
+        section #maturity {
+            h2 { (frame.text(msg::EVIDENCE)) " " span lang="en" { (evidence.edition) } }
+            p { (evidence.caveat) }
+            @for (heading, questions) in [(None, &evidence.questions), (Some(msg::UNANSWERED), &evidence.unanswered)] {
+                @if let Some(heading) = heading { h3 { (frame.text(heading)) } }
+                ul.parts { @for question in questions { li {
+                    strong { (question.number) } " " (link(frame, question.page.as_ref(), &question.subject))
+                    @for it in &question.figures {
+                        div.quiet { (it.label) ": " (count(frame, it)) @if it.of > Some(0) { " (" (share(frame, it.value, it.of)) ")" } }
+                    }
+                } } }
+            }
+        }
+    }
+}
+
+/// Lists the datasets or notes that a figure counts today.
+pub(crate) async fn entries(app: App, name: PathId, request: PageRequest) -> PageResult {
+    let Segment(name) = name?;
+    let after: usize = request.parse(|it| it.parsed("after", "a number"))?.unwrap_or_default();
+    let shown = request.show_of(app, move |index, frame, agency| {
+let (label, ids) = network::entries(index, &name, agency, frame.language)?.ok_or_else(page_not_found)?;
+let (after, mut items) = (after.min(ids.len()), Vec::new());
+for id in ids.iter().skip(after).take(ENTRIES) {
+let entry = match index.described(&DatasetName::Id(*id)) {
+// The search index may be behind the store.
+Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. }) => continue,
+entry => entry?,
+};
+let kind = if entry.record.kind() == RecordKind::Note { "note" } else { "dataset" };
+items.push((format!("/{kind}/{id}"), Resource::of(&entry.description).title, index.profile(&entry.record.agency())?.name));
+}
+let agency = agency.map(ToString::to_string);
+let filter = agency.as_deref().map(|it| ("agency", it));
+let link = |after: usize| frame.url(&format!("/report/{name}"), [("after", &*after.to_string())].into_iter().chain(filter));
+        let main = html! {
+            div.wide {
+                p.by { a href=(frame.url("/report", filter)) { (frame.text(msg::REPORT)) } }
+                h1 { (label) ": " (number(frame, ids.len())) }
+                ul.entries { @for (path, titles, agency) in &items {
+                    @let (title, lang) = frame.title(titles);
+                    li { a href=(frame.path(path)) lang=[lang] { (cut(title)) } " " span.quiet { (cut(agency)) } }
+                } }
+                @if ids.len() > ENTRIES { (pages(frame, after..ids.len().min(after + ENTRIES), ids.len(), ENTRIES, link)) }
+            }
+        };
+Ok(frame.around(label, &html! {}, &main))
+});
+    Ok(shown.await)
+}

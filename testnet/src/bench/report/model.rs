@@ -1,0 +1,235 @@
+//! A generated federation with two years of history. The names are those of real municipalities,
+//! so that they appear on the map, and everything else is fictional.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::Context as _;
+use dela_catalogue::calendar::Day;
+use dela_catalogue::municipalities;
+use dela_protocol::campaign::CampaignBody;
+use dela_protocol::counts::{Counts, Uses};
+use dela_protocol::dcat::term;
+use dela_protocol::description::{Description, Node, Object};
+use dela_protocol::id::EntityId;
+use dela_protocol::note::{Note, NoteKind, RequestState};
+use dela_protocol::record::{RecordKind, Statement};
+use dela_protocol::specification::SpecificationBody;
+use dela_protocol::store::conformance::Publisher;
+use dela_protocol::summary::MonthlySummary;
+use dela_protocol::time::Timestamp;
+use dela_tables::specification::Definition;
+
+use crate::bench::pages::profile;
+use crate::sample::joined::LEDGER;
+
+/// The number of this month. Nobody is a member in month 0.
+pub(super) const NOW: usize = 25;
+
+/// The figures of a summary, as the protocol reference lists them.
+const SIGNED: &str = "datasets open machine_readable open_and_machine_readable scheduled fresh \
+    licensed dcat_ap download_url access_url high_value geospatial environment meteorological \
+    statistics companies mobility reuses requests_answered requests_waiting";
+
+/// The first three codes are parts of their categories.
+const CATEGORIES: [(&str, &str); 6] = [
+    ("geospatial", "c_c3de25e4"),
+    ("environment", "c_63b37dd4"),
+    ("meteorological", "c_d13a4420"),
+    ("statistics", "c_e1da4e07"),
+    ("companies", "c_a9135398"),
+    ("mobility", "c_b79e35eb"),
+];
+
+const CATEGORY: &str = "http://data.europa.eu/r5r/hvdCategory";
+const LEGISLATION: &str = "http://data.europa.eu/r5r/applicableLegislation";
+const REGULATION: &str = "http://data.europa.eu/eli/reg_impl/2023/138/oj";
+const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
+const AUTHORITY: &str = "http://publications.europa.eu/resource/authority";
+
+pub(super) struct Agency {
+    pub(super) publisher: Publisher,
+    pub(super) name: String,
+    pub(super) joined: usize,
+    /// Whether it signs summaries, which a node of release 0.2.0 does not.
+    pub(super) signs: bool,
+    /// The month of each dataset and note, and the figures that should count it.
+    entries: Vec<(usize, Vec<&'static str>)>,
+    pub(super) statements: Vec<Statement>,
+}
+
+pub(super) struct Model {
+    pub(super) now: Timestamp,
+    pub(super) months: Vec<String>,
+    pub(super) agencies: Vec<Agency>,
+    pub(super) specification: EntityId,
+}
+
+impl Agency {
+    pub(super) fn count(&self, figure: &str, month: usize) -> u32 {
+        self.entries.iter().map(|it| u32::from(it.0 <= month && it.1.contains(&figure))).sum()
+    }
+
+    fn add_notes(&mut self, number: usize) -> anyhow::Result<()> {
+        let note = |kind: NoteKind| {
+            Note::new(format!("https://data.example/{number}/{}", kind.name()), kind)
+        };
+        let (request, is_answered) = (note(NoteKind::Request), number.is_multiple_of(3));
+        let answer = Note {
+            about: vec![request.iri.clone()],
+            state: is_answered.then_some(RequestState::Planned),
+            ..note(NoteKind::Answer)
+        };
+        self.statements.extend([
+            request.statement()?,
+            answer.statement()?,
+            note(NoteKind::Use).statement()?,
+        ]);
+        let state = if is_answered { "requests_answered" } else { "requests_waiting" };
+        self.entries.push((self.joined.midpoint(NOW), vec![state, "reuses"]));
+        Ok(())
+    }
+
+    fn add_history(&mut self, months: &[String], specification: EntityId) {
+        for (month, name) in months.iter().enumerate().take(NOW).skip(self.joined) {
+            let mut summary = MonthlySummary::new(
+                name.clone(),
+                SIGNED.split(' ').map(|it| self.count(it, month)).collect(),
+            );
+            summary.specifications.push((specification, self.count("follows", month)));
+            self.statements.extend(self.signs.then(|| summary.statement()));
+            let others = Uses { opened: 10 * month as u64, files: 3, tables: 1 };
+            self.statements.push(
+                Counts { month: name.clone(), datasets: Vec::new(), others, searches: Vec::new() }
+                    .statement(),
+            );
+        }
+    }
+}
+
+impl Model {
+    pub(super) fn new(count: usize, datasets: usize) -> anyhow::Result<Self> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis().try_into()?;
+        let today = Day::of(Timestamp::from_millis(now));
+        let days = core::iter::successors(Some(today), |it| Some(it.month_begin().before(1)));
+        let mut months: Vec<_> =
+            days.take(NOW + 1).map(|it| format!("{:.7}", it.to_string())).collect();
+        months.reverse();
+        let (mut agencies, mut next) = (Vec::new(), 0);
+        for (number, municipality) in municipalities::all().iter().take(count).enumerate() {
+            let joined = if number % 2 == 0 { 1 } else { 1 + number * 7 % NOW };
+            let created = Timestamp::parse_rfc3339(&format!("{}-01T00:00:00Z", months[joined]));
+            let publisher = Publisher::created_at(number as u64, created.context("invalid month")?);
+            let name = format!("{} kommun", municipality.name);
+            let statements = vec![profile(&publisher, &name)?];
+            let mut agency = Agency {
+                publisher,
+                name,
+                joined,
+                signs: number % 29 != 2,
+                entries: Vec::new(),
+                statements,
+            };
+            // The sizes range from none to twice the mean.
+            for place in 0..datasets.div_ceil(count) * ((number + 1) % 5) / 2 {
+                let (statement, figures) = dataset(next, place == 0 && number % 7 != 1, today)?;
+                agency.statements.push(statement);
+                agency.entries.push((joined + next * 13 % (NOW + 1 - joined), figures));
+                next += 1;
+            }
+            agency.add_notes(number)?;
+            agencies.push(agency);
+        }
+        let author = agencies.first_mut().context("there are no municipalities")?;
+        let mut body = SpecificationBody::default();
+        (body.title, body.iris) = (LEDGER.title.to_owned(), vec![LEDGER.iri.to_owned()]);
+        body.definition = Definition::import(LEDGER.schema.as_bytes(), &[])
+            .ok()
+            .context("invalid schema")?
+            .0
+            .encode();
+        let statement = body.statement(&author.publisher.id());
+        let specification = statement.entity(&author.publisher.id());
+        let mut campaign =
+            CampaignBody::new(specification, body.title, format!("{}-03-31", today.year() + 1));
+        campaign.is_municipal = true;
+        author.statements.extend([statement, campaign.statement()]);
+        for agency in &mut agencies {
+            agency.add_history(&months, specification);
+        }
+        Ok(Self { now: Timestamp::from_millis(now), months, agencies, specification })
+    }
+}
+
+/// Returns a dataset, and the figures that its properties should add to.
+fn dataset(
+    number: usize,
+    follows: bool,
+    today: Day,
+) -> anyhow::Result<(Statement, Vec<&'static str>)> {
+    let (own, file) =
+        (format!("https://data.example/{number}"), format!("https://data.example/{number}/file"));
+    let (mut triples, mut figures) = (Vec::new(), Vec::new());
+    let mut add = |subject: &str, property: &str, object, counted: &[&'static str]| {
+        triples.push((Node::Iri(subject.to_owned()), property.to_owned(), object));
+        figures.extend(counted);
+    };
+    let iri = |text: &str| Object::Iri(text.to_owned());
+    let every = |step| number.is_multiple_of(step);
+    add(&own, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Dataset"), &["datasets"]);
+    add(&own, term::DCTERMS_TITLE, Object::in_language(format!("Mätning {number}"), "sv"), &[]);
+    if !every(17) {
+        add(&own, term::DCTERMS_DESCRIPTION, Object::in_language("Påhittad.", "sv"), &["dcat_ap"]);
+    }
+    if follows {
+        add(&own, term::DCTERMS_CONFORMS_TO, iri(LEDGER.iri), &["follows"]);
+    }
+    if !every(11) {
+        add(&own, term::DCAT_DISTRIBUTION, iri(&file), &[]);
+        add(&file, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Distribution"), &[]);
+        add(&file, term::DCAT_ACCESS_URL, iri("https://data.example/"), &["access_url"]);
+        if every(2) {
+            add(
+                &file,
+                term::DCAT_DOWNLOAD_URL,
+                iri("https://data.example/file"),
+                &["download_url"],
+            );
+        }
+        let (format, counted) =
+            if every(3) { ("PDF", None) } else { ("CSV", Some("machine_readable")) };
+        add(
+            &file,
+            term::DCTERMS_FORMAT,
+            iri(&format!("{AUTHORITY}/file-type/{format}")),
+            counted.as_slice(),
+        );
+        if !every(5) {
+            add(&file, term::DCTERMS_LICENSE, iri(CC0), &["open", "licensed"]);
+        } else if every(2) {
+            add(&file, term::DCTERMS_LICENSE, iri("https://data.example/terms"), &["licensed"]);
+        }
+    }
+    if !every(4) {
+        add(
+            &own,
+            term::DCTERMS_ACCRUAL_PERIODICITY,
+            iri(&format!("{AUTHORITY}/frequency/MONTHLY")),
+            &["scheduled"],
+        );
+        let (age, counted) = if every(7) { (50, None) } else { (40, Some("fresh")) };
+        add(
+            &own,
+            term::DCTERMS_MODIFIED,
+            Object::typed(today.before(age).to_string(), "http://www.w3.org/2001/XMLSchema#date"),
+            counted.as_slice(),
+        );
+    }
+    if let Some((name, code)) = CATEGORIES.get(number % 23) {
+        add(&own, CATEGORY, iri(&format!("http://data.europa.eu/bna/{code}")), &[name]);
+        add(&own, LEGISLATION, iri(REGULATION), &["high_value"]);
+    }
+    if figures.contains(&"open") && figures.contains(&"machine_readable") {
+        figures.push("open_and_machine_readable");
+    }
+    Ok((Statement::describe(RecordKind::Dataset, &Description::new(&own, triples)?), figures))
+}
