@@ -273,7 +273,7 @@ const WITHDRAWN: Expected = (1, &["was withdrawn", "Ersatt av en bättre mätnin
 
 /// Returns the expected result of a command in the tutorial.
 fn expected(command: &str) -> Option<Expected> {
-    let expected: [(&str, i32, &'static [&'static str]); 17] = [
+    let expected: [(&str, i32, &'static [&'static str]); 19] = [
         ("ONE status", 0, &["is ready", "107 datasets of 3 agencies"]),
         ("TWO status", 0, &["is ready", "107 datasets of 3 agencies"]),
         ("THREE status", 0, &["is ready", "of 3 agencies"]),
@@ -282,6 +282,8 @@ fn expected(command: &str) -> Option<Expected> {
         ("TWO search badvattenanalyser", 0, &["ID"]),
         ("TWO search badvatten", 0, &["Havsviks kommun", "7 found"]),
         ("THREE spec list", 0, &["Badplatser", "Leverantörsreskontra"]),
+        ("THREE campaign list", 0, &["Alla kommuner delar"]),
+        ("THREE report", 0, &["for 3 of 3 members", "103 of 107", "101 of 107"]),
         ("THREE rows", 0, &["source_publisher", "Ejderö kommun", "Ejderviken"]),
         ("TWO show ID", 0, &["signature     valid"]),
         ("THREE publish", 0, &["✓ Published \"Is på Lillån\"", "To fix"]),

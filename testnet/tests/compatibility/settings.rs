@@ -32,13 +32,17 @@ fn every_released_setting_takes_effect() {
         let settings: Vec<_> =
             line.split(" & ").map(|one| one.split_once(" = ").unwrap()).collect();
         let (first, value) = settings[0];
-        let (name, text) = match first.split_once('.') {
+        let (name, text) = match first.rsplit_once('.') {
             Some((table, _)) => {
                 let prefix = format!("{table}.");
                 let pair = |(key, value): &(&str, &str)| {
                     format!("{}={value}", key.trim_start_matches(&prefix))
                 };
-                (table, format!("{{{}}}", settings.iter().map(pair).collect::<Vec<_>>().join(",")))
+                let inner =
+                    format!("{{{}}}", settings.iter().map(pair).collect::<Vec<_>>().join(","));
+                // A variable cannot have dotted keys.
+                let mut path = table.split('.');
+                (path.next().unwrap(), path.rfold(inner, |text, key| format!("{{{key}={text}}}")))
             }
             None => (first, value.trim_matches('"').to_owned()),
         };
