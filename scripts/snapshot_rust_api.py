@@ -32,7 +32,7 @@ RELEASED_CRATES = {
 INTERNAL_CRATES = {
     f"dela_{name}": f"node/{name}"
     for name in ("os", "files", "store", "search", "p2p", "core", "http", "web")
-} | {"dela_demo": "demo"}
+} | {"dela_demo": "testnet/demo"}
 # Other crates whose types the tests of dela-testnet can name.
 NAMEABLE = {"std", "core", "anyhow", "clap", "serde", "serde_json", "tokio", "tokio_util"}
 PRELUDE = re.compile(

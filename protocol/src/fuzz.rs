@@ -1,6 +1,6 @@
 //! Fuzz harnesses: one function per decoder, which checks its properties on untrusted input.
 //!
-//! They live here, behind the `fuzz` feature, instead of in the `fuzz/` folder because they have
+//! They live here, behind the `fuzz` feature, instead of in the `testnet/fuzz/` folder because they have
 //! two callers. The fuzzers in that folder are built in another workspace with other flags, and
 //! this crate's tests run every corpus file through the same functions on any toolchain. From here
 //! they can also reach the private codec and COSE modules.

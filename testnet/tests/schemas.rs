@@ -77,7 +77,7 @@ fn a_schema_is_proposed_corrected_and_used_by_another_node() {
 #[test]
 fn a_geopackage_is_read_in_the_sandbox() {
     let cluster = Cluster::start(Path::new(PROGRAM), sample::agencies(2), None).unwrap();
-    let file = include_bytes!("../../fuzz/tables/corpus/table_geopackage/layers");
+    let file = include_bytes!("../fuzz/tables/corpus/table_geopackage/layers");
     fs::write(cluster.folder().join("bad.gpkg"), file).unwrap();
     expect(dela(&cluster, 0, "check bad.gpkg"), 0, &["Åviken"]);
     let published = expect(dela(&cluster, 0, "put bad.gpkg --new --description Badvatten"), 0, &[]);

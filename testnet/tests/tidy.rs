@@ -348,7 +348,8 @@ fn every_file_named_in_the_architecture_exists() {
     for (line, text) in page.prose() {
         for named in text.split('`').skip(1).step_by(2) {
             let is_path = named.contains('/') && !named.contains([' ', '<', '{', ':', '*']);
-            let begins = ["protocol/", "node/", "cli/", "testnet/", "docs/", "scripts/", "fuzz/"];
+            let begins =
+                ["protocol/", "node/", "cli/", "testnet/", "docs/", "scripts/", "packaging/"];
             if is_path && begins.iter().any(|root| named.starts_with(root)) {
                 let is_there = root().join(named).exists();
                 if !is_there {
@@ -377,7 +378,7 @@ fn every_crate_takes_the_lints_of_the_workspace() {
     let mut findings = Findings::default();
     for file in files().iter().filter(|file| file.path.ends_with("/Cargo.toml")) {
         // The fuzzers are a workspace of their own, built with other flags.
-        let fuzz = file.path.starts_with("fuzz/");
+        let fuzz = file.path.starts_with("testnet/fuzz/");
         if !fuzz && !file.text.contains("[lints]\nworkspace = true") {
             findings.add(&file.path, 1, "add `[lints]` with `workspace = true`");
         }
@@ -589,8 +590,8 @@ fn fuzz_targets(crates: &[(&str, &str)]) -> Vec<(String, String)> {
 #[test]
 fn every_fuzz_target_has_a_fuzzer_and_a_corpus() {
     let crates = [("protocol", "protocol"), ("catalogue", "node/catalogue"), ("node", "node")];
-    check_fuzz_package("fuzz", "bounded", &crates);
-    check_fuzz_package("fuzz/tables", "bounded_table", &[("tables", "node/tables")]);
+    check_fuzz_package("testnet/fuzz", "bounded", &crates);
+    check_fuzz_package("testnet/fuzz/tables", "bounded_table", &[("tables", "node/tables")]);
 }
 
 fn check_fuzz_package(package: &str, runner: &str, crates: &[(&str, &str)]) {
@@ -629,14 +630,14 @@ const CORPORA_BYTES_MAX: u64 = 512 * 1024;
 
 #[test]
 fn the_corpora_are_small() {
-    let is_seed = |path: &String| path.starts_with("fuzz/") && path.contains("/corpus/");
+    let is_seed = |path: &String| path.starts_with("testnet/fuzz/") && path.contains("/corpus/");
     let corpora = paths().into_iter().filter(is_seed);
     let length = |path: String| fs::metadata(root().join(path)).map_or(0, |file| file.len());
     let total: u64 = corpora.map(length).sum();
     assert!(
         total <= CORPORA_BYTES_MAX,
-        "fuzz/corpus/: {total} bytes, at most {CORPORA_BYTES_MAX} are kept: run \
-         `cargo fuzz cmin -s none <target>` and delete the largest"
+        "testnet/fuzz/corpus/: {total} bytes, at most {CORPORA_BYTES_MAX} are kept: run \
+         `cargo fuzz cmin --fuzz-dir testnet/fuzz -s none <target>` and delete the largest"
     );
 }
 

@@ -1,6 +1,6 @@
 //! Fuzz targets, one for each input format.
 //!
-//! They are defined here instead of in `fuzz/` so that the ordinary tests can run them too.
+//! They are defined here instead of in `testnet/fuzz/` so that the ordinary tests can run them too.
 //!
 //! Invariant: a target panics only if a parser violates one of its invariants.
 

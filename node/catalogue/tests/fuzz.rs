@@ -1,9 +1,9 @@
 //! Runs every file in the fuzzing corpora through its fuzz target.
 
-#[path = "../../../fuzz/replay.rs"]
+#[path = "../../../testnet/fuzz/replay.rs"]
 mod corpora;
 
 #[test]
 fn every_corpus_file_passes_its_target() {
-    corpora::replay("fuzz", dela_catalogue::fuzz::TARGETS);
+    corpora::replay("testnet/fuzz", dela_catalogue::fuzz::TARGETS);
 }

@@ -1,6 +1,6 @@
 //! Fuzz targets, one for each parser of tables and schemas.
 //!
-//! They are defined here instead of in `fuzz/` so that the ordinary tests can run them too. An
+//! They are defined here instead of in `testnet/fuzz/` so that the ordinary tests can run them too. An
 //! input with several parts has a line `--` between them.
 //!
 //! Invariant: a target panics only if a parser violates one of its invariants.

@@ -28,8 +28,8 @@ async fn each_health_check_has_a_hint_and_a_metric() {
     assert!(metrics.contains("dela_health{part=\"backup\"} 2"), "{metrics}");
     // The alert rules and the dashboard use only metrics that exist.
     let watched = [
-        include_str!("../../../monitoring/alerts.yml"),
-        include_str!("../../../monitoring/dashboard.json"),
+        include_str!("../../../packaging/monitoring/alerts.yml"),
+        include_str!("../../../packaging/monitoring/dashboard.json"),
     ];
     let is_of_name = |c: char| c.is_ascii_lowercase() || c == '_';
     let names = watched.iter().flat_map(|text| text.split(|c| !is_of_name(c)));

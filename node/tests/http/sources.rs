@@ -571,7 +571,7 @@ async fn a_next_page_in_the_link_header_is_read() {
 async fn an_incomplete_harvest_is_shown_until_the_source_is_repaired() {
     let (node, site) = (empty_node(), Site::start());
     let (_, record) =
-        include_str!("../../../fuzz/corpus/iso/dataset.xml").split_once("?>").unwrap();
+        include_str!("../../../testnet/fuzz/corpus/iso/dataset.xml").split_once("?>").unwrap();
     let id = add(&node, &site.address("/csw?service=CSW")).await;
     let browser = Browser::sign_in(&node).await;
     // A server that cannot sort sends one record in place of another.

@@ -283,9 +283,12 @@ mod tests {
             let (members, charters) = (federation.members().count(), federation.charters().count());
             (members, charters, federation.rivals().len())
         };
-        let admitted = include_bytes!("../../../fuzz/corpus/act/admitted-and-suspended");
+        let admitted = include_bytes!("../../../testnet/fuzz/corpus/act/admitted-and-suspended");
         assert_eq!(summarise(admitted), (4, 1, 0));
-        assert_eq!(summarise(include_bytes!("../../../fuzz/corpus/act/amended")), (4, 2, 0));
-        assert_eq!(summarise(include_bytes!("../../../fuzz/corpus/act/rivals")), (3, 2, 2));
+        assert_eq!(
+            summarise(include_bytes!("../../../testnet/fuzz/corpus/act/amended")),
+            (4, 2, 0)
+        );
+        assert_eq!(summarise(include_bytes!("../../../testnet/fuzz/corpus/act/rivals")), (3, 2, 2));
     }
 }

@@ -9,7 +9,7 @@ use super::*;
 use crate::import::{ImportOptions, read_keeping};
 use crate::links::links;
 
-const ISO: &str = include_str!("../../../../fuzz/corpus/iso/dataset.xml");
+const ISO: &str = include_str!("../../../../testnet/fuzz/corpus/iso/dataset.xml");
 
 /// Returns the strictest verdict on the links of a file, and whether its import warns of a mark.
 fn verdict(file: &str) -> (&'static str, bool) {

@@ -12,7 +12,7 @@ use crate::language::Language;
 use crate::reading::{self, Place, Reading, Task, Unreadable};
 
 const ENDPOINT: &str = "https://geo.example/geonetwork/srv/eng/csw";
-const EXCEPTION: &str = include_str!("../../../../../../fuzz/corpus/csw/exception.xml");
+const EXCEPTION: &str = include_str!("../../../../../../testnet/fuzz/corpus/csw/exception.xml");
 const RECORDS: u64 = 30;
 
 #[derive(Clone, Copy, PartialEq)]

@@ -7,9 +7,9 @@ use dela_protocol::record::RecordKind;
 use crate::import::{Entry, ImportError, ImportOptions, read_keeping};
 use crate::vocabulary;
 
-const DATASET: &str = include_str!("../../../../../../fuzz/corpus/iso/dataset.xml");
-const SERVICE: &str = include_str!("../../../../../../fuzz/corpus/iso/service.xml");
-const DCAT: &str = include_str!("../../../../../../fuzz/corpus/csw/dcat.xml");
+const DATASET: &str = include_str!("../../../../../../testnet/fuzz/corpus/iso/dataset.xml");
+const SERVICE: &str = include_str!("../../../../../../testnet/fuzz/corpus/iso/service.xml");
+const DCAT: &str = include_str!("../../../../../../testnet/fuzz/corpus/csw/dcat.xml");
 const IRI: &str = "urn:uuid:0a0a0a0a-0000-4000-8000-000000000001";
 
 /// Returns a record with its own identifier.

@@ -9,7 +9,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-demo");
 /// Returns a command that runs in the repository root, without the user's own Dela settings.
 fn command(program: &str) -> Command {
     let mut command = Command::new(program);
-    command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
+    command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."));
     for (name, _) in env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("DELA_"))
     {
         command.env_remove(name);

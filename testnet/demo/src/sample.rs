@@ -35,7 +35,7 @@ macro_rules! file {
         SampleFile {
             dataset: $dataset,
             name: $name,
-            bytes: include_bytes!(concat!("../../testnet/samples/files/", $name)),
+            bytes: include_bytes!(concat!("../../samples/files/", $name)),
         }
     };
 }
@@ -66,22 +66,17 @@ type SampleEntry = (&'static str, &'static str, &'static str, &'static [SampleFi
 
 /// The agencies with a catalogue, in the order in which they are started.
 const SAMPLES: [SampleEntry; 3] = [
-    (
-        "Havsviks kommun",
-        "havsvik",
-        include_str!("../../testnet/samples/havsviks-kommun.ttl"),
-        HAVSVIK,
-    ),
+    ("Havsviks kommun", "havsvik", include_str!("../../samples/havsviks-kommun.ttl"), HAVSVIK),
     (
         "Tallmarkstrafiken",
         "tallmark",
-        include_str!("../../testnet/samples/tallmarkstrafiken.ttl"),
+        include_str!("../../samples/tallmarkstrafiken.ttl"),
         TALLMARK,
     ),
     (
         "Is- och farledsverket",
         "isfarled",
-        include_str!("../../testnet/samples/is-och-farledsverket.ttl"),
+        include_str!("../../samples/is-och-farledsverket.ttl"),
         ISFARLED,
     ),
 ];
@@ -97,7 +92,7 @@ pub struct SampleNote {
 
 /// Returns the sample agencies' notes, in the order in which they are published.
 pub fn notes() -> Vec<SampleNote> {
-    let notes = serde_json::from_str(include_str!("../../testnet/samples/notes.json"));
+    let notes = serde_json::from_str(include_str!("../../samples/notes.json"));
     notes.expect("the sample notes are valid JSON")
 }
 

@@ -12,7 +12,7 @@ use std::process::Command;
 const SOURCES: [&str; 5] = ["Cargo.toml", "Cargo.lock", "protocol", "node", "cli"];
 
 fn main() {
-    println!("cargo::rerun-if-changed={}", root().join("scripts/version.rs").display());
+    println!("cargo::rerun-if-changed={}", root().join("packaging/version.rs").display());
     let built = if std::env::var("PROFILE").is_ok_and(|profile| profile == "debug") {
         "debug build".to_owned()
     } else {
@@ -47,5 +47,5 @@ fn git(arguments: &[&str]) -> Option<String> {
 /// Returns the root of the workspace, relative to the package that is being built.
 fn root() -> PathBuf {
     let mut parents = ["..", "../.."].into_iter().map(PathBuf::from);
-    parents.find(|parent| parent.join("scripts/version.rs").is_file()).expect("this file exists")
+    parents.find(|parent| parent.join("packaging/version.rs").is_file()).expect("this file exists")
 }

@@ -1,6 +1,6 @@
 # Prometheus alert rules for Dela nodes. Validate them with
-# `promtool check rules monitoring/alerts.yml`, and test them with
-# `promtool test rules monitoring/alerts_test.yml`.
+# `promtool check rules packaging/monitoring/alerts.yml`, and test them with
+# `promtool test rules packaging/monitoring/alerts_test.yml`.
 groups:
   - name: dela
     rules:

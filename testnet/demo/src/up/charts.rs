@@ -10,8 +10,7 @@ use crate::cluster::Cluster;
 
 /// Confirms the sample files of the members at these indices, which must have shared them.
 pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<()> {
-    let statements: Value =
-        serde_json::from_str(include_str!("../../../testnet/samples/charts.json"))?;
+    let statements: Value = serde_json::from_str(include_str!("../../../samples/charts.json"))?;
     for member in indices.iter().filter_map(|index| cluster.members.get(*index)) {
         let token = fs::read_to_string(member.data.join("token"))?;
         for file in member.sample.files {

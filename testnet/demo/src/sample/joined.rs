@@ -27,10 +27,10 @@ pub const BATHING_PLACES: SampleSpecification = SampleSpecification {
     iri: "https://specifikationer.example/badplatser/1.0",
     title: "Badplatser",
     description: "Kommunens badplatser med läge, underlag och service. En rad är en badplats.",
-    schema: include_str!("../../../testnet/samples/specifications/badplatser.json"),
+    schema: include_str!("../../../samples/specifications/badplatser.json"),
     aliases: &[
-        include_str!("../../../testnet/samples/specifications/badplatser-columns.csv"),
-        include_str!("../../../testnet/samples/specifications/badplatser-values.csv"),
+        include_str!("../../../samples/specifications/badplatser-columns.csv"),
+        include_str!("../../../samples/specifications/badplatser-values.csv"),
     ],
     texts: r#"dcterms:title "Badplatser i {name}"@sv ;
     dcterms:description "De badplatser som {name} sköter, med läge. Kommunen är påhittad."@sv ;
@@ -43,10 +43,8 @@ pub const LEDGER: SampleSpecification = SampleSpecification {
     iri: "https://specifikationer.example/leverantorsreskontra/1.0",
     title: "Leverantörsreskontra",
     description: "Det som kommunen har betalat till sina leverantörer. En rad är en fakturarad.",
-    schema: include_str!("../../../testnet/samples/specifications/leverantorsreskontra.json"),
-    aliases: &[include_str!(
-        "../../../testnet/samples/specifications/leverantorsreskontra-columns.csv"
-    )],
+    schema: include_str!("../../../samples/specifications/leverantorsreskontra.json"),
+    aliases: &[include_str!("../../../samples/specifications/leverantorsreskontra-columns.csv")],
     texts: r#"dcterms:title "Leverantörsreskontra 2025, {name}"@sv ;
     dcterms:description "Det som {name} betalade till leverantörer. Kommunen är påhittad."@sv ;
     dcat:keyword "leverantörsreskontra"@sv, "inköp"@sv ;
@@ -57,7 +55,7 @@ pub const LEDGER: SampleSpecification = SampleSpecification {
 pub const HAVSVIK_BATHING_PLACES: SampleFile = SampleFile {
     dataset: "https://data.havsvik.example/dataset/badplatser",
     name: "badplatser.csv",
-    bytes: include_bytes!("../../../testnet/samples/files/joined/havsvik-badplatser.csv"),
+    bytes: include_bytes!("../../../samples/files/joined/havsvik-badplatser.csv"),
 };
 
 const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
@@ -96,7 +94,7 @@ impl Neighbour {
             ("{name}", self.name),
             ("{licence}", self.licence),
         ];
-        let template = include_str!("../../../testnet/samples/neighbour.ttl.in").to_owned();
+        let template = include_str!("../../../samples/neighbour.ttl.in").to_owned();
         values.into_iter().fold(template, |text, (mark, value)| text.replace(mark, value))
     }
 }
@@ -113,7 +111,7 @@ macro_rules! dataset {
                 dataset: iri,
                 name: concat!($name, $end),
                 bytes: include_bytes!(concat!(
-                    "../../../testnet/samples/files/joined/", $domain, "-", $name, $end
+                    "../../../samples/files/joined/", $domain, "-", $name, $end
                 )),
             }),*],
         }
