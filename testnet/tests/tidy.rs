@@ -657,6 +657,25 @@ fn every_record_kind_is_documented() {
     findings.none();
 }
 
+#[test]
+fn every_warning_has_a_documented_code() {
+    let reference = pages().filter(|page| page.path.starts_with("docs/reference/"));
+    let reference: String = reference.map(|page| page.text).collect();
+    let mut findings = Findings::default();
+    for code in dela_tables::WarningCode::ALL.iter().map(|code| code.as_str()) {
+        if !reference.contains(&format!("`{code}`")) {
+            findings.add("docs/reference/tables.md", 1, format!("describe the warning `{code}`"));
+        }
+    }
+    for file in rust_files().filter(|file| !file.path.contains("tests")) {
+        let code = file.lines().take_while(|(_, text)| *text != "mod tests {");
+        for (line, _) in code.filter(|(_, text)| text.contains("Warning::new(")) {
+            findings.add(&file.path, line, "use `Warning::from_code`, which rules out typos");
+        }
+    }
+    findings.none();
+}
+
 /// A constant of limits.rs: its name, its value as written, its reason.
 struct Limit {
     name: String,

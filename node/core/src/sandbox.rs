@@ -44,7 +44,6 @@ pub use contents::serve_contents;
 pub use dela_files::Contents;
 use frame::{FetchRequest, FetchResponse, FrameKind};
 pub use robots::serve_robots;
-pub use schemas::MISFIT;
 pub use sql::{SqlFailure, serve_sql};
 pub use statistics::serve_statistics;
 pub(crate) use statistics::{StatisticsTask, TableHints, TableSelection};

@@ -5,7 +5,7 @@ use dela_protocol::id::FileId;
 use dela_tables::diff::Counts;
 use dela_tables::limits::{NOTES_MAX, TABLES_MAX};
 use dela_tables::schema::{Convention, Status, TableSchema};
-use dela_tables::{Chart, Refusal, Sentence, Warning};
+use dela_tables::{Chart, Refusal, Sentence, Warning, WarningCode};
 use serde::{Deserialize, Serialize};
 
 /// The version of the table reader. Stored tables of another version are read again, so raise it
@@ -75,7 +75,7 @@ impl EditionSchema {
         let confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
         for (index, table) in schema.tables.iter_mut().enumerate() {
             if table.columns.iter().all(|it| it.meaning.convention != Some(Convention::Unknown)) {
-                table.warnings.retain(|it| it.code != OUTDATED_READER);
+                table.warnings.retain(|it| !it.is(WarningCode::OutdatedReader));
                 if confirmed.contains(&index) {
                     table.status = Status::Confirmed;
                 }
@@ -92,14 +92,12 @@ impl EditionSchema {
     }
 }
 
-const OUTDATED_READER: &str = "outdated-reader";
-
 fn outdated_reader() -> Warning {
     let message = Sentence {
 swedish: "Den här noden är för gammal för att läsa alla celler som utgivaren. Se tabellen hos utgivaren.".to_owned(),
 english: "This node is too old to read all cells as the publisher does. See the table on the publisher's site.".to_owned(),
 };
-    Warning::new(OUTDATED_READER, message)
+    Warning::from_code(WarningCode::OutdatedReader, message)
 }
 
 /// How a file is to be read.
@@ -145,7 +143,7 @@ mod tests {
         for EditionSchema { tables, .. } in readings {
             assert_eq!(
                 (tables[0].status, &*tables[0].warnings[0].code),
-                (Status::Inferred, OUTDATED_READER)
+                (Status::Inferred, "outdated-reader")
             );
             assert_eq!((tables[1].status, tables[1].warnings.len()), (Status::Confirmed, 0));
         }

@@ -20,6 +20,7 @@ use datafusion::physical_plan::aggregates::AggregateExec;
 use dela_tables::sql::{Report, SqlError, cautions};
 use dela_tables::{
     Aggregate, BETWEEN, Function, GroupBy, Kind, Request, RowSet, Sentence, ValueType, Warning,
+    WarningCode,
 };
 
 use crate::error::external;
@@ -289,7 +290,7 @@ pub(crate) fn repeating_join(plan: &dyn ExecutionPlan, is_summed: bool) -> Optio
         && plan.metrics()?.output_rows()? > one.max(other) + unmatched(plan, one.min(other))
     {
         return Some(warning(
-            "join-repeats-rows",
+            WarningCode::JoinRepeatsRows,
             "En JOIN ger fler rader än någon av tabellerna har, så belopp kan räknas flera gånger. Saknas ett villkor, som året?",
             "A join gives more rows than either table has, so amounts may count several times. Is a condition missing, such as the year?",
         ));
@@ -309,12 +310,12 @@ fn unmatched(plan: &dyn ExecutionPlan, smaller: usize) -> usize {
     }
 }
 
-fn warning(code: &str, swedish: &str, english: &str) -> Warning {
-    Warning::new(code, Sentence { swedish: swedish.to_owned(), english: english.to_owned() })
+fn warning(code: WarningCode, swedish: &str, english: &str) -> Warning {
+    Warning::from_code(code, Sentence { swedish: swedish.to_owned(), english: english.to_owned() })
 }
 
 fn odd_cells(name: &str, count: usize) -> Warning {
-    warning("odd-cells-null",
+    warning(WarningCode::OddCellsNull,
         &format!("Celler i ”{name}” som har en annan typ är NULL ({count} i hela tabellen). Texten finns i ”{name}__text”."),
         &format!("Cells of another type in “{name}” are NULL ({count} in the whole table). “{name}__text” has their text.")).about(name)
 }

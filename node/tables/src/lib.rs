@@ -106,7 +106,7 @@ pub use store::format::Damaged;
 pub use store::{QueryError, Storage, TableFile, Unanswerable};
 pub use text::kind::Kind;
 pub use text::sentence::{Refusal, Sentence};
-pub use text::warning::{PARTIAL_TABLE, Warning};
+pub use text::warning::{PARTIAL_TABLE, Warning, WarningCode};
 pub use write::{
     Csv, Export, ExportFormat, check_export_size, check_text_size, csv_field, decimal_to_float,
     export_type, plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json,

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use dela_protocol::api::Finding;
-use dela_tables::{Hidden, Table, read_cells};
+use dela_tables::{Hidden, Table, WarningCode, read_cells};
 
 use super::cells::{self, CELL_CHARS_MAX};
 use super::columns::{Field, Heading, INSTRUCTIONS_SHEET, LISTS_SHEET, TRANSLATED, recognise};
@@ -29,16 +29,16 @@ const HEAD_COLUMNS_MAX: usize = 200;
 const SNIFFED_BYTES: usize = 16 * 1024;
 
 /// The warnings of the table reader which mean that cells are missing or may be wrong.
-const DOUBTS: [&str; 9] = [
-    "rows-left-out",
-    "columns-left-out",
-    "tables-left-out",
-    "sheet-cut-off",
-    "formulas-without-result",
-    "quote-unclosed",
-    "quotes-irregular",
-    "encoding-mixed",
-    "schema-misfit",
+const DOUBTS: [WarningCode; 9] = [
+    WarningCode::RowsLeftOut,
+    WarningCode::ColumnsLeftOut,
+    WarningCode::TablesLeftOut,
+    WarningCode::SheetCutOff,
+    WarningCode::FormulasWithoutResult,
+    WarningCode::QuoteUnclosed,
+    WarningCode::QuotesIrregular,
+    WarningCode::EncodingMixed,
+    WarningCode::SchemaMisfit,
 ];
 
 /// The fields that few other tables have.
@@ -299,11 +299,12 @@ impl<'a> Sheet<'a> {
 
     fn refuse_doubts(&self, tables: &[Table]) -> Result<(), ParseError> {
         // Rows are measured against the first one, which means something only for the header.
-        let is_uneven = |code: &str| code == "rows-uneven" && self.header == 0;
         let own = self.table.warnings().iter();
-        let own = own.filter(|it| DOUBTS.contains(&it.code.as_str()) || is_uneven(&it.code));
+        let own = own.filter(|it| {
+            it.is_any_of(&DOUBTS) || it.is(WarningCode::RowsUneven) && self.header == 0
+        });
         let of_file = tables.iter().flat_map(Table::warnings);
-        let Some(doubt) = own.chain(of_file.filter(|it| it.code == "tables-left-out")).next()
+        let Some(doubt) = own.chain(of_file.filter(|it| it.is(WarningCode::TablesLeftOut))).next()
         else {
             return Ok(());
         };
@@ -330,7 +331,7 @@ impl<'a> Sheet<'a> {
         if self.table.hidden().iter().any(|it| matches!(it, Hidden::Rows(_) | Hidden::Columns(_))) {
             annotations.notice(Notice::new(&problems::HIDDEN, ""));
         }
-        if self.table.warnings().iter().any(|warning| warning.code == "encoding-guessed") {
+        if self.table.warnings().iter().any(|warning| warning.is(WarningCode::EncodingGuessed)) {
             annotations.notice(Notice::new(&problems::ENCODING, ""));
         }
     }

@@ -11,7 +11,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use blake3::Hash;
-use dela_tables::PARTIAL_TABLE;
+use dela_tables::WarningCode;
 use dela_tables::combine::EqualRows;
 
 use super::folder::SealedFile;
@@ -130,7 +130,7 @@ impl<'a> FilesByOutcome<'a> {
         self.conformed.extend(conformed.by_ref().take(signed).map(|(at, it)| (file, at, part, it)));
         let has_rows = self.conformed.len() > before;
         let is_too_large = |table: &Result<PartTable, Absence>| match table {
-            Ok(table) => table.report.warnings.iter().any(|it| it.code == "rows-left-out"),
+            Ok(table) => table.report.warnings.iter().any(|it| it.is(WarningCode::RowsLeftOut)),
             Err(reason) => *reason == Absence::TooLarge,
         };
         let lacks_member = part.tables.iter().any(|it| matches!(it, Err(Absence::Unreadable)));
@@ -262,7 +262,7 @@ fn partial_files<'a>(
 ) -> BTreeSet<&'a str> {
     let partial = sorted.conformed.iter().zip(verdicts).filter(|((.., table), verdict)| {
         verdict.is_none_or(|it| !it.differs)
-            && table.report.warnings.iter().any(|it| it.code == PARTIAL_TABLE)
+            && table.report.warnings.iter().any(|it| it.is(WarningCode::PartialTable))
     });
     partial.map(|(&(file, ..), _)| file.name.as_str()).collect()
 }

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use dela_tables::specification::columns::{AGENCY, AGENCY_ID, DUPLICATE, PUBLISHER};
 use dela_tables::{
-    Function, GroupBy, Period, Query, Request, TableFile, Warning, is_grouping_parameter,
+    Function, GroupBy, Period, Query, Request, TableFile, Warning, WarningCode,
+    is_grouping_parameter,
 };
 
 use super::periods::Periods;
@@ -33,7 +34,8 @@ pub(super) fn warnings(combined: &CombinedTable, request: &Request) -> Vec<Warni
         "The result covers rows that may be included twice, so sums and counts may be too \
          high. Group by source_file or duplicate to check.",
     );
-    let mut warnings = Vec::from_iter(is_twice.then(|| Warning::new("may-count-twice", message)));
+    let mut warnings =
+        Vec::from_iter(is_twice.then(|| Warning::from_code(WarningCode::MayCountTwice, message)));
 
     let mut periods = Periods::of(combined, request);
     let is_by_month =
@@ -42,11 +44,11 @@ pub(super) fn warnings(combined: &CombinedTable, request: &Request) -> Vec<Warni
         !is_by_month && request.groups.iter().any(|it| names_publishers(combined, &it.column));
     if is_total && (compares && periods.differ() || periods.with_gaps().next().is_some()) {
         periods.retain(is_selected);
-        warnings.extend(naming("unequal-periods", periods.examples().filter(|_| compares && periods.differ()), (
+        warnings.extend(naming(WarningCode::UnequalPeriods, periods.examples().filter(|_| compares && periods.differ()), (
 "Utgivarnas rader gäller olika månader, så talen går inte att jämföra rakt av: {}.",
 "The publishers' rows cover different months, so the figures are not comparable: {}.")));
         warnings.extend(naming(
-            "missing-months",
+            WarningCode::MissingMonths,
             periods.with_gaps(),
             (
                 "Vissa månader saknar rader, så summor och antal kan vara för låga: {}.",

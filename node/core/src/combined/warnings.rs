@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use dela_tables::specification::mentioned_units;
-use dela_tables::{Sentence, Warning};
+use dela_tables::{Sentence, Warning, WarningCode};
 
 use super::repeats::Repeats;
 use super::table::{Absence, IncludedFile, MissingData, SkippedFile};
@@ -22,7 +22,7 @@ pub(super) fn sentence(swedish: impl Into<String>, english: impl Into<String>) -
 
 /// Returns a warning about some names, if there are any. `{}` in the texts stands for them.
 pub(super) fn naming<S: AsRef<str>>(
-    code: &str,
+    code: WarningCode,
     names: impl IntoIterator<Item = S>,
     (swedish, english): (&str, &str),
 ) -> Option<Warning> {
@@ -35,7 +35,7 @@ pub(super) fn naming<S: AsRef<str>>(
         more => (format!("{first} och {more} till"), format!("{first} and {more} more")),
     };
     let message = sentence(swedish.replace("{}", &in_swedish), english.replace("{}", &in_english));
-    Some(Warning::new(code, message))
+    Some(Warning::from_code(code, message))
 }
 
 /// Returns the warnings about a table.
@@ -49,23 +49,23 @@ pub(super) fn about(
         differing.iter().map(|it| format!("{} ({})", it.file, it.participant.publisher));
     let mut warnings = about_absence(missing);
     warnings.extend([
-        naming("overlapping-periods", &repeats.overlapping, (
+        naming(WarningCode::OverlappingPeriods, &repeats.overlapping, (
             "Flera filer från {} täcker samma dagar, så rader kan finnas med två gånger.",
             "Several files from {} cover the same days, so rows may be included twice.",
         )),
-        naming("repeated-rows", &repeats.repeating, (
+        naming(WarningCode::RepeatedRows, &repeats.repeating, (
             "Samma rader förekommer flera gånger hos {}, och alla är med.",
             "The same rows occur more than once at {}, and all are included.",
         )),
-        naming("shared-rows", &repeats.sharing, (
+        naming(WarningCode::SharedRows, &repeats.sharing, (
             "Samma rader verkar finnas hos flera utgivare, och alla är med: {}.",
             "Several publishers appear to have the same rows, and all are included: {}.",
         )),
-        naming("duplicates", &repeats.duplicated, (
+        naming(WarningCode::Duplicates, &repeats.duplicated, (
             "Rader från {} har samma nyckel som en tidigare rad. Se kolumnen duplicate.",
             "Rows from {} have the same key as an earlier row. The column duplicate marks them.",
         )),
-        naming("representations-differ", differing, (
+        naming(WarningCode::RepresentationsDiffer, differing, (
             "{} är utelämnad som ett annat format av en fil, men innehållet skiljer sig.",
             "{} is left out as another format of an included file, but their cells differ.",
         )),
@@ -83,7 +83,7 @@ fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
     let publishers = |test: &dyn Fn(&IncludedFile) -> bool| -> Vec<&str> {
         included.iter().filter(|it| test(it)).map(IncludedFile::publisher).collect()
     };
-    let warns = |file: &IncludedFile, code| file.report.warnings.iter().any(|it| it.code == code);
+    let warns = |file: &IncludedFile, code| file.report.warnings.iter().any(|it| it.is(code));
     let is_contradicted = |file: &IncludedFile| {
         file.profile.assumed_unit.as_ref().is_some_and(|assumed| {
             mentioned_units(&file.file).union(&file.participant.units).any(|it| it != assumed)
@@ -101,23 +101,23 @@ fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
     };
     [
         naming(
-            "other-unit",
-            publishers(&|it| warns(it, "other-unit")),
+            WarningCode::OtherUnit,
+            publishers(&|it| warns(it, WarningCode::OtherUnit)),
             (
                 "Tal från {} har en annan enhet och ingår inte i summor.",
                 "Numbers from {} have another unit, and are left out of sums.",
             ),
         ),
         naming(
-            "unit-doubtful",
-            publishers(&|it| warns(it, "unit-doubtful") || is_contradicted(it)),
+            WarningCode::UnitDoubtful,
+            publishers(&|it| warns(it, WarningCode::UnitDoubtful) || is_contradicted(it)),
             (
                 "En fil eller beskrivning från {} nämner en annan enhet. Beloppen är inte omräknade.",
                 "A file or description from {} mentions another unit. The amounts are not converted.",
             ),
         ),
         naming(
-            "unusual-amounts",
+            WarningCode::UnusualAmounts,
             publishers(&is_unusual),
             (
                 "Belopp från {} är mycket större eller mindre än andra, och kan ha en annan enhet.",
@@ -133,7 +133,7 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
         some.filter(|it| it.reason != Absence::LinkedOnly).map(|it| &it.participant.publisher)
     };
     let partial = naming(
-        "partial",
+        WarningCode::Partial,
         publishers(true),
         (
             "Tabellen är ofullständig: rader från {} saknas.",
@@ -141,7 +141,7 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
         ),
     );
     let not_shared = naming(
-        "not-shared",
+        WarningCode::NotShared,
         publishers(false),
         (
             "Datamängder från {} har ingen öppen tabell och är därför inte med.",
@@ -150,7 +150,7 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
     );
     let linked = missing.iter().filter(|it| it.reason == Absence::LinkedOnly);
     let linked = naming(
-        "linked-only",
+        WarningCode::LinkedOnly,
         linked.map(|it| &it.participant.publisher),
         (
             "Vissa tabeller från {} är bara länkade, så rader kan saknas.",
@@ -162,21 +162,22 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
 
 /// Returns a warning if a file's own warnings can affect results, such as a guessed header.
 fn about_files(included: &[IncludedFile]) -> Option<Warning> {
-    const HARMLESS: [&str; 3] = ["duplicate-key", "patterns-not-applied", "times-left-out"];
-    let is_serious = |warning: &Warning| !HARMLESS.contains(&warning.code.as_str());
+    const HARMLESS: [WarningCode; 3] =
+        [WarningCode::DuplicateKey, WarningCode::PatternsNotApplied, WarningCode::TimesLeftOut];
+    let is_serious = |warning: &Warning| !warning.is_any_of(&HARMLESS);
     let doubtful = included.iter().filter(|source| source.report.warnings.iter().any(is_serious));
     let texts = (
         "Filer från {} har egna varningar, som visas under deltagare.",
         "Files from {} have warnings of their own, which the coverage lists.",
     );
-    naming("file-warnings", doubtful.map(|source| &source.participant.publisher), texts)
+    naming(WarningCode::FileWarnings, doubtful.map(|source| &source.participant.publisher), texts)
 }
 
 fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
     let participants = || included.iter().map(|one| &one.participant);
     let licences: BTreeSet<&String> = participants().flat_map(|it| &it.licences).collect();
     let several = naming(
-        "several-licences",
+        WarningCode::SeveralLicences,
         licences.iter().filter(|_| licences.len() > 1),
         (
             "Raderna har olika licenser: {}. Varje rad har sin datamängds licens.",
@@ -185,7 +186,7 @@ fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
     );
     let unlicensed = participants().filter(|it| it.licences.is_empty()).map(|it| &it.publisher);
     let none = naming(
-        "no-licence",
+        WarningCode::NoLicence,
         unlicensed,
         (
             "Ingen licens är angiven för raderna från {}.",
@@ -202,8 +203,10 @@ mod tests {
     #[test]
     fn a_warning_names_only_a_few() {
         let texts = ("Av {}.", "From {}.");
-        assert_eq!(naming("a", [""; 0], texts), None);
-        let message = naming("a", "GFEDCBAA".chars().map(String::from), texts).unwrap().message;
+        assert_eq!(naming(WarningCode::Partial, [""; 0], texts), None);
+        let message = naming(WarningCode::Partial, "GFEDCBAA".chars().map(String::from), texts)
+            .unwrap()
+            .message;
         assert_eq!(message.english, "From A, B, C, D, E and 2 more.");
     }
 }

@@ -9,7 +9,7 @@ use dela_catalogue::language::{Language, words};
 use dela_protocol::api::Finding;
 use dela_protocol::edition::TableOutline;
 use dela_tables::schema::{Status, TableSchema};
-use dela_tables::{PARTIAL_TABLE, Sentence};
+use dela_tables::{PARTIAL_TABLE, Sentence, WarningCode};
 use serde::{Deserialize, Serialize};
 
 use super::content_kind::ContentKind;
@@ -112,7 +112,9 @@ impl Shape<'_> {
     /// Returns the warning that one of the tables is only a page of an API.
     pub(super) fn partial(&self) -> Option<&Sentence> {
         let mut warnings = self.schemas.iter().flat_map(|table| &table.warnings);
-        warnings.find(|warning| warning.code == PARTIAL_TABLE).map(|warning| &warning.message)
+        warnings
+            .find(|warning| warning.is(WarningCode::PartialTable))
+            .map(|warning| &warning.message)
     }
 
     fn follows(&self, specification: &Specification) -> bool {

@@ -3,7 +3,7 @@
 use dela_catalogue::language::{Language, words};
 use dela_protocol::api::{DatasetFiles, Finding, ImportFiles};
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::{PARTIAL_TABLE, Refusal, Sentence, Warning};
+use dela_tables::{Refusal, Sentence, Warning, WarningCode};
 
 use super::in_language;
 use super::messages::{finding, localised};
@@ -108,9 +108,9 @@ pub(super) fn not_compared(name: &str, language: Language) -> Finding {
 pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Language) -> Finding {
     let message = in_language(&warning.message, language);
     let message = if source.is_empty() { message } else { format!("{source}: {message}") };
-    let remedy = if warning.code == "mandatory-note" {
+    let remedy = if warning.is(WarningCode::MandatoryNote) {
         words("ingen: anmärkningen visas med tabellen", "none: the note is shown with the table")
-    } else if warning.code == PARTIAL_TABLE {
+    } else if warning.is(WarningCode::PartialTable) {
         words(
             "exportera alla rader från källan och dela den filen i stället",
             "export all rows from the source, and share that file instead",

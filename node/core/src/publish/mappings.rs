@@ -9,12 +9,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::id::EntityId;
+use dela_tables::WarningCode;
 use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
 
 use super::{PublishError, Publisher, ReadFile};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
-use crate::sandbox::MISFIT;
 
 impl Publisher {
     /// Returns the schemas that give a file its inherited mapping, or `None` if it inherits none.
@@ -27,7 +27,8 @@ impl Publisher {
     ) -> Result<Option<Vec<TableSchema>>, PublishError> {
         let tables = file.contents.schema.as_ref().map(|schema| schema.tables.clone());
         let tables = tables.unwrap_or_default();
-        let is_misfit = |table: &TableSchema| table.warnings.iter().any(|it| it.code == MISFIT);
+        let is_misfit =
+            |table: &TableSchema| table.warnings.iter().any(|it| it.is(WarningCode::SchemaMisfit));
         let is_open =
             |main: &&TableSchema| main.status != Status::Confirmed && !tables.iter().any(is_misfit);
         let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };

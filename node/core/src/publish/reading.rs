@@ -16,13 +16,13 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
 use dela_tables::schema::{Dialect, Status, TableSchema};
-use dela_tables::{PARTIAL_TABLE, Sentence, Table, TableFile, Warning};
+use dela_tables::{Sentence, Table, TableFile, Warning, WarningCode};
 
 use super::editions::add;
 use super::{PublishError, Publisher, blocking, file_warnings, refused};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{file_schemas, instructions};
-use crate::sandbox::{Contents, MISFIT};
+use crate::sandbox::Contents;
 
 /// How many warnings about the tables of one file a report lists.
 const WARNINGS_MAX: usize = 100;
@@ -113,9 +113,10 @@ impl ReadFile {
     /// Adds a warning that its main table is only a part, unless it has one.
     pub(super) fn mark_partial(&mut self, message: Sentence) {
         let main = self.contents.schema.as_mut().and_then(|schema| schema.tables.first_mut());
-        if let Some(main) = main.filter(|it| it.warnings.iter().all(|it| it.code != PARTIAL_TABLE))
+        if let Some(main) =
+            main.filter(|it| it.warnings.iter().all(|it| !it.is(WarningCode::PartialTable)))
         {
-            main.warnings.insert(0, Warning::new(PARTIAL_TABLE, message));
+            main.warnings.insert(0, Warning::from_code(WarningCode::PartialTable, message));
             self.has_new_schema = true;
         }
     }
@@ -143,7 +144,7 @@ impl ReadFile {
     /// Refuses a file that does not fit the `count` schemas that were supplied for it.
     pub fn demand_fit(&self, count: usize) -> Result<(), PublishError> {
         let warnings = self.schemas().iter().flat_map(|table| &table.warnings);
-        let misfits = warnings.filter(|warning| warning.code == MISFIT);
+        let misfits = warnings.filter(|warning| warning.is(WarningCode::SchemaMisfit));
         let mut reasons: Vec<String> = misfits.map(|one| one.message.english.clone()).collect();
         reasons.extend(self.contents.refusal.iter().map(ToString::to_string));
         let confirmed = self.schemas().iter().filter(|table| table.status == Status::Confirmed);

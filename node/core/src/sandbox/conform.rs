@@ -17,7 +17,7 @@ use dela_os::subprocess::{Role, WorkerExit};
 use dela_tables::combine::Profile;
 use dela_tables::limits::TABLES_MAX;
 use dela_tables::specification::{Definition, Report};
-use dela_tables::{QueryError, Storage, TableFile};
+use dela_tables::{QueryError, Storage, TableFile, WarningCode};
 use serde::{Deserialize, Serialize};
 
 use super::allowance::Allowance;
@@ -99,12 +99,12 @@ fn conform(
 /// Returns the outcome for the tables that the reader left out of a file, if `table` has a warning
 /// about any. `count` is the number of tables that were read.
 fn unread_tables(table: &TableFile, count: usize) -> Option<TableOutcome> {
-    let warns = |code: &str| table.outline().warnings().iter().any(|it| it.code == code);
+    let warns = |code: WarningCode| table.outline().warnings().iter().any(|it| it.is(code));
     // Below the limit, the warning may concern tables without rows of their own, such as views.
-    if count >= TABLES_MAX && warns("tables-left-out") {
+    if count >= TABLES_MAX && warns(WarningCode::TablesLeftOut) {
         Some(TableOutcome::TooLarge)
     } else {
-        warns("member-unreadable").then_some(TableOutcome::Unreadable)
+        warns(WarningCode::MemberUnreadable).then_some(TableOutcome::Unreadable)
     }
 }
 

@@ -7,11 +7,10 @@
 use dela_protocol::edition::TableOutline;
 use dela_tables::schema::{ChartChoice, TableSchema};
 use dela_tables::{
-    Column, Hint, Input, Sentence, Table, Unreadable, Warning, read_input, read_with,
+    Column, Hint, Input, Sentence, Table, Unreadable, Warning, WarningCode, read_input, read_with,
 };
 
 use super::outline::cut;
-use super::schemas::MISFIT;
 
 /// How many column names a warning lists.
 const NAMES_LISTED: usize = 6;
@@ -43,7 +42,8 @@ pub(super) fn read(
     }
     for (index, doubt) in doubts {
         if let Some(table) = tables.get_mut(index) {
-            let others = table.warnings().iter().filter(|one| one.code != MISFIT).cloned();
+            let others =
+                table.warnings().iter().filter(|one| !one.is(WarningCode::SchemaMisfit)).cloned();
             table.set_warnings(core::iter::once(doubt).chain(others).collect());
         }
     }
@@ -200,7 +200,7 @@ fn other_names(table: &Table, are_kept: bool) -> Warning {
             ),
         }
     };
-    Warning::new("read-differently", message)
+    Warning::from_code(WarningCode::ReadDifferently, message)
 }
 
 fn not_found(outline: &TableOutline) -> Warning {
@@ -215,5 +215,5 @@ fn not_found(outline: &TableOutline) -> Warning {
              other tables are still available."
         ),
     };
-    Warning::new("read-differently", message)
+    Warning::from_code(WarningCode::ReadDifferently, message)
 }

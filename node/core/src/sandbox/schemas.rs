@@ -5,12 +5,9 @@
 
 use dela_files::{EditionSchema, Instructions};
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
-use dela_tables::{Hint, Input, Sentence, Table, Unreadable, Warning, read_input};
+use dela_tables::{Hint, Input, Sentence, Table, Unreadable, Warning, WarningCode, read_input};
 
 use super::outlined;
-
-/// The code of the warning that a table does not fit its schema.
-pub const MISFIT: &str = "schema-misfit";
 
 /// The most bytes of table schemas that are signed for one edition: about 3,000 columns. The rest
 /// of a record is for the chart and for earlier editions.
@@ -55,7 +52,12 @@ fn carried(
         tables = with_inferred_rows(file, hint, old, &moved)?;
     }
     let misfits = |table: &Table| -> Vec<Warning> {
-        table.warnings().iter().filter(|warning| warning.code == MISFIT).cloned().collect()
+        table
+            .warnings()
+            .iter()
+            .filter(|warning| warning.is(WarningCode::SchemaMisfit))
+            .cloned()
+            .collect()
     };
     let found: Vec<Vec<Warning>> = tables.iter().map(misfits).collect();
     if found.iter().all(Vec::is_empty) {
@@ -79,7 +81,9 @@ fn carried(
     let mut tables = read_input(file, hint, &revised)?;
     for (table, mut warnings) in tables.iter_mut().zip(found).filter(|(_, it)| !it.is_empty()) {
         warnings.insert(0, no_longer_fits());
-        warnings.extend(table.warnings().iter().filter(|one| one.code != MISFIT).cloned());
+        warnings.extend(
+            table.warnings().iter().filter(|one| !one.is(WarningCode::SchemaMisfit)).cloned(),
+        );
         table.set_warnings(warnings);
     }
     Ok(tables)
@@ -87,7 +91,7 @@ fn carried(
 
 /// Returns whether an earlier edition's rows of units or notes hold data in this one.
 fn skips_data(table: &Table, old: &TableSchema) -> bool {
-    let skips = |warnings: &[Warning]| warnings.iter().any(|one| one.code == "rows-skipped");
+    let skips = |warnings: &[Warning]| warnings.iter().any(|one| one.is(WarningCode::RowsSkipped));
     // Release 0.2.0 counted the rows below the table without recording their label.
     let is_unlabelled =
         || old.dialect.footer_label.is_none() && table.schema().dialect.footer_label.is_some();
@@ -114,7 +118,9 @@ fn with_inferred_rows(
                 .to_owned(),
             english: "Rows that were not part of the table now seem to hold data.".to_owned(),
         };
-        table.set_warnings([&[Warning::new(MISFIT, message)], table.warnings()].concat());
+        table.set_warnings(
+            [&[Warning::from_code(WarningCode::SchemaMisfit, message)], table.warnings()].concat(),
+        );
     }
     Ok(tables)
 }
@@ -133,7 +139,7 @@ fn no_longer_fits() -> Warning {
                   earlier edition. No chart is shown until the publisher has reviewed it."
             .to_owned(),
     };
-    Warning::new(MISFIT, message)
+    Warning::from_code(WarningCode::SchemaMisfit, message)
 }
 
 /// Returns the schema to sign for these tables, and whether all of them fit in it.

@@ -5,7 +5,7 @@ use core::ops::Deref;
 use std::sync::Arc;
 
 use dela_tables::{
-    Aggregate, Cursor, Function, PARTIAL_TABLE, QueryError, Request, TableFile, Warning,
+    Aggregate, Cursor, Function, QueryError, Request, TableFile, Warning, WarningCode,
 };
 
 use super::TableError;
@@ -96,20 +96,20 @@ impl OpenTable {
     /// reads the disk.
     pub fn doubt(&self, request: &Request) -> Result<Option<TableError>, QueryError> {
         /// `may-count-twice` stands for the first four, if they concern the selected rows.
-        const HARMLESS: [&str; 6] = [
-            "duplicates",
-            "overlapping-periods",
-            "repeated-rows",
-            "shared-rows",
-            "several-licences",
-            "no-licence",
+        const HARMLESS: [WarningCode; 6] = [
+            WarningCode::Duplicates,
+            WarningCode::OverlappingPeriods,
+            WarningCode::RepeatedRows,
+            WarningCode::SharedRows,
+            WarningCode::SeveralLicences,
+            WarningCode::NoLicence,
         ];
         let mut counted = request.clone();
         counted.aggregates.push(Aggregate::new("", Function::Count));
         let all = [&self.source_warnings(&counted), self.file.run(request)?.warnings()].concat();
         // The rows of an SQL query cannot be traced to their sources.
         let harmless = &HARMLESS[if matches!(self.origin, Origin::Sql(_)) { 4 } else { 0 }..];
-        let doubts = all.iter().filter(|it| !harmless.contains(&&*it.code));
+        let doubts = all.iter().filter(|it| !it.is_any_of(harmless));
         let doubts: Vec<_> =
             doubts.map(|it| format!("{} ({})", it.message.english, it.code)).collect();
         Ok((!doubts.is_empty()).then(|| TableError::Doubtful(doubts.join(" "))))
@@ -119,7 +119,7 @@ impl OpenTable {
     pub fn is_partial(&self) -> bool {
         match &self.origin {
             Origin::Edition(..) => {
-                self.file.outline().warnings().iter().any(|it| it.code == PARTIAL_TABLE)
+                self.file.outline().warnings().iter().any(|it| it.is(WarningCode::PartialTable))
             }
             Origin::Combined(combined) => combined.is_partial(),
             Origin::Sql(sql) => sql.sources.iter().any(|it| it.rows.partial),
@@ -179,7 +179,7 @@ impl Conditions {
         if let Some(requested) = other {
             return Err(TableError::OtherVersion { current: combined.version.clone(), requested });
         }
-        let warning = combined.warnings.iter().find(|warning| warning.code == "partial");
+        let warning = combined.warnings.iter().find(|warning| warning.is(WarningCode::Partial));
         Err(TableError::Partial {
             specification: combined.specification.id,
             message: warning.map(|warning| warning.message.english.clone()).unwrap_or_default(),

@@ -6,7 +6,7 @@
 use dela_core::tables::{OpenTable, Rows};
 use dela_core::usage::UsageKind;
 use dela_tables::limits::FILTERS_MAX;
-use dela_tables::{BETWEEN, Function, PARTIAL_TABLE, Period, Request, TableFile};
+use dela_tables::{BETWEEN, Function, Period, Request, TableFile, WarningCode};
 use rmcp::model::Tool;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -420,6 +420,6 @@ pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage>
         matching_rows,
         left_out,
         has_warnings: !warnings.is_empty(),
-        is_partial: warnings.iter().any(|it| it.code == PARTIAL_TABLE),
+        is_partial: warnings.iter().any(|it| it.is(WarningCode::PartialTable)),
     })
 }

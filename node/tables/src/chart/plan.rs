@@ -33,6 +33,7 @@ use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::is_blank;
+use crate::text::warning::WarningCode;
 
 /// With more measures than this, the subject of a table is unclear unless a name shows it.
 const MEASURES_MAX: usize = 8;
@@ -41,7 +42,8 @@ const MEASURES_MAX: usize = 8;
 const CATEGORIES_MAX: usize = 400;
 
 /// The warnings that values may stand under the wrong heading or label.
-const MISREAD: [&str; 3] = ["another-table", "labels-missing", "numbers-split"];
+const MISREAD: [WarningCode; 3] =
+    [WarningCode::AnotherTable, WarningCode::LabelsMissing, WarningCode::NumbersSplit];
 
 /// Words in the names of measures that are one part of a whole.
 const PARTS: &str = "kvinnor män flickor pojkar women men female male females males";
@@ -115,7 +117,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         }
         match &scan.table.chart {
             ChartChoice::Automatic
-                if scan.table.warnings.iter().any(|it| MISREAD.contains(&&*it.code)) =>
+                if scan.table.warnings.iter().any(|it| it.is_any_of(&MISREAD)) =>
             {
                 None
             }

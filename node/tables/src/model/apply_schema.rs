@@ -12,9 +12,7 @@ use crate::model::table::{Table, fold_name, unique_key};
 use crate::schema::{ColumnSchema, Dialect, Meaning, Status, TableSchema};
 use crate::text::kind::{Kind, is_missing};
 use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
-use crate::text::warning::Warning;
-
-const MISFIT: &str = "schema-misfit";
+use crate::text::warning::{Warning, WarningCode};
 
 impl Table {
     /// Returns how the table was read. Reading the file by this schema gives the same table.
@@ -57,7 +55,10 @@ impl Table {
         );
 
         let absent = expected.iter().zip(&places).filter(|(_, place)| place.is_none());
-        self.warn_of_each(MISFIT, absent.map(|(one, _)| absent_column(one)).collect());
+        self.warn_of_each(
+            WarningCode::SchemaMisfit,
+            absent.map(|(one, _)| absent_column(one)).collect(),
+        );
         let (mut new, mut mistyped) = (Vec::new(), Vec::new());
         for (column, stated) in self.columns.iter_mut().zip(stated) {
             let Some(stated) = stated else {
@@ -76,15 +77,15 @@ impl Table {
             }
             column.heading.meaning.convention = convention;
             if column.meaning().crs.is_some() && column.crs().and_then(Crs::name).is_some() {
-                self.warnings.retain(|warning| warning.code != "coordinate-system");
+                self.warnings.retain(|warning| !warning.is(WarningCode::CoordinateSystem));
             }
             column.file_unit = Some(file_unit).filter(|unit| *unit != column.units_text());
         }
         // A schema without columns only gives the dialect or the chart.
         if !schema.columns.is_empty() {
-            self.warn_of_each(MISFIT, new);
+            self.warn_of_each(WarningCode::SchemaMisfit, new);
         }
-        self.warn_of_each(MISFIT, mistyped);
+        self.warn_of_each(WarningCode::SchemaMisfit, mistyped);
         if is_confirmed || !schema.primary_key.is_empty() {
             self.primary_key.clone_from(&schema.primary_key);
         }
@@ -156,7 +157,7 @@ impl Table {
                 "Nyckeln har kolumnen ”{name}”, som inte finns i tabellen.",
                 "The primary key has the column “{name}”, which the table lacks."
             );
-            Some(Warning::new(MISFIT, message).about(key))
+            Some(Warning::from_code(WarningCode::SchemaMisfit, message).about(key))
         } else {
             duplicate_key(&columns, self.rows)
         };
@@ -362,7 +363,7 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
         "The primary key “{names}” is not unique: it is repeated in {count} of the rows, for \
          example “{example}”."
     );
-    let warning = Warning::new("duplicate-key", message);
+    let warning = Warning::from_code(WarningCode::DuplicateKey, message);
     Some(if let [column] = columns { warning.about(column.key()) } else { warning })
 }
 
@@ -411,5 +412,5 @@ fn absent_tables(sources: &[&str]) -> Warning {
             "Expected tables are missing from the file: “{names}”."
         )
     };
-    Warning::new(MISFIT, message)
+    Warning::from_code(WarningCode::SchemaMisfit, message)
 }

@@ -16,6 +16,7 @@ use crate::text::kind::{Kind, is_missing};
 use crate::text::number;
 use crate::text::period::{is_time_of_day, without_footnote};
 use crate::text::sentence::{Sentence, excerpt, is_blank, sentence};
+use crate::text::warning::WarningCode;
 
 /// The first days of the two date systems of workbooks, and the times that they stand for.
 const FIRST_DAYS: [(&str, &str); 4] = [
@@ -147,7 +148,7 @@ impl Table {
         } else {
             self.labels_written_once()
         };
-        let mut found: BTreeMap<&str, Vec<(String, Sentence)>> = BTreeMap::new();
+        let mut found: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
         for (index, column) in self.columns.iter().enumerate() {
             if let Some((code, message)) =
                 column.convention_warning(unfilled.iter().any(|it| it.0 == index))
@@ -156,7 +157,7 @@ impl Table {
             }
         }
         for (code, columns) in found {
-            if is_confirmed && code == "labels-filled" {
+            if is_confirmed && code == WarningCode::LabelsFilled {
                 for (_, message) in columns {
                     self.note(message);
                 }
@@ -227,11 +228,11 @@ impl Column {
         (self.codes, self.rest) = (codes.collect::<Vec<_>>().into(), u32::MAX);
     }
 
-    fn convention_warning(&self, seems_unfilled: bool) -> Option<(&'static str, Sentence)> {
+    fn convention_warning(&self, seems_unfilled: bool) -> Option<(WarningCode, Sentence)> {
         let name = excerpt(&self.key);
         Some(match self.meaning().convention {
             Some(Convention::FillDown) => (
-                "labels-filled",
+                WarningCode::LabelsFilled,
                 sentence!(
                     "Tomma celler i kolumnen ”{name}” har fått värdet ovanför.",
                     "Empty cells in the column “{name}” were given the value above them."
@@ -241,7 +242,7 @@ impl Column {
                 let example =
                     excerpt(self.different().find(|it| without_footnote(it) != it.trim_end())?);
                 (
-                    "footnote-marks",
+                    WarningCode::FootnoteMarks,
                     sentence!(
                         "Tal i kolumnen ”{name}” har en fotnot, som ”{example}”. Se filens anmärkningar.",
                         "Numbers in the column “{name}” have a footnote, as in “{example}”. See the file's notes."
@@ -249,7 +250,7 @@ impl Column {
                 )
             }
             _ if seems_unfilled => (
-                "labels-missing",
+                WarningCode::LabelsMissing,
                 sentence!(
                     "Värdena i kolumnen ”{name}” kan gälla även de tomma cellerna under dem. Ett urval \
                  ger då bara den första av raderna.",

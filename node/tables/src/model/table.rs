@@ -16,7 +16,7 @@ use crate::model::grid::{Grid, Marks};
 use crate::model::infer::{Evidence, Origin, Stated};
 use crate::schema::{ChartChoice, Dialect, Status};
 use crate::text::sentence::{Sentence, is_blank, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// Rows and columns that were read from a file.
 #[derive(Debug, Clone, PartialEq)]
@@ -216,14 +216,14 @@ impl Table {
     pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Self {
         let mut table = Self { rows: rows.len(), is_cut: grid.is_cut, ..Self::empty() };
         if grid.is_cut {
-            table.warn(Warning::new("rows-left-out", cut()));
+            table.warn(Warning::from_code(WarningCode::RowsLeftOut, cut()));
         }
         if grid.is_narrowed {
             let message = sentence!(
                 "Filen har fler kolumner än de {COLUMNS_MAX} första, som visas.",
                 "Only the first {COLUMNS_MAX} of the file's columns are shown."
             );
-            table.warn(Warning::new("columns-left-out", message));
+            table.warn(Warning::from_code(WarningCode::ColumnsLeftOut, message));
         }
         table.columns = typed_columns(grid, headings, rows, marks);
         let mut taken = BTreeSet::new();

@@ -14,7 +14,7 @@ use crate::schema::Dialects;
 use crate::text::kind::Kind;
 use crate::text::order;
 use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The extensions of members that are read, also if `.gz` follows.
 const READ: [&str; 17] = [
@@ -193,14 +193,14 @@ fn report_unread(table: &mut Table, unread: &[(&str, Refusal)]) {
             "Filen ”{name}” i arkivet kunde inte läsas. {swedish}",
             "The archived file “{name}” could not be read: {english}."
         );
-        table.warn(Warning::new("member-unreadable", message));
+        table.warn(Warning::from_code(WarningCode::MemberUnreadable, message));
     }
     if let more @ 1.. = unread.len().saturating_sub(UNREAD_MEMBERS_NAMED_MAX) {
         let message = sentence!(
             "Ytterligare filer i arkivet som inte kunde läsas: {more}.",
             "Further archived files that could not be read: {more}."
         );
-        table.warn(Warning::new("member-unreadable", message));
+        table.warn(Warning::from_code(WarningCode::MemberUnreadable, message));
     }
 }
 
@@ -223,7 +223,7 @@ fn too_many() -> Warning {
         "The archive was not read in full: at most {ENTRIES_MAX} files and {TABLES_MAX} tables are \
          read."
     );
-    Warning::new("tables-left-out", message)
+    Warning::from_code(WarningCode::TablesLeftOut, message)
 }
 
 fn no_table() -> Refusal {

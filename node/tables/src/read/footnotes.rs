@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use crate::limits::{MANDATORY_NOTE_BYTES_MAX, NOTES_MAX};
 use crate::model::table::{Table, one_line};
 use crate::text::sentence::{Sentence, beginning, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// How many warnings or remarks the notes may become. The rest is left for other messages.
 const MESSAGES_MAX: usize = NOTES_MAX * 2 / 3;
@@ -72,7 +72,10 @@ impl Footnotes {
         for group in sentences.chunks(sentences.len().div_ceil(MESSAGES_MAX).max(1)) {
             let (swedish, english): (Vec<&str>, Vec<&str>) =
                 group.iter().map(|one| (one.swedish.as_str(), one.english.as_str())).unzip();
-            table.warn(Warning::new("mandatory-note", say(swedish.join(" "), english.join(" "))));
+            table.warn(Warning::from_code(
+                WarningCode::MandatoryNote,
+                say(swedish.join(" "), english.join(" ")),
+            ));
         }
     }
 }

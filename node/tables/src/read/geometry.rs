@@ -12,7 +12,7 @@ use crate::model::crs::Crs;
 use crate::model::table::Table;
 use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The name of the column with geometries.
 pub(super) const COLUMN: &str = "geometry";
@@ -120,7 +120,7 @@ impl System {
                 "Koordinaterna är i systemet {name}, som kartan inte kan visa.",
                 "The coordinates use {name}, which the map does not support."
             );
-            table.warn(Warning::new("coordinate-system", message));
+            table.warn(Warning::from_code(WarningCode::CoordinateSystem, message));
         }
     }
 }
@@ -146,13 +146,13 @@ fn check_degrees(table: &mut Table) {
             "The coordinates are not in degrees, and the file does not specify their coordinate \
              system.",
         );
-        table.warn(Warning::new("coordinate-system", message));
+        table.warn(Warning::from_code(WarningCode::CoordinateSystem, message));
     } else if places > 0 && swapped == places {
         let message = say(
             "Koordinaterna verkar stå i fel ordning: longitud ska stå före latitud.",
             "The coordinates seem to be in the wrong order: longitude must come before latitude.",
         );
-        table.warn(Warning::new("coordinate-order", message));
+        table.warn(Warning::from_code(WarningCode::CoordinateOrder, message));
     }
 }
 

@@ -15,7 +15,7 @@ use crate::limits::TABLES_MAX;
 use crate::model::grid::GridBudget;
 use crate::model::table::Table;
 use crate::text::sentence::{Refusal, Sentence, excerpt, is_blank, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The table that lists the layers. Every GeoPackage has it.
 pub(crate) const CONTENTS: &str = "gpkg_contents";
@@ -59,7 +59,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
             "The file may have been copied while it was open (it is in WAL mode), and may then \
              lack the latest changes. Close it in the map program before you share it.",
         );
-        first.warn(Warning::new("file-left-open", message));
+        first.warn(Warning::from_code(WarningCode::FileLeftOpen, message));
     }
     Ok(tables)
 }
@@ -212,7 +212,7 @@ impl Unread {
             if cause == Cause::Tiles {
                 table.note(message);
             } else {
-                table.warn(Warning::new("tables-left-out", message));
+                table.warn(Warning::from_code(WarningCode::TablesLeftOut, message));
             }
         }
     }

@@ -26,7 +26,7 @@ use crate::model::grid::{Grid, GridBudget, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialects;
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The names of lists that describe the columns or the response. They come after other tables.
 const ABOUT: [&str; 6] = ["fields", "columns", "cols", "links", "facets", "metadata"];
@@ -90,7 +90,7 @@ fn tables(
             "Filen har fler tabeller än de {TABLES_MAX} som visas.",
             "The file has more tables than the {TABLES_MAX} that are shown."
         );
-        first.warn(Warning::new("tables-left-out", message));
+        first.warn(Warning::from_code(WarningCode::TablesLeftOut, message));
     }
     Ok(tables)
 }
@@ -268,7 +268,7 @@ impl List<'_> {
                 "{others} av listans poster är inte rader som de andra, och visas inte.",
                 "{others} of the items are not rows like the others, and are not shown."
             );
-            table.warn(Warning::new("items-left-out", message));
+            table.warn(Warning::from_code(WarningCode::ItemsLeftOut, message));
         }
         if has_features {
             self.system.unwrap_or(System::Degrees).record_in(&mut table);

@@ -17,7 +17,7 @@ use crate::read::pxweb::Extent;
 use crate::schema::{ColumnRole, Meaning, Summing};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, say};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// Returns whether a text is PC-Axis: it begins with a keyword and its values, and has one that
 /// every table needs.
@@ -52,7 +52,7 @@ pub(crate) fn read(text: &str) -> Result<Table, Refusal> {
             "The file does not have a number for each combination of values: it is damaged or cut \
              off.",
         );
-        table.warn(Warning::new("cell-count", message));
+        table.warn(Warning::from_code(WarningCode::CellCount, message));
     }
     let source = keywords.values("SOURCE", "").join(" ").replace('#', ", ");
     footnotes(&keywords, &variables).record_in(&mut table, &source);

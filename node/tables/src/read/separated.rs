@@ -13,7 +13,7 @@ use crate::model::grid::{Block, Grid, GridBudget, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialect;
 use crate::text::sentence::{Refusal, is_blank, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 use preamble::Parts;
 
 /// Lines of one cell that are longer than this on average are prose.
@@ -183,7 +183,7 @@ impl Reader {
                 "Ett citattecken på rad {row} stängs aldrig; det lästes som ett vanligt tecken.",
                 "A quotation mark in row {row} is never closed; it was read as an ordinary character."
             );
-            warnings.push(Warning::new("quote-unclosed", message));
+            warnings.push(Warning::from_code(WarningCode::QuoteUnclosed, message));
         }
         let rows = grid.rows.saturating_sub(around.above.len());
         let is_unsplit = syntax.delimiter.is_none() && around.dialect.delimiter.is_none();
@@ -221,7 +221,7 @@ fn choose_delimiter(
         "Filens kolumner skiljs inte åt av {mark:?}. Avgränsaren fick avgöras av innehållet.",
         "The file's columns are not separated by {mark:?}. The delimiter was inferred."
     );
-    warnings.push(Warning::new("schema-misfit", message));
+    warnings.push(Warning::from_code(WarningCode::SchemaMisfit, message));
     parts.delimiter
 }
 
@@ -251,7 +251,7 @@ fn choose_escapes(
             "It is unclear whether quotation marks inside values are written \\\" or \"\". Values \
              with quotation marks or backslashes may have been misread.",
         );
-        warnings.push(Warning::new("quotes-irregular", message));
+        warnings.push(Warning::from_code(WarningCode::QuotesIrregular, message));
     }
     escapes
 }
@@ -272,7 +272,7 @@ fn delimiter_doubt(body: &str, syntax: Syntax) -> Option<Warning> {
         ),
         _ => return None,
     };
-    Some(Warning::new("delimiter-guessed", message))
+    Some(Warning::from_code(WarningCode::DelimiterGuessed, message))
 }
 
 /// Returns whether the first lines all split into equally many parts at an unusual delimiter.

@@ -15,7 +15,7 @@ use crate::model::column::Heading;
 use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::Table;
 use crate::text::sentence::{Refusal, is_blank, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The first bytes of a `.shp` file.
 pub(super) const SIGNATURE: &[u8] = b"\0\0\x27\x0a";
@@ -73,14 +73,14 @@ fn warn_of_gaps(table: &mut Table, has_attributes: bool, unwritten: usize) {
             "Filen med attribut (.dbf) saknas, så bara geometrierna visas.",
             "The attribute file (.dbf) is missing, so only the geometries are shown.",
         );
-        table.warn(Warning::new("values-left-out", message));
+        table.warn(Warning::from_code(WarningCode::ValuesLeftOut, message));
     }
     if unwritten > 0 {
         let message = sentence!(
             "{unwritten} av geometrierna är 3D-ytor eller ogiltiga och visas inte.",
             "{unwritten} of the geometries are 3D surfaces or invalid, and are not shown."
         );
-        table.warn(Warning::new("values-left-out", message));
+        table.warn(Warning::from_code(WarningCode::ValuesLeftOut, message));
     }
 }
 

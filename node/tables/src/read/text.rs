@@ -15,7 +15,7 @@ use simdutf8::compat::from_utf8;
 
 use crate::model::table::Table;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 use long::PIECE_BYTES;
 
 /// A character encoding.
@@ -139,7 +139,7 @@ pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text
             "Filen kan inte läsas med teckenkodningen ”{label}”. Den lästes som {used}.",
             "The file cannot be read in the encoding “{label}”. It was read as {used}."
         );
-        text.warnings.push(Warning::new("schema-misfit", message));
+        text.warnings.push(Warning::from_code(WarningCode::SchemaMisfit, message));
     }
     Some(text)
 }
@@ -253,7 +253,7 @@ fn mixed(bytes: &[u8]) -> Text<'_> {
         "The file mixes character encodings: the parts that are not UTF-8 were read as \
          Windows-1252.",
     );
-    let warnings = vec![Warning::new("encoding-mixed", message)];
+    let warnings = vec![Warning::from_code(WarningCode::EncodingMixed, message)];
     Text { warnings, ..Text::new(Cow::Owned(text), "utf-8") }
 }
 

@@ -30,7 +30,7 @@ use crate::read::layout::{self, SheetContext};
 use crate::read::zip::{Inflated, Zip, too_large};
 use crate::schema::Dialects;
 use crate::text::sentence::{Refusal, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 use format::Format;
 use scaling::ScaledCells;
@@ -159,7 +159,7 @@ impl Sheet {
                 "The file ends in the middle of the sheet: it is damaged or was cut off, and rows \
                  may be missing.",
             );
-            table.warn(Warning::new("sheet-cut-off", message));
+            table.warn(Warning::from_code(WarningCode::SheetCutOff, message));
         }
         if self.uncomputed > 0 {
             let count = self.uncomputed;
@@ -169,7 +169,7 @@ impl Sheet {
                 "{count} cells have formulas without a result, and are empty here. Open the \
                  workbook in a spreadsheet program, save it and share it again."
             );
-            table.warn(Warning::new("formulas-without-result", message));
+            table.warn(Warning::from_code(WarningCode::FormulasWithoutResult, message));
         }
         Some(table)
     }
@@ -225,7 +225,7 @@ impl Sheets {
                         "Arbetsboken är för stor: {left_out} av dess blad visas inte.",
                         "The workbook is too large: {left_out} of its sheets are not shown."
                     );
-                    first.warn(Warning::new("tables-left-out", message));
+                    first.warn(Warning::from_code(WarningCode::TablesLeftOut, message));
                 }
                 Ok(self.tables)
             }

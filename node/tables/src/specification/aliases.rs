@@ -11,7 +11,7 @@ use crate::limits::{PATTERN_BYTES_MAX, PATTERNS_MAX, SCHEMA_BYTES_MAX};
 use crate::model::table::fold_name;
 use crate::read::read_cells;
 use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The accepted headers, as [`name_key`] writes them: for the specification's column, the alias, a
 /// pattern, the replacement, and a value that may be an alias or a replacement.
@@ -82,21 +82,23 @@ impl Skip {
     fn warning(self, texts: &[String]) -> Warning {
         let (code, swedish, english) = match self {
             Self::NoColumn => {
-                ("unknown-column", "de gäller kolumner som saknas", "they name no column")
+                (WarningCode::UnknownColumn, "de gäller kolumner som saknas", "they name no column")
             }
             Self::Conflict => (
-                "alias-conflict",
+                WarningCode::AliasConflict,
                 "de redan står för något annat",
                 "they already stand for something else",
             ),
             Self::Pattern => (
-                "invalid-pattern",
+                WarningCode::InvalidPattern,
                 "deras reguljära uttryck är ogiltiga eller för stora",
                 "their regular expressions are invalid or too large",
             ),
-            Self::OneFile => {
-                ("alias-for-one-file", "de bara gäller en enda fil", "they apply to one file only")
-            }
+            Self::OneFile => (
+                WarningCode::AliasForOneFile,
+                "de bara gäller en enda fil",
+                "they apply to one file only",
+            ),
         };
         let (count, mut distinct) = (texts.len(), texts.to_vec());
         distinct.dedup();
@@ -105,7 +107,7 @@ impl Skip {
             "Vissa alias ({count}) används inte, eftersom {swedish}: {list}.",
             "Some aliases ({count}) are not used, because {english}: {list}."
         );
-        Warning::new(code, message)
+        Warning::from_code(code, message)
     }
 }
 

@@ -21,7 +21,7 @@ use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::{Kind, is_missing};
 use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// A table in the form of a specification.
 #[derive(Debug, Clone, PartialEq)]
@@ -68,23 +68,23 @@ struct Work<'d, 'f> {
 }
 
 /// The reader's warnings that rows may be lost or misread, which concern the combined table too.
-const KEPT_WARNINGS: [&str; 16] = [
-    crate::text::warning::PARTIAL_TABLE,
-    "tables-left-out",
-    "member-unreadable",
-    "rows-left-out",
-    "rows-skipped",
-    "items-left-out",
-    "numbers-split",
-    "formulas-without-result",
-    "columns-left-out",
-    "header-guessed",
-    "footer-guessed",
-    "units-guessed",
-    "delimiter-guessed",
-    "another-table",
-    "quote-unclosed",
-    "schema-misfit",
+const KEPT_WARNINGS: [WarningCode; 16] = [
+    WarningCode::PartialTable,
+    WarningCode::TablesLeftOut,
+    WarningCode::MemberUnreadable,
+    WarningCode::RowsLeftOut,
+    WarningCode::RowsSkipped,
+    WarningCode::ItemsLeftOut,
+    WarningCode::NumbersSplit,
+    WarningCode::FormulasWithoutResult,
+    WarningCode::ColumnsLeftOut,
+    WarningCode::HeaderGuessed,
+    WarningCode::FooterGuessed,
+    WarningCode::UnitsGuessed,
+    WarningCode::DelimiterGuessed,
+    WarningCode::AnotherTable,
+    WarningCode::QuoteUnclosed,
+    WarningCode::SchemaMisfit,
 ];
 
 impl Definition {
@@ -134,8 +134,7 @@ impl Definition {
             sources.iter().filter(lacks).map(|it| it.term.name.clone()).collect();
         report.period = self.period(&built);
         let inherited = table.outline().warnings().iter();
-        report.warnings =
-            inherited.filter(|it| KEPT_WARNINGS.contains(&&*it.code)).cloned().collect();
+        report.warnings = inherited.filter(|it| it.is_any_of(&KEPT_WARNINGS)).cloned().collect();
         report.warnings.extend(work.warnings.into_iter().chain(self.repeated_keys(&built, rows)));
         let (values, codes) = work.marks.finish(&mut report).ok_or_else(too_large)?;
         built.push(row_numbers(rows).ok_or_else(too_large)?);
@@ -209,7 +208,7 @@ impl Definition {
             "Nyckeln ”{names}” upprepas på {count} av raderna, till exempel ”{example}”.",
             "The key “{names}” is repeated in {count} of the rows, such as “{example}”."
         );
-        Some(Warning::new("duplicate-key", message))
+        Some(Warning::from_code(WarningCode::DuplicateKey, message))
     }
 }
 
@@ -248,8 +247,10 @@ impl<'d> Work<'d, '_> {
         });
         self.warnings.extend(doubts(term, &checker));
         if core::mem::take(&mut self.budget.has_skipped) {
-            self.warnings
-                .push(Warning::new("patterns-not-applied", skipped(term)).about(&term.name));
+            self.warnings.push(
+                Warning::from_code(WarningCode::PatternsNotApplied, skipped(term))
+                    .about(&term.name),
+            );
         }
         let mut codes = Vec::new();
         cells.codes(0..rows, &mut codes);
@@ -270,8 +271,12 @@ impl<'d> Work<'d, '_> {
                 self.marks.mark(index, row, || Some(cells.text(old).into_owned()));
             }
         }
-        for fault in [Fault::AmbiguousNumber, Fault::AmbiguousDate, Fault::OtherUnit] {
-            let warning = begun.contains_key(&fault).then(|| about_column(term, fault));
+        for (fault, code) in [
+            (Fault::AmbiguousNumber, WarningCode::AmbiguousNumber),
+            (Fault::AmbiguousDate, WarningCode::AmbiguousDate),
+            (Fault::OtherUnit, WarningCode::OtherUnit),
+        ] {
+            let warning = begun.contains_key(&fault).then(|| about_column(term, fault, code));
             self.warnings.extend(warning);
         }
         fits.then(|| build(term, values, codes))
@@ -416,7 +421,7 @@ fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
             "Kolumnen ”{name}” har klockslag i filen. Bara dagen tas med.",
             "The column “{name}” has times of day in the file. Only the day is kept."
         );
-        doubts.push(Warning::new("times-left-out", message).about(&term.name));
+        doubts.push(Warning::from_code(WarningCode::TimesLeftOut, message).about(&term.name));
     }
     let unit = checker.style.unit.as_deref().filter(|it| checker.expected.is_unchecked(it));
     if let Some(unit) = unit.map(excerpt) {
@@ -424,18 +429,18 @@ fn doubts(term: &Term, checker: &Checker<'_, '_>) -> Vec<Warning> {
             "Kolumnen ”{name}” har enheten ”{unit}”, men specifikationen anger ingen.",
             "The column “{name}” has the unit “{unit}”, but the specification states none."
         );
-        doubts.push(Warning::new("unit-unchecked", message).about(&term.name));
+        doubts.push(Warning::from_code(WarningCode::UnitUnchecked, message).about(&term.name));
     }
     doubts
 }
 
-fn about_column(term: &Term, fault: Fault) -> Warning {
+fn about_column(term: &Term, fault: Fault, code: WarningCode) -> Warning {
     let (name, Sentence { swedish, english }) = (excerpt(&term.name), fault.message(term));
     let message = sentence!(
         "Vissa värden i kolumnen ”{name}” kan inte jämföras med andras. {swedish}",
         "Some values of the column “{name}” cannot be compared with others. {english}"
     );
-    Warning::new(fault.code(), message).about(&term.name)
+    Warning::from_code(code, message).about(&term.name)
 }
 
 fn skipped(term: &Term) -> Sentence {

@@ -5,7 +5,7 @@ use super::units::{mentioned_units, money};
 use crate::model::table::Table;
 use crate::store::scan::Cells;
 use crate::text::sentence::{excerpt, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// A column with more distinct values does not list units.
 const UNITS_MAX: u32 = 12;
@@ -26,14 +26,14 @@ pub(super) fn doubts<'s>(
         }
         if cells.len() > 1 && cells.column.may_overlap(table.status) {
             let name = excerpt(cells.column.key());
-            warnings.push(Warning::new("mixed-categories", sentence!(
+            warnings.push(Warning::from_code(WarningCode::MixedCategories, sentence!(
 "Rader med olika värden i ”{name}” ska inte läggas ihop, men kolumnen är inte med.",
 "Rows with different values in “{name}” must not be added, but that column is left out."
 )));
         }
     }
     if let Some((assumed, other)) = assumed.zip(units.into_iter().find(|it| Some(*it) != assumed)) {
-        warnings.push(Warning::new("unit-doubtful", sentence!(
+        warnings.push(Warning::from_code(WarningCode::UnitDoubtful, sentence!(
 "Beloppen räknas som {assumed}, men filen nämner {other}. Ange kolumnens enhet.",
 "The amounts count as {assumed}, but the file mentions {other}. State the column's unit."
 )));

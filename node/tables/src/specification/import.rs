@@ -16,7 +16,7 @@ use crate::schema::{ColumnRole, ColumnSchema, Status};
 use crate::store::TableFile;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 use field::Extras;
 
 impl Definition {
@@ -82,7 +82,8 @@ impl Definition {
             return definition.validated().map(|definition| (definition, Vec::new()));
         }
         let ignored = imported.ignored.into_iter();
-        let mut warnings: Vec<_> = ignored.map(|it| Warning::new("not-applied", it)).collect();
+        let mut warnings: Vec<_> =
+            ignored.map(|it| Warning::from_code(WarningCode::NotApplied, it)).collect();
         let unique = definition.columns.iter().zip(&extras).filter(|(_, it)| it.is_unique());
         let unique: Vec<String> = unique.map(|(term, _)| term.name.clone()).collect();
         if definition.key.is_empty() {

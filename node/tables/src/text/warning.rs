@@ -1,12 +1,15 @@
 //! Warnings: reasons to doubt that a table is read as its publisher means it, or that it is whole.
 
+mod code;
+
 use serde::{Deserialize, Serialize};
 
+pub use self::code::WarningCode;
 use crate::text::sentence::Sentence;
 
 /// The code of the warning that a file has only some of its table's rows, as one page of an API.
 #[doc(hidden)]
-pub const PARTIAL_TABLE: &str = "partial-table";
+pub const PARTIAL_TABLE: &str = WarningCode::PartialTable.as_str();
 
 /// A reason to doubt a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +28,25 @@ impl Warning {
     /// Makes a warning about a whole table.
     pub fn new(code: &str, message: Sentence) -> Self {
         Self { code: code.to_owned(), column: None, message }
+    }
+
+    /// Makes a warning of a kind that this release knows.
+    #[doc(hidden)]
+    pub fn from_code(code: WarningCode, message: Sentence) -> Self {
+        Self::new(code.as_str(), message)
+    }
+
+    /// Returns whether it is of this kind. The field is a string, because a warning may come from
+    /// a node of a later release.
+    #[doc(hidden)]
+    pub fn is(&self, code: WarningCode) -> bool {
+        self.code == code.as_str()
+    }
+
+    /// Returns whether it is of one of these kinds.
+    #[doc(hidden)]
+    pub fn is_any_of(&self, codes: &[WarningCode]) -> bool {
+        codes.iter().any(|code| self.is(*code))
     }
 
     /// Makes it a warning about one column.

@@ -11,13 +11,12 @@ use dela_core::publish::{
     Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher,
     ReadFile, Submitter, blocking,
 };
-use dela_core::sandbox::MISFIT;
 use dela_files::Received;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
-use dela_tables::{Chart, TableFile};
+use dela_tables::{Chart, TableFile, WarningCode};
 
 use super::joining::check::ReportCache;
 
@@ -395,5 +394,5 @@ pub(super) fn confirmed_part(schema: &TableSchema) -> TableSchema {
 
 /// Returns whether a table does not fit the schema that it was read by.
 pub(super) fn is_misfit(schema: &TableSchema) -> bool {
-    schema.warnings.iter().any(|warning| warning.code == MISFIT)
+    schema.warnings.iter().any(|warning| warning.is(WarningCode::SchemaMisfit))
 }

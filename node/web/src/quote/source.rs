@@ -1,8 +1,8 @@
 //! The source, licence, date and warnings of a quoted figure.
 
 use dela_core::publish::edition_files::SharedEdition;
-use dela_tables::Table;
 use dela_tables::specification::columns::PUBLISHER;
+use dela_tables::{Table, WarningCode};
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_catalogue::calendar::Day;
@@ -72,8 +72,9 @@ impl Source {
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
                 source.identity.push(format!("Version {}", combined.version));
                 source.warnings = gaps(frame, combined);
-                warnings
-                    .extend(combined.warnings.iter().filter(|it| it.code == "no-licence").cloned());
+                warnings.extend(
+                    combined.warnings.iter().filter(|it| it.is(WarningCode::NoLicence)).cloned(),
+                );
                 (dated, rows.licences.iter().map(|it| licence_label(it, language)).collect())
             }
             Origin::Sql(_) => return Err(page_not_found()),

@@ -11,7 +11,7 @@ use dela_core::publish::{EditionPlan, in_language};
 use dela_core::query::specifications::Specification;
 use dela_protocol::api::{ColumnDeviation, FileConformance};
 use dela_tables::specification::{Deviation, Report};
-use dela_tables::{Sentence, Warning};
+use dela_tables::{Sentence, Warning, WarningCode};
 
 use super::finding;
 use crate::api::schemas;
@@ -111,5 +111,5 @@ fn unchecked(specification: &Specification, detail: &str) -> Warning {
         swedish: format!("filen kunde inte kontrolleras mot ”{title}”: {detail}"),
         english: format!("the file could not be checked against \"{title}\": {detail}"),
     };
-    Warning::new("conformance-not-checked", message)
+    Warning::from_code(WarningCode::ConformanceNotChecked, message)
 }

@@ -8,7 +8,7 @@
 
 use dela_core::query::DatasetName;
 use dela_core::tables::OpenTable;
-use dela_tables::{PARTIAL_TABLE, TableFile, csv_field};
+use dela_tables::{TableFile, WarningCode, csv_field};
 use serde_json::{Value, json};
 
 use super::actions::{ActionResult, Context, to_json};
@@ -113,7 +113,9 @@ fn search(table: &TableFile, arguments: &Arguments) -> ActionResult {
     {
         head["next_page"] = filter;
     }
-    if let Some(warning) = table.outline().warnings().iter().find(|it| it.code == PARTIAL_TABLE) {
+    if let Some(warning) =
+        table.outline().warnings().iter().find(|it| it.is(WarningCode::PartialTable))
+    {
         head["warnings"] = json!([warning]);
     }
     let head = head.to_string();

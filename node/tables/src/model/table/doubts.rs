@@ -13,7 +13,7 @@ use crate::model::role::Contents as _;
 use crate::schema::Status;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 use crate::text::{date, number};
 
 impl Table {
@@ -22,7 +22,7 @@ impl Table {
         if self.status != Status::Confirmed {
             self.warn_of_names();
         }
-        let mut by_code: BTreeMap<&str, Vec<(String, Sentence)>> = BTreeMap::new();
+        let mut by_code: BTreeMap<WarningCode, Vec<(String, Sentence)>> = BTreeMap::new();
         for column in &self.columns {
             let serial = column.serial_dates().filter(|_| self.status != Status::Confirmed);
             for (code, message) in column.doubt().into_iter().chain(serial).chain(oversized(column))
@@ -36,12 +36,12 @@ impl Table {
     }
 
     /// Adds a warning for each of the first columns, and one that counts and names the others.
-    pub(crate) fn warn_of_each(&mut self, code: &str, mut columns: Vec<(String, Sentence)>) {
+    pub(crate) fn warn_of_each(&mut self, code: WarningCode, mut columns: Vec<(String, Sentence)>) {
         // One further column takes no more room than the warning that would count it.
         let has_others = columns.len() > WARNED_COLUMNS_MAX + 1;
         let others = if has_others { columns.split_off(WARNED_COLUMNS_MAX) } else { Vec::new() };
         for (key, message) in columns {
-            self.warn(Warning::new(code, message).about(&key));
+            self.warn(Warning::from_code(code, message).about(&key));
         }
         if has_others {
             let keys: Vec<&str> = others.iter().map(|(key, _)| key.as_str()).collect();
@@ -50,7 +50,7 @@ impl Table {
                 "Detsamma gäller {count} kolumner till: {keys}.",
                 "The same applies to {count} more columns: {keys}."
             );
-            self.warn(Warning::new(code, message));
+            self.warn(Warning::from_code(code, message));
         }
     }
 
@@ -62,7 +62,7 @@ impl Table {
                 "{nameless} av kolumnerna saknar namn.",
                 "{nameless} of the columns {verb} no name."
             );
-            self.warn(Warning::new("unnamed-columns", message));
+            self.warn(Warning::from_code(WarningCode::UnnamedColumns, message));
         }
         let is_numbered =
             |column: &&Column| !is_blank(column.name()) && column.key != one_line(column.name());
@@ -72,29 +72,29 @@ impl Table {
                 "Flera kolumner heter ”{name}”; de senare har fått ett nummer.",
                 "Several columns are called “{name}”; the later ones were given a number."
             );
-            self.warn(Warning::new("duplicate-names", message).about(&column.key));
+            self.warn(Warning::from_code(WarningCode::DuplicateNames, message).about(&column.key));
         }
     }
 }
 
 impl Column {
     /// Returns the code and message of the warning about its type or cells.
-    fn doubt(&self) -> Option<(&'static str, Sentence)> {
+    fn doubt(&self) -> Option<(WarningCode, Sentence)> {
         let Some(doubt) = self.notation.doubt else {
-            return (self.odd > 0).then(|| ("odd-cells", self.describe_odd_cells()));
+            return (self.odd > 0).then(|| (WarningCode::OddCells, self.describe_odd_cells()));
         };
         let (code, Sentence { swedish, english }) = match doubt {
-            Doubt::AmbiguousNumber => ("ambiguous-number", self.describe_both_numbers()?),
-            Doubt::AmbiguousDate => ("ambiguous-date", self.describe_both_dates()?),
+            Doubt::AmbiguousNumber => (WarningCode::AmbiguousNumber, self.describe_both_numbers()?),
+            Doubt::AmbiguousDate => (WarningCode::AmbiguousDate, self.describe_both_dates()?),
             Doubt::MixedNumbers => (
-                "mixed-numbers",
+                WarningCode::MixedNumbers,
                 say(
                     "dess tal är skrivna på olika sätt.",
                     "its numbers are written in different ways.",
                 ),
             ),
             Doubt::MixedDates => (
-                "mixed-dates",
+                WarningCode::MixedDates,
                 say(
                     "vissa datum har dagen först och andra månaden.",
                     "some dates have the day first and others the month.",
@@ -108,7 +108,7 @@ impl Column {
                     "its numbers are written with a currency, as in “{example}”. Set its type to \
                      number to sort and compare it by amount."
                 );
-                ("currency-in-cells", reason)
+                (WarningCode::CurrencyInCells, reason)
             }
         };
         let name = excerpt(&self.key);
@@ -120,7 +120,7 @@ impl Column {
     }
 
     /// Returns a warning if its numbers look like the day numbers that spreadsheets store for dates.
-    fn serial_dates(&self) -> Option<(&'static str, Sentence)> {
+    fn serial_dates(&self) -> Option<(WarningCode, Sentence)> {
         /// The day numbers of the years 1930 to 2099.
         const DAYS: core::ops::Range<f64> = 10_959.0..73_051.0;
         /// The day number of 1970-01-01.
@@ -141,7 +141,7 @@ impl Column {
              as serial numbers: “{example}” would be {date}. If so, format the column as dates and \
              save the file again."
         );
-        Some(("serial-dates", message))
+        Some((WarningCode::SerialDates, message))
     }
 
     fn describe_both_numbers(&self) -> Option<Sentence> {
@@ -203,7 +203,7 @@ impl Column {
 }
 
 /// Warns of a cell that is too long for any query to return.
-fn oversized(column: &Column) -> Option<(&'static str, Sentence)> {
+fn oversized(column: &Column) -> Option<(WarningCode, Sentence)> {
     let is_too_long = |text: &str| text.len() > CELL_BYTES_MAX;
     (is_too_long(&column.values.text) && column.different().any(is_too_long)).then(|| {
         let (name, size) = (excerpt(column.key()), CELL_BYTES_MAX >> 20);
@@ -213,6 +213,6 @@ fn oversized(column: &Column) -> Option<(&'static str, Sentence)> {
             "The column “{name}” has a cell larger than {size} MiB. It is in the file, but cannot \
              be shown or queried."
         );
-        ("cell-too-large", message)
+        (WarningCode::CellTooLarge, message)
     })
 }

@@ -19,7 +19,7 @@ use crate::store::bits::Bits;
 use crate::store::scan::{BLOCK, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The columns that are watched while rows are added.
 pub(super) struct Checks<'s> {
@@ -141,17 +141,20 @@ impl<'s> Checks<'s> {
         let mixed: Vec<Input<'_>> = mixed.map(|(input, _)| *input).collect();
         let mut warnings = Vec::new();
         if !self.table.is_whole() {
-            warnings.push(Warning::new("partial-table", partial()));
+            warnings.push(Warning::from_code(WarningCode::PartialTable, partial()));
         }
         warnings.extend(self.about_totals(accumulators, rows));
         for input in mixed.iter().filter(|input| is_kept_apart(self.table, **input)) {
             let key = input.field.key();
-            warnings.push(Warning::new("mixed-categories", mixed_categories(key)).about(key));
+            warnings.push(
+                Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key),
+            );
         }
         let time = mixed.iter().find(|input| input.field.facts.is_time);
         for accumulator in accumulators {
             for (code, message) in self.about(accumulator, time, self.rows) {
-                let warning = Warning::new(code, message).about(&accumulator.aggregate.column);
+                let warning =
+                    Warning::from_code(code, message).about(&accumulator.aggregate.column);
                 if !warnings.contains(&warning) {
                     warnings.push(warning);
                 }
@@ -166,16 +169,18 @@ impl<'s> Checks<'s> {
         accumulator: &Accumulator<'_>,
         time: Option<&Input<'_>>,
         rows: usize,
-    ) -> Vec<(&'static str, Sentence)> {
+    ) -> Vec<(WarningCode, Sentence)> {
         let Some(Input { field, .. }) = accumulator.input else { return Vec::new() };
         let (name, mut found) = (excerpt(field.key()), Vec::new());
         match (summing(self.table, accumulator), time) {
             (Some((_, Summing::Never)), _) if self.table.status == Status::Inferred => {
-                found.push(("sum-unconfirmed", unconfirmed(&name)));
+                found.push((WarningCode::SumUnconfirmed, unconfirmed(&name)));
             }
-            (Some((_, Summing::Never)), _) => found.push(("sum-not-allowed", not_allowed(&name))),
+            (Some((_, Summing::Never)), _) => {
+                found.push((WarningCode::SumNotAllowed, not_allowed(&name)));
+            }
             (Some((_, Summing::WithinPeriods)), Some(time)) => {
-                found.push(("sum-over-periods", over_periods(&name, time.field.key())));
+                found.push((WarningCode::SumOverPeriods, over_periods(&name, time.field.key())));
             }
             _ => {}
         }
@@ -183,10 +188,10 @@ impl<'s> Checks<'s> {
         let is_counted =
             matches!(accumulator.aggregate.function, Function::Count | Function::Distinct);
         if left_out > 0 && !is_counted && field.column.kind.has_ranks() {
-            found.push(("cells-left-out", cells_left_out(&name, left_out, rows)));
+            found.push((WarningCode::CellsLeftOut, cells_left_out(&name, left_out, rows)));
         }
         if adds(accumulator) && field.value_type().scale().is_none() {
-            found.push(("approximate", approximate(&name)));
+            found.push((WarningCode::Approximate, approximate(&name)));
         }
         found
     }
@@ -195,7 +200,7 @@ impl<'s> Checks<'s> {
     fn about_totals(&self, accumulators: &[Accumulator<'s>], rows: &Bits) -> Vec<Warning> {
         let (measures, is_added) = (measures(accumulators), accumulators.iter().any(uses_all));
         let warning = |input: Input<'_>, total: Sentence| {
-            Warning::new("includes-totals", includes_total(&total, is_added))
+            Warning::from_code(WarningCode::IncludesTotals, includes_total(&total, is_added))
                 .about(input.field.key())
         };
         let named = |input: &Input<'s>| {

@@ -16,7 +16,7 @@ use crate::read::geometry::{self, wkb};
 use crate::read::scalar;
 use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// A table and its entries in the metadata tables.
 pub(super) struct Layer<'a> {
@@ -151,14 +151,14 @@ impl Doubts {
                 "{count} av geometrierna är bågar, 3D-ytor eller ogiltiga och visas inte.",
                 "{count} of the geometries are arcs, 3D surfaces or invalid, and are not shown."
             );
-            table.warn(Warning::new("values-left-out", message));
+            table.warn(Warning::from_code(WarningCode::ValuesLeftOut, message));
         }
         if let count @ 1.. = self.legacy_texts {
             let message = sentence!(
                 "{count} av texterna är inte i UTF-8 och har lästs som Windows-1252.",
                 "{count} of the texts are not in UTF-8, and were read as Windows-1252."
             );
-            table.warn(Warning::new("encoding-mixed", message));
+            table.warn(Warning::from_code(WarningCode::EncodingMixed, message));
         }
     }
 }
@@ -195,5 +195,5 @@ fn warn_of_computed(table: &mut Table, computed: &[Declaration]) {
         "Beräknade kolumner som inte är sparade i filen visas inte: {names}.",
         "Computed columns that are not stored in the file are not shown: {names}."
     );
-    table.warn(Warning::new("values-left-out", message));
+    table.warn(Warning::from_code(WarningCode::ValuesLeftOut, message));
 }

@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 use super::raw::{self, Members};
 use super::{ABOUT, List};
 use crate::text::sentence::{is_listed, sentence};
-use crate::text::warning::{PARTIAL_TABLE, Warning};
+use crate::text::warning::{Warning, WarningCode};
 
 /// The names that APIs give to their list of rows. All names here are [normalised](normalised).
 const ROWS: &str = "features records results result value values data items rows hits content \
@@ -244,5 +244,5 @@ fn warning(rows: usize, total: Option<usize>) -> Warning {
         "The table is partial: the file has {english}. It seems to be one page of a response from \
          an API, so counts and sums cover only a part of the data."
     );
-    Warning::new(PARTIAL_TABLE, message)
+    Warning::from_code(WarningCode::PartialTable, message)
 }

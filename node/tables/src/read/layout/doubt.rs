@@ -5,7 +5,7 @@
 use crate::limits::HEADER_ROWS_MAX;
 use crate::model::grid::Grid;
 use crate::text::sentence::say;
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// A doubt. Misfits hold the number that the dialect states, and the others hold rows of the grid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,31 +43,31 @@ impl Doubt {
 
     pub(super) fn warning(self, grid: &Grid) -> Warning {
         let (code, number) = match self {
-            Self::NoHeader(row) => ("header-missing", grid.row_number(row)),
+            Self::NoHeader(row) => (WarningCode::HeaderMissing, grid.row_number(row)),
             Self::HeaderMayBeData(row) | Self::OtherHeader { chosen: row, .. } => {
-                ("header-guessed", grid.row_number(row))
+                (WarningCode::HeaderGuessed, grid.row_number(row))
             }
-            Self::Units(row) => ("units-guessed", grid.row_number(row)),
+            Self::Units(row) => (WarningCode::UnitsGuessed, grid.row_number(row)),
             Self::NotesMayBeData(row) | Self::DataMayBeNotes(row) => {
-                ("footer-guessed", grid.row_number(row))
+                (WarningCode::FooterGuessed, grid.row_number(row))
             }
-            Self::Skipped(row) => ("rows-skipped", grid.row_number(row)),
-            Self::OtherTable(row) => ("another-table", grid.row_number(row)),
-            Self::Total(row) => ("total-row", grid.row_number(row)),
-            Self::SplitNumbers(row) => ("numbers-split", grid.row_number(row)),
-            Self::Long(row) | Self::Short(row) => ("rows-uneven", grid.row_number(row)),
-            Self::FooterGone => ("schema-misfit", 0),
-            Self::HeaderTooTall => ("schema-misfit", HEADER_ROWS_MAX),
+            Self::Skipped(row) => (WarningCode::RowsSkipped, grid.row_number(row)),
+            Self::OtherTable(row) => (WarningCode::AnotherTable, grid.row_number(row)),
+            Self::Total(row) => (WarningCode::TotalRow, grid.row_number(row)),
+            Self::SplitNumbers(row) => (WarningCode::NumbersSplit, grid.row_number(row)),
+            Self::Long(row) | Self::Short(row) => (WarningCode::RowsUneven, grid.row_number(row)),
+            Self::FooterGone => (WarningCode::SchemaMisfit, 0),
+            Self::HeaderTooTall => (WarningCode::SchemaMisfit, HEADER_ROWS_MAX),
             Self::HeaderMisfit(number)
             | Self::UnitsMisfit(number)
             | Self::FirstRowMisfit(number)
-            | Self::FooterMisfit(number) => ("schema-misfit", number),
+            | Self::FooterMisfit(number) => (WarningCode::SchemaMisfit, number),
         };
         let rival = match self {
             Self::OtherHeader { rival, .. } => grid.row_number(rival),
             _ => 0,
         };
-        Warning::new(code, say(self.swedish(number, rival), self.english(number, rival)))
+        Warning::from_code(code, say(self.swedish(number, rival), self.english(number, rival)))
     }
 
     fn swedish(self, n: usize, rival: usize) -> String {

@@ -14,7 +14,7 @@ use crate::read::scalar::EXACT_DIGITS;
 use crate::read::text::{self, Text};
 use crate::text::kind::Kind;
 use crate::text::sentence::{excerpt, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The length of the header and of each field descriptor.
 const BLOCK_BYTES: usize = 32;
@@ -136,7 +136,7 @@ impl<'a> File<'a> {
                 "Kolumnen ”{name}” är av en typ som inte kan läsas, och visas tom.",
                 "The column “{name}” has an unsupported type and is shown empty."
             );
-            table.warn(Warning::new("values-left-out", message));
+            table.warn(Warning::from_code(WarningCode::ValuesLeftOut, message));
         }
     }
 }

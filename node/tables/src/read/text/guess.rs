@@ -16,7 +16,7 @@ use super::Charset;
 use crate::limits::ENCODING_SAMPLE_BYTES;
 use crate::text::bytes::non_ascii;
 use crate::text::sentence::{excerpt, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 const NORDIC: &str = "åäöæøéüß";
 const WESTERN: &[&str] = &[
@@ -216,5 +216,5 @@ fn warning(bytes: &[u8], chosen: Charset, rival: Charset) -> Option<Warning> {
         "The character encoding is uncertain. The file was read as {chosen}, which gives “{ours}”; \
          {rival} would give “{theirs}”."
     );
-    Some(Warning::new("encoding-guessed", message))
+    Some(Warning::from_code(WarningCode::EncodingGuessed, message))
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::format::{Format, Scale};
 use crate::model::table::Table;
 use crate::text::sentence::sentence;
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// How a format changes the magnitude of a number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,7 +66,7 @@ impl ScaledCells {
             if *scaling == Scaling::Divided {
                 table.note(message);
             } else {
-                table.warn(Warning::new("scaled-numbers", message));
+                table.warn(Warning::from_code(WarningCode::ScaledNumbers, message));
             }
         }
     }

@@ -13,7 +13,7 @@ use crate::specification::patterns::Pattern;
 use crate::specification::{Format, Term, notation};
 use crate::text::kind::{Kind, Writing, rank};
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The properties that are taken from a field, or from its `constraints` or `datatype`.
 const TAKEN: &str = "required unique enum categories pattern minimum maximum minInclusive \
@@ -280,7 +280,7 @@ pub(super) fn not_applied(column: &str, property: &str) -> Warning {
         "”{property}” i fältet ”{name}” stöds inte som det står, och kontrolleras inte.",
         "“{property}” of the field “{name}” is not supported as written, and is not checked."
     );
-    Warning::new("not-applied", message).about(column)
+    Warning::from_code(WarningCode::NotApplied, message).about(column)
 }
 
 /// Reads a `dela:` property.

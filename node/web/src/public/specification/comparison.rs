@@ -23,7 +23,9 @@ use dela_core::tables::comparison::{Basis, Figure, Figures};
 use dela_core::tables::population::Population;
 use dela_tables::schema::{ColumnRole, Summing};
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
-use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, QueryError, Refusal, Role};
+use dela_tables::{
+    Aggregate, Field, Function, GroupBy, Kind, QueryError, Refusal, Role, WarningCode,
+};
 use maud::{Markup, html};
 
 use self::relation::Relation;
@@ -35,7 +37,7 @@ use crate::i18n::{files, general, groups, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::cells::{aggregate_text, rounded};
-use crate::public::table::combined::{MAY_COUNT_TWICE, page_warnings};
+use crate::public::table::combined::page_warnings;
 use crate::public::table::downloads::Downloads;
 use crate::public::table::sheet::{TableView, is_sort};
 use crate::public::table::{self, cut, filters, grouping, keep_refusal, number};
@@ -191,7 +193,7 @@ fn figures(
     }
     figures.warnings = page_warnings(figures.warnings);
     // This page shows each period beside its bar.
-    figures.warnings.retain(|warning| warning.code != "unequal-periods");
+    figures.warnings.retain(|warning| !warning.is(WarningCode::UnequalPeriods));
     Ok((figures, population))
 }
 
@@ -337,9 +339,10 @@ impl View<'_> {
     /// Links to the same comparison without the duplicates, if it may count any.
     fn without_duplicates(&self) -> Markup {
         let Self { frame, source, sheet, figures, .. } = *self;
-        let is_useful = figures.warnings.iter().any(|warning| warning.code == MAY_COUNT_TWICE)
-            && source.sources.iter().any(|file| file.duplicates > 0)
-            && sheet.given(DUPLICATE).is_empty();
+        let is_useful =
+            figures.warnings.iter().any(|warning| warning.is(WarningCode::MayCountTwice))
+                && source.sources.iter().any(|file| file.duplicates > 0)
+                && sheet.given(DUPLICATE).is_empty();
         html! {
             @if is_useful {
                 @let link = sheet.link(frame, |_, _| true, [(DUPLICATE, "false")]);

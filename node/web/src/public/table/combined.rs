@@ -10,7 +10,9 @@ use dela_catalogue::municipalities;
 use dela_core::combined::{CombinedTable, IncludedFile};
 use dela_http::url;
 use dela_tables::specification::{Deviation, columns};
-use dela_tables::{Batch, Comparison, Field, Filter, QueryError, Sentence, TableFile, Warning};
+use dela_tables::{
+    Batch, Comparison, Field, Filter, QueryError, Sentence, TableFile, Warning, WarningCode,
+};
 use maud::{Markup, html};
 
 use super::sheet::TableView;
@@ -85,17 +87,20 @@ pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) 
     }
 }
 
-/// The code of the warning that an aggregate includes rows that may be there twice.
-pub(crate) const MAY_COUNT_TWICE: &str = "may-count-twice";
-
 /// Adapts a table's warnings to its pages, which show missing rows, duplicates and licences in
 /// places of their own.
 pub(crate) fn page_warnings(mut warnings: Vec<Warning>) -> Vec<Warning> {
-    const SHOWN_ELSEWHERE: [&str; 6] =
-        ["partial", "not-shared", "linked-only", "duplicates", "several-licences", "no-licence"];
-    warnings.retain(|warning| !SHOWN_ELSEWHERE.contains(&warning.code.as_str()));
+    const SHOWN_ELSEWHERE: [WarningCode; 6] = [
+        WarningCode::Partial,
+        WarningCode::NotShared,
+        WarningCode::LinkedOnly,
+        WarningCode::Duplicates,
+        WarningCode::SeveralLicences,
+        WarningCode::NoLicence,
+    ];
+    warnings.retain(|warning| !warning.is_any_of(&SHOWN_ELSEWHERE));
     // The API's message names technical columns.
-    for warning in warnings.iter_mut().filter(|warning| warning.code == MAY_COUNT_TWICE) {
+    for warning in warnings.iter_mut().filter(|warning| warning.is(WarningCode::MayCountTwice)) {
         let Words { swedish, english } = msg::MAY_COUNT_TWICE;
         warning.message = Sentence { swedish: swedish.to_owned(), english: english.to_owned() };
     }

@@ -4,7 +4,7 @@
 //! above the result.
 
 use dela_catalogue::language::Words;
-use dela_tables::{Field, Kind, Query, QueryError, Warning};
+use dela_tables::{Field, Kind, Query, QueryError, Warning, WarningCode};
 use maud::{Markup, html};
 
 use super::sheet::TableView;
@@ -19,9 +19,6 @@ const FILTERED_MAX: usize = 24;
 
 /// The most values that a filter offers in a list.
 const CHOICES_MAX: usize = 40;
-
-/// The code of the warning that a column's total is aggregated together with its parts.
-const INCLUDES_TOTALS: &str = "includes-totals";
 
 fn is_range(field: &Field) -> bool {
     matches!(field.column().kind(), Kind::Number | Kind::Date)
@@ -94,7 +91,7 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
 
 /// Shows a form that excludes a value from each column whose totals the `warnings` are about.
 pub(crate) fn exclude_totals(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Markup {
-    let warned = warnings.iter().filter(|warning| warning.code == INCLUDES_TOTALS);
+    let warned = warnings.iter().filter(|warning| warning.is(WarningCode::IncludesTotals));
     let fields = warned.filter_map(|warning| sheet.table.field(warning.column.as_deref()?));
     let fields: Vec<&Field> = fields.collect();
     html! {

@@ -6,7 +6,7 @@ use dela_tables::schema::{ChartChoice, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
     Aggregate, Chart, Field, Function, GroupBy, Period, Query, QueryError, Request, Role,
-    TableFile, Warning, Wish,
+    TableFile, Warning, WarningCode, Wish,
 };
 
 use super::keep_refusal;
@@ -137,7 +137,7 @@ impl Picture {
             self.warnings = sums
                 .warnings
                 .into_iter()
-                .filter(|it| it.code != "unequal-periods" && sums.chart.is_some())
+                .filter(|it| !it.is(WarningCode::UnequalPeriods) && sums.chart.is_some())
                 .collect();
         }
         Ok(())
