@@ -106,11 +106,13 @@ pub mod hidden {
     pub use dela_core::query::hidden::Hidden;
 }
 
-/// Items of [`dela_core::query::history`].
+/// Items of [`dela_core::query::statistics::history`].
 pub mod history {
     #[doc(hidden)]
-    pub use dela_core::query::daily::follow;
-    pub use dela_core::query::history::{Churn, History, LogPosition as Counted, Today};
+    pub use dela_core::query::statistics::daily::follow;
+    pub use dela_core::query::statistics::history::{
+        Churn, History, LogPosition as Counted, Today,
+    };
     #[doc(hidden)]
     pub use dela_os::data_folder::HISTORY as FILE_NAME;
 }
@@ -126,9 +128,9 @@ pub mod identity {
     pub use dela_core::identity::{Identity, IdentityError, Rotation};
 }
 
-/// Items of [`dela_core::publish::inbox`].
+/// Items of [`dela_core::publish::community::inbox`].
 pub mod inbox {
-    pub use dela_core::publish::inbox::{
+    pub use dela_core::publish::community::inbox::{
         Inbox, InboxError as NotTaken, LINE_CHARS_MAX, LetterId, Outcome, Received,
         Submission as Letter, TEXT_CHARS_MAX,
     };
@@ -139,7 +141,7 @@ pub mod index {
     #[doc(hidden)]
     pub use dela_core::control::status::DriverStatus as Live;
     #[doc(hidden)]
-    pub use dela_core::query::history::{Churn, LogPosition as Counted, Today};
+    pub use dela_core::query::statistics::history::{Churn, LogPosition as Counted, Today};
     pub use dela_core::query::{
         Activity, Agency, AgencyNews, AgencyRequest, DatasetName, Described, Done, Entries, Entry,
         Events, Index, IndexError, IndexParts, ListRequest, Listed, Listing, News, NotesRequest,
@@ -147,9 +149,9 @@ pub mod index {
         State, UsageTotals as Used, VisibleReader as ShownReader, Visited,
     };
 
-    /// Items of [`dela_core::query::daily`].
+    /// Items of [`dela_core::query::statistics::daily`].
     pub mod daily {
-        pub use dela_core::query::daily::follow;
+        pub use dela_core::query::statistics::daily::follow;
     }
 }
 
@@ -160,9 +162,7 @@ pub mod key_file {
 
 /// Items of [`dela_core::links`].
 pub mod links {
-    pub use dela_core::harvest::link_checker::{
-        LinkAccess as LinkReach, LinkChecker as LinkReader,
-    };
+    pub use dela_core::links::checker::{LinkAccess as LinkReach, LinkChecker as LinkReader};
     pub use dela_core::links::{BYTES_MAX, Links, needs_somebody};
 }
 
@@ -202,9 +202,9 @@ pub mod publish {
         ImportRequest, NewEdition, PublishError, Publisher, ReadFile, Shares, Withdrawals,
     };
 
-    /// Items of [`dela_core::publish::postponed`].
+    /// Items of [`dela_core::publish::descriptions::postponed`].
     pub mod postponed {
-        pub use dela_core::publish::postponed::{
+        pub use dela_core::publish::descriptions::postponed::{
             FILE_NAME, POSTPONED_MAX, PostponeError, Postponed, PostponedState, UNDO_WITHIN,
             Withdrawals,
         };

@@ -34,8 +34,8 @@ const TABLES: &str = "limits text schema model store read query chart map write 
 
 /// The subsystems of `dela-core`. Each may import only those before it.
 const CORE: &str = "erased tasks telemetry control policy identity fetch oidc sandbox membership \
-                    links query files values publish replicas combined tables harvest jobs site \
-                    ops config usage federation driver reports lib";
+                    links query files values publish replicas combined tables link_checker harvest \
+                    jobs site ops config usage federation driver reports lib";
 
 /// The top-level modules of `dela-http`. Each may import only those before it.
 const HTTP: &str = "error url paths limits connection request response session access app \
@@ -100,13 +100,16 @@ fn check_layers(folder: &str, order: &str) {
     let mut seen = BTreeSet::new();
     for file in rust_files().filter(|file| !file.path.ends_with("/tests.rs")) {
         let Some(inside) = file.path.strip_prefix(folder) else { continue };
-        let layer = inside.split(['/', '.']).next().unwrap_or_default();
+        // The link checker publishes files, so it is higher than the results that `links` stores.
+        let path = inside.replace("links/checker", "link_checker");
+        let text = file.text.replace("links::checker", "link_checker");
+        let layer = path.split(['/', '.']).next().unwrap_or_default();
         let Some(own) = rank(layer) else {
             findings.add(&file.path, 1, format!("add {layer} to the order in {}", file!()));
             continue;
         };
         seen.insert(own);
-        let names = imported_from_root(&file.text, inside);
+        let names = imported_from_root(&text, inside);
         // An item of the crate root counts as part of `lib`.
         for name in names.iter().filter(|name| rank(name).unwrap_or(order.len() - 1) > own) {
             findings.add(&file.path, 1, format!("{layer} must not import {name}, which is higher"));

@@ -30,7 +30,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::files::keyed_limit::KeyedLimit;
 use crate::publish::ReadFile;
-use crate::publish::edition_files::EditionFiles;
+use crate::publish::storage::edition_files::EditionFiles;
 use crate::query::specifications::Specification;
 use crate::query::{Index, IndexError};
 use crate::sandbox::ReadError;

@@ -1,6 +1,3 @@
-//! Harvesting: scheduled imports of remote catalogues, and the link checker.
+//! Harvesting: scheduled imports of remote catalogues.
 
-pub mod link_checker;
-pub(crate) mod link_fetch;
-mod link_share;
 pub mod source;

@@ -1,7 +1,7 @@
 //! Link checking: fetches the URLs in the distributions of this agency's datasets, and shares the
 //! files found there.
 //!
-//! [`Links`] stores the results, and [`LinkChecker`](crate::harvest::link_checker::LinkChecker)
+//! [`Links`] stores the results, and [`LinkChecker`](checker::LinkChecker)
 //! makes the requests. [`dela_catalogue::links`] defines the name of a fetched file, so that all
 //! nodes agree on it.
 //!
@@ -29,6 +29,7 @@ use tokio::sync::Notify;
 
 use crate::fetch::backoff;
 
+pub mod checker;
 pub mod closed;
 pub(crate) mod entry;
 pub(crate) mod paging;

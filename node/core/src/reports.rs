@@ -1,5 +1,5 @@
 //! Reports that combine several services: health, notifications, replicas, the annual report,
-//! the network's report, suggestions, time series and the resolution of RowStore ids.
+//! the network's report, suggestions and time series.
 //!
 //! This is the top layer of the crate. It returns plain data and knows nothing about HTTP or HTML.
 
@@ -8,6 +8,5 @@ pub mod health;
 pub mod network;
 pub mod notices;
 pub mod replicas;
-pub mod rowstore;
 pub mod suggestions;
 pub mod trend;

@@ -27,7 +27,7 @@ use crate::combined::{CombinedSettings, CombinedTable, Combiner};
 use crate::files::availability::ensure_served;
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{edition_schema, file_schemas};
-use crate::publish::edition_files::{EditionError, EditionFiles, SharedEdition};
+use crate::publish::storage::edition_files::{EditionError, EditionFiles, SharedEdition};
 use crate::query::specifications::{Specification, SpecificationError};
 use crate::query::{DatasetName, Index, IndexError};
 

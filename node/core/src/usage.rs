@@ -32,7 +32,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::publish::Publisher;
-use crate::query::months::month_of;
+use crate::query::statistics::months::month_of;
 use crate::tasks::Tasks;
 
 mod failed_searches;

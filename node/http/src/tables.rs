@@ -6,7 +6,7 @@ use std::time::Duration;
 use dela_catalogue::language::Language;
 use dela_core::combined::CombinedTable;
 use dela_core::files::cache::FileCache;
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
 use dela_core::tables::OpenTable;

@@ -19,7 +19,7 @@ use dela_core::links::Links;
 use dela_core::membership::{Founding, Membership};
 use dela_core::publish::{NewEdition, Publisher};
 use dela_core::query::hidden::Hidden;
-use dela_core::query::history::History;
+use dela_core::query::statistics::history::History;
 use dela_core::query::{DatasetName, Index, IndexParts, SearchSource, VisibleReader};
 use dela_core::replicas::{ReplicaSettings, Replicas, ReplicasParts, Rule};
 use dela_core::sandbox::Sandbox;

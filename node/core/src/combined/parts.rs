@@ -29,7 +29,7 @@ use super::{Services, WAIT_MAX};
 use crate::files::availability::servable_editions;
 use crate::files::cache::CacheError;
 use crate::files::tables::instructions;
-use crate::publish::edition_files::{EditionError, SharedEdition};
+use crate::publish::storage::edition_files::{EditionError, SharedEdition};
 use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
 
 /// The first pause before an unreachable file is tried again. It doubles each time.

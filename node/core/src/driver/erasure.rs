@@ -24,7 +24,7 @@ use tokio::time::Instant;
 
 use super::Driver;
 use crate::membership::moving::former::LeftFederation;
-use crate::publish::removal::superseding;
+use crate::publish::storage::removal::superseding;
 
 /// How often the driver checks for pending removals.
 const CHECK_EVERY: Duration = Duration::from_millis(500);

@@ -10,10 +10,18 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Record, RecordKind, Statement};
 
-use super::own_files::{DatasetVisibility, hashes, restricts};
+use super::storage::own_files::{DatasetVisibility, hashes, restricts};
 use super::{PublishError, PublishGuard, Publisher, ReadFile, refused};
 use crate::files::uploads::Uploads;
 use crate::query::DatasetName;
+
+pub(super) mod commit;
+pub(super) mod file_warnings;
+pub(super) mod linked;
+pub(super) mod mappings;
+pub(super) mod prepare;
+pub(super) mod reading;
+pub(super) mod schemas;
 
 /// The full report of an upload.
 pub type UploadReport = Extended<EditionReport, UploadNotices>;

@@ -13,9 +13,10 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::OwnedMutexGuard;
 
-use super::own_files::{FileIntent, restricts};
-use super::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
-use super::{ImportOutcome, PublishError, Publisher, schemas};
+use super::descriptions::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
+use super::editions::schemas;
+use super::storage::own_files::{FileIntent, restricts};
+use super::{ImportOutcome, PublishError, Publisher};
 use crate::control::command::{Command, Published, request};
 
 /// Holds the publishing lock until it is dropped.

@@ -17,9 +17,9 @@ use dela_protocol::limits::CAMPAIGNS_PER_AGENCY_MAX;
 use dela_protocol::record::{Position, Record, RecordKind};
 use parking_lot::Mutex;
 
-use super::months::Month;
 use super::record_cache::{Extract, RecordCache};
 use super::specifications::{Participant, SpecificationError};
+use super::statistics::months::Month;
 use super::{Index, IndexError, State, VersionedCache, printable};
 
 /// The fewest digits of an id that name a campaign.

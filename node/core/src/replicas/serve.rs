@@ -26,7 +26,7 @@ use parking_lot::Mutex;
 use super::{Shared, State, listings};
 use crate::files::availability::servable_editions;
 use crate::files::cache::DatasetRef;
-use crate::publish::own_files::hashes;
+use crate::publish::storage::own_files::hashes;
 
 /// The bytes that one peer's questions may read at once, and in each [`BUDGET_PERIOD`]. That is a
 /// full audit of large files each second, or all of the default room in three minutes.

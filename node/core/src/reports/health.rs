@@ -18,8 +18,8 @@ use crate::ops::health::{DataFolder, Examined, Localiser, files, links, replicas
 use crate::ops::mail::Mailer;
 use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
 use crate::publish::Publisher;
-use crate::publish::inbox::{Inbox, Received};
-use crate::publish::own_files::Depth;
+use crate::publish::community::inbox::{Inbox, Received};
+use crate::publish::storage::own_files::Depth;
 use crate::query::{Index, IndexError};
 use crate::replicas::Replicas;
 use crate::telemetry::replicas::ReplicaFigures;

@@ -11,8 +11,8 @@ use dela_protocol::api::{NetworkReport, ReportFigure, ReportMonth, ReportSection
 use dela_protocol::id::{AgencyId, EntityId};
 
 use crate::ops::health::Localiser;
-use crate::query::census::{Member, REQUESTS_PER_MEMBER_MAX};
-use crate::query::figures::{Figure, Totals};
+use crate::query::statistics::census::{Member, REQUESTS_PER_MEMBER_MAX};
+use crate::query::statistics::figures::{Figure, Totals};
 use crate::query::{Index, IndexError};
 
 mod maturity;

@@ -10,7 +10,7 @@ use dela_tables::{
 
 use super::TableError;
 use crate::combined::{Absence, CombinedTable};
-use crate::publish::edition_files::SharedEdition;
+use crate::publish::storage::edition_files::SharedEdition;
 
 /// The maximum length of a title in the name of a download.
 const TITLE_CHARS_MAX: usize = 60;

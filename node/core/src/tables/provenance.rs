@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::{OpenTable, Origin, Tables};
 use crate::combined::CombinedTable;
-use crate::publish::edition_files::SharedEdition;
+use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::{DatasetName, Index, IndexError};
 
 const SPECIFICATION: Words = words("Specifikation", "Specification"); // typos: svenska

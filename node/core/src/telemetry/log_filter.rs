@@ -3,7 +3,7 @@
 //! A directive matches every module whose path starts with its target, and the longest target
 //! wins. Each moved module therefore gets the directive that won for it at its old path.
 
-use super::moved_modules::{CRATES, MOVED_MODULES};
+use super::moved_modules::{CRATES, MOVED_IN_CORE, MOVED_MODULES};
 
 /// Returns `filter` with additional directives for the current paths of the modules that it names.
 pub(super) fn with_current_paths(filter: &str) -> String {
@@ -11,7 +11,9 @@ pub(super) fn with_current_paths(filter: &str) -> String {
     let mut directives: Vec<(&str, &str)> = filter
         .split(',')
         .map(|directive| directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len())))
-        .filter(|(target, _)| target.starts_with("dela_n") || target.starts_with("dela_h"))
+        .filter(|(target, _)| {
+            ["dela_n", "dela_h", "dela_c"].iter().any(|start| target.starts_with(start))
+        })
         .collect();
     // Of two directives with the same target, the later one wins.
     directives.sort_by_key(|(target, _)| target.len());
@@ -25,7 +27,12 @@ pub(super) fn with_current_paths(filter: &str) -> String {
         } else if "dela_node::".starts_with(target) {
             added.extend(CRATES.map(|name| format!("{name}{rest}")));
         } else if let Some(path) = target.strip_prefix("dela_node::") {
-            added.extend(current_paths(path).map(|path| format!("{path}{rest}")));
+            for path in current_paths(path) {
+                added.extend(moved_in_core(&path).map(|path| format!("{path}{rest}")));
+                added.push(format!("{path}{rest}"));
+            }
+        } else {
+            added.extend(moved_in_core(target).map(|path| format!("{path}{rest}")));
         }
     }
     // The filter comes last, so that a directive with a current path wins.
@@ -44,6 +51,18 @@ fn current_paths(prefix: &str) -> impl Iterator<Item = String> {
         .filter(|_| !is_listed)
         .map(|(new, child)| format!("{new}::{child}"));
     listed.map(|(_, new)| (*new).to_owned()).chain(with_parent)
+}
+
+/// Returns the current paths of the modules of `dela_core` that `target` no longer matches.
+fn moved_in_core(target: &str) -> impl Iterator<Item = String> {
+    MOVED_IN_CORE.iter().filter_map(move |(old, new)| {
+        let prefix = target.strip_prefix("dela_core::")?;
+        if old.starts_with(prefix) && !new.starts_with(prefix) {
+            return Some(format!("dela_core::{new}"));
+        }
+        let child = prefix.strip_prefix(old)?.strip_prefix("::")?;
+        Some(format!("dela_core::{new}::{child}"))
+    })
 }
 
 #[cfg(test)]
@@ -75,7 +94,7 @@ mod tests {
             ("network::hush", "dela_p2p::mute", "dela_p2p::dialler"),
             ("network::book::file", "dela_p2p::address_book::file", "dela_p2p::address_book"),
             ("stor", "dela_store::commit", "dela_search"),
-            ("links", "dela_core::harvest::link_checker", "dela_core::harvest::source"),
+            ("links", "dela_core::links::checker", "dela_core::harvest::source"),
             ("http::page", "dela_web::admin::auth", "dela_http::api::rows"),
             ("daemon", "dela_node::daemon::backup", "dela_core::driver"),
         ] {
@@ -98,8 +117,30 @@ mod tests {
     }
 
     #[test]
+    fn a_filter_follows_modules_within_the_core() {
+        for (target, selected, other) in [
+            ("core::harvest", "links::checker::fetch", "links::entry"),
+            ("core::publish::held", "publish::review::held", "publish::review::guards"),
+            (
+                "core::publish::held::folder",
+                "publish::review::held::folder",
+                "publish::review::held",
+            ),
+            ("node::publish::plan", "publish::descriptions::plan", "publish::editions"),
+        ] {
+            let filter = format!("info,dela_{target}=debug");
+            assert!(logs_debug(&filter, &format!("dela_core::{selected}")), "{filter}");
+            assert!(!logs_debug(&filter, &format!("dela_core::{other}")), "{filter}");
+        }
+    }
+
+    #[test]
     fn every_current_path_is_a_module() {
         let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        for (old, new) in MOVED_IN_CORE {
+            let file = node.join("core/src").join(new.replace("::", "/") + ".rs");
+            assert!(file.is_file(), "{old} has moved again: {new} does not exist");
+        }
         for (old, new) in MOVED_MODULES {
             let (name, module) = new.split_once("::").unwrap_or((new, "lib"));
             let folder = name.trim_start_matches("dela_").replace("node", ".");

@@ -3,7 +3,7 @@
 use axum::Json;
 use dela_catalogue::language::Language;
 use dela_core::files::cache::DatasetRef;
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::publish::{in_language, table_warning};
 use dela_core::query::DatasetName;
 use dela_files::{Changes, EditionSchema};

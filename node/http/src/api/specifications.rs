@@ -7,8 +7,8 @@ use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
+use dela_core::publish::community::specifications::SpecificationDraft;
 use dela_core::publish::in_language;
-use dela_core::publish::specifications::SpecificationDraft;
 use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::api::{
     Finding, PublishReport, Severity, SpecificationColumn, SpecificationList, SpecificationView,

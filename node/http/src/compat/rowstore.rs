@@ -15,9 +15,9 @@ use std::time::Instant;
 use axum::http::Version;
 use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::response::{IntoResponse as _, Redirect, Response};
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
+use dela_core::query::rowstore::{ResolveError, resolve};
 use dela_core::query::{DatasetName, IndexError};
-use dela_core::reports::rowstore::{ResolveError, resolve};
 use dela_tables::{Comparison, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ use dela_core::identity::tokens::TokenFault;
 use dela_core::jobs::{JobError, Reason};
 use dela_core::membership::MembershipError;
 use dela_core::publish::TrashError;
-use dela_core::publish::postponed::PostponeError;
+use dela_core::publish::descriptions::postponed::PostponeError;
 use dela_core::replicas::ReplicasError;
 use dela_core::reports::replicas::rules::RuleError;
 use dela_core::sandbox::NOT_STARTED_HINT;

@@ -4,7 +4,7 @@ use std::io;
 
 use dela_core::combined::CombineError;
 use dela_core::publish::HINT_DISK;
-use dela_core::publish::edition_files::EditionError;
+use dela_core::publish::storage::edition_files::EditionError;
 use dela_core::query::specifications::SpecificationError;
 use dela_core::sandbox::{NOT_STARTED_HINT, SqlFailure};
 use dela_core::tables::TableError;

@@ -3,7 +3,7 @@
 use core::time::Duration;
 
 use dela_catalogue::vocabulary;
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Distribution;
 use dela_protocol::edition::DataFile;

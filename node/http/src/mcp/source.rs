@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary;
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_protocol::api::{DatasetSummary, DatasetView};
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::Edition;

@@ -1,7 +1,7 @@
 //! Finds the table that a tool call names, and describes its columns, rows and warnings.
 
 use axum::http::StatusCode;
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
 use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};

@@ -14,7 +14,7 @@ use axum::response::Response;
 use axum::routing::get;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::Words;
-use dela_core::publish::inbox::{
+use dela_core::publish::community::inbox::{
     Inbox, InboxError, LINE_CHARS_MAX, Outcome, Received, Submission, TEXT_CHARS_MAX,
 };
 use dela_core::query::DatasetName;

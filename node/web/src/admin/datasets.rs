@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use dela_core::publish::Withdrawals;
-use dela_core::publish::postponed::{Postponed, PostponedState};
+use dela_core::publish::descriptions::postponed::{Postponed, PostponedState};
 use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, IndexError, SearchRequest};
 use dela_http::App;

@@ -7,7 +7,7 @@ use dela_catalogue::compose::draft::{
     PublisherFields, composed, iri_for, with_publisher,
 };
 use dela_catalogue::language::Language;
-use dela_core::publish::specifications::with_conforms_to;
+use dela_core::publish::community::specifications::with_conforms_to;
 use dela_core::query::{DatasetName, Described, Index, IndexError};
 use dela_core::site::Site;
 use dela_http::App;

@@ -469,7 +469,7 @@ fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Markup {
                 ". " (found.remedy)
             }
         }
-        @for found in of_rule(dela_core::publish::identity_numbers::RULE) {
+        @for found in of_rule(dela_core::publish::descriptions::identity_numbers::RULE) {
             @let change = report.changes.iter().find(|it| it.iri == found.subject && !it.title.is_empty());
             p.warning { (change.map_or(&found.subject, |change| &change.title)) ": " (warning) }
         }

@@ -5,7 +5,7 @@ use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
 use dela_core::publish::NoteOutcome;
-use dela_core::publish::inbox::{Outcome, Received, Submission};
+use dela_core::publish::community::inbox::{Outcome, Received, Submission};
 use dela_core::query::{Index, NotesRequest};
 use dela_core::reports::health::SEES_SUBMISSIONS;
 use dela_http::App;

@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary;
-use dela_core::publish::identity_numbers;
+use dela_core::publish::descriptions::identity_numbers;
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::dcat::{Distribution, Period, Resource, Text};
 use dela_protocol::description::Description;

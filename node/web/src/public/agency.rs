@@ -4,7 +4,7 @@
 use dela_catalogue::calendar::Day;
 use dela_catalogue::quality::Rating;
 use dela_core::query::UsageTotals;
-use dela_core::query::history::Churn;
+use dela_core::query::statistics::history::Churn;
 use dela_http::url;
 use dela_protocol::api::{
     AgencyList, AgencyProfile, AgencyState, AgencySummary, InsightReport, KnownNode, NoteList,

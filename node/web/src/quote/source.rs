@@ -1,6 +1,6 @@
 //! The source, licence, date and warnings of a quoted figure.
 
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{Table, WarningCode};
 use std::collections::{BTreeMap, BTreeSet};

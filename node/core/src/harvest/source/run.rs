@@ -27,9 +27,10 @@ use crate::control::command::PublishRefused;
 use crate::fetch::Outbound;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
+use crate::publish::descriptions::identity_numbers;
 use crate::publish::{
     HINT_CLOCK, HINT_DISK, Held, ImportScope, PublishError, PublishGuard, Publisher, UploadPolicy,
-    Withdraw, identity_numbers, is_marked, refuse_errors,
+    Withdraw, is_marked, refuse_errors,
 };
 use crate::sandbox::{NOT_STARTED_HINT, on_thread};
 use crate::tasks::blocking;

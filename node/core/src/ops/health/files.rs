@@ -6,7 +6,7 @@ use dela_protocol::api::{HealthCheck, HealthState};
 
 use super::{Localiser, PartStatus, named};
 use crate::publish::PublishError;
-use crate::publish::own_files::{BadFile, FileCheck, RecoveryFailure, RecoveryState};
+use crate::publish::storage::own_files::{BadFile, FileCheck, RecoveryFailure, RecoveryState};
 
 /// How many bad files a message names. The debug log has them all.
 const NAMED_MAX: usize = 10;

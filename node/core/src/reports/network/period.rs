@@ -2,7 +2,7 @@
 
 use dela_protocol::time::Timestamp;
 
-use crate::query::months::Month;
+use crate::query::statistics::months::Month;
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 

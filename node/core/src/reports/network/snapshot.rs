@@ -11,9 +11,9 @@ use dela_protocol::counts::Uses;
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
 
-use crate::query::census::{Census, Member};
-use crate::query::figures::{Figure, Totals};
-use crate::query::months::Month;
+use crate::query::statistics::census::{Census, Member};
+use crate::query::statistics::figures::{Figure, Totals};
+use crate::query::statistics::months::Month;
 use crate::query::{Index, IndexError};
 
 /// Everything that a report is made from.

@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::response::{IntoResponse as _, Response};
 use dela_core::files::cache::{CacheError, FileCache};
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_files::Condition;
 use mime_guess::mime::APPLICATION_OCTET_STREAM;
 use tower_http::services::ServeFile;

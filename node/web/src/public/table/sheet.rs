@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_core::combined::CombinedTable;
-use dela_core::publish::edition_files::SharedEdition;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::tables::{OpenTable, Origin};
 use dela_http::request::table::TableRequest;
 use dela_http::url;

@@ -1,0 +1,391 @@
+//! The link checker: one task that fetches one link at a time, with a rate limit per host.
+//!
+//! Invariant: a local failure on the node never counts against a link.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use dela_catalogue::access::{Hold, Marks};
+use dela_catalogue::fetch::{FetchError, Validators};
+use dela_catalogue::links::{LeadsTo, links};
+use dela_catalogue::vocabulary::web_address;
+use dela_os::clock::now;
+use dela_protocol::api::LinkState;
+use dela_protocol::dcat::Resource;
+use dela_protocol::description::Description;
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_protocol::record::{Position, RecordKind};
+use dela_protocol::time::Timestamp;
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use self::fetch::{LinkContent, LinkRequest};
+use self::share::{linked_file, not_shared, share};
+use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
+use crate::links::Links;
+use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry};
+use crate::links::paging::{is_paged, joinable};
+use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
+use crate::query::Index;
+use crate::tasks::Tasks;
+
+mod fetch;
+mod share;
+
+/// The minimum time between listings of the links after a publication. New links are fetched within
+/// minutes of an import, and listing thousands takes a tenth of a second.
+const LISTED_EVERY: Duration = Duration::from_secs(5 * 60);
+
+/// The longest sleep, so that changes of the clock are noticed.
+const SLEEP_MAX: Duration = Duration::from_secs(60);
+
+/// A link that takes longer could starve the others, so its host is then paused for as long as it
+/// took.
+const SLOW: Duration = Duration::from_secs(10);
+
+/// The pause for an unreachable host, whose other links would fail too.
+const UNREACHABLE_PAUSE: Duration = Duration::from_secs(10 * 60);
+
+/// How long a table with unchanged metadata is assumed to be unchanged. Its numbers are then
+/// fetched anyway, since they are sometimes corrected.
+const TABLE_CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// How long conditional requests are used for a file. It is then downloaded anyway, in case the
+/// server's validators are wrong.
+const FILE_CACHED_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// The network settings for fetching links.
+#[derive(Debug, Clone)]
+pub struct LinkAccess {
+    /// The private networks that links may point to.
+    pub networks: Networks,
+    /// The timeouts of a request.
+    pub limits: Limits,
+    /// The pause between two requests to one host. Statistics servers allow at most ten requests in
+    /// ten seconds.
+    pub pause: Duration,
+    /// The contact information that is sent to servers.
+    pub contact: Option<String>,
+}
+
+impl Default for LinkAccess {
+    fn default() -> Self {
+        // The largest shared file takes 36 minutes at 4 Mbit/s.
+        let limits = Limits { document: Duration::from_secs(40 * 60), ..Limits::default() };
+        let pause = Duration::from_secs(2);
+        Self { networks: Networks::default(), limits, pause, contact: None }
+    }
+}
+
+/// Fetches the links of the agency's datasets. Clones share their state.
+#[derive(Debug, Clone)]
+pub struct LinkChecker {
+    links: Links,
+    index: Index,
+    publisher: Publisher,
+    access: Arc<LinkAccess>,
+    outbound: Outbound,
+    robots: RobotsCache,
+    followed: Arc<Mutex<Option<LastLookup>>>,
+    stop: CancellationToken,
+}
+
+/// The state at the last listing of the links.
+#[derive(Debug, Clone, Copy)]
+struct LastLookup {
+    at: Timestamp,
+    /// The position of the agency's head.
+    position: Option<Position>,
+    /// The revision of [`Links`]. A change triggers a new listing at once.
+    revision: u64,
+}
+
+impl LinkChecker {
+    /// Creates a checker. It sends no requests until [`start`](Self::start) is called.
+    pub fn new(
+        links: Links,
+        index: Index,
+        publisher: Publisher,
+        access: LinkAccess,
+        stop: CancellationToken,
+    ) -> Self {
+        Self {
+            links,
+            index,
+            publisher,
+            access: Arc::new(access),
+            outbound: Outbound::default(),
+            robots: RobotsCache::default(),
+            followed: Arc::default(),
+            stop,
+        }
+    }
+
+    /// Uses the operator's proxy and certificate authorities.
+    #[must_use]
+    pub fn with_outbound(self, outbound: Outbound) -> Self {
+        Self { outbound, ..self }
+    }
+
+    /// Returns the state of the links.
+    pub fn links(&self) -> &Links {
+        &self.links
+    }
+
+    /// Starts the task that checks links as they become due, until the node stops.
+    pub fn start(&self) {
+        self.start_in(&self.stop.clone().into());
+    }
+
+    /// Like [`Self::start`], with an owner that waits for the task at shutdown.
+    #[doc(hidden)]
+    pub fn start_in(&self, tasks: &Tasks) {
+        let checker = self.clone();
+        tasks.spawn("link checker", async move {
+            while !checker.stop.is_cancelled() {
+                let Some(wait) = checker.step(now()).await else { continue };
+                let changed = timeout(wait.min(SLEEP_MAX), checker.links.inner.changed.notified());
+                checker.stop.run_until_cancelled(changed).await;
+            }
+        });
+    }
+
+    /// Checks the next link that is due at `now` and returns `None`. If none can be checked,
+    /// returns how long to wait.
+    pub async fn step(&self, now: Timestamp) -> Option<Duration> {
+        if self.publisher.refuse_while_recovering().is_err() {
+            return Some(SLEEP_MAX);
+        }
+        if let Err(error) = self.list_links(now).await {
+            tracing::warn!(%error, "could not list the links in the agency's datasets");
+            return Some(SLEEP_MAX);
+        }
+        match self.links.due(now) {
+            Err(wait) => Some(wait),
+            Ok(entry) => {
+                self.visit(entry, now).await;
+                None
+            }
+        }
+    }
+
+    /// Lists the links again if they may have changed, and retires the files that none needs.
+    async fn list_links(&self, now: Timestamp) -> Result<(), PublishError> {
+        let mut followed = self.followed.lock().await;
+        let index = self.index.clone();
+        let position = blocking(move || Ok(index.own_position()?)).await?;
+        let (is_on, revision) = self.links.revision();
+        let is_known = |last: &LastLookup| {
+            let is_soon = now.since(last.at) < LISTED_EVERY;
+            last.revision == revision && (last.position == position || is_soon)
+        };
+        if followed.as_ref().is_some_and(is_known) {
+            return Ok(());
+        }
+        let (index, links) = (self.index.clone(), self.links.clone());
+        let gone = blocking(move || {
+            let wanted = if is_on { declared_links(&index)? } else { Vec::new() };
+            links.follow(wanted, now).map_err(PublishError::Disk)
+        });
+        let gone = gone.await?;
+        let obsolete = self.links.obsolete_files(&gone);
+        let linked = obsolete.iter().map(|(dataset, file)| linked_file(*dataset, file));
+        self.publisher.retire_linked(linked.collect()).await?;
+        let retired: Vec<_> = obsolete.into_iter().map(|(_, file)| file).collect();
+        let links = self.links.clone();
+        blocking(move || links.forget(&gone, &retired).map_err(PublishError::Disk)).await?;
+        let names = self.links.file_names();
+        let has_no_link = move |held: &HeldEdition| {
+            held.is_linked && !names.contains(&(held.dataset, held.name.clone()))
+        };
+        self.publisher.drop_held(has_no_link).await?;
+        *followed = Some(LastLookup { at: now, position, revision });
+        Ok(())
+    }
+
+    /// Checks a link, pauses its host and saves the result.
+    async fn visit(&self, entry: LinkEntry, now: Timestamp) {
+        let begun = Instant::now();
+        let outcome = self.check(&entry, now).await;
+        if self.stop.is_cancelled() {
+            // A check that shutdown interrupted must not count against the link.
+            return;
+        }
+        let rest = match &outcome {
+            // A pause after each of thousands of tables would delay their successors for weeks. The
+            // cache of `robots.txt` limits the requests to the unreachable host instead.
+            CheckOutcome::Failed(FetchError::Unreachable { .. })
+                if self.robots.note_failure(&entry.wanted.address)
+                    && !entry.has_successor_elsewhere() =>
+            {
+                UNREACHABLE_PAUSE
+            }
+            CheckOutcome::NotNow(wait) => *wait,
+            // A slow host leaves as much time to the others as it took.
+            _ if begun.elapsed() > SLOW => begun.elapsed(),
+            _ => self.access.pause,
+        };
+        if !rest.is_zero() {
+            self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
+        }
+        tracing::debug!(address = entry.wanted.address, seen = ?outcome, "checked a link");
+        let chance = getrandom::u64().unwrap_or_default();
+        let links = self.links.clone();
+        let noted = blocking(move || {
+            let noted = links.update(&entry.id, |entry| entry.record_check(outcome, now, chance));
+            noted.map_err(PublishError::Disk)
+        });
+        if let Err(error) = noted.await {
+            tracing::warn!(%error, "could not save the result of a link check");
+        }
+    }
+
+    async fn check(&self, entry: &LinkEntry, now: Timestamp) -> CheckOutcome {
+        if entry.file_names().any(|name| self.publisher.is_link_paused(entry.wanted.dataset, name))
+        {
+            return CheckOutcome::NotNow(Duration::ZERO);
+        }
+        let room = self.links.room();
+        let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
+        match self.fetch(entry, bytes_max, now).await {
+            Ok(Ok(LinkContent::Same)) => CheckOutcome::Unchanged(None),
+            Ok(Ok(LinkContent::NoFile(validators))) => {
+                CheckOutcome::Other(LinkState::Page, None, validators)
+            }
+            Ok(Ok(LinkContent::Failed(reason))) => CheckOutcome::BadResponse(reason),
+            Ok(Ok(LinkContent::NoTable(reason))) => CheckOutcome::NoTable(reason),
+            Ok(Ok(LinkContent::File(file))) if file.received.bytes > room => {
+                CheckOutcome::Other(LinkState::NoRoom, None, Validators::default())
+            }
+            Ok(Ok(LinkContent::File(file))) => {
+                let validators = file.validators.clone();
+                let shared = Box::pin(share(&self.publisher, &self.links, entry, *file, now)).await;
+                shared.unwrap_or_else(|error| not_shared(error, validators))
+            }
+            Ok(Err(FetchError::TooLong { .. })) => {
+                let is_full = room < SHARED_FILE_BYTES_MAX;
+                let state = if is_full { LinkState::NoRoom } else { LinkState::TooLarge };
+                CheckOutcome::Other(state, None, Validators::default())
+            }
+            Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Other(
+                LinkState::Refused,
+                Some(error.to_string()),
+                Validators::default(),
+            ),
+            Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
+                CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_PAUSE, Duration::from_secs))
+            }
+            Ok(Err(error)) if is_proxy_down(&error) => {
+                tracing::warn!(%error, "could not check a link; will retry");
+                CheckOutcome::NotNow(UNREACHABLE_PAUSE)
+            }
+            Ok(Err(error)) => CheckOutcome::Failed(error),
+            Err(error) => {
+                tracing::warn!(
+                    %error,
+                    "could not check a link because of a local error; will retry"
+                );
+                CheckOutcome::NotNow(Duration::ZERO)
+            }
+        }
+    }
+
+    /// Fetches a link, with a conditional request if possible. The outer error is a local failure.
+    async fn fetch(
+        &self,
+        entry: &LinkEntry,
+        bytes_max: u64,
+        now: Timestamp,
+    ) -> std::io::Result<Result<LinkContent, FetchError>> {
+        let files = self.publisher.files().clone();
+        files.demand_room(0)?;
+        let is_table = entry.wanted.leads_to == LeadsTo::Table;
+        let known_for = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
+        // A page may be unchanged although its table has grown.
+        let known =
+            entry.known(now, known_for).filter(|_| !is_paged(&entry.wanted.address)).cloned();
+        let address = entry.wanted.address.clone();
+        let LinkAccess { networks, limits, pause, contact } = &*self.access;
+        let (networks, stop, contact) = (networks.clone(), self.stop.clone(), contact.as_deref());
+        let deadline = Instant::now() + limits.document;
+        let web = Web::new(&address, networks, *limits, deadline, stop, contact);
+        let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
+        let (entry, links, pause) = (entry.clone(), self.links.clone(), *pause);
+        let visit = LinkRequest { web, address, known, bytes_max, pause, files, entry, links, now };
+        visit.fetch(self.publisher.readers()).await
+    }
+
+    fn robots_at(&self, now: Timestamp) -> Robots {
+        let sandbox = self.publisher.readers().clone();
+        let evaluate = Box::new(move |file: &[u8], path: &str| sandbox.robots_allow(file, path));
+        Robots { cache: self.robots.clone(), evaluate, now, pause: self.access.pause }
+    }
+}
+
+/// Returns the links of the agency's datasets, except those with restricted access.
+fn declared_links(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
+    let mut above = Vec::new();
+    for record in index.reader().records(&index.own()) {
+        let record = record?;
+        if let RecordKind::Catalogue | RecordKind::DatasetSeries | RecordKind::DataService =
+            record.kind()
+        {
+            above.extend(Description::decode(record.body()).ok());
+        }
+    }
+    let (marks, mut all) = (Marks::new(above), Vec::new());
+    for record in index.reader().records_of_kind(&index.own(), RecordKind::Dataset) {
+        let record = record?;
+        if let Ok(description) = Description::decode(record.body()) {
+            add_links(record.entity(), &description, &marks, &mut all);
+        }
+    }
+    Ok(all)
+}
+
+/// Adds the distinct links of a dataset to `all`.
+fn add_links(
+    dataset: EntityId,
+    description: &Description,
+    marks: &Marks,
+    all: &mut Vec<DeclaredLink>,
+) {
+    let (resource, held) = (&Resource::of(description), marks.held_links(description));
+    let first = all.len();
+    let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
+    for link in links(resource) {
+        let hold = held.get(&link.address);
+        if hold.is_some_and(Hold::is_explicit) {
+            continue;
+        }
+        let names = |raw: &[String]| {
+            u64::from(raw.iter().any(|raw| web_address(raw).as_deref() == Some(&*link.address)))
+        };
+        let access = names(&link.distribution.access_url);
+        let download = names(&link.distribution.download_url);
+        let known = all.iter_mut().skip(first).find(|one| one.address == link.address);
+        if let Some(known) = known {
+            known.access += access;
+            known.download += download;
+            continue;
+        }
+        let is_table = joinable(&link.address, &link.file_name).is_some();
+        all.push(DeclaredLink {
+            dataset,
+            title: title.chars().take(TITLE_CHARS_MAX).collect(),
+            address: link.address,
+            leads_to: if is_table { LeadsTo::File } else { link.leads_to },
+            file_name: link.file_name,
+            access,
+            download,
+            identifiers: DeclaredLink::identifiers_of(resource),
+            held: hold.map(Hold::to_string),
+            is_beside_mark: !held.is_empty(),
+        });
+    }
+}
+
+/// How many characters of a dataset's title are stored with a link, for display.
+const TITLE_CHARS_MAX: usize = 200;

@@ -1,0 +1,188 @@
+//! Fetches a link and classifies the result as a file, a table behind an API, or other content.
+//!
+//! Invariants: a download is complete and on disk before it is inspected. Responses from statistics
+//! servers are parsed in a sandboxed worker, like files.
+
+mod pxweb;
+mod successor;
+
+use std::fs::File;
+use std::io::{self};
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_catalogue::fetch::{Answer, Document, FetchError, Request, Validators};
+use dela_catalogue::links::LeadsTo;
+use dela_files::{Draft, Files};
+use dela_os::atomic_file::read_prefix;
+use dela_protocol::time::Timestamp;
+use dela_tables::collect::Task;
+
+use self::pxweb::PxWebClient;
+use super::share::FetchedFile;
+use crate::fetch::Web;
+use crate::fetch::spool::{Progress, Spool};
+use crate::links::Links;
+use crate::links::entry::LinkEntry;
+use crate::links::paging::{is_paged, joinable, joined_format};
+use crate::publish::review::content_kind::ContentKind;
+use crate::sandbox::collect::{CollectError, api_of_download};
+use crate::sandbox::{Sandbox, on_thread};
+
+/// How much of a file shows whether it describes a PxWeb table.
+const BEGINNING_BYTES: u64 = 1024;
+
+/// The inputs of one link check.
+#[derive(Debug)]
+pub(crate) struct LinkRequest {
+    pub(crate) web: Web,
+    pub(crate) address: String,
+    /// The validators of the last response, for a conditional request.
+    pub(crate) known: Option<Validators>,
+    /// The most bytes that a file may have.
+    pub(crate) bytes_max: u64,
+    /// The pause between two requests to one server.
+    pub(crate) pause: Duration,
+    /// The folder for downloads.
+    pub(crate) files: Files,
+    /// The link's state before this check.
+    pub(crate) entry: LinkEntry,
+    pub(crate) links: Links,
+    pub(crate) now: Timestamp,
+}
+
+/// The content that a link returned.
+#[derive(Debug)]
+pub(crate) enum LinkContent {
+    /// It has not changed since the last check.
+    Same,
+    /// A file, with the media type and validators that its server sent.
+    File(Box<FetchedFile>),
+    /// Something other than a file, such as a web page, with its validators.
+    NoFile(Validators),
+    /// An error document with a successful status, or pages that are no whole table.
+    Failed(String),
+    /// A PxWeb server did not return a table, for this reason.
+    NoTable(&'static str),
+}
+
+/// Runs blocking network I/O on a detached thread, so that it cannot delay the end of the process.
+async fn on_detached_thread<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    let died = || Err(io::Error::other("the download thread ended unexpectedly"));
+    on_thread(work).await.unwrap_or_else(died)
+}
+
+impl LinkRequest {
+    /// Fetches the link: a file, or a PxWeb table. If a version 1 table cannot be fetched, it also
+    /// looks for the table in version 2, and records the result in the link's state.
+    pub(crate) async fn fetch(
+        self,
+        readers: &Sandbox,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
+        let visit = Arc::new(self);
+        let mut client = PxWebClient::new(Arc::clone(&visit), readers);
+        if visit.entry.wanted.leads_to == LeadsTo::Table {
+            let content = client.table().await?;
+            successor::record_if_closed(&mut client, &content).await?;
+            return Ok(content);
+        }
+        let (address, name) = (&visit.address, &visit.entry.wanted.file_name);
+        let mut failure = None;
+        if let Some((api, format)) = joinable(address, name) {
+            match visit.collect(Task::Pages(api, address.clone(), format), readers).await? {
+                failed @ (Ok(LinkContent::Failed(_))
+                | Err(FetchError::Status { status: 400..=406, .. })) => failure = Some(failed),
+                collected => return Ok(collected),
+            }
+        }
+        let request = Arc::clone(&visit);
+        let has_file = visit.entry.shared_at.is_some() || visit.entry.former.is_some();
+        let (draft, document) = match on_detached_thread(move || request.download()).await? {
+            Ok(Some(downloaded)) => downloaded,
+            Ok(None) => return Ok(Ok(LinkContent::Same)),
+            Err(error) => return Ok(Err(error)),
+        };
+        // A server that returns only CSV cannot be paged. Its file is held as a possible part.
+        let is_csv = document.media_type.as_ref().is_some_and(|it| it.starts_with("text/csv"));
+        if let Some(failure) = failure.filter(|_| !is_csv || !is_paged(address)) {
+            return Ok(failure);
+        }
+        if let Some((api, format)) =
+            api_of_download(address, draft.path())?.zip(joined_format(name))
+        {
+            return visit.collect(Task::Pages(api, address.clone(), format), readers).await;
+        }
+        let beginning = beginning(&draft)?;
+        // In place of a shared file, such content is held for review.
+        match ContentKind::of_file(draft.path())? {
+            kind if has_file || !kind.is_failure() => {}
+            ContentKind::ErrorDocument => {
+                let reason = "the server returned an error message instead of data";
+                return Ok(Ok(LinkContent::Failed(reason.to_owned())));
+            }
+            _ => return Ok(Ok(LinkContent::NoFile(document.validators))),
+        }
+        if client.is_description(&draft, &beginning).await? {
+            return client.unrecognised_table().await;
+        }
+        let media_type = document.media_type.as_deref().unwrap_or_default();
+        let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
+        let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
+        let received = on_detached_thread(move || Files::received(draft)).await?;
+        let file =
+            FetchedFile { received, media_type, validators: document.validators, joined: None };
+        Ok(Ok(LinkContent::File(Box::new(file))))
+    }
+
+    /// Fetches all parts of a table. All other links wait meanwhile, so the pauses are short.
+    async fn collect(
+        self: &Arc<Self>,
+        task: Task,
+        readers: &Sandbox,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
+        let (visit, readers) = (Arc::clone(self), readers.clone());
+        let collect = move || {
+            let mut spool = Spool::new(&visit.files, visit.bytes_max, Progress::default())?;
+            let table = readers.collect(&task, &visit.web, visit.pause / 10, &mut spool)?;
+            let (media_type, joined) = (Some(table.media_type().to_owned()), Some(table.schema()));
+            Ok(FetchedFile {
+                received: spool.assemble(&table)?,
+                media_type,
+                validators: Validators::default(),
+                joined,
+            })
+        };
+        Ok(match on_detached_thread(move || Ok(collect())).await? {
+            Ok(file) => Ok(LinkContent::File(Box::new(file))),
+            Err(CollectError::Incomplete(reason)) => Ok(LinkContent::Failed(reason)),
+            Err(CollectError::Fetch(error)) => Err(error),
+            Err(CollectError::Local(error)) if error.kind() == io::ErrorKind::FileTooLarge => {
+                let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
+                Err(FetchError::TooLong { address: self.address.clone(), bytes_max })
+            }
+            Err(CollectError::Local(error)) => return Err(error),
+        })
+    }
+
+    /// Downloads the file, unless it has not changed.
+    fn download(&self) -> io::Result<Result<Option<(Draft, Document)>, FetchError>> {
+        let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
+        let known = self.known.as_ref();
+        let request = Request { address: &self.address, accept: "*/*", bytes_max, known };
+        let draft = self.files.draft();
+        let answer = self.web.save(&request, None, &mut File::create(draft.path())?);
+        Ok(answer.map(|answer| match answer {
+            Answer::Found(document) => Some((draft, document)),
+            Answer::NotModified => None,
+        }))
+    }
+}
+
+/// Returns the beginning of a file, in lower case and without leading white space.
+fn beginning(draft: &Draft) -> io::Result<String> {
+    let beginning = read_prefix(draft.path(), BEGINNING_BYTES)?;
+    let text = String::from_utf8_lossy(&beginning).to_lowercase();
+    Ok(text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_owned())
+}

@@ -1,0 +1,301 @@
+//! Fetches a table from a PxWeb server, within the limits that the server publishes.
+//!
+//! Invariants:
+//! - A table's description is never returned as a file.
+//! - On average, requests stay within the server's rate limit.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use dela_catalogue::fetch::{FetchError, Request, Validators};
+use dela_catalogue::vocabulary::{TableAddresses, pxweb_config_address, table_of_version_2};
+use dela_files::{Draft, Files, Received};
+use dela_tables::pxweb::{ANSWER_BYTES_MAX, METADATA_BYTES_MAX, ServerLimits};
+use serde::de::DeserializeOwned;
+
+use super::{FetchedFile, LinkContent, LinkRequest, beginning, on_detached_thread};
+use crate::publish::review::content_kind::ContentKind;
+use crate::sandbox::collect::pxweb_task;
+use crate::sandbox::{Sandbox, StatisticsTask, TableSelection};
+
+/// The most cells that are requested, whatever a server allows. They take about 10 MB.
+const CELLS_MAX: u64 = 1_000_000;
+
+/// The cells that are requested if a server publishes no limit: the default of version 1.
+const CELLS_USUAL: u64 = 100_000;
+
+/// The smaller requests that follow a refusal. 10,000 is the default of version 2.
+const CELL_STEPS: [u64; 3] = [CELLS_USUAL, 10_000, 1_000];
+
+/// The longest wait between two requests for one table, during which all other links wait too. A
+/// stricter rate limit is met by pausing the host afterwards.
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+
+/// The longest time between requests that a server can demand. More is probably a mistake.
+const INTERVAL_MAX: Duration = Duration::from_secs(60 * 60);
+
+/// The most requests in which a link's table is fetched whole. A job allows more.
+const BLOCKS_MAX: u16 = 50;
+
+/// The media type of a table.
+const PC_AXIS: &str = "text/x-px";
+
+pub(super) const IS_FOLDER: &str = "the URL is a folder of a PxWeb database, not a table";
+const IS_PAGE: &str = "the URL returns a web page instead of a PxWeb table";
+const IS_OTHER: &str = "the URL does not return a PxWeb table";
+const NO_NUMBERS: &str = "the PxWeb server describes the table, but does not return it as PC-Axis";
+const ONLY_DESCRIPTION: &str = "the URL returns only the description of a PxWeb table, without its \
+                                numbers; link to the table's URL in the server's API";
+
+/// The requests of one link check.
+pub(super) struct PxWebClient<'a> {
+    pub(super) visit: Arc<LinkRequest>,
+    readers: &'a Sandbox,
+    /// The time between requests that the server demands.
+    interval: Duration,
+    requests: u32,
+}
+
+impl<'a> PxWebClient<'a> {
+    pub(super) const fn new(visit: Arc<LinkRequest>, readers: &'a Sandbox) -> Self {
+        Self { visit, readers, interval: Duration::ZERO, requests: 0 }
+    }
+
+    /// Fetches the table, or as much of it as its server allows. The numbers are requested only if
+    /// the table's description has changed.
+    pub(super) async fn table(&mut self) -> io::Result<Result<LinkContent, FetchError>> {
+        let config = pxweb_config_address(&self.visit.address);
+        if let Some(server) = self.visit.links.server(&config, self.visit.now) {
+            self.interval = server.limits.interval().min(INTERVAL_MAX);
+        }
+        let content = self.describe_and_query(&config).await;
+        let LinkRequest { links, entry, now, .. } = &*self.visit;
+        if !self.interval.is_zero() {
+            links.rest(entry.host(), now.after(self.interval.saturating_mul(self.requests)));
+        }
+        content
+    }
+
+    /// Returns whether a download with this beginning is the description of a table.
+    pub(super) async fn is_description(&self, file: &Draft, beginning: &str) -> io::Result<bool> {
+        let keys = ["\"variables\"", "\"dataset\"", "\"dimension\""];
+        let is_small = usize::try_from(file.path().metadata()?.len())
+            .is_ok_and(|bytes| bytes <= METADATA_BYTES_MAX);
+        if !is_small || !beginning.starts_with('{') || !keys.iter().any(|it| beginning.contains(it))
+        {
+            return Ok(false);
+        }
+        let parsed = self.parse::<bool>(StatisticsTask::IsDescription, &[file.path()]).await?;
+        Ok(parsed.unwrap_or_default())
+    }
+
+    /// Fetches a table whose URL was not recognised, but which returned a description.
+    pub(super) async fn unrecognised_table(
+        &mut self,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
+        self.requests += 1;
+        let name = Path::new(&self.visit.entry.wanted.file_name);
+        if name.extension().is_some_and(|end| end.eq_ignore_ascii_case("json")) {
+            return Ok(Ok(LinkContent::NoTable(ONLY_DESCRIPTION)));
+        }
+        Ok(match self.table().await? {
+            Ok(content @ (LinkContent::Same | LinkContent::File(..))) => Ok(content),
+            Err(error) if error.may_pass() => Err(error),
+            _ => Ok(LinkContent::NoTable(ONLY_DESCRIPTION)),
+        })
+    }
+
+    async fn describe_and_query(
+        &mut self,
+        config: &str,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
+        let TableAddresses { metadata, numbers } = TableAddresses::of(&self.visit.address);
+        let description = match self.request(&metadata, None).await? {
+            Ok(description) => description,
+            Err(error) => return Ok(Err(error)),
+        };
+        let etag = Some(blake3::hash(&fs::read(description.path())?).to_hex().to_string());
+        let validators = Validators { etag, last_modified: None };
+        if self.visit.known.as_ref() == Some(&validators) {
+            return Ok(Ok(LinkContent::Same));
+        }
+        let task = StatisticsTask::CountingQueries;
+        let Some(mut queries) = self.parse::<Vec<String>>(task, &[description.path()]).await?
+        else {
+            let kind = ContentKind::of_file(description.path())?;
+            let is_page = matches!(kind, ContentKind::Empty | ContentKind::WebPage);
+            return Ok(Ok(LinkContent::NoTable(match beginning(&description)? {
+                text if text.starts_with('[') => IS_FOLDER,
+                _ if is_page => IS_PAGE,
+                _ => IS_OTHER,
+            })));
+        };
+        let limits = match self.limits(config).await? {
+            Ok(limits) => limits,
+            Err(error) => return Ok(Err(error)),
+        };
+        if !limits.can_list_omitted_values() {
+            queries.clear();
+        }
+        let mut counts = Vec::new();
+        for (index, query) in queries.into_iter().enumerate() {
+            counts.push(match self.request(&numbers, Some(query)).await? {
+                Ok(response) => {
+                    let documents = [description.path(), response.path()];
+                    self.parse::<usize>(StatisticsTask::Count(index), &documents).await?
+                }
+                Err(error) if self.is_too_much(&error, 0) => None,
+                Err(error) => return Ok(Err(error)),
+            });
+        }
+        let cells_max = limits.cells_max().map_or(CELLS_USUAL, |cells| cells.min(CELLS_MAX));
+        let selection = TableSelection { cells_max, counts };
+        let media_type = Some(PC_AXIS.to_owned());
+        let content = |received| {
+            LinkContent::File(Box::new(FetchedFile {
+                received,
+                media_type,
+                validators,
+                joined: None,
+            }))
+        };
+        let cells = self
+            .parse::<u64>(StatisticsTask::Cells(selection.clone()), &[description.path()])
+            .await?;
+        let divisible = cells_max + 1..=CELLS_MAX.min(cells_max * u64::from(BLOCKS_MAX));
+        if cells.is_some_and(|it| divisible.contains(&it)) && self.interval <= PAUSE_MAX {
+            let task = pxweb_task(&self.visit.address, BLOCKS_MAX.into(), None);
+            match self.visit.collect(task, self.readers).await? {
+                Ok(LinkContent::File(file)) => return Ok(Ok(content(file.received))),
+                Err(error) if error.may_pass() => return Ok(Err(error)),
+                // A part that is marked as such is better than no table.
+                _ => {}
+            }
+        }
+        let file = self.query(&numbers, &description, selection).await?;
+        Ok(file.map(|file| file.map_or(LinkContent::NoTable(NO_NUMBERS), content)))
+    }
+
+    /// Requests the numbers, and fewer of them for as long as the server refuses.
+    async fn query(
+        &mut self,
+        address: &str,
+        description: &Draft,
+        largest: TableSelection,
+    ) -> io::Result<Result<Option<Received>, FetchError>> {
+        let TableSelection { cells_max: most, counts } = largest;
+        let mut refused: Option<(String, FetchError)> = None;
+        for cells_max in [most].into_iter().chain(CELL_STEPS.map(|cells| cells.min(most))) {
+            let selection = TableSelection { cells_max, counts: counts.clone() };
+            let task = StatisticsTask::Query(selection.clone());
+            let Some(query) = self.parse::<String>(task, &[description.path()]).await? else {
+                return Ok(Ok(None));
+            };
+            if refused.as_ref().is_some_and(|(before, _)| *before == query) {
+                continue;
+            }
+            match self.request(address, Some(query.clone())).await? {
+                Ok(response) => {
+                    let task = StatisticsTask::File(selection, self.visit.address.clone());
+                    let file = self.run(task, &[description.path(), response.path()]).await?;
+                    return on_detached_thread(move || file.map(Files::received).transpose())
+                        .await
+                        .map(Ok);
+                }
+                Err(error) if self.is_too_much(&error, cells_max) => refused = Some((query, error)),
+                Err(error) => return Ok(Err(error)),
+            }
+        }
+        Ok(refused.map_or(Ok(None), |(_, error)| Err(error)))
+    }
+
+    /// Returns whether an error means that a query for up to `cells` selected too many.
+    fn is_too_much(&self, error: &FetchError, cells: u64) -> bool {
+        match error {
+            FetchError::Status { status: 403, .. } | FetchError::TooLong { .. } => true,
+            FetchError::Status { status: 400, .. } => {
+                table_of_version_2(&self.visit.address).is_some()
+            }
+            // A server may allow more than it can deliver.
+            FetchError::Status { status: 500 | 502 | 504, .. } => cells > CELLS_USUAL,
+            _ => false,
+        }
+    }
+
+    /// Returns the limits at a configuration's URL, and keeps to its rate limit from then on. Fails
+    /// only if the server demands a pause.
+    pub(super) async fn limits(
+        &mut self,
+        config: &str,
+    ) -> io::Result<Result<ServerLimits, FetchError>> {
+        let limits = if let Some(server) = self.visit.links.server(config, self.visit.now) {
+            server.limits
+        } else {
+            let limits = match self.request(config, None).await? {
+                Ok(file) => self.parse(StatisticsTask::Limits, &[file.path()]).await?,
+                Err(error @ FetchError::Status { status: 429, .. }) => return Ok(Err(error)),
+                Err(_) => None,
+            };
+            let limits: ServerLimits = limits.unwrap_or_default();
+            self.visit.links.remember_server(config, limits, self.visit.now);
+            limits
+        };
+        self.interval = self.interval.max(limits.interval().min(INTERVAL_MAX));
+        Ok(Ok(limits))
+    }
+
+    /// Gets a JSON document, or posts a query, and returns the response.
+    pub(super) async fn request(
+        &mut self,
+        address: &str,
+        query: Option<String>,
+    ) -> io::Result<Result<Draft, FetchError>> {
+        if self.requests > 0 {
+            tokio::time::sleep(self.visit.pause.max(self.interval.min(PAUSE_MAX))).await;
+        }
+        self.requests += 1;
+        let (visit, address) = (Arc::clone(&self.visit), address.to_owned());
+        on_detached_thread(move || {
+            let (accept, bytes_max) = if query.is_some() {
+                ("*/*", ANSWER_BYTES_MAX)
+            } else {
+                ("application/json", METADATA_BYTES_MAX)
+            };
+            let request = Request { address: &address, accept, bytes_max, known: None };
+            let draft = visit.files.draft();
+            let answer =
+                visit.web.save(&request, query.as_deref(), &mut File::create(draft.path())?);
+            Ok(answer.map(|_| draft))
+        })
+        .await
+    }
+
+    /// Runs a task in the sandbox, and decodes its result if there is one.
+    pub(super) async fn parse<T: DeserializeOwned>(
+        &self,
+        task: StatisticsTask,
+        documents: &[&Path],
+    ) -> io::Result<Option<T>> {
+        let Some(result) = self.run(task, documents).await? else { return Ok(None) };
+        Ok(serde_json::from_slice(&fs::read(result.path())?).ok())
+    }
+
+    async fn run(&self, task: StatisticsTask, documents: &[&Path]) -> io::Result<Option<Draft>> {
+        let (input, output) = (self.visit.files.draft(), self.visit.files.draft());
+        let paths: Vec<_> = documents.iter().copied().map(Path::to_path_buf).collect();
+        let mut joined = File::create(input.path())?;
+        let first_bytes = on_detached_thread(move || {
+            let mut first_bytes = None;
+            for path in paths {
+                first_bytes.get_or_insert(io::copy(&mut File::open(path)?, &mut joined)?);
+            }
+            usize::try_from(first_bytes.unwrap_or_default()).map_err(io::Error::other)
+        });
+        let documents = (input.path(), first_bytes.await?);
+        let has_result = self.readers.statistics(documents, task, output.path()).await;
+        Ok(has_result.map_err(io::Error::other)?.then_some(output))
+    }
+}

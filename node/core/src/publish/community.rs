@@ -1,0 +1,6 @@
+//! Working with other agencies and the public: notes, the inbox, specifications and campaigns.
+
+pub(super) mod campaigns;
+pub mod inbox;
+pub(super) mod notes;
+pub mod specifications;

@@ -1,0 +1,125 @@
+//! Announces and withdraws the agency's campaigns.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Language;
+use dela_os::clock::now;
+use dela_protocol::api::{CampaignSummary, NewCampaign};
+use dela_protocol::campaign::CampaignBody;
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::{
+    CAMPAIGN_DESCRIPTION_CHARS_MAX as DESCRIPTION_MAX, CAMPAIGN_TITLE_CHARS_MAX as TITLE_MAX,
+    CAMPAIGNS_PER_AGENCY_MAX,
+};
+use dela_protocol::record::Statement;
+use dela_tables::has_identity_number;
+
+use crate::publish::{PublishError, Publisher, refused};
+use crate::query::Index;
+use crate::query::statistics::months::Month;
+
+impl Publisher {
+    /// Announces a campaign, or replaces the agency's earlier one for the same specification.
+    pub async fn announce_campaign(
+        &self,
+        specification: EntityId,
+        new: NewCampaign,
+        language: Language,
+    ) -> Result<CampaignSummary, PublishError> {
+        let turn = self.turn().await?;
+        let prepared = self.blocking(move |Self { index, .. }| {
+            let body = validate(index, specification, &new, language)?;
+            Ok((body.statement(), index.campaign_summary(&index.own(), body)?))
+        });
+        let (statement, summary) = prepared.await?;
+        turn.send(vec![statement]).await?;
+        Ok(summary)
+    }
+
+    /// Withdraws one of the agency's campaigns, or all of them.
+    pub async fn withdraw_campaigns(
+        &self,
+        only: Option<CampaignSummary>,
+    ) -> Result<(), PublishError> {
+        let turn = self.turn().await?;
+        let statements = self.blocking(move |Self { index, .. }| {
+            let mut statements = Vec::new();
+            for record in index.reader().records_of_kind(&index.own(), CampaignBody::KIND) {
+                let record = record?;
+                if only.as_ref().is_none_or(|it| it.id == record.entity().to_string()) {
+                    statements.extend(
+                        CampaignBody::of(&record).map(|it| Statement::withdraw(&it.iri(), "")),
+                    );
+                }
+            }
+            if only.is_some() && statements.is_empty() {
+                return Err(refused(
+                    "only its author can withdraw a campaign",
+                    "`dela hide` hides it on this node",
+                ));
+            }
+            Ok(statements)
+        });
+        let statements = statements.await?;
+        if !statements.is_empty() {
+            turn.send(statements).await?;
+        }
+        Ok(())
+    }
+}
+
+fn validate(
+    index: &Index,
+    specification: EntityId,
+    new: &NewCampaign,
+    language: Language,
+) -> Result<CampaignBody, PublishError> {
+    let fail = |swedish: [&str; 2], english: [&str; 2]| {
+        let [message, hint] = if language == Language::Swedish { swedish } else { english };
+        Err(refused(message, hint))
+    };
+    let deadline =
+        Day::from_typed(&new.deadline).or_else(|| Month::parse(&new.deadline).map(Month::last_day));
+    let Some(deadline) = deadline.filter(|it| *it >= Day::of(now())) else {
+        return fail(
+            ["sista dagen är inte ett kommande datum", "skriv ÅÅÅÅ-MM-DD eller ÅÅÅÅ-MM"],
+            ["the deadline is not a future date", "write it as YYYY-MM-DD or YYYY-MM"],
+        );
+    };
+    let title = new.title.split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut body = CampaignBody::new(specification, title, deadline.to_string());
+    body.description = new.description.trim().replace("\r\n", "\n");
+    body.is_municipal = new.municipalities;
+    if !body.is_valid() {
+        return fail(
+            [
+                "titeln saknas, eller en text är för lång eller har styrtecken",
+                &format!("titeln får ha {TITLE_MAX} tecken och beskrivningen {DESCRIPTION_MAX}"),
+            ],
+            [
+                "the title is missing, or a text is too long or has control characters",
+                &format!(
+                    "a title may have {TITLE_MAX} characters, a description {DESCRIPTION_MAX}"
+                ),
+            ],
+        );
+    }
+    if has_identity_number(&body.title) || has_identity_number(&body.description) {
+        return fail(
+            ["texten verkar innehålla ett personnummer", "ta bort det"],
+            ["the text seems to contain a personal identity number", "remove it"],
+        );
+    }
+    let (own, replaced) = (index.own().to_string(), specification.to_string());
+    let others = index
+        .campaigns()?
+        .iter()
+        .filter(|it| it.agency == own && it.specification != replaced)
+        .count();
+    if others >= CAMPAIGNS_PER_AGENCY_MAX {
+        return fail(
+            [&format!("ni har redan {others} kampanjer"), "återkalla en först"],
+            [&format!("the agency already has {others} campaigns"), "withdraw one first"],
+        );
+    }
+    Ok(body)
+}

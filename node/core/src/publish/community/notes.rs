@@ -1,0 +1,72 @@
+//! Publishing notes: comments on data, signed as statements of the agency.
+//!
+//! Invariant: the author is first shown similar notes and datasets, and a note never replaces a
+//! record of another kind.
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::check::CheckOptions;
+use dela_catalogue::compose;
+use dela_catalogue::language::Language;
+use dela_os::clock::now;
+use dela_protocol::api::{Extended, NewNote, NoteReport, NoteWarnings};
+use dela_protocol::description::Description;
+use dela_protocol::id::EntityId;
+use dela_protocol::note::Note;
+use dela_protocol::record::{RecordKind, Statement};
+
+use crate::publish::descriptions::{identity_numbers, plan};
+use crate::publish::{PublishError, Publisher, refused, refused_form};
+use crate::query::Index;
+
+/// The report of a note, with its warnings.
+pub type NoteOutcome = Extended<NoteReport, NoteWarnings>;
+
+impl Publisher {
+    /// Publishes a note, or with `dry_run` only reports the result. The report lists similar notes
+    /// and datasets.
+    pub async fn note_with_warnings(
+        &self,
+        new: NewNote,
+        dry_run: bool,
+    ) -> Result<NoteOutcome, PublishError> {
+        let (mut report, description) =
+            self.blocking(move |this| plan_note(new, &this.index)).await?;
+        let mut more = NoteWarnings::default();
+        more.warnings.extend(identity_numbers::warning(&description, Language::English));
+        if !dry_run && report.change.is_some() {
+            let options = CheckOptions::default();
+            let published = self.publish_entry(RecordKind::Note, description, options, None);
+            report.change = Box::pin(published).await?.change;
+        }
+        Ok(Extended { base: report, more })
+    }
+}
+
+/// Composes a note, and returns its description with a report that lists similar notes and
+/// datasets.
+fn plan_note(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description), PublishError> {
+    new.about = index.subjects_named(&new.about, new.kind)?;
+    new.dataset =
+        new.dataset.iter().map(|name| index.subject_named(name)).collect::<Result<_, _>>()?;
+    let own = index.own();
+    let mut note = compose::note(&new, &own).map_err(|error| refused_form(&error))?;
+    let id = EntityId::of(&own, &note.iri);
+    let held = index.reader().newest(&id)?;
+    let held = held.filter(|record| record.kind() != RecordKind::Withdrawal);
+    if held.as_ref().is_some_and(|record| record.kind() != RecordKind::Note) {
+        return Err(refused(
+            format!("{} is not a note", note.iri),
+            "omit `iri`, or give the IRI of one of the agency's notes",
+        ));
+    }
+    let before = held.and_then(|record| Note::of(&record.description().ok()??));
+    note.created = match before {
+        Some(before) => before.created,
+        None => Some(Day::of(now()).to_string()),
+    };
+    let description = note.describe().map_err(|error| refused_form(&error.into()))?;
+    let statement = Statement::describe(RecordKind::Note, &description);
+    let change = plan::change(&statement, index)?;
+    let (similar, datasets) = index.resembling(&note)?;
+    Ok((NoteReport { id, note, change, similar, datasets }, description))
+}

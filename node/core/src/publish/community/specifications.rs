@@ -1,0 +1,296 @@
+//! Publishes and withdraws the agency's specifications.
+//!
+//! Invariants: a specification with the same main IRI replaces the agency's earlier one and keeps
+//! its id. One without an IRI is identified by its title. Nothing is signed that a node would
+//! refuse to read.
+
+use std::collections::BTreeSet;
+
+use dela_catalogue::compose::address_meant;
+use dela_catalogue::language::{Language, words};
+use dela_protocol::api::{ChangeKind, Finding, ImportReport, PublishReport};
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::limits::{
+    SPECIFICATION_DEFINITION_BYTES_MAX, SPECIFICATION_DESCRIPTION_CHARS_MAX,
+    SPECIFICATION_IRI_BYTES_MAX, SPECIFICATION_IRIS_MAX, SPECIFICATION_TITLE_CHARS_MAX,
+    SPECIFICATION_VERSION_CHARS_MAX, SPECIFICATIONS_PER_AGENCY_MAX,
+};
+use dela_protocol::record::Statement;
+use dela_protocol::specification::{Field, SpecificationBody};
+use dela_tables::has_identity_number;
+use dela_tables::specification::{Definition, iri_key};
+use oxiri::Iri;
+
+use crate::publish::descriptions::messages::finding;
+use crate::publish::descriptions::{identity_numbers, plan};
+use crate::publish::{PublishError, Publisher, refused};
+use crate::query::specifications::{Specification, SpecificationError};
+use crate::query::{Index, IndexError, printable};
+
+mod joining;
+mod leaving;
+
+pub use joining::{Joining, with_conforms_to};
+
+/// How many other specifications with the same IRI or title get a warning.
+const RIVALS_SHOWN_MAX: usize = 5;
+
+/// A specification to publish.
+#[derive(Debug, Clone, Default)]
+pub struct SpecificationDraft {
+    /// Its title.
+    pub title: String,
+    /// Its description.
+    pub description: Option<String>,
+    /// A label for this version.
+    pub version: Option<String>,
+    /// The IRIs by which it is known, the main one first.
+    pub iris: Vec<String>,
+    /// Its columns.
+    pub definition: Definition,
+}
+
+/// The result of publishing a specification.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct AddedSpecification {
+    /// Its id.
+    pub id: EntityId,
+    /// The change, or `None` if this version was already published.
+    pub change: Option<ChangeKind>,
+    /// The problems to review.
+    pub warnings: Vec<Finding>,
+}
+
+impl Publisher {
+    /// Publishes a specification, or a new version of one.
+    pub async fn add_specification(
+        &self,
+        draft: SpecificationDraft,
+        language: Language,
+    ) -> Result<AddedSpecification, PublishError> {
+        let turn = self.turn().await?;
+        let (statement, added) =
+            self.blocking(move |this| prepare(&draft, &this.index, language)).await?;
+        if added.change.is_some() {
+            turn.send(vec![statement]).await?;
+        }
+        Ok(added)
+    }
+
+    /// Returns the result of [`Self::add_specification`] without signing. Reads the disk.
+    pub fn plan_specification(
+        &self,
+        draft: &SpecificationDraft,
+        language: Language,
+    ) -> Result<AddedSpecification, PublishError> {
+        Ok(prepare(draft, &self.index, language)?.1)
+    }
+
+    /// Returns the specification that `name` identifies. Of several that claim an IRI, it is the
+    /// agency's own.
+    pub fn own_specification(&self, name: &str) -> Result<EntityId, SpecificationError> {
+        let mut own = self.index.specifications_claiming(&[name.to_owned()])?;
+        own.retain(|one| one.agency == self.index.own());
+        match own.as_slice() {
+            [only] => Ok(only.id),
+            _ => Ok(self.index.specification(name)?.id),
+        }
+    }
+
+    /// Withdraws one of the agency's specifications. Datasets keep their `dcterms:conformsTo`.
+    pub async fn withdraw_specification(
+        &self,
+        id: EntityId,
+        reason: &str,
+    ) -> Result<PublishReport, PublishError> {
+        let turn = self.turn().await?;
+        let own = self.index.own();
+        let record = self.blocking(move |this| Ok(this.index.reader().newest_of(&own, &id)?));
+        let body = record.await?.and_then(|record| record.specification());
+        let body = body.ok_or(PublishError::NotOwn(id))?;
+        let iri = body.iri(&own);
+        let published = turn.send(vec![Statement::withdraw(&iri, reason)]).await?;
+        Ok(PublishReport {
+            id,
+            iri: body.iris.into_iter().next().unwrap_or(iri),
+            title: body.title,
+            change: Some(ChangeKind::Withdrawn),
+            warnings: Vec::new(),
+            position: published.position,
+        })
+    }
+
+    /// Withdraws all of the agency's specifications, unless `report` is of a dry run, and adds a
+    /// warning about each to it.
+    pub(crate) async fn withdraw_specifications(
+        &self,
+        report: &mut ImportReport,
+    ) -> Result<(), PublishError> {
+        let turn = self.turn().await?;
+        let own = self.index.own();
+        let bodies = self.blocking(move |this| Ok(own_bodies(&this.index)?)).await?;
+        if !report.dry_run && !bodies.is_empty() {
+            let reason = "the agency has withdrawn everything that it published";
+            let all = bodies.iter().map(|body| Statement::withdraw(&body.iri(&own), reason));
+            report.position = Some(turn.send(all.collect()).await?.position);
+        }
+        report.warnings.extend(bodies.iter().map(|body| withdrawn(body, &own)));
+        Ok(())
+    }
+}
+
+fn own_bodies(index: &Index) -> Result<Vec<SpecificationBody>, IndexError> {
+    let (own, mut bodies) = (index.own(), Vec::new());
+    for record in index.reader().records_of_kind(&own, SpecificationBody::KIND) {
+        bodies.extend(record?.specification());
+    }
+    Ok(bodies)
+}
+
+/// Validates a draft, and returns its statement with the effects of signing it.
+fn prepare(
+    draft: &SpecificationDraft,
+    index: &Index,
+    language: Language,
+) -> Result<(Statement, AddedSpecification), PublishError> {
+    let own = index.own();
+    let body = body_of(draft, &own)?;
+    let statement = body.statement(&own);
+    let id = statement.entity(&own);
+    if let Some(hidden) = index.hidden().of(&id) {
+        let (iri, at, reason) = (hidden.iri, hidden.at, hidden.reason);
+        return Err(IndexError::Hidden { iri, at, reason }.into());
+    }
+    let change = plan::change(&statement, index)?;
+    if change == Some(ChangeKind::Created)
+        && own_bodies(index)?.len() >= SPECIFICATIONS_PER_AGENCY_MAX
+    {
+        return Err(refused(
+            format!("an agency can have at most {SPECIFICATIONS_PER_AGENCY_MAX} specifications"),
+            "withdraw one that is no longer used",
+        ));
+    }
+    let (iris, definition) = (body.iris.join(" "), String::from_utf8_lossy(&body.definition));
+    let texts = [
+        ("title", body.title.as_str()),
+        ("description", body.description.as_str()),
+        ("version", body.version.as_str()),
+        ("iris", iris.as_str()),
+        ("schema", definition.as_ref()),
+    ];
+    let private = texts.into_iter().find(|(_, text)| has_identity_number(text));
+    let private = private.map(|(path, _)| identity_numbers::finding(&body.title, path, language));
+    let mut warnings = Vec::from_iter(private);
+    let others = index.specifications()?;
+    let others = others.iter().filter(|other| other.id != id);
+    let rivals = others.filter_map(|other| rival(&body, other, &own, language));
+    warnings.extend(rivals.take(RIVALS_SHOWN_MAX));
+    Ok((statement, AddedSpecification { id, change, warnings }))
+}
+
+fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBody, PublishError> {
+    let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut body = SpecificationBody::default();
+    body.title = one_line(&draft.title);
+    body.version = one_line(draft.version.as_deref().unwrap_or_default());
+    let description = draft.description.as_deref().unwrap_or_default();
+    body.description = description.trim().replace("\r\n", "\n");
+    // One more than the limit is enough to refuse it.
+    let typed = draft.iris.iter().filter(|iri| !iri.trim().is_empty());
+    for iri in typed.take(SPECIFICATION_IRIS_MAX + 1) {
+        body.iris.push(absolute_iri(iri)?);
+    }
+    body.key = match body.iris.first() {
+        Some(main) => SpecificationBody::key_in(main, own)
+            .unwrap_or_else(|| SpecificationBody::key_of(&format!("iri {}", iri_key(main)))),
+        None => SpecificationBody::key_of(&format!("title {}", body.title.to_lowercase())),
+    };
+    body.definition = draft.definition.encode();
+    if let Some(field) = body.invalid_field() {
+        return Err(invalid(field));
+    }
+    let mut seen = BTreeSet::from([iri_key(&body.iri(own))]);
+    body.iris.retain(|iri| seen.insert(iri_key(iri)));
+    Definition::decode(&body.definition).map_err(|refusal| {
+        let hint = refusal.hint.map_or_else(|| "simplify the schema".to_owned(), |it| it.english);
+        refused(refusal.message.english, hint)
+    })?;
+    Ok(body)
+}
+
+/// Parses a typed IRI as an absolute one, adding `https://` if the user left it out.
+fn absolute_iri(typed: &str) -> Result<String, PublishError> {
+    Iri::parse(address_meant(typed)).map(Iri::into_inner).map_err(|_| {
+        let shown = printable(typed, 200);
+        refused(
+            format!("`{shown}` is not an absolute IRI"),
+            "give one IRI without spaces, such as https://example.org/specifications/beaches/1.0",
+        )
+    })
+}
+
+fn invalid(field: Field) -> PublishError {
+    let text = |max: usize| format!("use at most {max} characters, and no control characters");
+    match field {
+        Field::Title => {
+            refused("the title is missing or invalid", text(SPECIFICATION_TITLE_CHARS_MAX))
+        }
+        Field::Description => {
+            refused("the description is invalid", text(SPECIFICATION_DESCRIPTION_CHARS_MAX))
+        }
+        Field::Version => refused("the version is invalid", text(SPECIFICATION_VERSION_CHARS_MAX)),
+        Field::Iris => refused(
+            "there are too many IRIs, or one is too long",
+            format!(
+                "give at most {SPECIFICATION_IRIS_MAX}, of up to {SPECIFICATION_IRI_BYTES_MAX} \
+                 bytes each"
+            ),
+        ),
+        Field::Definition => refused(
+            format!("the definition exceeds {} KiB", SPECIFICATION_DEFINITION_BYTES_MAX >> 10),
+            "shorten the descriptions of the columns, or use fewer aliases",
+        ),
+    }
+}
+
+/// Returns a warning if `other` claims one of the IRIs, or is the agency's own with the same title.
+fn rival(
+    body: &SpecificationBody,
+    other: &Specification,
+    own: &AgencyId,
+    language: Language,
+) -> Option<Finding> {
+    let (title, author, id) = (&other.title, &other.agency_name, other.id.short());
+    let (rule, message) = match (body.iris.iter().find(|iri| other.claims(iri)), language) {
+        (Some(iri), Language::Swedish) => {
+            ("iri-claimed-twice", format!("även ”{title}” ({id}, {author}) använder {iri}"))
+        }
+        (Some(iri), Language::English) => {
+            ("iri-claimed-twice", format!("\"{title}\" ({id}, {author}) also claims {iri}"))
+        }
+        (None, _) if other.agency != *own || *title != body.title => return None,
+        (None, Language::Swedish) => {
+            ("same-title", format!("ni har en annan specifikation med samma titel ({id})"))
+        }
+        (None, Language::English) => {
+            ("same-title", format!("your agency has another specification with this title ({id})"))
+        }
+    };
+    let why = words(
+        "båda visas, var och en med sin egen gemensamma tabell",
+        "both are shown, each with its own combined table",
+    );
+    let remedy = words(
+        "återkalla den ena om en räcker",
+        "withdraw one of them if a single specification is enough",
+    );
+    Some(finding(rule, &body.title, message, why, remedy, language))
+}
+
+fn withdrawn(body: &SpecificationBody, own: &AgencyId) -> Finding {
+    let message = format!("the specification \"{}\" is withdrawn too", body.title);
+    let why = words("", "its combined table ends, also for the other agencies that have joined it");
+    let remedy = words("", "ask another member to publish it under the same IRI");
+    finding("specification-withdrawn", &body.iri(own), message, why, remedy, Language::English)
+}

@@ -1,0 +1,14 @@
+//! Publishing and withdrawing the descriptions of datasets.
+//!
+//! `plan` compares an import with the published entries, `shrink` and `strict` may refuse it, and
+//! `postponed` lets a person undo a withdrawal.
+
+pub mod identity_numbers;
+pub(super) mod inventory;
+pub(super) mod messages;
+pub(super) mod other_publisher;
+pub(super) mod plan;
+pub mod postponed;
+pub(super) mod shares;
+pub(super) mod shrink;
+pub(super) mod strict;

@@ -1,0 +1,83 @@
+//! Composes a dataset for the agency itself, or for an organisation that it publishes for.
+//!
+//! Invariant: datasets with the same title and different publishers get different IRIs, so one
+//! never replaces the other.
+
+use dela_catalogue::compose::{self, Publisher};
+use dela_catalogue::municipalities;
+use dela_catalogue::vocabulary::{PUBLISHER_TYPES, publisher_type_iri};
+use dela_protocol::api::{NewDataset, NewDatasetDetails};
+use dela_protocol::dcat::Text;
+use dela_protocol::description::Description;
+
+use crate::publish::{PublishError, default_publisher, refused, refused_form};
+use crate::query::Index;
+
+/// The longest name of a publisher. It is repeated in every row of a combined table.
+const NAME_CHARS_MAX: usize = 200;
+
+/// Makes the description of a dataset, with the publisher in `details` or else the agency.
+pub(crate) fn compose(
+    mut dataset: NewDataset,
+    details: &NewDatasetDetails,
+    index: &Index,
+) -> Result<Description, PublishError> {
+    let (own, agency) = (index.own(), default_publisher(index)?);
+    let describe = |dataset: &NewDataset, publisher: Option<&Publisher>| {
+        compose::description(dataset, &own, publisher).map_err(|error| refused_form(&error))
+    };
+    let by_agency = describe(&dataset, agency.as_ref())?;
+    let Some(name) = publisher_name(details)? else { return Ok(by_agency) };
+    let folded = name.to_lowercase();
+    let mut own_names = agency.iter().flat_map(|agency| &agency.name);
+    let is_agency = own_names.any(|own| own.text.to_lowercase() == folded);
+    if is_agency && details.publisher_iri.is_none() && details.publisher_type.is_none() {
+        return Ok(by_agency);
+    }
+    let derived = |from: &str| {
+        let hash = blake3::hash(format!("dela:publisher\0{folded}\0{from}").as_bytes()).to_hex();
+        format!("urn:dela:{own}:{}", hash.get(..32).unwrap_or_default())
+    };
+    if !is_agency && dataset.iri.as_deref().is_none_or(|iri| iri.trim().is_empty()) {
+        dataset.iri = Some(derived(by_agency.iri()));
+    }
+    let iri = details.publisher_iri.as_deref().map_or_else(|| derived(""), compose::address_meant);
+    let kind = publisher_type(details.publisher_type.as_deref(), &name)?;
+    let name = vec![Text { text: name, language: None }];
+    describe(&dataset, Some(&Publisher { iri, name, kind }))
+}
+
+/// Returns the IRI of the publisher's type: the given one, or that of a known municipality.
+fn publisher_type(code: Option<&str>, name: &str) -> Result<Option<String>, PublishError> {
+    let Some(code) = code else {
+        let municipality = municipalities::of_publisher(name);
+        return Ok(municipality.and_then(|_| publisher_type_iri("LocalAuthority")));
+    };
+    let codes: Vec<&str> = PUBLISHER_TYPES.iter().map(|one| one.code).collect();
+    match codes.iter().find(|known| known.eq_ignore_ascii_case(code.trim())) {
+        Some(known) => Ok(publisher_type_iri(known)),
+        None => Err(refused(
+            "the publisher's type is unknown",
+            format!("use one of {}", codes.join(", ")),
+        )),
+    }
+}
+
+/// Returns the publisher's name with its white space normalised, if one is given.
+fn publisher_name(details: &NewDatasetDetails) -> Result<Option<String>, PublishError> {
+    if details.publisher.is_none()
+        && details.publisher_iri.is_none()
+        && details.publisher_type.is_none()
+    {
+        return Ok(None);
+    }
+    let words: Vec<&str> = details.publisher.iter().flat_map(|it| it.split_whitespace()).collect();
+    let name = words.join(" ");
+    if name.is_empty() || name.chars().count() > NAME_CHARS_MAX || name.contains(char::is_control) {
+        return Err(refused(
+            "the publisher's name is missing or invalid",
+            format!("set `publisher` to a name of at most {NAME_CHARS_MAX} characters"),
+        ));
+    }
+    Ok(Some(name))
+}

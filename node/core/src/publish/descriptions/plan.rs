@@ -1,0 +1,279 @@
+//! The import plan: the difference between the published entries and the desired ones.
+//!
+//! Invariant: entries are compared by the exact bytes of their descriptions, which are equal for
+//! equal graphs. No other difference counts as a change.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_catalogue::access;
+use dela_catalogue::reading::Reading;
+use dela_protocol::api::{
+    Change, ChangeKind, DatasetFiles, DatasetKind, ImportFiles, ImportReport,
+};
+use dela_protocol::dcat::{Text, term};
+use dela_protocol::description::Description;
+use dela_protocol::id::EntityId;
+use dela_protocol::record::{RecordKind, Statement};
+
+use super::shares::SourceEntities;
+use super::shrink::is_suspicious;
+use crate::publish::transaction::ends_files;
+use crate::publish::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
+use crate::query::{Index, IndexError, dataset_kind, description};
+
+/// The reason given in withdrawals made by an import.
+const REASON: &str = "no longer in the agency's catalogue";
+
+/// The agency's published entries, each as its kind and the hash of its body, so that a large
+/// catalogue need not be held in memory.
+#[derive(Debug)]
+pub struct Held(BTreeMap<EntityId, (RecordKind, blake3::Hash)>);
+
+impl Held {
+    /// Returns the kind of an entry, or `None` if it is not published.
+    pub(crate) fn kind(&self, entity: &EntityId) -> Option<RecordKind> {
+        self.0.get(entity).map(|(kind, _)| *kind)
+    }
+
+    /// Returns the entries that are datasets.
+    pub(crate) fn datasets(&self) -> BTreeSet<EntityId> {
+        let datasets = self.0.iter().filter(|(_, (kind, _))| *kind == RecordKind::Dataset);
+        datasets.map(|(id, _)| *id).collect()
+    }
+
+    /// Reads this agency's published entries. Its profile and notes are excluded, because catalogue
+    /// files do not list them.
+    pub(crate) fn of(index: &Index) -> Result<Self, IndexError> {
+        let mut held = BTreeMap::new();
+        for record in index.reader().records(&index.own()) {
+            let record = record?;
+            if dataset_kind(record.kind()).is_some_and(|kind| kind != DatasetKind::Note) {
+                held.insert(record.entity(), (record.kind(), blake3::hash(record.body())));
+            }
+        }
+        Ok(Self(held))
+    }
+}
+
+/// The scope of a plan: the entries that it may create, change and withdraw.
+#[derive(Debug)]
+pub struct ImportScope {
+    /// The entries to leave unchanged, even if the input has them.
+    pub(crate) left: SourceEntities,
+    /// The missing entries to withdraw.
+    pub(crate) withdraw: Withdraw,
+    /// Whether new entries are held back.
+    pub(crate) hold_new: bool,
+    /// The policy for a missing dataset that has uploaded files.
+    pub(crate) uploads: UploadPolicy,
+}
+
+/// The policy for a dataset that is missing from an import and has uploaded files.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UploadPolicy {
+    /// The dataset stays published, and the report names it.
+    #[default]
+    Keep,
+    /// The dataset is withdrawn, and its files move to the trash.
+    Withdraw,
+}
+
+impl UploadPolicy {
+    /// Returns the policy for the flag `withdraw_files`.
+    pub const fn from_flag(withdraw_files: bool) -> Self {
+        if withdraw_files { Self::Withdraw } else { Self::Keep }
+    }
+}
+
+/// Selects the published entries that a plan withdraws.
+#[derive(Debug)]
+pub enum Withdraw {
+    /// All entries that are missing from the input.
+    Missing,
+    /// These entries, if they are missing from the input.
+    These(BTreeSet<EntityId>),
+}
+
+fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
+    kinds.filter(|kind| *kind == RecordKind::Dataset).map(|_| 1).sum()
+}
+
+/// The statements that turn the published entries into the desired ones, with their counts.
+#[derive(Debug, Default)]
+pub(crate) struct ImportPlan {
+    pub(crate) statements: Vec<Statement>,
+    /// The report on the input and its changes.
+    pub(crate) report: ImportReport,
+    /// The effects on uploaded files.
+    pub(crate) files: ImportFiles,
+    /// The number of entries that were skipped because a source owns them.
+    pub(crate) left: u64,
+    /// The number of new entries that are held back.
+    pub(crate) held_back: u64,
+    datasets_before: u64,
+    datasets_after: u64,
+    datasets_lost: u64,
+    entries_before: usize,
+    entries_after: usize,
+}
+
+impl ImportPlan {
+    /// Compares `reading` with the published entries, within the scope `part`.
+    pub(crate) fn new(
+        held: &Held,
+        reading: &Reading,
+        part: &ImportScope,
+        publisher: &Publisher,
+        dry_run: bool,
+    ) -> Result<Self, PublishError> {
+        let own = publisher.index.own();
+        let mut gone = held.0.clone();
+        gone.retain(|id, _| !part.left.contains(id));
+        let (read, changes) = (reading.account.report.clone(), Vec::new());
+        let (created, changed, withdrawn, unchanged) = (0, 0, 0, 0);
+        let mut plan = Self {
+            report: ImportReport {
+                dry_run,
+                created,
+                changed,
+                withdrawn,
+                unchanged,
+                changes,
+                ..read
+            },
+            datasets_before: count(gone.values().map(|(kind, _)| *kind)),
+            entries_before: gone.len(),
+            ..Self::default()
+        };
+        for entry in &reading.statements {
+            let id = entry.entity(&own);
+            if part.left.contains(&id) {
+                plan.left += 1;
+                continue;
+            }
+            let known = gone.remove(&id);
+            if known.is_none() && part.hold_new {
+                plan.held_back += 1;
+                continue;
+            }
+            plan.entries_after += 1;
+            plan.datasets_after += u64::from(entry.kind == RecordKind::Dataset);
+            if known.is_some_and(|known| known == (entry.kind, blake3::hash(&entry.body))) {
+                plan.report.unchanged += 1;
+                continue;
+            }
+            let change = if known.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
+            let files = publisher.own_files.uploaded(&id)?;
+            if !files.is_empty() && ends_files(entry) {
+                let title = title_of(&description_of(entry));
+                plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
+            }
+            plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
+        }
+        if let Withdraw::These(these) = &part.withdraw {
+            gone.retain(|id, _| these.contains(id));
+        }
+        plan.withdraw(gone, part.uploads, &reading.account.private().collect(), publisher)?;
+        Ok(plan)
+    }
+
+    /// Withdraws entries. Uploaded files never keep a dataset that its source marks as `private`.
+    fn withdraw(
+        &mut self,
+        gone: BTreeMap<EntityId, (RecordKind, blake3::Hash)>,
+        uploads: UploadPolicy,
+        private: &BTreeSet<EntityId>,
+        publisher: &Publisher,
+    ) -> Result<(), PublishError> {
+        for (id, (kind, _)) in gone {
+            let Some(record) = publisher.index.reader().newest(&id)? else { continue };
+            let Some(description) = description(&record)? else { continue };
+            let files = publisher.own_files.uploaded(&id)?;
+            if !files.is_empty() {
+                let named = DatasetFiles::new(id, title_of(&description), files);
+                if uploads == UploadPolicy::Keep && !private.contains(&id) {
+                    self.files.kept_for_files.push(named);
+                    continue;
+                }
+                self.files.trashed_files.push(named);
+            }
+            self.datasets_lost += u64::from(kind == RecordKind::Dataset);
+            let statement = Statement::withdraw(description.iri(), REASON);
+            self.add_change(ChangeKind::Withdrawn, id, statement, || (kind, description));
+        }
+        Ok(())
+    }
+
+    fn add_change(
+        &mut self,
+        change: ChangeKind,
+        id: EntityId,
+        statement: Statement,
+        about: impl FnOnce() -> (RecordKind, Description),
+    ) {
+        *match change {
+            ChangeKind::Created => &mut self.report.created,
+            ChangeKind::Changed => &mut self.report.changed,
+            ChangeKind::Withdrawn => &mut self.report.withdrawn,
+        } += 1;
+        if self.report.changes.len() < LISTED_MAX {
+            let (kind, description) = about();
+            self.report.changes.push(Change {
+                change,
+                kind: kind_of(kind),
+                id,
+                iri: description.iri().to_owned(),
+                title: title_of(&description),
+            });
+        }
+        self.statements.push(statement);
+    }
+
+    /// Fails if the plan empties the catalogue or withdraws suspiciously many datasets.
+    pub(crate) fn refuse_shrink(&self) -> Result<(), PublishError> {
+        let (before, after) = (self.datasets_before, self.datasets_after);
+        // An import that leaves nothing is always treated as a mistake.
+        let emptied =
+            (before > 0 && after == 0) || (self.entries_before > 0 && self.entries_after == 0);
+        if emptied || is_suspicious(before, self.datasets_lost) {
+            return Err(PublishError::Shrink { before, after, withdrawn: self.datasets_lost });
+        }
+        Ok(())
+    }
+}
+
+impl Publisher {
+    /// Returns the IRI of one of the agency's published datasets. Reads the disk.
+    pub(crate) fn dataset_iri(&self, id: &EntityId) -> Option<String> {
+        let record = self.index.reader().newest(id).ok()??;
+        let iri = Description::validate(record.body()).ok()?;
+        (record.kind() == RecordKind::Dataset).then(|| iri.to_owned())
+    }
+}
+
+/// Returns whether a statement describes an entry with a mark that holds links.
+pub(crate) fn is_marked(statement: &Statement) -> bool {
+    dataset_kind(statement.kind).is_some()
+        && Description::decode(&statement.body).is_ok_and(|it| access::is_marked(&it))
+}
+
+/// Returns the effect of publishing a statement, or `None` if it is already published.
+pub(crate) fn change(
+    statement: &Statement,
+    index: &Index,
+) -> Result<Option<ChangeKind>, IndexError> {
+    let newest = index.reader().newest(&statement.entity(&index.own()))?;
+    Ok(match newest {
+        Some(held) if held.kind() == statement.kind && held.body() == statement.body => None,
+        Some(held) if held.kind() != RecordKind::Withdrawal => Some(ChangeKind::Changed),
+        _ => Some(ChangeKind::Created),
+    })
+}
+
+/// Returns the title of an entry, in Swedish where there is one.
+pub fn title_of(description: &Description) -> String {
+    let titles = description.subjects().first().map(|entity| entity.objects(term::DCTERMS_TITLE));
+    let titles: Vec<Text> = titles.into_iter().flatten().filter_map(Text::of).collect();
+    Text::in_languages(&titles, &["sv", "en"]).unwrap_or_default().to_owned()
+}

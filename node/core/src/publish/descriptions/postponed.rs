@@ -1,0 +1,277 @@
+//! Pending withdrawals: a withdrawal made in the web UI is delayed so that it can be undone.
+//!
+//! A signed withdrawal is replicated to every node and is irreversible. A withdrawal from the web
+//! UI therefore waits first, and the user sees it as pending.
+//!
+//! Invariants:
+//! - A pending withdrawal is saved to disk before it is reported as pending.
+//! - The user always gets the full undo period. After a restart, pending withdrawals are stopped
+//!   and must be confirmed again, as must any that could not be signed.
+//! - A withdrawal that is being signed cannot be undone, and is never reported as undone.
+
+use core::time::Duration;
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use dela_catalogue::language::Language;
+use dela_os::atomic_file;
+use dela_os::atomic_file::unless_missing;
+use dela_protocol::id::EntityId;
+use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use crate::publish::{PublishError, Publisher};
+use crate::query::{DatasetName, IndexError};
+
+/// How long a withdrawal can be undone: long enough to notice a mistake, and short enough that the
+/// user still has the page open.
+pub const UNDO_WITHIN: Duration = Duration::from_secs(30);
+
+/// The maximum number of pending withdrawals. Larger changes belong in an import.
+pub const POSTPONED_MAX: usize = 100;
+
+/// The name of the file in the data folder.
+pub const FILE_NAME: &str = "withdrawals";
+
+/// The maximum size of the file: a hundred titles and reasons of a thousand characters.
+const FILE_BYTES_MAX: u64 = 1024 * 1024;
+
+/// How many characters of a title are stored for display.
+const TITLE_CHARS_MAX: usize = 300;
+
+/// A pending withdrawal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Postponed {
+    /// The entry to withdraw.
+    pub id: EntityId,
+    /// Its title.
+    pub title: String,
+    /// The reason that is given with the withdrawal.
+    pub reason: String,
+    /// When it was requested.
+    pub asked_at: Timestamp,
+    /// Its state.
+    pub state: PostponedState,
+}
+
+/// The state of a pending withdrawal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PostponedState {
+    /// It will be signed at this time, unless it is undone first.
+    Due(Timestamp),
+    /// It is being signed.
+    Signing,
+    /// The node restarted before it was signed. It must be confirmed again.
+    Interrupted,
+    /// Signing failed for this reason. It must be confirmed again.
+    Failed(String),
+}
+
+/// The reason that the pending withdrawals cannot be changed.
+#[derive(Debug, thiserror::Error)]
+pub enum PostponeError {
+    /// The limit on pending withdrawals has been reached.
+    #[error("{POSTPONED_MAX} withdrawals are already pending")]
+    TooMany,
+    /// The list cannot be saved.
+    #[error("cannot save the pending withdrawal: {0}")]
+    File(#[from] io::Error),
+}
+
+/// The pending withdrawals. Clones share their state.
+#[derive(Debug, Clone)]
+pub struct Withdrawals {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug)]
+struct Inner {
+    file: PathBuf,
+    publisher: Publisher,
+    waiting: Mutex<Vec<Postponed>>,
+    pub(crate) changed: Notify,
+}
+
+impl Withdrawals {
+    /// Loads the withdrawals that were pending when the node stopped. Each must be confirmed again.
+    /// An unreadable file is logged and ignored, so its entries stay published.
+    pub fn open(file: PathBuf, publisher: Publisher) -> Self {
+        let mut waiting = read(&file).unwrap_or_else(|error| {
+            tracing::error!(
+                file = %file.display(), %error,
+                "could not read the pending withdrawals; their datasets stay published"
+            );
+            Vec::new()
+        });
+        for one in &mut waiting {
+            if !matches!(one.state, PostponedState::Failed(_)) {
+                one.state = PostponedState::Interrupted;
+            }
+        }
+        let waiting = Mutex::new(waiting);
+        let inner = Inner { file, publisher, waiting, changed: Notify::new() };
+        Self { inner: Arc::new(inner) }
+    }
+
+    /// Returns the pending withdrawals, in the order of their requests.
+    pub fn list(&self) -> Vec<Postponed> {
+        self.inner.waiting.lock().clone()
+    }
+
+    /// Schedules the withdrawal of an entry for the end of the undo period. Writes to the disk.
+    pub fn postpone(
+        &self,
+        id: EntityId,
+        title: &str,
+        reason: &str,
+        now: Timestamp,
+    ) -> Result<(), PostponeError> {
+        self.change(|waiting| {
+            waiting.retain(|one| one.id != id || one.state == PostponedState::Signing);
+            if waiting.iter().any(|one| one.id == id) {
+                return Ok(());
+            }
+            if waiting.len() >= POSTPONED_MAX {
+                return Err(PostponeError::TooMany);
+            }
+            waiting.push(Postponed {
+                id,
+                title: title.chars().take(TITLE_CHARS_MAX).collect(),
+                reason: reason.to_owned(),
+                asked_at: now,
+                state: PostponedState::Due(now.after(UNDO_WITHIN)),
+            });
+            Ok(())
+        })
+    }
+
+    /// Reschedules an interrupted or failed withdrawal, with a new undo period. Writes to the disk.
+    pub fn resume(&self, id: &EntityId, now: Timestamp) -> Result<(), PostponeError> {
+        self.change(|waiting| {
+            let stopped = waiting.iter_mut().find(|one| {
+                let state = &one.state;
+                one.id == *id
+                    && matches!(state, PostponedState::Interrupted | PostponedState::Failed(_))
+            });
+            if let Some(one) = stopped {
+                one.state = PostponedState::Due(now.after(UNDO_WITHIN));
+            }
+            Ok(())
+        })
+    }
+
+    /// Cancels a pending withdrawal. Returns `false` if there is none, or it is already being
+    /// signed. Writes to the disk.
+    pub fn undo(&self, id: &EntityId) -> Result<bool, PostponeError> {
+        self.change(|waiting| {
+            let before = waiting.len();
+            waiting.retain(|one| one.id != *id || one.state == PostponedState::Signing);
+            Ok(waiting.len() < before)
+        })
+    }
+
+    /// Signs the withdrawals that are due.
+    pub async fn carry_out_due(&self, now: Timestamp) {
+        for one in self.take_due(now) {
+            let name = DatasetName::Id(one.id);
+            let done = self.inner.publisher.withdraw(name, one.reason, Language::English).await;
+            let state = match done {
+                Ok(_)
+                | Err(PublishError::Index(
+                    IndexError::Withdrawn { .. } | IndexError::NotFound(_),
+                )) => None,
+                Err(error) => {
+                    tracing::error!(dataset = %one.id, %error, "could not sign a withdrawal");
+                    Some(PostponedState::Failed(error.to_string()))
+                }
+            };
+            self.ended(one.id, state).await;
+        }
+    }
+
+    fn take_due(&self, now: Timestamp) -> Vec<Postponed> {
+        let mut due = Vec::new();
+        for one in self.inner.waiting.lock().iter_mut() {
+            if matches!(one.state, PostponedState::Due(at) if at <= now) {
+                one.state = PostponedState::Signing;
+                due.push(one.clone());
+            }
+        }
+        due
+    }
+
+    /// Records the result of signing. Memory is updated even if saving fails; the withdrawal then
+    /// shows as interrupted after a restart.
+    async fn ended(&self, id: EntityId, state: Option<PostponedState>) {
+        let withdrawals = self.clone();
+        let written = tokio::task::spawn_blocking(move || {
+            // The lock is held during the write, to exclude concurrent changes.
+            let mut waiting = withdrawals.inner.waiting.lock();
+            match state {
+                None => waiting.retain(|one| one.id != id),
+                Some(state) => {
+                    for one in waiting.iter_mut().filter(|one| one.id == id) {
+                        one.state = state.clone();
+                    }
+                }
+            }
+            write(&withdrawals.inner.file, &waiting)
+        });
+        if let Ok(Err(error)) = written.await {
+            tracing::error!(%error, "could not save the result of a withdrawal");
+        }
+    }
+
+    /// Signs withdrawals as they become due by `clock`, until `stop` is cancelled.
+    pub async fn follow(
+        self,
+        stop: CancellationToken,
+        clock: impl Fn() -> Timestamp + Send + Sync + 'static,
+    ) {
+        while !stop.is_cancelled() {
+            self.carry_out_due(clock()).await;
+            let next = self.list().into_iter().filter_map(|one| match one.state {
+                PostponedState::Due(at) => Some(at),
+                _ => None,
+            });
+            // The wait is capped, so that a change of the clock is noticed soon.
+            let wait = next.min().map_or(UNDO_WITHIN, |at| at.since(clock()).min(UNDO_WITHIN));
+            stop.run_until_cancelled(timeout(wait, self.inner.changed.notified())).await;
+        }
+    }
+
+    /// Changes the pending withdrawals. The change takes effect only after it has been saved.
+    fn change<T>(
+        &self,
+        change: impl FnOnce(&mut Vec<Postponed>) -> Result<T, PostponeError>,
+    ) -> Result<T, PostponeError> {
+        let mut waiting = self.inner.waiting.lock();
+        let mut changed = waiting.clone();
+        let result = change(&mut changed)?;
+        write(&self.inner.file, &changed)?;
+        *waiting = changed;
+        drop(waiting);
+        self.inner.changed.notify_one();
+        Ok(result)
+    }
+}
+
+fn read(file: &Path) -> io::Result<Vec<Postponed>> {
+    let Some(opened) = unless_missing(File::open(file))? else { return Ok(Vec::new()) };
+    let mut text = String::new();
+    opened.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
+    let mut waiting: Vec<Postponed> = serde_json::from_str(&text)?;
+    waiting.truncate(POSTPONED_MAX);
+    Ok(waiting)
+}
+
+fn write(file: &Path, waiting: &[Postponed]) -> io::Result<()> {
+    atomic_file::replace_private(file, &serde_json::to_vec(waiting)?)
+}

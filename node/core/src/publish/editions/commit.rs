@@ -1,0 +1,325 @@
+//! The second step to a signed edition: refuses, holds or signs a plan.
+//!
+//! Invariants:
+//! - Nothing is signed before its bytes are durable.
+//! - A dataset's description, its schemas and its editions are signed in one publication.
+//! - The findings are determined again under the publishing lock, so no other upload evades them.
+//! - The limit on editions never deletes the last edition that had no concern.
+
+use std::collections::BTreeSet;
+
+use dela_files::Condition;
+use dela_os::clock::now;
+use dela_protocol::api::{EditionReport, Extended, Finding, Severity, UploadNotices};
+use dela_protocol::edition::Editions;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+use dela_protocol::record::{Position, Statement};
+
+use super::file_warnings;
+use crate::publish::review::concerns;
+use crate::publish::storage::own_files::{FileIntent, hashes};
+use crate::publish::{
+    Concern, ConcernKind, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher,
+    ReadFile, Submitter, UploadReport, blocking, earlier_with_findings, in_language,
+};
+
+/// Why an edition was not published.
+#[derive(Debug, thiserror::Error)]
+pub enum CommitError {
+    /// It has findings that its submitter must override.
+    #[error("{name} was not shared, because it may be wrong")]
+    Refused {
+        /// The name of the file.
+        name: String,
+        /// The findings.
+        findings: Vec<Finding>,
+    },
+    /// It was stored for a person to decide on.
+    #[error("{} is held for review, and the previous edition stays public", held.name)]
+    Held {
+        /// The held edition.
+        held: Box<HeldEdition>,
+        /// Its concerns.
+        findings: Vec<Finding>,
+    },
+    /// No edition with this id waits for a decision.
+    #[error("no edition with the id {0} is waiting for review")]
+    NotPending(String),
+    /// Publishing failed.
+    #[error(transparent)]
+    Publish(#[from] PublishError),
+}
+
+impl From<CommitError> for PublishError {
+    fn from(error: CommitError) -> Self {
+        let findings = match error {
+            CommitError::Publish(error) => return error,
+            CommitError::Refused { ref findings, .. } | CommitError::Held { ref findings, .. } => {
+                findings.as_slice()
+            }
+            CommitError::NotPending(_) => &[],
+        };
+        let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
+        Self::Dataset { message: error.to_string(), hint: reasons.join(" ") }
+    }
+}
+
+/// The outcome for a plan that is not refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    /// It is signed.
+    Publish,
+    /// It waits for a person.
+    Hold,
+}
+
+impl EditionPlan {
+    /// Applies the rules for findings to the plan.
+    pub fn verdict(&self) -> Result<Verdict, CommitError> {
+        let (options, language) = (&self.options, self.options.language);
+        let privacy = if self.is_submitted { self.file.contents.findings.as_slice() } else { &[] };
+        let is_refused = match options.submitter {
+            Submitter::Link | Submitter::Job => {
+                let is_private = !privacy.is_empty() && !self.comparison.is_same;
+                let is_held = is_private || !self.comparison.concerns.is_empty();
+                return Ok(if is_held { Verdict::Hold } else { Verdict::Publish });
+            }
+            _ if options.anyway => false,
+            // A person answers all findings at once.
+            Submitter::Person if !self.comparison.concerns.is_empty() => true,
+            _ if !privacy.is_empty() => {
+                return Err(PublishError::Sensitive { findings: privacy.to_vec(), language }.into());
+            }
+            _ => self.has(ConcernKind::FailedExport),
+        };
+        if let Some(count) = options.must_fit {
+            self.file.demand_fit(count)?;
+        }
+        if is_refused {
+            let name = self.file.name.clone();
+            return Err(CommitError::Refused { name, findings: self.errors() });
+        }
+        let is_guarded = match options.submitter {
+            Submitter::Program { is_guarded } => is_guarded || self.comparison.holds_uploads,
+            _ => false,
+        };
+        let is_held = is_guarded && self.has(ConcernKind::SharpChange);
+        Ok(if is_held { Verdict::Hold } else { Verdict::Publish })
+    }
+
+    fn all_concerns(&self) -> Vec<Concern> {
+        [concerns::privacy(&self.file.contents.findings), self.concerns()].concat()
+    }
+
+    fn errors(&self) -> Vec<Finding> {
+        let error = |concern: &Concern| Finding {
+            severity: Severity::Error,
+            ..concern.finding(&self.file.name, self.options.language)
+        };
+        self.all_concerns().iter().map(error).collect()
+    }
+
+    /// Returns the warnings for the report of the edition.
+    pub fn warnings(&self) -> Vec<Finding> {
+        let language = self.options.language;
+        // The warning about a partial table is among those of the file.
+        let concerns =
+            self.concerns().into_iter().filter(|it| it.kind != ConcernKind::PartialTable);
+        let concerns = concerns.map(|concern| concern.finding(&self.file.name, language));
+        let of_file = self.file.warnings(language).into_iter();
+        of_file.chain(self.joining.warnings.clone()).chain(concerns).collect()
+    }
+}
+
+impl Publisher {
+    /// Signs a planned edition of a published dataset, unless its findings refuse or hold it.
+    #[doc(hidden)]
+    pub async fn commit(&self, plan: EditionPlan) -> Result<UploadReport, CommitError> {
+        let dataset = plan.options.dataset;
+        let dataset = dataset.ok_or_else(|| PublishError::NoFile(plan.file.name.clone()))?;
+        let turn = self.turn().await?;
+        let entry = turn.joined(dataset, plan.joining.iris.clone()).await?;
+        let has_joined = entry.is_some() && !plan.options.dry_run;
+        let (report, _) = Box::pin(turn.commit(entry, dataset, plan)).await?;
+        drop(turn);
+        if has_joined {
+            self.wait_for_participants().await?;
+        }
+        Ok(report)
+    }
+}
+
+impl PublishGuard {
+    /// Commits a plan together with `entry`, a new description of its dataset. Returns the report,
+    /// and the position of the agency's catalogue.
+    pub(crate) async fn commit(
+        &self,
+        entry: Option<Statement>,
+        dataset: EntityId,
+        mut plan: EditionPlan,
+    ) -> Result<(UploadReport, Option<Position>), CommitError> {
+        self.refuse_restricted(entry.as_ref(), dataset).await?;
+        let plan = self.blocking(move |this| {
+            plan.comparison = this.compare_plan(&plan, Some(dataset))?;
+            Ok(plan)
+        });
+        let plan = plan.await?;
+        if plan.verdict()? == Verdict::Hold && !plan.options.dry_run {
+            let findings = plan.errors();
+            let held = Box::new(self.hold(dataset, plan).await?);
+            return Err(CommitError::Held { held, findings });
+        }
+        let report = self.report(dataset, &plan).await?;
+        if plan.options.dry_run {
+            return Ok((report, self.position().await?));
+        }
+        let EditionPlan { file, options, comparison, is_submitted, is_linked, .. } = plan;
+        let (name, former, hash) = (file.name.clone(), file.replaces.clone(), file.edition.file);
+        let mut doubtful = comparison.doubtful;
+        let is_seen = !matches!(options.submitter, Submitter::Program { .. }) && report.is_new;
+        if let Some(doubtful) = doubtful.as_mut().filter(|_| is_seen) {
+            doubtful.baseline = None;
+        }
+        let kept = doubtful.as_ref().map(|doubtful| doubtful.last_good);
+        // The link checker records its own files.
+        let is_accepted_link = is_linked && options.submitter != Submitter::Link;
+        if is_accepted_link {
+            let (links, name) = (self.publisher.index.links().clone(), name.clone());
+            let note = move || links.update_file(&dataset, &name, |it| it.will_share(hash));
+            blocking(move || note().map_err(PublishError::Disk)).await?;
+        }
+        let position = self.sign(entry, dataset, file, kept).await?;
+        let publisher = self.publisher.clone();
+        let bytes = if is_accepted_link { publisher.bytes_of(dataset, &name).await? } else { 0 };
+        let finish = move || {
+            publisher.guards.update(&dataset, |guard| {
+                guard.doubtful.remove(former.as_ref().unwrap_or(&name));
+                guard.doubtful.extend(doubtful.map(|doubtful| (name.clone(), doubtful)));
+            })?;
+            if is_accepted_link {
+                let links = publisher.index.links();
+                links.update_file(&dataset, &name, |entry| entry.accept(hash, bytes, now()))?;
+                links.refresh();
+            }
+            if is_submitted { publisher.held.delete(&dataset, &name) } else { Ok(()) }
+        };
+        blocking(move || finish().map_err(PublishError::Disk)).await?;
+        Ok((report, position))
+    }
+
+    /// Describes the result of signing a plan.
+    async fn report(
+        &self,
+        dataset: EntityId,
+        plan: &EditionPlan,
+    ) -> Result<UploadReport, PublishError> {
+        let (file, language) = (&plan.file, plan.options.language);
+        let mut editions = self.editions(dataset).await?;
+        let is_new = file.enter(&mut editions)?;
+        let hash = file.edition.file;
+        let signed = editions.files.into_iter().find(|signed| signed.name == file.name);
+        let checked = self.blocking(move |this| {
+            let flagged = signed.map(|file| earlier_with_findings(&this.files, &file));
+            Ok((this.files.condition(&hash) == Condition::Intact, flagged.unwrap_or_default()))
+        });
+        let (was_intact, editions_with_findings) = checked.await?;
+        let mut more = UploadNotices::default();
+        more.repaired = !(is_new || was_intact || plan.options.dry_run);
+        more.warnings = plan.warnings();
+        let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
+        more.warnings.extend(editions_with_findings.iter().map(remains));
+        more.editions_with_findings = editions_with_findings;
+        let no_table = file.contents.refusal.as_ref();
+        let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
+        let (name, edition) = (file.name.clone(), file.edition.clone());
+        Ok(Extended { base: EditionReport { dataset, name, is_new, edition, no_table }, more })
+    }
+
+    async fn hold(
+        &self,
+        dataset: EntityId,
+        plan: EditionPlan,
+    ) -> Result<HeldEdition, PublishError> {
+        let concerns = plan.all_concerns();
+        let EditionPlan { file, options, joining, is_linked, .. } = plan;
+        let held = HeldEdition {
+            dataset,
+            name: file.name,
+            edition: file.edition.file,
+            bytes: file.edition.bytes,
+            media_type: file.edition.media_type,
+            replaces: file.replaces,
+            is_linked,
+            is_stored: true,
+            concerns,
+            since: file.edition.issued_at,
+            is_paged: options.is_paged,
+            schemas: options.file.schemas,
+            declared: options.declared,
+            conforms_to: joining.iris,
+        };
+        let upload = file.received.draft;
+        self.blocking(move |this| {
+            let held = this.held.hold(held, upload.path())?;
+            upload.forget();
+            Ok(held)
+        })
+        .await
+    }
+
+    /// Stores a file and signs it. The edition `kept` outlasts the limit on editions.
+    async fn sign(
+        &self,
+        entry: Option<Statement>,
+        dataset: EntityId,
+        file: ReadFile,
+        kept: Option<FileId>,
+    ) -> Result<Option<Position>, PublishError> {
+        let signed = self.editions(dataset).await?;
+        let mut editions = signed.clone();
+        file.enter(&mut editions)?;
+        limit_editions(&mut editions, &signed, &file, kept);
+        let expired: BTreeSet<FileId> = &hashes(&signed.files) - &hashes(&editions.files);
+        let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
+        let intent = FileIntent { released: expired, uploaded };
+        let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
+        // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
+        let upload = self.store(file).await?;
+        let editions = (editions != signed).then(|| editions.statement());
+        // The schemas come first, so that no node reads the new edition without them.
+        let statements: Vec<_> = entry.into_iter().chain(schemas).chain(editions).collect();
+        let position = if statements.is_empty() {
+            let tidy = move |Publisher { own_files, .. }: &Publisher| {
+                own_files.delete_unused(&own_files.update(&dataset, &intent)?)
+            };
+            self.blocking(tidy).await?;
+            self.position().await?
+        } else {
+            Some(self.send_with(statements, intent).await?.position)
+        };
+        upload.forget();
+        self.blocking(move |this| this.own_files.drop_recovered(&dataset)).await?;
+        Ok(position)
+    }
+}
+
+/// Drops the oldest editions of a file that exceed its limit, except the edition `kept`.
+fn limit_editions(
+    editions: &mut Editions,
+    before: &Editions,
+    file: &ReadFile,
+    kept: Option<FileId>,
+) {
+    let Some(entered) = editions.files.iter_mut().find(|one| one.name == file.name) else { return };
+    entered.editions.truncate(file.editions_max);
+    let mut earlier = before.files.iter().flat_map(|one| &one.editions);
+    if let Some(kept) = earlier.find(|edition| Some(edition.file) == kept)
+        && entered.editions.iter().all(|edition| edition.file != kept.file)
+    {
+        entered.editions.truncate(EDITIONS_PER_FILE_MAX - 1);
+        entered
+            .editions
+            .push(dela_protocol::edition::Edition { tables: Vec::new(), ..kept.clone() });
+    }
+}

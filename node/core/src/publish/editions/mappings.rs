@@ -1,0 +1,89 @@
+//! Carries the publisher's mapping of columns to a specification over to later files.
+//!
+//! A confirmed schema carries its mapping with it. This module covers the other cases: a new
+//! edition whose schema is inferred, and a new file with the same columns as one that is shared.
+//!
+//! Invariant: carrying a mapping changes neither how a file is read nor the status of its schema.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::id::EntityId;
+use dela_tables::WarningCode;
+use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
+
+use crate::files::cache::DatasetRef;
+use crate::files::tables::edition_schema;
+use crate::publish::{PublishError, Publisher, ReadFile};
+
+impl Publisher {
+    /// Returns the schemas that give a file its inherited mapping, or `None` if it inherits none.
+    /// `previous` is the name of the file that it is a new edition of.
+    pub(crate) async fn inherited_mapping(
+        &self,
+        dataset: EntityId,
+        previous: Option<String>,
+        file: &ReadFile,
+    ) -> Result<Option<Vec<TableSchema>>, PublishError> {
+        let tables = file.contents.schema.as_ref().map(|schema| schema.tables.clone());
+        let tables = tables.unwrap_or_default();
+        let is_misfit =
+            |table: &TableSchema| table.warnings.iter().any(|it| it.is(WarningCode::SchemaMisfit));
+        let is_open =
+            |main: &&TableSchema| main.status != Status::Confirmed && !tables.iter().any(is_misfit);
+        let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };
+        self.blocking(move |this| {
+            let named = DatasetRef { agency: this.index.own(), dataset };
+            let mut files = this.own_files.signed(&dataset)?;
+            files.retain(|file| previous.as_ref().is_none_or(|name| *name == file.name));
+            files.sort_by_key(|file| Reverse(file.newest().map(|edition| edition.issued_at)));
+            for file in &files {
+                let Some(edition) = file.newest() else { continue };
+                let signed = edition_schema(&this.index, named, &file.name, &edition.file)?;
+                let Some(old) = signed.and_then(|it| it.tables.into_iter().next()) else {
+                    continue;
+                };
+                if (previous.is_some() || headers(&old) == headers(&main))
+                    && let Some(mapped) = with_mapping(&main, &old)
+                {
+                    let others = tables.iter().skip(1).map(stated_part);
+                    return Ok(Some([mapped].into_iter().chain(others).collect()));
+                }
+            }
+            Ok(None)
+        })
+        .await
+    }
+}
+
+/// Returns the name that a column has in its file.
+fn header(column: &ColumnSchema) -> &str {
+    column.header.as_deref().unwrap_or(&column.name)
+}
+
+fn headers(table: &TableSchema) -> BTreeSet<&str> {
+    table.columns.iter().map(header).collect()
+}
+
+/// Returns an inferred schema with the mapping of `old`, or `None` if that maps none of its columns.
+fn with_mapping(new: &TableSchema, old: &TableSchema) -> Option<TableSchema> {
+    let mapped = old.columns.iter().filter_map(|it| Some((header(it), it.maps_to.as_ref()?)));
+    let mapped: BTreeMap<&str, &String> = mapped.collect();
+    let mut table = new.clone();
+    for column in &mut table.columns {
+        column.maps_to = mapped.get(header(column)).map(|term| (*term).clone());
+    }
+    // Stating the dialect would hide the warnings about guessing it.
+    table.dialect = Dialect::default();
+    table.columns.iter().any(|column| column.maps_to.is_some()).then_some(table)
+}
+
+/// Returns a confirmed schema whole, and of any other only the name of its table.
+fn stated_part(table: &TableSchema) -> TableSchema {
+    if table.status == Status::Confirmed {
+        return table.clone();
+    }
+    let mut named = TableSchema::default();
+    named.source.clone_from(&table.source);
+    named
+}

@@ -1,0 +1,430 @@
+//! Reads a file that is to be shared: chooses its schema, and compares it with its last edition.
+//!
+//! Invariant: sending the bytes of the newest edition again changes how they are read only if a
+//! schema is supplied.
+
+use std::fs::File;
+use std::io;
+use std::sync::Arc;
+
+use dela_catalogue::language::Language;
+use dela_files::{Changes, Draft, EditionSchema, Instructions, Received, StoredTable, table_in};
+use dela_os::clock::now;
+use dela_protocol::api::Finding;
+use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_file_name};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+use dela_tables::diff::{self, Difference};
+use dela_tables::schema::{Dialect, Status, TableSchema};
+use dela_tables::{Sentence, Table, TableFile, Warning, WarningCode};
+
+use super::add;
+use super::file_warnings;
+use crate::files::cache::DatasetRef;
+use crate::files::tables::{file_schemas, instructions};
+use crate::publish::{PublishError, Publisher, blocking, refused};
+use crate::sandbox::Contents;
+
+/// How many warnings about the tables of one file a report lists.
+const WARNINGS_MAX: usize = 100;
+
+/// The publisher's options for an uploaded file.
+#[derive(Debug, Clone, Default)]
+pub struct FileOptions {
+    /// The schemas of its tables. Without them, confirmed schemas carry over.
+    pub schemas: Option<Vec<TableSchema>>,
+    /// The name of the dataset's file that it is a new edition of, if that has another name.
+    pub replaces: Option<String>,
+}
+
+/// A file that was read, and can be shared.
+#[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
+pub struct ReadFile {
+    /// The uploaded bytes.
+    pub received: Received,
+    pub(crate) tables: Draft,
+    pub(crate) name: String,
+    /// Its tables in outline, their schemas, and the privacy findings.
+    pub contents: Contents,
+    /// The edition that will be signed.
+    pub edition: Edition,
+    /// How its main table differs from that of the previous edition.
+    pub difference: Option<Difference>,
+    /// Whether it has no `difference` because its main table, or the previous one, is too large.
+    pub is_too_large_to_compare: bool,
+    /// The name of the file that it replaces, if that is another name.
+    pub(crate) replaces: Option<String>,
+    /// The maximum number of editions to keep.
+    pub(crate) editions_max: usize,
+    /// Whether a person uploaded it; otherwise it was read from a link or is shared already.
+    pub(crate) is_uploaded: bool,
+    /// Whether it was read from the newest edition, which must still be the newest.
+    is_shared: bool,
+    /// Whether its schema is to be signed.
+    pub(crate) has_new_schema: bool,
+}
+
+impl ReadFile {
+    /// Rejects a file with privacy findings, unless `anyway` overrides them.
+    pub fn meant(self, anyway: bool, language: Language) -> Result<Self, PublishError> {
+        if anyway || self.contents.findings.is_empty() {
+            return Ok(self);
+        }
+        Err(PublishError::Sensitive { findings: self.contents.findings, language })
+    }
+
+    /// Returns its name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Loads one of its tables. Reads the disk, and fails if the table does not fit in memory.
+    pub fn table(&self, index: usize) -> io::Result<Option<Arc<Table>>> {
+        let load = |file: TableFile| file.load().map(Arc::new).map_err(io::Error::other);
+        self.table_file(index)?.map(load).transpose()
+    }
+
+    /// Opens one of its tables. Reads the disk.
+    pub fn table_file(&self, index: usize) -> io::Result<Option<TableFile>> {
+        Ok(match table_in(&self.tables, &self.contents.key, index)? {
+            StoredTable::Found(table) => Some(table),
+            StoredTable::Absent(_) | StoredTable::Outdated => None,
+        })
+    }
+
+    /// Opens its stored tables, as input for a worker.
+    pub(crate) fn open_tables(&self) -> io::Result<File> {
+        File::open(self.tables.path())
+    }
+
+    pub(crate) fn schemas(&self) -> &[TableSchema] {
+        self.contents.schema.as_ref().map_or(&[], |schema| &schema.tables)
+    }
+
+    /// Returns the schemas that its tables were read by, also if none is signed. Reads the disk.
+    pub fn schemas_in_use(&self) -> Vec<TableSchema> {
+        if self.contents.schema.is_some() {
+            return self.schemas().to_vec();
+        }
+        let tables = (0..).map_while(|index| self.table_file(index).ok().flatten());
+        tables.map(|table| table.schema().clone()).collect()
+    }
+
+    /// Adds a warning that its main table is only a part, unless it has one.
+    pub(crate) fn mark_partial(&mut self, message: Sentence) {
+        let main = self.contents.schema.as_mut().and_then(|schema| schema.tables.first_mut());
+        if let Some(main) =
+            main.filter(|it| it.warnings.iter().all(|it| !it.is(WarningCode::PartialTable)))
+        {
+            main.warnings.insert(0, Warning::from_code(WarningCode::PartialTable, message));
+            self.has_new_schema = true;
+        }
+    }
+
+    /// Returns the warnings that do not stop the file.
+    pub fn warnings(&self, language: Language) -> Vec<Finding> {
+        let unchecked = self.contents.warnings.iter();
+        let unchecked = unchecked.map(|one| file_warnings::unchecked(&self.name, one, language));
+        let of_tables = self.schemas().iter().flat_map(|table| {
+            let source = if self.schemas().len() > 1 { table.source.as_str() } else { "" };
+            let warnings = table.warnings.iter();
+            warnings.map(move |one| file_warnings::table_warning(&self.name, source, one, language))
+        });
+        let not_compared =
+            self.is_too_large_to_compare.then(|| file_warnings::not_compared(&self.name, language));
+        unchecked.chain(of_tables.take(WARNINGS_MAX)).chain(not_compared).collect()
+    }
+
+    /// Returns a warning that the file has no table, and why.
+    pub(crate) fn no_table_warning(&self, language: Language) -> Option<Finding> {
+        let refusal = self.contents.refusal.as_ref()?;
+        Some(file_warnings::no_table(&self.name, refusal, language))
+    }
+
+    /// Refuses a file that does not fit the `count` schemas that were supplied for it.
+    pub fn demand_fit(&self, count: usize) -> Result<(), PublishError> {
+        let warnings = self.schemas().iter().flat_map(|table| &table.warnings);
+        let misfits = warnings.filter(|warning| warning.is(WarningCode::SchemaMisfit));
+        let mut reasons: Vec<String> = misfits.map(|one| one.message.english.clone()).collect();
+        reasons.extend(self.contents.refusal.iter().map(ToString::to_string));
+        let confirmed = self.schemas().iter().filter(|table| table.status == Status::Confirmed);
+        if reasons.is_empty() && confirmed.count() < count {
+            reasons.push("it is too large to be signed, or names too many tables".to_owned());
+        }
+        if reasons.is_empty() {
+            return Ok(());
+        }
+        Err(refused(
+            format!("the schema does not fit {}: {}", self.name, reasons.join(" ")),
+            "nothing was changed; a dry run without the schema shows how the file is read",
+        ))
+    }
+
+    /// Enters the file among a dataset's editions. Returns whether it is a new edition.
+    pub(crate) fn enter(&self, editions: &mut Editions) -> Result<bool, PublishError> {
+        if let Some(former) = &self.replaces {
+            if editions.files.iter().any(|file| file.name == self.name) {
+                return Err(refused(
+                    format!("the dataset has both \"{}\" and \"{former}\"", self.name),
+                    "share the file under another name, or remove one of the two first",
+                ));
+            }
+            let file = editions.files.iter_mut().find(|file| file.name == *former);
+            file.ok_or_else(|| PublishError::NoFile(former.clone()))?.name.clone_from(&self.name);
+        }
+        let is_new = add(editions, &self.name, self.edition.clone())?;
+        if is_new && self.is_shared {
+            return Err(refused(
+                format!("\"{}\" was replaced or removed meanwhile", self.name),
+                "nothing was changed; look at the file again",
+            ));
+        }
+        let file = editions.files.iter_mut().find(|file| file.name == self.name);
+        let newest = file.and_then(|file| file.editions.first_mut());
+        if let Some(newest) = newest.filter(|_| self.has_new_schema) {
+            newest.tables.clone_from(&self.edition.tables);
+        }
+        Ok(is_new)
+    }
+}
+
+impl Publisher {
+    /// Reads a file for one of the agency's datasets, or for a new dataset. It is read by the
+    /// supplied schemas, or else by those that were last confirmed for the file, or else by
+    /// inference.
+    pub async fn read_for(
+        &self,
+        received: Received,
+        kind: (&str, Option<&str>),
+        dataset: Option<EntityId>,
+        options: &FileOptions,
+    ) -> Result<ReadFile, PublishError> {
+        self.read_declared(received, kind, dataset, options, None).await
+    }
+
+    /// Like [`Self::read_for`], with a declared schema in place of inference.
+    pub(crate) async fn read_declared(
+        &self,
+        received: Received,
+        (name, media_type): (&str, Option<&str>),
+        dataset: Option<EntityId>,
+        options: &FileOptions,
+        declared: Option<TableSchema>,
+    ) -> Result<ReadFile, PublishError> {
+        let mut former = options.replaces.as_deref().filter(|former| *former != name);
+        let mut previous = self.newest(dataset, former.unwrap_or(name)).await?;
+        if let (Some(missing), None) = (former, &previous) {
+            // A repeated request finds the replacement done.
+            previous = self.newest(dataset, name).await?;
+            if previous.as_ref().is_none_or(|previous| previous.edition.file != received.file) {
+                return Err(PublishError::NoFile(missing.to_owned()));
+            }
+            former = None;
+        }
+        let same = previous.as_ref().filter(|previous| previous.edition.file == received.file);
+        let how = match (&options.schemas, same, &previous) {
+            (Some(schemas), ..) => Instructions::Supplied(schemas.clone()),
+            (None, Some(same), _) => same.how.clone(),
+            (None, None, previous) => {
+                let mut schemas =
+                    previous.as_ref().map(|it| it.confirmed.clone()).unwrap_or_default();
+                match (schemas.first_mut(), declared) {
+                    // An uploaded edition may have had another delimiter, or a title.
+                    (Some(main), Some(declared)) if declared.dialect != Dialect::default() => {
+                        main.dialect = declared.dialect;
+                    }
+                    (None, declared) => schemas.extend(declared),
+                    _ => {}
+                }
+                if schemas.is_empty() && previous.is_none() {
+                    Instructions::INFER
+                } else {
+                    Instructions::Carried(schemas)
+                }
+            }
+        };
+        let is_same = same.is_some();
+        let mut file = self.read_by(received, (name, media_type), &how).await?;
+        if let Some(dataset) = dataset.filter(|_| options.schemas.is_none() && !is_same) {
+            let earlier = previous.as_ref().map(|previous| previous.name.clone());
+            if let Some(schemas) = self.inherited_mapping(dataset, earlier, &file).await? {
+                let how = Instructions::Supplied(schemas);
+                file = self.read_by(file.received, (name, media_type), &how).await?;
+            }
+        }
+        file.replaces = former.map(str::to_owned);
+        match previous {
+            Some(previous) if !is_same => self.compare(file, previous).await,
+            _ => Ok(file),
+        }
+    }
+
+    /// Reads the newest edition of a shared file again, by `schemas` or else by its signed schemas.
+    pub async fn read_shared(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        schemas: Option<Vec<TableSchema>>,
+    ) -> Result<ReadFile, PublishError> {
+        let newest = self.newest(Some(dataset), name).await?;
+        let PreviousEdition { edition, how, .. } =
+            newest.ok_or_else(|| PublishError::NoFile(name.to_owned()))?;
+        let received = self.stored_bytes(name, edition.file).await?;
+        let how = schemas.map_or(how, Instructions::Supplied);
+        let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
+        // An empty placeholder for a signed table cannot be part of a schema.
+        if file.contents.schema.is_none() && file.edition.tables.iter().any(|it| it.rows == 0) {
+            let (received, media_type) = (file.received, file.edition.media_type);
+            file = self.read_stored(received, name, media_type, &Instructions::INFER).await?;
+        }
+        file.edition.issued_at = edition.issued_at;
+        (file.is_uploaded, file.is_shared) = (false, true);
+        Ok(file)
+    }
+
+    /// Returns the verified bytes of an edition of the file `name`, as if they had been uploaded.
+    pub(crate) async fn stored_bytes(
+        &self,
+        name: &str,
+        hash: FileId,
+    ) -> Result<Received, PublishError> {
+        let stored = self.blocking(move |this| {
+            let path = this.files.find(&hash);
+            path.map(|path| this.files.receive_from(&path)).transpose().map_err(PublishError::Disk)
+        });
+        stored.await?.filter(|received| received.file == hash).ok_or_else(|| {
+            refused(
+                format!("\"{name}\" is missing or damaged on this node"),
+                "upload the file again",
+            )
+        })
+    }
+
+    /// Checks the name of a file, and reads the file.
+    pub(crate) async fn read_by(
+        &self,
+        received: Received,
+        (name, media_type): (&str, Option<&str>),
+        how: &Instructions,
+    ) -> Result<ReadFile, PublishError> {
+        if !is_file_name(name) {
+            return Err(PublishError::FileName(name.to_owned()));
+        }
+        if name.contains(is_bidi_control) {
+            return Err(PublishError::FileName(name.escape_debug().to_string()));
+        }
+        self.read_stored(received, name, media_type_of(name, media_type), how).await
+    }
+
+    /// Reads a file whose name and media type were accepted before.
+    pub(crate) async fn read_stored(
+        &self,
+        received: Received,
+        name: &str,
+        media_type: String,
+        how: &Instructions,
+    ) -> Result<ReadFile, PublishError> {
+        let tables = self.files.draft();
+        let kind = (name, media_type.as_str());
+        let contents =
+            self.readers.contents_by(received.draft.path(), kind, how, tables.path()).await?;
+        let edition = Edition {
+            file: received.file,
+            sha256: received.sha256,
+            bytes: received.bytes,
+            media_type,
+            issued_at: now(),
+            tables: contents.tables.clone(),
+        };
+        Ok(ReadFile {
+            received,
+            tables,
+            name: name.to_owned(),
+            contents,
+            edition,
+            difference: None,
+            is_too_large_to_compare: false,
+            replaces: None,
+            editions_max: EDITIONS_PER_FILE_MAX,
+            is_uploaded: true,
+            is_shared: false,
+            has_new_schema: matches!(how, Instructions::Supplied(_) | Instructions::Carried(_)),
+        })
+    }
+
+    /// Returns the newest edition of one of the agency's files.
+    async fn newest(
+        &self,
+        dataset: Option<EntityId>,
+        name: &str,
+    ) -> Result<Option<PreviousEdition>, PublishError> {
+        let Some(dataset) = dataset else { return Ok(None) };
+        let name = name.to_owned();
+        self.blocking(move |this| {
+            let named = DatasetRef { agency: this.index.own(), dataset };
+            let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
+            let Some(edition) = file.as_ref().and_then(DataFile::newest).cloned() else {
+                return Ok(None);
+            };
+            let how = instructions(&this.index, named, &name, &edition)?;
+            // An edition that did not fit is skipped, since the next one may fit again.
+            let signed =
+                file_schemas(&this.index, named, &name)?.into_iter().flat_map(|it| it.editions);
+            let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
+            let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
+            Ok(Some(PreviousEdition {
+                name,
+                edition,
+                how,
+                confirmed: confirmed.unwrap_or_default(),
+            }))
+        })
+        .await
+    }
+
+    /// Adds to a file how its main table differs from the previous one, if both can be loaded.
+    async fn compare(
+        &self,
+        mut file: ReadFile,
+        old: PreviousEdition,
+    ) -> Result<ReadFile, PublishError> {
+        let since = old.edition.file;
+        let old = self.tables.read_again(&self.files, (&old.name, &old.edition), old.how, 0).await;
+        let Ok(StoredTable::Found(old)) = old else { return Ok(file) };
+        blocking(move || {
+            let Ok(Some(new)) = file.table_file(0) else { return Ok(file) };
+            file.is_too_large_to_compare = !(old.fits_in_memory() && new.fits_in_memory());
+            if !file.is_too_large_to_compare
+                && let (Ok(old), Ok(new)) = (old.load(), new.load())
+            {
+                file.difference = Some(diff::compare(&old, &new));
+            }
+            let whole = file.difference.as_ref().filter(|difference| !difference.is_partial);
+            if let Some(schema) = &mut file.contents.schema {
+                schema.changes = whole.map(|difference| Changes::new(since, difference.counts));
+            }
+            Ok(file)
+        })
+        .await
+    }
+}
+
+/// The newest edition of a file, before another is shared.
+struct PreviousEdition {
+    name: String,
+    edition: Edition,
+    /// How it is read.
+    how: Instructions,
+    /// The schemas that were last confirmed for the file.
+    confirmed: Vec<TableSchema>,
+}
+
+/// Returns a file's media type: the declared one unless it is generic, or else the one that its
+/// extension implies.
+fn media_type_of(name: &str, declared: Option<&str>) -> String {
+    const GENERIC: [&str; 2] = ["application/octet-stream", "application/x-www-form-urlencoded"];
+    let by_name = mime_guess::from_path(name).first_or_octet_stream();
+    let declared = declared.filter(|declared| !GENERIC.contains(declared));
+    declared.map_or_else(|| by_name.essence_str().to_owned(), str::to_owned)
+}

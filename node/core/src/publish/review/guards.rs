@@ -1,0 +1,89 @@
+//! The guard of each dataset: its settings, and the last good edition of each doubtful file.
+//!
+//! Invariant: the state has hashes and row counts only, so a removed file leaves no cell here.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::{fs, io};
+
+use dela_os::state_file;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::publish::storage::dataset_state;
+
+const FORM: &str = "dela guard 1";
+
+/// How the node treats a sharp change in the files of a dataset.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GuardSettings {
+    /// Whether a program's upload is held for a sharp change, as a link's file always is.
+    pub holds_uploads: bool,
+    /// Whether the tables may lose most of their rows without a concern.
+    pub may_shrink: bool,
+}
+
+/// An edition that later ones are compared with, until a person has seen their sharp change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Baseline {
+    pub(crate) edition: FileId,
+    /// The number of rows in each of its tables.
+    pub(crate) rows: Vec<u64>,
+    /// When the first edition with a sharp change was published.
+    pub(crate) since: Timestamp,
+}
+
+/// A file whose newest edition was published despite a concern.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DoubtfulFile {
+    /// The last edition without a concern. The limit on editions does not delete it.
+    pub(crate) last_good: FileId,
+    /// `None` once a person has accepted the change.
+    pub(crate) baseline: Option<Baseline>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Guard {
+    pub(crate) settings: GuardSettings,
+    /// By file name.
+    pub(crate) doubtful: BTreeMap<String, DoubtfulFile>,
+}
+
+/// The folder of guards. A dataset with the default state has no file there.
+#[derive(Debug, Clone)]
+pub(crate) struct Guards(pub(crate) PathBuf);
+
+impl Guards {
+    pub(crate) fn read(&self, dataset: &EntityId) -> io::Result<Guard> {
+        let path = self.0.join(dataset.to_string());
+        dataset_state::read(&path, FORM, |error| {
+            tracing::warn!(
+                path = %path.display(), %error,
+                "a dataset's guard is damaged; uploads with a sharp change will be held"
+            );
+            let settings = GuardSettings { holds_uploads: true, may_shrink: false };
+            Guard { settings, ..Guard::default() }
+        })
+    }
+
+    /// Changes the guard of a dataset. The caller holds the publishing lock.
+    pub(crate) fn update(
+        &self,
+        dataset: &EntityId,
+        change: impl FnOnce(&mut Guard),
+    ) -> io::Result<()> {
+        let before = self.read(dataset)?;
+        let (mut guard, path) = (before.clone(), self.0.join(dataset.to_string()));
+        change(&mut guard);
+        if guard == before {
+            Ok(())
+        } else if guard == Guard::default() {
+            state_file::remove(&path)
+        } else {
+            fs::create_dir_all(&self.0)?;
+            state_file::write(&path, FORM, &guard)
+        }
+    }
+}

@@ -1,0 +1,361 @@
+//! The editions that need a person's review: held editions, and sharp changes that a program
+//! published.
+//!
+//! Invariant: accepting or undoing an edition takes the same path as an upload.
+
+use std::path::PathBuf;
+
+use dela_catalogue::language::Language;
+use dela_protocol::edition::{DataFile, TableOutline};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use dela_tables::schema::TableSchema;
+
+use super::concerns::{self, Intended, Shape};
+use super::guards::{Baseline, GuardSettings};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::edition_schema;
+use crate::links::entry::LinkEntry;
+use crate::publish::storage::dataset_state;
+use crate::publish::{
+    CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
+    Publisher, Submitter, UploadReport, blocking, refused, title_of,
+};
+use crate::query::specifications::conforms_to;
+use crate::query::{DatasetName, IndexError};
+
+mod folder;
+
+pub use folder::HeldEdition;
+pub(crate) use folder::HeldFolder;
+
+/// A file whose public edition has a sharp change that no person has seen.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct UnreviewedChange {
+    /// The dataset.
+    pub dataset: EntityId,
+    /// The name of the file.
+    pub name: String,
+    /// The hash of the public edition.
+    pub edition: FileId,
+    /// The hash of the edition before the change.
+    pub previous: FileId,
+    /// The changes.
+    pub concerns: Vec<Concern>,
+    /// When the change was published.
+    pub since: Timestamp,
+}
+
+/// An edition that needs a person's review.
+#[derive(Debug, Clone)]
+#[expect(clippy::large_enum_variant, reason = "there are few, and most are held")]
+pub enum PendingEdition {
+    /// It is private.
+    Held(HeldEdition),
+    /// It is public.
+    Published(UnreviewedChange),
+}
+
+impl PendingEdition {
+    /// Returns its id. A later edition of the file has a different id, so it cannot be accepted by
+    /// mistake.
+    pub fn id(&self) -> String {
+        let (dataset, name) = self.file();
+        folder::id_of(&dataset, name, &self.edition())
+    }
+
+    /// Returns its dataset and the name of its file.
+    pub fn file(&self) -> (EntityId, &str) {
+        match self {
+            Self::Held(HeldEdition { dataset, name, .. })
+            | Self::Published(UnreviewedChange { dataset, name, .. }) => (*dataset, name),
+        }
+    }
+
+    /// Returns the hash of its bytes.
+    pub const fn edition(&self) -> FileId {
+        match self {
+            Self::Held(HeldEdition { edition, .. })
+            | Self::Published(UnreviewedChange { edition, .. }) => *edition,
+        }
+    }
+
+    /// Returns the time since which its file has needed review.
+    pub const fn since(&self) -> Timestamp {
+        match self {
+            Self::Held(HeldEdition { since, .. })
+            | Self::Published(UnreviewedChange { since, .. }) => *since,
+        }
+    }
+
+    /// Returns the reasons for the review.
+    pub fn concerns(&self) -> &[Concern] {
+        match self {
+            Self::Held(HeldEdition { concerns, .. })
+            | Self::Published(UnreviewedChange { concerns, .. }) => concerns,
+        }
+    }
+}
+
+impl Publisher {
+    /// Lists the held editions, and then the unreviewed changes. Reads the disk.
+    #[doc(hidden)]
+    pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
+        let held = self.held.all()?;
+        let mut all: Vec<_> = held.into_iter().map(PendingEdition::Held).collect();
+        for dataset in dataset_state::datasets(&self.guards.0)? {
+            let guard = self.guards.read(&dataset)?;
+            for file in self.own_files.signed(&dataset)? {
+                let doubtful = guard.doubtful.get(&file.name);
+                if let Some(baseline) = doubtful.and_then(|it| it.baseline.as_ref()) {
+                    let change = self.unreviewed(dataset, &file, baseline, guard.settings)?;
+                    all.extend(change.map(PendingEdition::Published));
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// Compares the newest edition of a file with its baseline, if that is still an edition.
+    fn unreviewed(
+        &self,
+        dataset: EntityId,
+        file: &DataFile,
+        baseline: &Baseline,
+        settings: GuardSettings,
+    ) -> Result<Option<UnreviewedChange>, PublishError> {
+        let (Some(newest), Some((outlines, schemas))) =
+            (file.newest(), self.baseline_tables(dataset, file, baseline)?)
+        else {
+            return Ok(None);
+        };
+        let described = self.index.described(&DatasetName::Id(dataset)).ok();
+        let iris = described.map(|it| conforms_to(&it.description)).unwrap_or_default();
+        let specifications = self.index.specifications_claiming(&iris)?;
+        let signed = self.signed_schemas(dataset, &file.name, &newest.file)?;
+        let concerns = concerns::sharp_changes(
+            &Shape { outlines: &outlines, schemas: &schemas },
+            &Shape { outlines: &newest.tables, schemas: &signed },
+            &specifications,
+            Intended { fewer_rows: settings.may_shrink, other_columns: false },
+        );
+        Ok((!concerns.is_empty()).then(|| UnreviewedChange {
+            dataset,
+            name: file.name.clone(),
+            edition: newest.file,
+            previous: baseline.edition,
+            concerns,
+            since: baseline.since,
+        }))
+    }
+
+    /// Returns the outlines and schemas of a baseline, unless its edition was removed.
+    pub(crate) fn baseline_tables(
+        &self,
+        dataset: EntityId,
+        file: &DataFile,
+        baseline: &Baseline,
+    ) -> Result<Option<Tables>, IndexError> {
+        if file.editions.iter().all(|edition| edition.file != baseline.edition) {
+            return Ok(None);
+        }
+        let outline = |rows: &u64| TableOutline { rows: *rows, ..TableOutline::default() };
+        let schemas = self.signed_schemas(dataset, &file.name, &baseline.edition)?;
+        Ok(Some((baseline.rows.iter().map(outline).collect(), schemas)))
+    }
+
+    /// Returns the signed schemas of an edition of one of the agency's files.
+    pub(crate) fn signed_schemas(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        edition: &FileId,
+    ) -> Result<Vec<TableSchema>, IndexError> {
+        let named = DatasetRef { agency: self.index.own(), dataset };
+        Ok(edition_schema(&self.index, named, name, edition)?.unwrap_or_default().tables)
+    }
+
+    /// Returns the title of a dataset, or its id if it is withdrawn. Reads the disk.
+    #[doc(hidden)]
+    pub fn dataset_title(&self, dataset: EntityId) -> String {
+        let described = self.index.described(&DatasetName::Id(dataset));
+        described.map_or_else(|_| dataset.short(), |described| title_of(&described.description))
+    }
+
+    /// Finds a pending edition by its id.
+    #[doc(hidden)]
+    pub async fn pending_edition(&self, id: &str) -> Result<PendingEdition, CommitError> {
+        let all = self.blocking(Self::pending_editions).await?;
+        let found = all.into_iter().find(|pending| pending.id() == id);
+        found.ok_or_else(|| CommitError::NotPending(id.to_owned()))
+    }
+
+    /// Finds a held edition by its id, and returns it with the path of its bytes.
+    #[doc(hidden)]
+    pub async fn held_file(&self, id: &str) -> Result<(HeldEdition, PathBuf), CommitError> {
+        match self.pending_edition(id).await? {
+            PendingEdition::Held(held) if held.is_stored => {
+                let path = self.held.path(&held);
+                Ok((held, path))
+            }
+            PendingEdition::Held(held) => Err(not_stored(&held.name).into()),
+            PendingEdition::Published(change) => Err(CommitError::from(refused(
+                format!("this edition of \"{}\" is public, not held", change.name),
+                "the dataset's page shows it and its changes",
+            ))),
+        }
+    }
+
+    /// Returns the verified bytes of a held edition, and the options that it came with.
+    #[doc(hidden)]
+    pub async fn reopen_held(
+        &self,
+        id: &str,
+        language: Language,
+    ) -> Result<(dela_files::Received, EditionOptions), CommitError> {
+        let ((held, path), files) = (self.held_file(id).await?, self.files.clone());
+        let received = blocking(move || Ok(files.receive_from(&path).ok())).await?;
+        let received = received.filter(|received| received.file == held.edition);
+        let received = received.ok_or_else(|| not_stored(&held.name))?;
+        let options = EditionOptions {
+            media_type: Some(held.media_type),
+            file: FileOptions { schemas: held.schemas, replaces: held.replaces },
+            conforms_to: held.conforms_to,
+            declared: held.declared,
+            ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
+        };
+        Ok((received, options))
+    }
+
+    /// Reads a held edition, and compares it with the public one.
+    #[doc(hidden)]
+    pub async fn prepare_held(
+        &self,
+        id: &str,
+        anyway: bool,
+        language: Language,
+    ) -> Result<EditionPlan, CommitError> {
+        let (received, options) = self.reopen_held(id, language).await?;
+        Ok(self.prepare(EditionSource::New(received), EditionOptions { anyway, ..options }).await?)
+    }
+
+    /// Publishes a held edition, or keeps a published change. `anyway` is needed for a privacy
+    /// finding or a failed export.
+    #[doc(hidden)]
+    pub async fn accept_edition(
+        &self,
+        id: &str,
+        anyway: bool,
+        language: Language,
+    ) -> Result<PendingEdition, CommitError> {
+        let pending = self.pending_edition(id).await?;
+        match &pending {
+            PendingEdition::Held(_) => {
+                self.commit(self.prepare_held(id, anyway, language).await?).await?;
+            }
+            PendingEdition::Published(UnreviewedChange { dataset, name, .. }) => {
+                let (dataset, name) = (*dataset, name.clone());
+                self.locked(move |publisher| {
+                    publisher.guards.update(&dataset, |guard| {
+                        guard.doubtful.entry(name).and_modify(|file| file.baseline = None);
+                    })
+                })
+                .await?;
+            }
+        }
+        Ok(pending)
+    }
+
+    /// Deletes a held edition, or undoes a published change by making the previous edition current.
+    #[doc(hidden)]
+    pub async fn discard_edition(&self, id: &str) -> Result<PendingEdition, CommitError> {
+        let pending = self.pending_edition(id).await?;
+        match pending.clone() {
+            PendingEdition::Held(held) => {
+                self.locked(move |publisher| {
+                    let now = publisher.held.find(&held.dataset, &held.name);
+                    if now.is_some_and(|now| now.edition == held.edition) {
+                        publisher.held.delete(&held.dataset, &held.name)?;
+                    }
+                    let links = publisher.index.links();
+                    links.update_file(&held.dataset, &held.name, LinkEntry::end_hold)
+                })
+                .await?;
+            }
+            PendingEdition::Published(UnreviewedChange { dataset, name, previous, .. }) => {
+                self.make_current(dataset, &name, previous, Language::English).await?;
+            }
+        }
+        Ok(pending)
+    }
+
+    /// Publishes an earlier edition of a file again, as its newest.
+    #[doc(hidden)]
+    pub async fn make_current(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        edition: FileId,
+        language: Language,
+    ) -> Result<UploadReport, CommitError> {
+        let options = EditionOptions::new(Some(dataset), name, Submitter::Reviewer, language);
+        self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
+    }
+
+    /// Deletes the held editions that `is_obsolete` selects.
+    pub(crate) async fn drop_held(
+        &self,
+        is_obsolete: impl Fn(&HeldEdition) -> bool + Send + 'static,
+    ) -> Result<(), PublishError> {
+        self.locked(move |publisher| {
+            let mut obsolete = publisher.held.all()?.into_iter().filter(is_obsolete);
+            obsolete.try_for_each(|held| publisher.held.delete(&held.dataset, &held.name))
+        })
+        .await
+    }
+
+    /// Returns how sharp changes in a dataset's files are treated. Reads the disk.
+    #[doc(hidden)]
+    pub fn guard_settings(&self, dataset: &EntityId) -> Result<GuardSettings, PublishError> {
+        Ok(self.guards.read(dataset)?.settings)
+    }
+
+    /// Changes the settings that are given, and returns all.
+    #[doc(hidden)]
+    pub async fn set_guard(
+        &self,
+        dataset: EntityId,
+        holds_uploads: Option<bool>,
+        may_shrink: Option<bool>,
+    ) -> Result<GuardSettings, PublishError> {
+        self.locked(move |publisher| {
+            publisher.guards.update(&dataset, |guard| {
+                let settings = &mut guard.settings;
+                settings.holds_uploads = holds_uploads.unwrap_or(settings.holds_uploads);
+                settings.may_shrink = may_shrink.unwrap_or(settings.may_shrink);
+            })?;
+            Ok(publisher.guards.read(&dataset)?.settings)
+        })
+        .await
+    }
+
+    /// Changes unsigned state under the publishing lock. That works while the node cannot sign.
+    async fn locked<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> std::io::Result<T> + Send + 'static,
+    ) -> Result<T, PublishError> {
+        let _lock = self.lock().await;
+        self.blocking(move |this| work(this).map_err(PublishError::Disk)).await
+    }
+}
+
+/// The outlines and the schemas of an edition's tables.
+pub(crate) type Tables = (Vec<TableOutline>, Vec<TableSchema>);
+
+fn not_stored(name: &str) -> PublishError {
+    refused(
+        format!("the held edition of \"{name}\" is damaged, or there was no room for it"),
+        "discard it; then upload the file again, run its job, or check the links again",
+    )
+}

@@ -1,0 +1,238 @@
+//! Scrubs the agency's own files, and recovers those that are missing or damaged.
+//!
+//! A round checks all signed editions and then tries to recover each bad one. Rounds run every
+//! hour, when a request or a health check finds damage, and with backoff while files are missing.
+//!
+//! Invariant: nothing is fetched while the agency's catalogue is incomplete, because a record that
+//! has not arrived yet may remove the file.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use dela_files::Condition;
+use dela_protocol::file_replicas::Offer;
+use dela_protocol::id::{FileId, NodeId};
+use dela_protocol::time::Timestamp;
+use futures::StreamExt as _;
+use tokio::sync::Mutex;
+use tokio::time::sleep;
+
+use super::own_files::{BadFile, Depth, FileCheck, RecoveryFailure};
+use crate::control::status::DriverStatus;
+use crate::files::cache::FileCache;
+use crate::publish::{PublishError, Publisher};
+
+/// How often all files are checked. A check hashes those that were not hashed within a day.
+const CHECK_EVERY: Duration = Duration::from_secs(60 * 60);
+
+/// The pause after the first round that leaves files missing. It doubles up to [`CHECK_EVERY`].
+const RETRY_MIN: Duration = Duration::from_secs(5);
+
+/// The pause between an alarm, or a new source, and the round that it starts. Reports arrive in
+/// bursts, and a new peer must first learn that this node may read.
+const SETTLE: Duration = Duration::from_secs(1);
+
+/// New peers and offers are ignored this long after a round, for each file that is still missing.
+/// Peers that come and go can then cause at most 20 attempts per second on average.
+const REST_PER_FILE: Duration = Duration::from_millis(50);
+
+/// How many editions are recovered at once: enough to parse one while another is downloaded.
+const RECOVERED_AT_ONCE: usize = 3;
+
+/// Larger editions are recovered one at a time, so that they cannot evict each other from the
+/// smallest cache.
+const CONCURRENT_BYTES_MAX: u64 = 64 * 1024 * 1024;
+
+/// How many failures of one round are logged as errors. The others are logged at debug level.
+const LOGGED_MAX: usize = 10;
+
+/// How many changes are searched for a new offer. More are assumed to contain one.
+const CHANGES_MAX: usize = 1_000;
+
+/// The result of a round.
+#[derive(Debug, Default)]
+struct RoundOutcome {
+    recovered: usize,
+    /// The editions that are still missing or damaged.
+    failed: BTreeSet<FileId>,
+}
+
+/// The possible sources of files that a round could use.
+#[derive(Debug)]
+struct KnownSources {
+    connections: BTreeSet<(NodeId, Timestamp)>,
+    last_change: u64,
+    /// Whether the agency's own catalogue was complete and confirmed.
+    is_whole: bool,
+}
+
+impl KnownSources {
+    fn of(live: &DriverStatus) -> Self {
+        let connections = live.peers.iter().map(|peer| (peer.node, peer.connected_at)).collect();
+        Self { connections, last_change: live.last_change, is_whole: live.is_whole() }
+    }
+
+    fn lacks_a_peer_of(&self, live: &DriverStatus) -> bool {
+        live.peers.iter().any(|peer| !self.connections.contains(&(peer.node, peer.connected_at)))
+    }
+}
+
+impl Publisher {
+    /// Runs rounds until the driver has stopped.
+    pub(crate) async fn run_recovery(&self, cache: Option<&FileCache>) {
+        let (mut live, damage) = (self.index.live(), self.own_files.damage());
+        let (mut failed, mut retry) = (BTreeSet::new(), RETRY_MIN);
+        let mut has_new_sources = true;
+        loop {
+            if has_new_sources && cache.is_some() {
+                damage.start_recovery();
+            }
+            let is_complete = |live: &DriverStatus| !live.is_recovering();
+            let sources = live.wait_for(is_complete).await.map(|live| KnownSources::of(&live));
+            let Ok(sources) = sources else { return };
+            let outcome = self.round(cache, &failed).await;
+            let is_done = outcome.as_ref().is_ok_and(|outcome| outcome.failed.is_empty());
+            match outcome {
+                Ok(outcome) => {
+                    if is_done || outcome.recovered > 0 {
+                        retry = RETRY_MIN;
+                    }
+                    failed = outcome.failed;
+                }
+                Err(error) => tracing::warn!(%error, "could not check the agency's files"),
+            }
+            let pause = if is_done { CHECK_EVERY } else { retry };
+            retry = retry.saturating_mul(if is_done { 1 } else { 2 }).min(CHECK_EVERY);
+            let rest = REST_PER_FILE.saturating_mul(failed.len().try_into().unwrap_or(u32::MAX));
+            // The catalogue may have been replaced by a newer one from peers or a backup.
+            let was_whole = sources.is_whole;
+            let has_changed = |live: &DriverStatus| live.is_whole() != was_whole;
+            let gate_changed = async { live.wait_for(has_changed).await.map(drop) };
+            has_new_sources = tokio::select! {
+                () = sleep(pause) => false,
+                () = damage.alarm() => false,
+                () = self.new_source(sources, rest), if !is_done => true,
+                changed = gate_changed => match changed {
+                    Ok(()) => true,
+                    Err(_) => return,
+                },
+            };
+            sleep(SETTLE).await;
+        }
+    }
+
+    /// Checks all editions and tries to recover the bad ones. Failures that are in `reported` have
+    /// been logged before.
+    async fn round(
+        &self,
+        cache: Option<&FileCache>,
+        reported: &BTreeSet<FileId>,
+    ) -> Result<RoundOutcome, PublishError> {
+        let mut bad = self.check_all().await?.bad;
+        bad.sort_by_key(|bad| (!bad.is_newest, Reverse(bad.edition.issued_at)));
+        let editions = bad.iter().filter(|bad| !reported.contains(&bad.edition.file)).count();
+        if editions > 0 {
+            tracing::warn!(editions, "shared files are missing or damaged; recovering them");
+        }
+        let large = &Mutex::new(());
+        let attempts = futures::stream::iter(bad).map(|bad: BadFile| async move {
+            let is_large = bad.edition.bytes > CONCURRENT_BYTES_MAX;
+            let _alone = if is_large { Some(large.lock().await) } else { None };
+            let failure = self.recover_edition(&bad, cache).await.err();
+            (bad, failure)
+        });
+        let mut attempts = attempts.buffer_unordered(RECOVERED_AT_ONCE).boxed();
+        let (mut outcome, mut new_failures) = (RoundOutcome::default(), 0);
+        while let Some((bad, failure)) = attempts.next().await {
+            let file = bad.edition.file;
+            if let Some(failure) = &failure {
+                let is_new = outcome.failed.insert(file) && !reported.contains(&file);
+                new_failures += usize::from(is_new);
+                log_failure(&bad, failure, is_new && new_failures <= LOGGED_MAX);
+            } else {
+                outcome.recovered += 1;
+            }
+            self.own_files.damage().record(file, failure);
+            self.own_files.forget_check();
+        }
+        let (recovered, missing) = (outcome.recovered, outcome.failed.len());
+        if recovered > 0 || new_failures > LOGGED_MAX {
+            tracing::info!(recovered, missing, "finished a round of file recovery");
+        }
+        if let Some(cache) = cache {
+            self.remove_second_copies(cache).await?;
+        }
+        Ok(outcome)
+    }
+
+    /// Checks all the agency's files, in steps.
+    async fn check_all(&self) -> Result<FileCheck, PublishError> {
+        let mut left = usize::MAX;
+        loop {
+            let check = self.blocking(move |this| this.own_files.check(Depth::Step)).await?;
+            if check.unchecked == 0 || check.unchecked >= left {
+                return Ok(check);
+            }
+            left = check.unchecked;
+        }
+    }
+
+    /// Removes the cached copies that remain after a visitor's request has repaired a file.
+    async fn remove_second_copies(&self, cache: &FileCache) -> Result<(), PublishError> {
+        let copies = cache.files().clone();
+        let own = self.index.own().to_string();
+        self.blocking(move |this| {
+            let notes = copies.notes()?.into_iter();
+            let of_own = notes.filter(|(_, note)| note.starts_with(&own)).map(|(file, _)| file);
+            let repaired = of_own.filter(|file| this.files.condition(file) == Condition::Intact);
+            copies.remove(&repaired.collect()).map_err(PublishError::Disk)
+        })
+        .await
+    }
+
+    /// Waits for `rest`, and then until a peer has connected or an offer of room has arrived.
+    async fn new_source(&self, mut known: KnownSources, rest: Duration) {
+        let mut live = self.index.live();
+        sleep(rest).await;
+        loop {
+            let is_news = |live: &DriverStatus| {
+                known.lacks_a_peer_of(live) || live.last_change > known.last_change
+            };
+            let summary = |live: &DriverStatus| (known.lacks_a_peer_of(live), live.last_change);
+            let news = live.wait_for(is_news).await.map(|live| summary(&live));
+            let Ok((false, last)) = news else { return };
+            let since = known.last_change;
+            let has_offer = self.blocking(move |this| {
+                let changes =
+                    this.index.reader().changes_after(since, CHANGES_MAX).unwrap_or_default();
+                let has_offer = changes.iter().any(|it| it.entity == Offer::entity(&it.agency));
+                Ok(has_offer || changes.len() >= CHANGES_MAX)
+            });
+            let has_offer = has_offer.await.unwrap_or(false);
+            // The downloader learns of an offer about this much later.
+            sleep(SETTLE).await;
+            if has_offer {
+                return;
+            }
+            known.last_change = last;
+        }
+    }
+}
+
+fn log_failure(bad: &BadFile, failure: &RecoveryFailure, is_error: bool) {
+    let reason = match failure {
+        RecoveryFailure::NoSource => "no reachable node has a copy",
+        RecoveryFailure::Hidden => "its dataset is hidden on this node",
+        RecoveryFailure::Local(error) => error.as_str(),
+    };
+    let (dataset, name, edition) = (bad.dataset, bad.name.as_str(), bad.edition.file);
+    if is_error {
+        tracing::error!(
+            %dataset, name, %edition, reason,
+            "a shared file is missing or damaged; will retry, or upload it again with `dela put`"
+        );
+    } else {
+        tracing::debug!(%dataset, name, %edition, reason, "could not recover a shared file");
+    }
+}

@@ -1,0 +1,84 @@
+//! Background maintenance of the agency's own files: rebuilds manifests, moves unreferenced files
+//! to the trash, and withdraws the files of restricted datasets.
+
+use std::time::Duration;
+
+use tokio_util::sync::CancellationToken;
+
+use super::own_files::OwnFiles;
+use crate::files::cache::FileCache;
+use crate::publish::transaction::withdraw_editions;
+use crate::publish::{PublishError, Publisher, blocking};
+
+/// How often the upkeep runs. Publications update their own files at once.
+const UPKEEP_EVERY: Duration = Duration::from_secs(60 * 60);
+
+/// How long to wait after the upkeep has failed.
+const UPKEEP_RETRY: Duration = Duration::from_secs(60);
+
+impl Publisher {
+    /// Returns the bookkeeping of the agency's own files.
+    pub const fn own_files(&self) -> &OwnFiles {
+        &self.own_files
+    }
+
+    /// Maintains the agency's files until `stop` is cancelled. Missing and damaged editions are
+    /// repaired from this disk, or fetched from other nodes through `cache`.
+    pub async fn tidy_with(self, cache: FileCache, stop: CancellationToken) {
+        self.maintain(Some(&cache), &stop).await;
+    }
+
+    pub(crate) async fn maintain(&self, cache: Option<&FileCache>, stop: &CancellationToken) {
+        tokio::select! {
+            () = stop.cancelled() => {}
+            () = Box::pin(self.run_upkeep()) => {}
+            () = Box::pin(self.settle_removals()) => {}
+            () = Box::pin(self.run_recovery(cache)) => {}
+        }
+    }
+
+    /// Runs the upkeep at startup, whenever the agency's catalogue has been recovered from peers or
+    /// a backup, and every hour. Returns when the driver has stopped.
+    async fn run_upkeep(&self) {
+        let mut live = self.index.live();
+        loop {
+            let was_whole = live.borrow_and_update().is_whole();
+            let done = self.upkeep(was_whole).await;
+            let pause = done.map_or_else(
+                |error| {
+                    tracing::warn!(%error, "maintenance of the agency's files failed");
+                    UPKEEP_RETRY
+                },
+                |()| UPKEEP_EVERY,
+            );
+            let changed = live.wait_for(|live| live.is_whole() != was_whole);
+            if matches!(tokio::time::timeout(pause, changed).await, Ok(Err(_))) {
+                return;
+            }
+        }
+    }
+
+    async fn upkeep(&self, is_whole: bool) -> Result<(), PublishError> {
+        let own_files = self.own_files.clone();
+        if !is_whole {
+            // Nothing can be signed yet, but restricted files must not be served meanwhile.
+            let _lock = self.lock().await;
+            return blocking(move || own_files.secure_restricted().map(drop)).await;
+        }
+        let turn = self.turn().await?;
+        let restricted = blocking(move || {
+            own_files.update_all()?;
+            own_files.secure_restricted()
+        });
+        let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
+        self.blocking(Self::purge_trash).await?;
+        if !withdrawals.is_empty() {
+            tracing::warn!(
+                datasets = withdrawals.len(),
+                "withdrawing files of restricted datasets"
+            );
+            turn.send(withdrawals).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,212 @@
+//! The trash folder: uploaded files that no record names any more.
+//!
+//! Each entry is a folder with the editions of one file, under their hashes, and a label with the
+//! file's origin. Nothing here expires, and nothing is served to the public.
+
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use dela_files::{Files, contents_beside};
+use dela_os::atomic_file::{list_folder, unless_missing};
+use dela_os::clock::now;
+use dela_os::{atomic_file, state_file};
+use dela_protocol::api::TrashedFile;
+use dela_protocol::description::Description;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::publish::title_of;
+
+const FORM: &str = "dela trash 1";
+const LABEL: &str = "label";
+
+/// The length of an entry's id, in hexadecimal digits.
+const ID_DIGITS: usize = 12;
+
+/// How many column names are listed for an entry: enough to recognise a table.
+const COLUMNS_LISTED: usize = 8;
+
+/// Why a file is in the trash.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TrashReason {
+    /// Its dataset was withdrawn.
+    Withdrawn,
+    /// Its dataset is not public.
+    Restricted,
+    /// It was fetched from a link that is gone.
+    Unlinked,
+    /// The catalogue has no record of it, as after a lost store.
+    #[default]
+    Unlisted,
+}
+
+impl TrashReason {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Withdrawn => "withdrawn",
+            Self::Restricted => "restricted",
+            Self::Unlinked => "unlinked",
+            Self::Unlisted => "unlisted",
+        }
+    }
+}
+
+/// Where a file in the trash came from.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct TrashOrigin {
+    pub(crate) dataset: EntityId,
+    /// The dataset's last encoded description, in Base64.
+    pub(super) description: Option<String>,
+    pub(crate) file: DataFile,
+}
+
+impl TrashOrigin {
+    /// Returns the last description of the dataset, if it is known.
+    pub(crate) fn description(&self) -> Option<Description> {
+        let body = data_encoding::BASE64.decode(self.description.as_ref()?.as_bytes()).ok()?;
+        Description::decode(&body).ok()
+    }
+}
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+struct TrashMetadata {
+    origin: Option<TrashOrigin>,
+    reason: TrashReason,
+    trashed_at: Timestamp,
+}
+
+/// One file in the trash.
+#[derive(Debug, Clone)]
+pub(crate) struct TrashEntry {
+    pub(crate) id: String,
+    /// The editions whose bytes are in the entry, newest first.
+    pub(crate) editions: Vec<FileId>,
+    folder: PathBuf,
+    label: TrashMetadata,
+}
+
+impl TrashEntry {
+    fn read(folder: PathBuf) -> io::Result<Self> {
+        // Without a readable label the bytes are still listed, as of unknown origin.
+        let label: TrashMetadata = state_file::read(&folder.join(LABEL), FORM).unwrap_or_default();
+        let mut editions = Vec::new();
+        for entry in fs::read_dir(&folder)? {
+            editions.extend(entry?.file_name().to_string_lossy().parse::<FileId>().ok());
+        }
+        let listed = label.origin.as_ref().map(|origin| origin.file.editions.as_slice());
+        let order = |file: &FileId| listed?.iter().position(|one| one.file == *file);
+        editions.sort_by_key(|file| (order(file), *file));
+        let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        Ok(Self { id, editions, folder, label })
+    }
+
+    pub(crate) fn origin(&self) -> Option<&TrashOrigin> {
+        self.label.origin.as_ref()
+    }
+
+    /// Returns the path of one edition.
+    pub(crate) fn path(&self, edition: &FileId) -> PathBuf {
+        self.folder.join(edition.to_string())
+    }
+
+    /// Deletes the entry permanently.
+    pub(crate) fn delete(&self) -> io::Result<()> {
+        fs::remove_dir_all(&self.folder)?;
+        atomic_file::sync_folder(atomic_file::folder_of(&self.folder))
+    }
+
+    /// Returns the size of all its editions.
+    pub(crate) fn bytes(&self) -> u64 {
+        let sizes = self.editions.iter().filter_map(|one| self.path(one).metadata().ok());
+        sizes.map(|metadata| metadata.len()).sum()
+    }
+
+    /// Describes the entry for the API.
+    pub(crate) fn view(&self) -> TrashedFile {
+        let contents = self.editions.first().and_then(|one| contents_beside(&self.path(one)).ok());
+        let table = contents.and_then(|contents| contents.tables.into_iter().next());
+        let columns = table.into_iter().flat_map(|table| table.columns).take(COLUMNS_LISTED);
+        let mut view = TrashedFile::default();
+        view.id.clone_from(&self.id);
+        view.name = self.origin().map(|origin| origin.file.name.clone());
+        view.dataset = self.origin().map(|origin| origin.dataset);
+        view.title = self.origin().and_then(TrashOrigin::description).as_ref().map(title_of);
+        view.editions.clone_from(&self.editions);
+        view.bytes = self.bytes();
+        view.columns = columns.map(|column| column.name).collect();
+        self.label.reason.name().clone_into(&mut view.reason);
+        view.trashed_at = self.label.trashed_at;
+        view
+    }
+}
+
+/// The trash folder.
+#[derive(Debug, Clone)]
+pub(crate) struct Trash(pub(super) PathBuf);
+
+impl Trash {
+    /// Returns all entries, newest first.
+    pub(crate) fn entries(&self) -> io::Result<Vec<TrashEntry>> {
+        let mut entries = Vec::new();
+        for folder in list_folder(&self.0)? {
+            if unless_missing(folder.symlink_metadata())?.is_some_and(|it| it.is_dir()) {
+                entries.extend(unless_missing(TrashEntry::read(folder))?);
+            }
+        }
+        entries.retain(|entry| !entry.editions.is_empty());
+        entries.sort_by(|a, b| (b.label.trashed_at, &a.id).cmp(&(a.label.trashed_at, &b.id)));
+        Ok(entries)
+    }
+
+    /// Adds the editions of one file, durably, and leaves them in `files` too. Repeating this
+    /// after a crash completes the same entry.
+    pub(super) fn add(
+        &self,
+        files: &Files,
+        editions: &[FileId],
+        origin: Option<TrashOrigin>,
+        reason: TrashReason,
+    ) -> io::Result<()> {
+        if editions.iter().all(|edition| files.find(edition).is_none()) {
+            return Ok(());
+        }
+        let folder = self.0.join(id_of(editions, origin.as_ref()));
+        create_private(&folder)?;
+        let name = origin.as_ref().map(|origin| origin.file.name.clone());
+        state_file::write(
+            &folder.join(LABEL),
+            FORM,
+            &TrashMetadata { origin, reason, trashed_at: now() },
+        )?;
+        for edition in editions {
+            files.link_into(edition, &folder)?;
+        }
+        for made in [&folder, &self.0, atomic_file::folder_of(&self.0)] {
+            atomic_file::sync_folder(made)?;
+        }
+        tracing::warn!(
+            name, reason = reason.name(), folder = %folder.display(),
+            "moved a file to the trash; `dela trash` lists it"
+        );
+        Ok(())
+    }
+}
+
+/// Returns the id of an entry. That of a file of unknown origin is the start of its hash.
+fn id_of(editions: &[FileId], origin: Option<&TrashOrigin>) -> String {
+    let mut id = editions.iter().map(FileId::to_string).collect::<String>();
+    if let Some(TrashOrigin { dataset, file, .. }) = origin {
+        id = blake3::hash(format!("{dataset}/{}/{id}", file.name).as_bytes()).to_string();
+    }
+    id.truncate(ID_DIGITS);
+    id
+}
+
+/// Creates a folder that only its owner can read: the trash may hold private data.
+pub(crate) fn create_private(folder: &Path) -> io::Result<()> {
+    fs::DirBuilder::new().mode(0o700).recursive(true).create(folder)
+}

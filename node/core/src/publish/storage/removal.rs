@@ -1,0 +1,367 @@
+//! Permanent removal of the agency's files, and pausing the links that delivered them.
+//!
+//! A removal takes effect in this order: the node stops serving the editions, signs and stores the
+//! removal, deletes the bytes, and publishes the catalogue without them. Only the last step needs
+//! peers and disk space. [`Publisher::settle_removals`] completes any remaining steps, also for the
+//! removals that peers return after a restore.
+//!
+//! Invariant: the publishing lock is held from choosing the editions until they are deleted.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::Arc;
+
+use dela_os::clock::now;
+use dela_protocol::api::{PausedLink, PausedLinkList, RemovalReport, RemovedEdition};
+use dela_protocol::edition::{DataFile, Edition, Editions};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::record::{RecordKind, Statement};
+use dela_protocol::removal::{Removal, RemovalSet, name_hash};
+use dela_protocol::table_schema::FileSchemas;
+use dela_protocol::time::Timestamp;
+use dela_store::CoveredRecords;
+
+use super::own_files::{FileIntent, TrashEntry, hashes};
+use crate::control::command::{Command, request};
+use crate::membership::moving::former::LeftFederation;
+use crate::publish::editions::without_files;
+use crate::publish::{CommitError, EditionPlan, PublishError, PublishGuard, Publisher, blocking};
+use crate::query::{DatasetName, IndexError};
+
+mod settle;
+
+/// The file or edition to remove.
+#[derive(Debug, Clone)]
+pub struct RemovalRequest {
+    /// The dataset. It may be withdrawn, with the file in the trash.
+    pub dataset: DatasetName,
+    /// The name of the file.
+    pub name: String,
+    /// The one edition to remove, instead of all.
+    pub edition: Option<FileId>,
+    /// Whether the file has personal data. The same bytes are then removed from all the agency's
+    /// datasets and from the trash, and a later upload of them is a privacy finding.
+    pub is_personal_data: bool,
+}
+
+/// An edition with its dataset and the name of its file.
+pub(crate) type Placed = (EntityId, String, Edition);
+
+impl Publisher {
+    /// Removes a file or one of its editions from every node.
+    #[doc(hidden)]
+    pub async fn remove(&self, request: RemovalRequest) -> Result<RemovalReport, PublishError> {
+        let turn = self.lock().await;
+        let is_personal_data = request.is_personal_data;
+        let chosen = self.blocking(move |this| this.choose(&request)).await?;
+        turn.remove(chosen, is_personal_data).await
+    }
+
+    /// Returns whether these bytes were removed from one of the agency's datasets as personal data.
+    #[doc(hidden)]
+    pub fn is_removed_as_personal_data(&self, file: &FileId) -> bool {
+        let is_it = |removal: &Removal| removal.is_personal_data && removal.file == *file;
+        self.own_removals().is_some_and(|set| set.removals().any(is_it))
+    }
+
+    /// Returns whether the link that delivers a file must not be fetched, because the file was
+    /// removed and nobody has resumed the link.
+    #[doc(hidden)]
+    pub fn is_link_paused(&self, dataset: EntityId, name: &str) -> bool {
+        self.own_removals().is_some_and(|set| set.is_paused(dataset, name))
+    }
+
+    /// Returns when a file, or an edition of it, was last removed.
+    pub(crate) fn last_removal(&self, dataset: EntityId, name: &str) -> Option<Timestamp> {
+        let (set, name) = (self.own_removals()?, name_hash(name));
+        set.removals()
+            .filter(|it| it.dataset == dataset && it.name == name)
+            .map(|it| it.removed_at)
+            .max()
+    }
+
+    /// Commits a job's file if that `is_wanted` under the publishing lock, which removals take too.
+    /// Returns whether it is a new edition.
+    pub(crate) async fn commit_if(
+        &self,
+        dataset: EntityId,
+        plan: EditionPlan,
+        is_wanted: impl FnOnce() -> bool,
+    ) -> Result<Option<bool>, CommitError> {
+        let turn = self.turn().await?;
+        self.own_dataset(DatasetName::Id(dataset)).await?;
+        if !is_wanted() {
+            return Ok(None);
+        }
+        Ok(Some(Box::pin(turn.commit(None, dataset, plan)).await?.0.is_new))
+    }
+
+    /// Lists the paused links.
+    #[doc(hidden)]
+    pub fn paused_links(&self) -> PausedLinkList {
+        let links = self.index.links().declared().into_iter();
+        let paused = links.filter(|link| self.is_link_paused(link.dataset, &link.file_name));
+        let mut list = PausedLinkList::default();
+        list.links.extend(paused.map(|it| PausedLink::new(it.dataset, it.file_name, it.address)));
+        list
+    }
+
+    /// Resumes the paused links of a dataset, or the one that delivers the file `name`. Returns
+    /// those links.
+    #[doc(hidden)]
+    pub async fn resume_links(
+        &self,
+        dataset: DatasetName,
+        name: Option<String>,
+    ) -> Result<PausedLinkList, PublishError> {
+        let (dataset, mut list) = (self.own_dataset(dataset).await?, self.paused_links());
+        list.links
+            .retain(|it| it.dataset == dataset && name.as_ref().is_none_or(|n| *n == it.name));
+        self.resume(&list.links).await?;
+        Ok(list)
+    }
+
+    /// Resumes the paused links, except those whose files were removed as personal data.
+    #[doc(hidden)]
+    pub async fn resume_ordinary_links(&self) -> Result<(), PublishError> {
+        let (mut links, set) = (self.paused_links().links, self.own_removals());
+        links.retain(|link| {
+            let mut removals = set.iter().flat_map(|set| set.removals());
+            let (dataset, name) = (link.dataset, name_hash(&link.name));
+            !removals.any(|it| it.is_personal_data && (it.dataset, it.name) == (dataset, name))
+        });
+        self.resume(&links).await
+    }
+
+    async fn resume(&self, links: &[PausedLink]) -> Result<(), PublishError> {
+        if links.is_empty() {
+            return Ok(());
+        }
+        self.change_removals(|set| {
+            for link in links {
+                set.resume(link.dataset, &link.name);
+            }
+        })?;
+        self.save_removals().await?;
+        let (state, links) = (self.index.links().clone(), links.to_vec());
+        blocking(move || {
+            for link in links {
+                state.update_file(&link.dataset, &link.name, |it| it.resume(now()))?;
+            }
+            state.refresh();
+            Ok(())
+        })
+        .await
+    }
+
+    fn own_removals(&self) -> Option<Arc<RemovalSet>> {
+        self.index.reader().removals().of(&self.index.own())
+    }
+
+    fn change_removals(&self, change: impl Fn(&mut RemovalSet)) -> Result<(), PublishError> {
+        let (reader, own) = (self.index.reader(), self.index.own());
+        let catalogue = reader.catalogue(&own).ok_or(IndexError::Incomplete(own))?;
+        reader.removals().change(&catalogue.agency, change);
+        Ok(())
+    }
+
+    /// Waits until the driver has signed and stored the removals.
+    async fn save_removals(&self) -> Result<(), PublishError> {
+        request(&self.commands, |reply| Command::Turn { reply }).await.ok_or(PublishError::Stopped)
+    }
+
+    /// Returns the editions that a request removes, among the shared files and in the trash.
+    fn choose(&self, request: &RemovalRequest) -> Result<Vec<Placed>, PublishError> {
+        let RemovalRequest { name, edition, is_personal_data, .. } = request;
+        let dataset = self.dataset_to_remove_from(request.dataset.clone())?;
+        let is_named = |(of, file, one): &Placed| {
+            *of == dataset && file == name && edition.is_none_or(|only| only == one.file)
+        };
+        let mut shared = Vec::new();
+        for (dataset, files) in self.own_files.all_signed()? {
+            shared.extend(files.iter().flat_map(|file| placed(dataset, file)));
+        }
+        let entries = self.own_files.trash().entries()?;
+        let trashed: Vec<Placed> = entries.iter().flat_map(trashed_editions).collect();
+        let mut chosen: Vec<Placed> = shared.iter().filter(|it| is_named(it)).cloned().collect();
+        if chosen.is_empty() || *is_personal_data {
+            chosen.extend(trashed.iter().filter(|it| is_named(it)).cloned());
+        }
+        if chosen.is_empty() {
+            let what = edition.map_or_else(|| name.clone(), |it| format!("{name}, edition {it}"));
+            return Err(PublishError::NoFile(what));
+        }
+        if *is_personal_data {
+            let files: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
+            let all = shared.into_iter().chain(trashed);
+            chosen = all.filter(|(.., one)| files.contains(&one.file)).collect();
+        }
+        Ok(chosen)
+    }
+
+    /// Finds one of the agency's datasets, also if it is withdrawn or hidden.
+    fn dataset_to_remove_from(&self, name: DatasetName) -> Result<EntityId, PublishError> {
+        let own = self.index.own();
+        match self.index.record(&self.index.own_first(name)?) {
+            Ok(record) => self.own_dataset_id(&record),
+            Err(IndexError::Withdrawn { iri, .. } | IndexError::Hidden { iri, .. }) => {
+                Ok(EntityId::of(&own, &iri))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Stops serving editions, by adding their removals.
+    fn add_removals(&self, chosen: &[Placed], is_personal_data: bool) -> Result<(), PublishError> {
+        let (mut removals, mut uploaded) = (Vec::new(), BTreeMap::new());
+        for (dataset, ..) in chosen {
+            uploaded.insert(*dataset, self.own_files.uploaded(dataset)?);
+        }
+        for (dataset, name, edition) in chosen {
+            let is_shared = self.own_files.signed(dataset)?.iter().any(|file| file.name == *name);
+            let is_uploaded = uploaded.get(dataset).is_some_and(|names| names.contains(name));
+            let mut removal = Removal::new(*dataset, name, edition, now());
+            removal.is_personal_data = is_personal_data;
+            removal.is_linked = (is_shared && !is_uploaded)
+                || self.index.links().has_fetched(dataset, name, &edition.file);
+            removals.push(removal);
+        }
+        self.change_removals(|set| {
+            for removal in &removals {
+                set.add_own(*removal);
+            }
+        })
+    }
+
+    /// Deletes the bytes of removed editions, unless another file shares them. It writes nothing,
+    /// so it also works on a full disk.
+    fn delete_bytes(&self, chosen: &[Placed]) -> Result<(), PublishError> {
+        let mut unused: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
+        for files in self.own_files.all_signed()?.values() {
+            unused = &unused - &hashes(files);
+        }
+        // While the catalogue is incomplete, a record that shares the bytes may be missing.
+        if !self.is_incomplete() {
+            self.files.remove(&unused)?;
+        }
+        for (.., edition) in chosen {
+            if let Ok(upload) = format!("{}-{}", edition.file, edition.bytes).parse() {
+                self.uploads.forget(&upload);
+            }
+        }
+        self.purge_trash()
+    }
+
+    /// Gives an edition that is shared again after its removal a later time than that removal
+    /// covers. It may come from the trash, or the clock may have been set back.
+    pub(crate) fn reissue_removed(&self, statement: &mut Statement) -> Result<(), PublishError> {
+        let set = self.own_removals().filter(|_| statement.kind == RecordKind::Editions);
+        let Some((set, mut editions)) = set.zip(Editions::decode(&statement.body).ok()) else {
+            return Ok(());
+        };
+        let recorded = self.index.recorded_files(&editions.dataset)?;
+        for DataFile { name, editions: listed } in &mut editions.files {
+            let before = recorded.iter().filter(|file| file.name == *name);
+            for edition in listed {
+                let is_same =
+                    |it: &Edition| (it.file, it.issued_at) == (edition.file, edition.issued_at);
+                let is_recorded = before.clone().flat_map(|file| &file.editions).any(is_same);
+                let removal = set.covering(editions.dataset, name, edition);
+                if let Some(removal) = removal.filter(|_| !is_recorded) {
+                    let next = removal.through.after(core::time::Duration::from_millis(1));
+                    edition.issued_at = next.max(now());
+                }
+            }
+        }
+        *statement = editions.statement();
+        Ok(())
+    }
+}
+
+impl PublishGuard {
+    /// Signs removals for editions that are no longer shared.
+    pub(crate) async fn sign_removals(&self, deleted: Vec<Placed>) -> Result<(), PublishError> {
+        if deleted.is_empty() {
+            return Ok(());
+        }
+        self.publisher.change_removals(|set| {
+            for (dataset, name, edition) in &deleted {
+                set.add_own(Removal::new(*dataset, name, edition, now()));
+            }
+        })?;
+        self.publisher.save_removals().await
+    }
+
+    /// Removes editions that the agency shares or has in the trash.
+    async fn remove(
+        &self,
+        chosen: Vec<Placed>,
+        is_personal_data: bool,
+    ) -> Result<RemovalReport, PublishError> {
+        let (publisher, chosen) = (&self.publisher, Arc::new(chosen));
+        let (of, editions) = (publisher.clone(), Arc::clone(&chosen));
+        blocking(move || of.add_removals(&editions, is_personal_data)).await?;
+        publisher.save_removals().await?;
+        let (of, editions) = (publisher.clone(), Arc::clone(&chosen));
+        let deleted = blocking(move || of.delete_bytes(&editions)).await;
+        let released = chosen.iter().map(|(.., edition)| edition.file).collect();
+        let published = self.publish_removals(FileIntent { released, uploaded: None }).await;
+        if let Err(error) = &published {
+            tracing::warn!(%error, "a file is removed here, but the catalogue is not updated yet");
+            let datasets: BTreeSet<EntityId> =
+                chosen.iter().map(|(dataset, ..)| *dataset).collect();
+            for entity in datasets {
+                let command =
+                    |reply| Command::Shown { agency: publisher.index.own(), entity, reply };
+                drop(request(&publisher.commands, command).await.ok_or(PublishError::Stopped)?);
+            }
+            // The deleted bytes may have made room for it.
+            publisher.save_removals().await?;
+            if !publisher.index.reader().removals().is_stored(&publisher.index.own()) {
+                return Err(PublishError::Disk(io::Error::other(
+                    "the file is no longer served, but its removal could not be recorded; do not \
+                     restart the node until the data folder is writable",
+                )));
+            }
+        }
+        deleted?;
+        let publisher = publisher.clone();
+        blocking(move || Ok(report(&publisher, &chosen, published.is_err()))).await
+    }
+}
+
+fn report(publisher: &Publisher, chosen: &[Placed], is_pending: bool) -> RemovalReport {
+    let mut report = RemovalReport::default();
+    report.is_pending = is_pending;
+    for (dataset, name, edition) in chosen {
+        report.is_link_paused |= publisher.is_link_paused(*dataset, name);
+        let removed = RemovedEdition::new(*dataset, name.clone(), edition.file);
+        if !report.editions.contains(&removed) {
+            report.editions.push(removed);
+        }
+    }
+    let files: Vec<FileId> = chosen.iter().map(|(.., edition)| edition.file).collect();
+    if let Some(set) = publisher.own_removals() {
+        let left = LeftFederation::all(publisher.index.reader().removals().data_folder());
+        report.former_federations.extend(left.iter().filter_map(|it| it.view(&set, &files)));
+    }
+    report
+}
+
+fn placed(dataset: EntityId, file: &DataFile) -> impl Iterator<Item = Placed> {
+    file.editions.iter().map(move |edition| (dataset, file.name.clone(), edition.clone()))
+}
+
+/// Returns the editions in an entry of the trash, if their origin is known.
+pub(crate) fn trashed_editions(entry: &TrashEntry) -> Vec<Placed> {
+    let listed = entry.origin().into_iter().flat_map(|it| placed(it.dataset, &it.file));
+    listed.filter(|(.., edition)| entry.editions.contains(&edition.file)).collect()
+}
+
+/// Returns the statements that replace covered records, without the schemas of affected files.
+pub(crate) fn superseding(covered: &CoveredRecords) -> Vec<Statement> {
+    let schemas = covered.records.iter().filter_map(dela_protocol::record::Record::file_schemas);
+    let iris = schemas.map(|schemas| FileSchemas::iri(&schemas.dataset, &schemas.name));
+    let withdrawals = iris.map(|iri| Statement::withdraw(&iri, "its file was removed or replaced"));
+    withdrawals.chain([without_files(&covered.remaining)]).collect()
+}

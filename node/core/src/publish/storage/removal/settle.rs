@@ -1,0 +1,159 @@
+//! Completes removals: those that could not be published at once, and those that peers return to a
+//! restored node.
+//!
+//! Invariant: no bytes are deleted that a shared file uses, or that were uploaded again after their
+//! removal.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+use std::{fs, io};
+
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::removal::{Removal, RemovalSet, name_hash};
+use tokio::time::{Instant, sleep};
+
+use crate::publish::editions::without_files;
+use crate::publish::storage::own_files::{FileIntent, TrashEntry};
+use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher};
+
+/// How often the node looks for removals that are not complete.
+const CHECK_EVERY: Duration = Duration::from_millis(500);
+
+/// The wait after a failure, unless something changes before.
+const RETRY: Duration = Duration::from_secs(10);
+
+impl Publisher {
+    /// Completes removals whenever they, or the node's ability to publish, change. Never returns.
+    pub(in crate::publish) async fn settle_removals(&self) {
+        let (live, mut seen, mut retry_at) = (self.index.live(), None, None::<Instant>);
+        loop {
+            let revision = self.index.reader().removals().revision_of(&self.index.own());
+            let may_publish = live.borrow().is_whole();
+            let state = (revision, may_publish, self.is_incomplete());
+            let is_due = seen.replace(state) != Some(state)
+                || retry_at.is_some_and(|at| at <= Instant::now());
+            if is_due && self.own_removals().is_some() {
+                let settled = Box::pin(self.settle()).await;
+                retry_at = settled.err().map(|error| {
+                    tracing::debug!(%error, "cannot complete a removal yet");
+                    Instant::now() + RETRY
+                });
+            }
+            sleep(CHECK_EVERY).await;
+        }
+    }
+
+    async fn settle(&self) -> Result<(), PublishError> {
+        let turn = self.lock().await;
+        let purged = self.blocking(Self::purge).await;
+        turn.publish_removals(FileIntent::default()).await.and(purged)
+    }
+
+    /// Returns whether the store lacks some of the agency's records.
+    pub(super) fn is_incomplete(&self) -> bool {
+        let live = self.index.driver_status();
+        live.is_recovering() || live.lacks_its_own().is_some()
+    }
+
+    /// Deletes the removed editions that are still on the disk. They pass through the trash, where
+    /// their labels distinguish them from later uploads of the same bytes.
+    fn purge(&self) -> Result<(), PublishError> {
+        if let Some(set) = self.own_removals().filter(|_| !self.is_incomplete()) {
+            let present = set.removals().filter(|it| self.files.find(&it.file).is_some());
+            let datasets: BTreeSet<EntityId> = present.map(|removal| removal.dataset).collect();
+            let mut lost = BTreeSet::new();
+            for dataset in &datasets {
+                lost.extend(self.own_files.update(dataset, &FileIntent::default())?);
+            }
+            self.own_files.delete_unused(&lost)?;
+        }
+        self.purge_trash()
+    }
+
+    /// Deletes the removed editions in the trash, and the held editions that would bring them back.
+    pub(in crate::publish) fn purge_trash(&self) -> Result<(), PublishError> {
+        let Some(set) = self.own_removals() else { return Ok(()) };
+        let purge = || -> io::Result<()> {
+            for entry in self.own_files.trash().entries()? {
+                let editions = entry.editions.iter().copied();
+                let removed: Vec<_> = editions.filter(|it| is_removed(&set, &entry, it)).collect();
+                if removed.len() == entry.editions.len() {
+                    entry.delete()?;
+                } else {
+                    removed.iter().try_for_each(|edition| delete_edition(&entry, edition))?;
+                }
+            }
+            for held in self.held.all()? {
+                if set.removals().any(|removal| ends_hold(removal, &held)) {
+                    self.held.delete(&held.dataset, &held.name)?;
+                }
+            }
+            Ok(())
+        };
+        let purged = purge();
+        self.own_files.forget_check();
+        purged.map_err(PublishError::Disk)
+    }
+}
+
+impl PublishGuard {
+    /// Replaces the records that still list removed editions.
+    pub(super) async fn publish_removals(&self, intent: FileIntent) -> Result<(), PublishError> {
+        let statements = self.blocking(move |this| {
+            let Some(set) = this.own_removals() else { return Ok(Vec::new()) };
+            let mut all = this.index.reader().covered_records(&set)?;
+            // Only the newest edition is signed with its tables, and that may be another one now.
+            let files = all.iter_mut().flat_map(|covered| &mut covered.remaining.files);
+            for newest in files.filter_map(|file| file.editions.first_mut()) {
+                if newest.tables.is_empty() {
+                    newest.tables = this.files.contents(&newest.file).unwrap_or_default().tables;
+                }
+            }
+            Ok(all.iter().map(|covered| without_files(&covered.remaining)).collect())
+        });
+        let statements = statements.await?;
+        if statements.is_empty() {
+            return Ok(());
+        }
+        self.publisher.refuse_while_recovering()?;
+        self.send_with(statements, intent).await.map(drop)
+    }
+}
+
+/// Returns whether a removal also deletes a held edition: a copy of personal data, or a successor of
+/// the removed file that has personal data too or that its link can deliver again.
+fn ends_hold(removal: &Removal, held: &HeldEdition) -> bool {
+    let mut names = held.replaces.iter().chain([&held.name]);
+    let is_successor = removal.dataset == held.dataset
+        && held.since <= removal.removed_at
+        && names.any(|name| name_hash(name) == removal.name);
+    (removal.is_personal_data && (is_successor || removal.file == held.edition))
+        || (held.is_linked && is_successor)
+}
+
+/// Returns whether an edition in the trash was removed. A backup may have it under a former name.
+fn is_removed(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
+    let covers = |removal: &Removal| {
+        let Some(origin) = entry.origin() else { return removal.is_personal_data };
+        origin.file.editions.iter().filter(|edition| edition.file == *file).all(|edition| {
+            let is_named = name_hash(&origin.file.name) == removal.name;
+            let is_same = origin.dataset == removal.dataset
+                && (edition.issued_at == removal.through
+                    || (is_named && edition.issued_at < removal.through));
+            is_same || (removal.is_personal_data && edition.issued_at <= removal.removed_at)
+        })
+    };
+    set.removals().filter(|removal| removal.file == *file).any(covers)
+}
+
+/// Deletes one edition of an entry, with the files that are derived from it.
+fn delete_edition(entry: &TrashEntry, edition: &FileId) -> io::Result<()> {
+    let (path, prefix) = (entry.path(edition), edition.to_string());
+    for found in fs::read_dir(dela_os::atomic_file::folder_of(&path))? {
+        let found = found?;
+        if found.file_name().to_string_lossy().starts_with(&prefix) {
+            fs::remove_file(found.path())?;
+        }
+    }
+    Ok(())
+}

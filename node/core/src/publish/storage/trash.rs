@@ -1,0 +1,263 @@
+//! Listing, recovering and deleting the files in the trash.
+
+use std::path::PathBuf;
+
+use dela_catalogue::language::Language;
+use dela_files::{Contents, Instructions, contents_beside, has_hash};
+use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, UploadNotices};
+use dela_protocol::edition::{Edition, Editions};
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::record::{RecordKind, Statement};
+
+use super::own_files::{DatasetVisibility, TrashEntry, TrashOrigin, hashes};
+use super::removal::trashed_editions;
+use crate::publish::editions::{UploadReport, add};
+use crate::publish::{PublishError, Publisher, ReadFile, blocking};
+use crate::query::{DatasetName, IndexError};
+
+/// The shortest prefix that names an entry by its id or by the hash of an edition.
+const PREFIX_DIGITS_MIN: usize = 8;
+
+/// Why an operation on the trash failed.
+#[derive(Debug, thiserror::Error)]
+pub enum TrashError {
+    /// No file in the trash has this id or name.
+    #[error("the trash has no file \"{0}\"")]
+    NotFound(String),
+    /// Several files match.
+    #[error("several files in the trash match \"{name}\": {}", ids.join(", "))]
+    Ambiguous {
+        /// The name that was given.
+        name: String,
+        /// The ids of the matching files.
+        ids: Vec<String>,
+    },
+    /// The request must name the dataset and the file.
+    #[error("the name or the dataset of this file is not known")]
+    UnknownOrigin,
+    /// The dataset has a different file with this name.
+    #[error("the dataset already has another file named \"{0}\"")]
+    NameTaken(String),
+    /// The file does not match its hash.
+    #[error("the file in the trash is damaged: {} does not match its hash", .0.display())]
+    Damaged(PathBuf),
+    /// An edition has the same bytes as one that was removed as personal data.
+    #[error("the same content was removed because it contains personal data")]
+    PersonalData,
+    /// Publishing the file failed.
+    #[error(transparent)]
+    Publish(#[from] PublishError),
+}
+
+/// Where a file is recovered to. By default that is where it came from.
+#[derive(Debug, Clone)]
+pub struct RecoverRequest {
+    /// The dataset to restore the file to.
+    pub dataset: Option<DatasetName>,
+    /// The name to give the file.
+    pub name: Option<String>,
+    /// Whether to share it despite privacy findings.
+    pub anyway: bool,
+    /// The language of the report.
+    pub language: Language,
+}
+
+impl Publisher {
+    /// Lists the trash. Reads the disk.
+    pub fn trash(&self) -> Result<TrashList, PublishError> {
+        let entries = self.own_files.trash().entries()?;
+        let mut views = Vec::new();
+        for entry in &entries {
+            let mut view = entry.view();
+            if view.reason == "unlisted" && self.was_dropped(entry, &view)? {
+                "removed".clone_into(&mut view.reason);
+            }
+            views.push(view);
+        }
+        Ok(views.into())
+    }
+
+    /// Returns whether the agency had signed a later list of the dataset's files without this one,
+    /// as after a restore. Release 0.2.0 leaves no other trace of a removal.
+    fn was_dropped(&self, entry: &TrashEntry, view: &TrashedFile) -> Result<bool, IndexError> {
+        let (own, Some(origin)) = (self.index.own(), entry.origin()) else { return Ok(false) };
+        let entity = EntityId::of(&own, &Editions::iri(&origin.dataset));
+        Ok(self.index.reader().newest_of(&own, &entity)?.is_some_and(|record| {
+            let is_earlier = |it: &Edition| it.issued_at < record.issued_at();
+            record.issued_at() <= view.trashed_at && origin.file.editions.iter().all(is_earlier)
+        }))
+    }
+
+    /// Finds an entry by its id, the name of its file, or the hash of an edition.
+    async fn trashed(&self, name: &str) -> Result<TrashEntry, TrashError> {
+        let trash = self.own_files.trash().clone();
+        let mut found = blocking(move || trash.entries().map_err(PublishError::Disk)).await?;
+        let begins = |id: &str| name.len() >= PREFIX_DIGITS_MIN && id.starts_with(name);
+        if found.iter().any(|entry| begins(&entry.id)) {
+            found.retain(|entry| begins(&entry.id));
+        } else {
+            found.retain(|entry| {
+                entry.origin().is_some_and(|origin| origin.file.name == name)
+                    || entry.editions.iter().any(|edition| begins(&edition.to_string()))
+            });
+        }
+        if found.len() > 1 {
+            let ids = found.into_iter().map(|entry| entry.id).collect();
+            return Err(TrashError::Ambiguous { name: name.to_owned(), ids });
+        }
+        found.pop().ok_or_else(|| TrashError::NotFound(name.to_owned()))
+    }
+
+    /// Returns an entry and the verified path of its newest edition.
+    pub async fn trashed_file(&self, name: &str) -> Result<(TrashedFile, PathBuf), TrashError> {
+        let entry = self.trashed(name).await?;
+        let newest =
+            *entry.editions.first().ok_or_else(|| TrashError::NotFound(name.to_owned()))?;
+        let path = entry.path(&newest);
+        let checked = path.clone();
+        let view = blocking(move || Ok(has_hash(&checked, &newest).then(|| entry.view()))).await?;
+        Ok((view.ok_or_else(|| TrashError::Damaged(path.clone()))?, path))
+    }
+
+    /// Permanently deletes one entry, or all of them. Returns the deleted entries. The files of
+    /// withdrawn and restricted datasets get signed removals, so that other nodes erase their rows.
+    pub async fn delete_trashed(&self, name: Option<&str>) -> Result<TrashList, TrashError> {
+        let turn = self.lock().await;
+        let only = match name {
+            Some(name) => Some(self.trashed(name).await?),
+            None => None,
+        };
+        let deleted = self.blocking(move |Self { own_files, .. }| {
+            let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]));
+            let (mut views, mut removed) = (Vec::new(), Vec::new());
+            for entry in entries? {
+                let view = entry.view();
+                if let ("withdrawn" | "restricted", Some(dataset)) = (&*view.reason, view.dataset) {
+                    // Editions that are shared again must stay.
+                    let shared = hashes(&own_files.signed(&dataset)?);
+                    let editions = trashed_editions(&entry).into_iter();
+                    removed.extend(editions.filter(|(.., one)| !shared.contains(&one.file)));
+                }
+                entry.delete()?;
+                views.push(view);
+            }
+            own_files.forget_check();
+            Ok((views, removed))
+        });
+        let (views, removed) = deleted.await?;
+        // An incomplete catalogue does not show which editions are shared again.
+        if self.refuse_while_recovering().is_ok() {
+            turn.sign_removals(removed).await?;
+        }
+        Ok(views.into())
+    }
+
+    /// Shares a file from the trash again, with all its editions. If its dataset is gone, that
+    /// is published again from its last description.
+    pub async fn recover_trashed(
+        &self,
+        name: &str,
+        request: RecoverRequest,
+    ) -> Result<UploadReport, TrashError> {
+        let turn = self.turn().await?;
+        self.blocking(Self::purge_trash).await?;
+        let entry = self.trashed(name).await?;
+        if !request.anyway && entry.editions.iter().any(|it| self.is_removed_as_personal_data(it)) {
+            return Err(TrashError::PersonalData);
+        }
+        let (dataset, description) = self.destination(request.dataset.clone(), &entry).await?;
+        turn.refuse_restricted(description.as_ref(), dataset).await?;
+        let former_name = entry.origin().map(|origin| origin.file.name.clone());
+        let name = request.name.clone().or(former_name).ok_or(TrashError::UnknownOrigin)?;
+        let mut editions = turn.editions(dataset).await?;
+        let present = editions.files.iter().find(|file| file.name == name);
+        let present = present.map(|file| hashes(core::slice::from_ref(file)));
+        if present.as_ref().is_some_and(|it| entry.editions.iter().any(|one| !it.contains(one))) {
+            return Err(TrashError::NameTaken(name));
+        }
+        let mut files = self.read_trashed(&entry, &name, &request).await?;
+        let newest = files.first().ok_or_else(|| TrashError::NotFound(name.clone()))?;
+        let mut more = UploadNotices::default();
+        (more.repaired, more.warnings) = (present.is_some(), newest.warnings(request.language));
+        let base = EditionReport {
+            dataset,
+            name: name.clone(),
+            is_new: present.is_none(),
+            edition: newest.edition.clone(),
+            no_table: None,
+        };
+        files.reverse();
+        let new = if present.is_none() { files.as_slice() } else { &[] };
+        for file in new {
+            add(&mut editions, &name, file.edition.clone())?;
+        }
+        let schemas = turn.schemas_statement(&editions, new).await?;
+        for file in files {
+            drop(turn.store(file).await?);
+        }
+        let statements = description.into_iter().chain(schemas).chain([editions.statement()]);
+        turn.send(statements.collect()).await?;
+        self.blocking(move |this| {
+            entry.delete()?;
+            this.own_files.forget_check();
+            Ok(())
+        })
+        .await?;
+        Ok(Extended { base, more })
+    }
+
+    /// Returns the dataset to recover a file to, and its description if that must be published.
+    async fn destination(
+        &self,
+        named: Option<DatasetName>,
+        entry: &TrashEntry,
+    ) -> Result<(EntityId, Option<Statement>), TrashError> {
+        if let Some(named) = named {
+            return Ok((self.own_dataset(named).await?, None));
+        }
+        let dataset = entry.origin().ok_or(TrashError::UnknownOrigin)?.dataset;
+        match self.blocking(move |this| Ok(this.own_files.standing(&dataset)?)).await? {
+            DatasetVisibility::Public(_) | DatasetVisibility::Restricted => Ok((dataset, None)),
+            DatasetVisibility::Withdrawn | DatasetVisibility::Unknown => {
+                let description = entry.origin().and_then(TrashOrigin::description);
+                let description = description.ok_or(TrashError::UnknownOrigin)?;
+                Ok((dataset, Some(Statement::describe(RecordKind::Dataset, &description))))
+            }
+        }
+    }
+
+    /// Reads and checks the editions of an entry, newest first.
+    async fn read_trashed(
+        &self,
+        entry: &TrashEntry,
+        name: &str,
+        request: &RecoverRequest,
+    ) -> Result<Vec<ReadFile>, TrashError> {
+        let mut all = Vec::new();
+        for hash in &entry.editions {
+            let path = entry.path(hash);
+            let received = self.blocking(move |this| Ok(this.files.receive_from(&path)?)).await?;
+            if received.file != *hash {
+                return Err(TrashError::Damaged(entry.path(hash)));
+            }
+            let signed = entry.origin().map(|origin| origin.file.editions.as_slice());
+            let signed = signed.unwrap_or_default().iter().find(|one| one.file == *hash);
+            let (kind, how) = ((name, signed.map(|it| &*it.media_type)), as_before(entry, hash));
+            let mut file = self.read_by(received, kind, &how).await?;
+            if let Some(signed) = signed {
+                file.edition.issued_at = signed.issued_at;
+            }
+            all.push(file.meant(request.anyway, request.language)?);
+        }
+        Ok(all)
+    }
+}
+
+/// Returns the instructions by which an edition in the trash was last read.
+fn as_before(entry: &TrashEntry, edition: &FileId) -> Instructions {
+    match contents_beside(&entry.path(edition)) {
+        Ok(Contents { schema: Some(schema), .. }) => Instructions::Carried(schema.confirmed()),
+        Ok(contents) => Instructions::Outlined(contents.tables),
+        Err(_) => Instructions::INFER,
+    }
+}

@@ -1,0 +1,153 @@
+//! Counts what each member has now, and finds the entries behind a count.
+//!
+//! Invariant: a count depends only on the records that the node shows, and on the time given.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use dela_protocol::federation::Progress;
+use dela_protocol::federation::charter::Charter;
+use dela_protocol::federation::decision::Decision;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::note::NoteKind;
+use dela_protocol::time::Timestamp;
+use dela_search::facts::Facts;
+
+use super::figures::{Figure, Totals};
+use super::months::Month;
+use crate::query::{Index, IndexError, State, VersionedCache};
+
+/// The most requests of one member whose status is looked up, newest first. They take about a
+/// fifth of a second.
+pub(crate) const REQUESTS_PER_MEMBER_MAX: usize = 1_000;
+
+/// Whether each request is waiting.
+type Requests = BTreeMap<EntityId, bool>;
+
+#[derive(Debug, Default)]
+pub(crate) struct Cache {
+    census: VersionedCache<(State, Timestamp), (), Arc<Census>>,
+    /// Valid for a time and a set of notes.
+    requests: VersionedCache<(Timestamp, blake3::Hash), (), Arc<Requests>>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Census {
+    /// Members without datasets and notes are absent.
+    pub(crate) totals: BTreeMap<AgencyId, Totals>,
+    /// Whether a member has more than [`REQUESTS_PER_MEMBER_MAX`].
+    pub(crate) has_uncounted_requests: bool,
+    requests: Arc<Requests>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Member {
+    pub(crate) id: AgencyId,
+    pub(crate) name: String,
+    pub(crate) joined: Month,
+}
+
+impl Index {
+    /// Returns the visible agencies by name. One joined with the vote that first admitted it, with
+    /// the first charter, or in an open federation when its keys were made.
+    pub(crate) fn members(&self, now: Timestamp) -> Result<Vec<Member>, IndexError> {
+        let (council, mut admitted) = (self.live_federation(), BTreeMap::new());
+        for state in council.motions().iter().filter(|it| it.progress == Progress::Passed) {
+            let decision = &state.motion.statement().decision;
+            let mut votes: Vec<_> = state.seats_for.iter().map(|it| it.1).collect();
+            votes.sort();
+            if matches!(decision, Decision::Admit { .. })
+                && let Some(at) = votes.get(state.needed.saturating_sub(1))
+            {
+                admitted.entry(decision.agency()).or_insert(*at);
+            }
+        }
+        let charter = council.first_charter().map(Charter::statement);
+        for seat in charter.iter().flat_map(|it| &it.seats) {
+            admitted.remove(&Some(seat.agency));
+        }
+        let mut members = Vec::new();
+        for catalogue in self.catalogues() {
+            let id = catalogue.id();
+            let created = catalogue.agency.history().next().map(|it| it.0.issued_at);
+            let joined =
+                admitted.get(&Some(id)).copied().or(charter.map(|it| it.issued_at).max(created));
+            let joined = Month::of(joined.unwrap_or(now).min(now));
+            members.push(Member { id, name: self.profile_of(&catalogue)?.name, joined });
+        }
+        members.sort_by_cached_key(|it| (it.name.to_lowercase(), it.id));
+        Ok(members)
+    }
+
+    /// Counts the current records, with the deadlines that had passed at a time.
+    pub(crate) fn census(&self, at: Timestamp) -> Result<Arc<Census>, IndexError> {
+        self.demand_ready()?;
+        self.caches.census.census.get((self.now()?, at), (), || self.take_census(at).map(Arc::new))
+    }
+
+    fn take_census(&self, at: Timestamp) -> Result<Census, IndexError> {
+        let (mut totals, mut notes) = (BTreeMap::new(), Vec::new());
+        let mut add = |entry: &Facts, is_waiting| {
+            let own = totals.entry(entry.agency).or_insert(Totals::ZERO);
+            for (count, (figure, _)) in own.figures.iter_mut().flatten().zip(&Figure::ALL) {
+                *count += u32::from(figure.counts(entry, is_waiting, at));
+            }
+        };
+        self.visit_facts(&mut |it| {
+            if it.note.is_some() {
+                notes.push(it);
+            } else {
+                add(&it, None);
+            }
+        })?;
+        notes.sort_by_key(|it| (it.agency, it.signed_at, it.id));
+        let mut version = blake3::Hasher::new();
+        for note in &notes {
+            version.update(note.id.as_bytes()).update(&note.signed_at.as_millis().to_be_bytes());
+        }
+        let all: Vec<_> = notes.iter().filter(|it| it.note == Some(NoteKind::Request)).collect();
+        let by_member = || all.chunk_by(|one, next| one.agency == next.agency);
+        let requests = self.caches.census.requests.get((at, version.finalize()), (), || {
+            let mut requests = Requests::new();
+            for note in by_member().flat_map(|it| it.iter().rev().take(REQUESTS_PER_MEMBER_MAX)) {
+                requests.extend(self.is_waiting(&note.id)?.map(|it| (note.id, it)));
+            }
+            Ok::<_, IndexError>(Arc::new(requests))
+        })?;
+        for note in &notes {
+            add(note, requests.get(&note.id).copied());
+        }
+        for specification in self.specifications()? {
+            for (agency, _) in self.conforming(&specification.keys)? {
+                let own = totals.entry(agency).or_insert(Totals::ZERO);
+                *own.specifications.get_or_insert_default().entry(specification.id).or_default() +=
+                    1;
+            }
+        }
+        let has_uncounted_requests = by_member().any(|it| it.len() > REQUESTS_PER_MEMBER_MAX);
+        Ok(Census { totals, has_uncounted_requests, requests })
+    }
+
+    /// Returns the entries that a figure counts, newest first.
+    pub(crate) fn counted_by(
+        &self,
+        figure: Figure,
+        agency: Option<&AgencyId>,
+        at: Timestamp,
+    ) -> Result<Vec<EntityId>, IndexError> {
+        let (census, mut found) = (self.census(at)?, Vec::new());
+        self.visit_facts(&mut |it| {
+            if agency.is_none_or(|id| *id == it.agency)
+                && figure.counts(&it, census.requests.get(&it.id).copied(), at)
+            {
+                found.push((it.signed_at, it.id));
+            }
+        })?;
+        found.sort_unstable();
+        Ok(found.into_iter().rev().map(|it| it.1).collect())
+    }
+
+    fn visit_facts(&self, visit: &mut dyn FnMut(Facts)) -> Result<(), IndexError> {
+        self.parts.search.visit_facts(visit).map_err(IndexError::Search)
+    }
+}

@@ -1,0 +1,167 @@
+//! Change statistics: the numbers of new, updated and withdrawn records.
+//!
+//! The change log records that an entity changed, but not how. The kind of change is derived when
+//! it is counted. An entity that is now withdrawn counts as a withdrawal. Of the rest, the number
+//! of new records is the catalogue's growth plus its losses.
+//!
+//! Invariants: each change is counted once, even after a crash. Records do not count as new merely
+//! because this node fetched them on first seeing the agency or after losing its store.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dela_protocol::api::HistoryPoint;
+use dela_protocol::catalogue::Catalogue;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::RecordKind;
+
+use super::history::{Churn, LogPosition, Today};
+use crate::query::quality::point;
+use crate::query::{Index, IndexError};
+
+/// The batch size for reading the change log. Each change takes 64 bytes of memory, and may need a
+/// lookup.
+const CHANGES_PER_STEP: usize = 10_000;
+
+/// The numbers of an agency's entities that changed in a range of the log.
+#[derive(Debug, Clone, Copy, Default)]
+struct AgencyChurn {
+    /// Changed entities that are now live.
+    live: u64,
+    /// Changed entities that are now withdrawn.
+    withdrawn: u64,
+}
+
+/// Derives the numbers of created, changed and withdrawn records for a catalogue whose size went
+/// from `before` to `after`.
+fn churn_of(before: u64, after: u64, seen: AgencyChurn) -> Churn {
+    let grown = after.saturating_sub(before);
+    let shrunk = before.saturating_sub(after);
+    // New records account for the growth and replace the withdrawn ones. Any further shrinkage had
+    // no withdrawals, which happens when an agency starts a new epoch.
+    let created = grown.saturating_add(seen.withdrawn).saturating_sub(shrunk);
+    let withdrawn = seen.withdrawn.max(shrunk);
+    Churn { created, withdrawn, changed: seen.live.saturating_sub(created) }
+}
+
+impl Index {
+    /// Returns the statistics of all catalogues for `date`. `since` is the log position of the
+    /// previous count, and `held` has the size of each complete catalogue at that time.
+    pub fn today(
+        &self,
+        date: &str,
+        since: Option<LogPosition>,
+        held: &BTreeMap<AgencyId, u64>,
+    ) -> Result<Today, IndexError> {
+        self.demand_ready()?;
+        let (catalogues, through) = self.parts.reader.catalogues_through();
+        let counted = LogPosition { origin: self.parts.reader.origin(), through };
+        // Counting restarts if the position belongs to another log, or the log has pruned changes
+        // that were not counted.
+        let since = since.filter(|since| since.origin == counted.origin);
+        let since = since.filter(|since| since.through <= through);
+        let first = self.parts.reader.first_change()?;
+        let since = since.filter(|since| since.through.saturating_add(1) >= first);
+        let seen = match since {
+            Some(since) => self.count_changed(since.through, through, held)?,
+            None => BTreeMap::new(),
+        };
+        let mut all = since.map(|_| Churn::default());
+        let mut points = Vec::with_capacity(catalogues.len() + 1);
+        for catalogue in &catalogues {
+            let id = catalogue.id();
+            let churn = since.and_then(|_| {
+                let before = held.get(&id).filter(|_| is_whole(catalogue))?;
+                let seen = seen.get(&id).copied().unwrap_or_default();
+                Some(churn_of(*before, catalogue.live_count, seen))
+            });
+            all = all.map(|all| all.and(churn.unwrap_or_default()));
+            let state = HistoryPoint {
+                records: is_whole(catalogue).then_some(catalogue.live_count),
+                ..point(date, &self.tally(Some(&id))?)
+            };
+            points.push((Some(id), with_churn(state, churn)));
+        }
+        let federation = HistoryPoint {
+            agencies: Some(catalogues.len() as u64),
+            records: Some(catalogues.iter().map(|catalogue| catalogue.live_count).sum()),
+            ..point(date, &self.tally(None)?)
+        };
+        points.insert(0, (None, with_churn(federation, all)));
+        Ok(Today { counted, points })
+    }
+
+    /// Counts the changed entities of the agencies in `held`, in a range of the change log.
+    fn count_changed(
+        &self,
+        after: u64,
+        through: u64,
+        held: &BTreeMap<AgencyId, u64>,
+    ) -> Result<BTreeMap<AgencyId, AgencyChurn>, IndexError> {
+        let mut seen: BTreeMap<AgencyId, AgencyChurn> = BTreeMap::new();
+        let mut after = after;
+        while after < through {
+            let changes = self.parts.reader.changes_after(after, CHANGES_PER_STEP)?;
+            let Some(last) = changes.last() else { break };
+            after = last.number;
+            let of_interest = changes
+                .iter()
+                .filter(|change| change.number <= through && held.contains_key(&change.agency))
+                .map(|change| (change.agency, change.entity));
+            let distinct: BTreeSet<(AgencyId, EntityId)> = of_interest.collect();
+            for (agency, entity) in distinct {
+                let Some(record) = self.parts.reader.newest(&entity)? else { continue };
+                let seen = seen.entry(agency).or_default();
+                match record.kind() {
+                    RecordKind::Withdrawal => seen.withdrawn += 1,
+                    _ => seen.live += 1,
+                }
+            }
+        }
+        Ok(seen)
+    }
+}
+
+/// Returns whether the node has held the complete catalogue, so that further records count as new.
+const fn is_whole(catalogue: &Catalogue) -> bool {
+    catalogue.head.is_some()
+}
+
+fn with_churn(point: HistoryPoint, churn: Option<Churn>) -> HistoryPoint {
+    HistoryPoint {
+        created: churn.map(|churn| churn.created),
+        changed: churn.map(|churn| churn.changed),
+        withdrawn: churn.map(|churn| churn.withdrawn),
+        ..point
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn churn(before: u64, after: u64, live: u64, withdrawn: u64) -> (u64, u64, u64) {
+        let Churn { created, changed, withdrawn } =
+            churn_of(before, after, AgencyChurn { live, withdrawn });
+        (created, changed, withdrawn)
+    }
+
+    #[test]
+    fn growth_counts_as_created_and_the_rest_as_changed() {
+        assert_eq!(churn(10, 10, 0, 0), (0, 0, 0));
+        assert_eq!(churn(10, 13, 5, 0), (3, 2, 0));
+        assert_eq!(churn(10, 8, 1, 2), (0, 1, 2));
+        // Two were created and two withdrawn.
+        assert_eq!(churn(10, 10, 2, 2), (2, 0, 2));
+    }
+
+    #[test]
+    fn a_record_created_and_withdrawn_between_counts_is_both() {
+        assert_eq!(churn(10, 10, 0, 1), (1, 0, 1));
+    }
+
+    #[test]
+    fn a_loss_without_withdrawals_counts_as_withdrawn() {
+        // An agency started a new epoch and republished three of its ten records.
+        assert_eq!(churn(10, 3, 3, 0), (0, 3, 7));
+    }
+}

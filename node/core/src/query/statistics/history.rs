@@ -1,0 +1,455 @@
+//! Daily statistics about the catalogues, for trends.
+//!
+//! The index holds only the current state. The state at the end of each day is stored in a file in
+//! the data folder, as one line of JSON per agency and one for the federation, for each day with a
+//! change. The file cannot be recovered from peers, but nothing depends on it: if it is lost, the
+//! trend starts again.
+//!
+//! Invariants:
+//! - A later line for a day replaces an earlier one, so a crash loses only the line that it
+//!   truncated.
+//! - Replaced lines are removed before they outnumber the current ones.
+//! - Lines written by earlier versions, which have fewer fields, can be read.
+
+use std::collections::BTreeMap;
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use dela_os::atomic_file;
+use dela_protocol::api::HistoryPoint;
+use dela_protocol::id::AgencyId;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+/// The maximum number of daily rows for all agencies together: three years of a hundred agencies
+/// that change daily, in about 10 MB. The oldest are dropped first.
+const ROWS_MAX: usize = 100_000;
+
+/// This many replaced lines are always tolerated, so that a small file is not rewritten at every
+/// update.
+const REPLACED_MIN: usize = 1_000;
+
+/// The position in a change log up to which changes have been counted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogPosition {
+    /// The log's identifier.
+    pub origin: u64,
+    /// The number of the last change that was counted.
+    pub through: u64,
+}
+
+/// Numbers of changed records.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Churn {
+    /// The number of new records.
+    pub created: u64,
+    /// The number of updated records.
+    pub changed: u64,
+    /// The number of withdrawn records.
+    pub withdrawn: u64,
+}
+
+impl Churn {
+    /// Returns the total number of changes.
+    pub const fn total(self) -> u64 {
+        self.created.saturating_add(self.changed).saturating_add(self.withdrawn)
+    }
+
+    /// Returns the sum of two counts.
+    #[must_use]
+    pub const fn and(self, other: Self) -> Self {
+        Self {
+            created: self.created.saturating_add(other.created),
+            changed: self.changed.saturating_add(other.changed),
+            withdrawn: self.withdrawn.saturating_add(other.withdrawn),
+        }
+    }
+}
+
+/// The current state of the catalogues, and their changes since the previous update.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Today {
+    /// How far the log was counted.
+    pub counted: LogPosition,
+    /// The state of each agency and, under `None`, of the federation. Changes are counted from the
+    /// previous update, not from the start of the day.
+    pub points: Vec<(Option<AgencyId>, HistoryPoint)>,
+}
+
+/// The daily statistics. Clones share their state.
+#[derive(Debug, Clone, Default)]
+pub struct History {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug, Default)]
+struct Inner {
+    /// The history file. Tests may have none.
+    file: Option<PathBuf>,
+    stored: Mutex<StoredHistory>,
+}
+
+/// The days in memory, the number of lines in the file, and the log position that they cover.
+#[derive(Debug, Default)]
+struct StoredHistory {
+    days: Days,
+    lines: usize,
+    counted: Option<LogPosition>,
+}
+
+/// The days of each agency and, under `None`, of the federation, in date order.
+type Days = BTreeMap<Option<AgencyId>, Vec<HistoryPoint>>;
+
+/// A line of the file.
+#[derive(Debug, Serialize, Deserialize)]
+struct HistoryLine {
+    /// The agency, or `None` for the federation.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    agency: Option<AgencyId>,
+    /// The log position up to which changes were counted. Only the federation's lines have it.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    counted: Option<LogPosition>,
+    #[serde(flatten)]
+    point: HistoryPoint,
+}
+
+impl History {
+    /// Reads the history from `file`, if it exists. Unreadable lines are logged and skipped.
+    pub fn open(file: &Path) -> Self {
+        let bytes = atomic_file::unless_missing(fs::read(file)).unwrap_or_else(|error| {
+            tracing::warn!(%error, file = %file.display(), "could not read the history file");
+            None
+        });
+        let bytes = bytes.unwrap_or_default();
+        let mut days = Days::new();
+        let mut lines = 0_usize;
+        let mut reached = None;
+        for line in bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
+            lines += 1;
+            match serde_json::from_slice::<HistoryLine>(line) {
+                Ok(HistoryLine { agency, counted, point }) => {
+                    reached = counted.or(reached);
+                    put(days.entry(agency).or_default(), point);
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "skipped an unreadable line in the history file");
+                }
+            }
+        }
+        drop_oldest(&mut days);
+        let stored = Mutex::new(StoredHistory { days, lines, counted: reached });
+        Self { inner: Arc::new(Inner { file: Some(file.to_owned()), stored }) }
+    }
+
+    /// Returns the days of an agency, or of the federation, the oldest first.
+    pub fn of(&self, agency: Option<&AgencyId>) -> Vec<HistoryPoint> {
+        let stored = self.inner.stored.lock();
+        stored.days.get(&agency.copied()).cloned().unwrap_or_default()
+    }
+
+    /// Returns an agency's last day up to and including `date`.
+    pub(crate) fn at(&self, agency: AgencyId, date: &str) -> Option<HistoryPoint> {
+        let stored = self.inner.stored.lock();
+        let days = stored.days.get(&Some(agency))?;
+        days.get(days.partition_point(|it| *it.date <= *date).checked_sub(1)?).cloned()
+    }
+
+    /// Returns the log position up to which changes were counted, and the number of records that
+    /// each complete catalogue had then.
+    pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
+        let stored = self.inner.stored.lock();
+        let held = stored.days.iter().filter_map(|(agency, own)| {
+            let records = own.last().and_then(|last| last.records);
+            Some(((*agency)?, records?))
+        });
+        (stored.counted, held.collect())
+    }
+
+    /// Sums the changes on and after `date`, for each agency and for the federation.
+    pub fn churn_since(&self, date: &str) -> BTreeMap<Option<AgencyId>, Churn> {
+        let stored = self.inner.stored.lock();
+        let sum = |own: &Vec<HistoryPoint>| {
+            let recent = own.iter().rev().take_while(|point| *point.date >= *date);
+            recent.fold(Churn::default(), |sum, point| sum.and(churn_of(point)))
+        };
+        stored.days.iter().map(|(agency, own)| (*agency, sum(own))).collect()
+    }
+
+    /// Returns the first day on which changes were counted, of an agency or of
+    /// the federation.
+    pub fn counted_since(&self, agency: Option<&AgencyId>) -> Option<String> {
+        let stored = self.inner.stored.lock();
+        let own = stored.days.get(&agency.copied())?;
+        own.iter().find(|point| point.records.is_some()).map(|point| point.date.clone())
+    }
+
+    /// Saves today's statistics, adding their changes to those from earlier in the day. If
+    /// appending to the file fails, nothing is saved.
+    pub fn record(&self, today: Today) -> io::Result<()> {
+        let mut stored = self.inner.stored.lock();
+        let Today { counted, points } = today;
+        let mut states: Vec<(Option<AgencyId>, HistoryPoint)> = Vec::new();
+        for (agency, point) in points {
+            let last = stored.days.get(&agency).and_then(|own| own.last());
+            let point = match last {
+                Some(last) if last.date == point.date => with_earlier_changes(last, point),
+                _ => point,
+            };
+            if !last.is_some_and(|last| is_same(last, &point)) {
+                states.push((agency, point));
+            }
+        }
+        if states.is_empty() {
+            stored.counted = Some(counted);
+            return Ok(());
+        }
+        if let Some(file) = &self.inner.file {
+            let points = states.iter().map(|(agency, point)| (*agency, point));
+            let lines = text(points, Some(counted))?;
+            OpenOptions::new().create(true).append(true).open(file)?.write_all(&lines)?;
+        }
+        stored.counted = Some(counted);
+        stored.lines += states.len();
+        for (agency, point) in states {
+            put(stored.days.entry(agency).or_default(), point);
+        }
+        drop_oldest(&mut stored.days);
+        let count: usize = stored.days.values().map(Vec::len).sum();
+        if let Some(file) = &self.inner.file
+            && stored.lines > count.saturating_mul(2).saturating_add(REPLACED_MIN)
+        {
+            rewrite(file, &stored.days, stored.counted)?;
+            stored.lines = count;
+        }
+        Ok(())
+    }
+}
+
+/// Returns a day's changes. Missing counts are zero.
+fn churn_of(point: &HistoryPoint) -> Churn {
+    Churn {
+        created: point.created.unwrap_or_default(),
+        changed: point.changed.unwrap_or_default(),
+        withdrawn: point.withdrawn.unwrap_or_default(),
+    }
+}
+
+/// Returns `point` with the changes from earlier in the same day added.
+fn with_earlier_changes(last: &HistoryPoint, point: HistoryPoint) -> HistoryPoint {
+    let sum = |earlier: Option<u64>, later: Option<u64>| match (earlier, later) {
+        (Some(earlier), Some(later)) => Some(earlier.saturating_add(later)),
+        (earlier, later) => earlier.or(later),
+    };
+    HistoryPoint {
+        created: sum(last.created, point.created),
+        changed: sum(last.changed, point.changed),
+        withdrawn: sum(last.withdrawn, point.withdrawn),
+        ..point
+    }
+}
+
+/// Adds a day; the last one is replaced if it is the same day.
+fn put(days: &mut Vec<HistoryPoint>, point: HistoryPoint) {
+    match days.last_mut() {
+        Some(last) if last.date == point.date => *last = point,
+        // The clock was set back. The later day stays last.
+        Some(last) if last.date > point.date => {}
+        _ => days.push(point),
+    }
+}
+
+/// Returns whether `point` needs no line: it equals `last` on the same day, or it has the same
+/// totals and no changes on a later day.
+fn is_same(last: &HistoryPoint, point: &HistoryPoint) -> bool {
+    let as_last = HistoryPoint { date: last.date.clone(), ..point.clone() };
+    if last.date == point.date {
+        return as_last == *last;
+    }
+    let HistoryPoint { created, changed, withdrawn, .. } = *last;
+    churn_of(point).total() == 0 && HistoryPoint { created, changed, withdrawn, ..as_last } == *last
+}
+
+/// Drops the oldest days in excess of [`ROWS_MAX`].
+fn drop_oldest(days: &mut Days) {
+    let stored: usize = days.values().map(Vec::len).sum();
+    if stored <= ROWS_MAX {
+        return;
+    }
+    let mut dates: Vec<String> = days.values().flatten().map(|point| point.date.clone()).collect();
+    dates.sort_unstable();
+    if let Some(first) = dates.get(stored - ROWS_MAX) {
+        for own in days.values_mut() {
+            own.retain(|point| point.date >= *first);
+        }
+    }
+}
+
+/// Serialises points as lines of the file. Only the federation's last line has the log position,
+/// and it is written last.
+fn text<'a>(
+    points: impl Iterator<Item = (Option<AgencyId>, &'a HistoryPoint)>,
+    counted: Option<LogPosition>,
+) -> io::Result<Vec<u8>> {
+    let mut points: Vec<_> = points.collect();
+    // The federation's line comes last, so that a truncated write cannot mark an agency's lost
+    // changes as counted.
+    points.sort_by_key(|(agency, _)| agency.is_none());
+    let last = points.len().saturating_sub(1);
+    let mut text = Vec::new();
+    for (place, (agency, point)) in points.into_iter().enumerate() {
+        let counted = counted.filter(|_| agency.is_none() && place == last);
+        serde_json::to_writer(&mut text, &HistoryLine { agency, counted, point: point.clone() })?;
+        text.push(b'\n');
+    }
+    Ok(text)
+}
+
+/// Rewrites the file atomically, without replaced lines.
+fn rewrite(file: &Path, days: &Days, counted: Option<LogPosition>) -> io::Result<()> {
+    let points = days.iter().flat_map(|(agency, own)| own.iter().map(|point| (*agency, point)));
+    atomic_file::replace(file, &text(points, counted)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_os::data_folder::HISTORY;
+
+    use super::*;
+
+    fn point(date: &str, datasets: u64) -> HistoryPoint {
+        HistoryPoint {
+            date: date.to_owned(),
+            datasets,
+            distributions: 2 * datasets,
+            points: 187.5,
+            open_licence: 1,
+            ..HistoryPoint::default()
+        }
+    }
+
+    fn agency() -> AgencyId {
+        AgencyId::from_bytes([7; 32])
+    }
+
+    fn counted(through: u64) -> LogPosition {
+        LogPosition { origin: 9, through }
+    }
+
+    fn today(points: Vec<(Option<AgencyId>, HistoryPoint)>) -> Today {
+        Today { counted: counted(1), points }
+    }
+
+    /// Returns a day on which `created` records were new.
+    fn created(date: &str, records: u64, created: u64) -> HistoryPoint {
+        let (records, created) = (Some(records), Some(created));
+        let (changed, withdrawn) = (Some(0), Some(0));
+        HistoryPoint { records, created, changed, withdrawn, ..point(date, 1) }
+    }
+
+    #[test]
+    fn a_day_is_stored_once_and_only_if_something_changed() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(HISTORY);
+        let history = History::open(&file);
+        for (date, datasets) in
+            [("2026-05-30", 1), ("2026-05-31", 1), ("2026-06-01", 2), ("2026-06-01", 3)]
+        {
+            let points = vec![(None, point(date, datasets)), (Some(agency()), point(date, 9))];
+            history.record(today(points)).unwrap();
+        }
+        let expected = vec![point("2026-05-30", 1), point("2026-06-01", 3)];
+        assert_eq!(history.of(None), expected);
+        assert_eq!(history.of(Some(&agency())), [point("2026-05-30", 9)]);
+        // A crash truncated the last line.
+        let mut text = fs::read_to_string(&file).unwrap();
+        text.push_str("{\"date\":\"2026-06-");
+        fs::write(&file, text).unwrap();
+        assert_eq!(History::open(&file).of(None), expected);
+    }
+
+    #[test]
+    fn changes_are_summed_within_a_day_and_across_days() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(HISTORY);
+        let history = History::open(&file);
+        let looks = [
+            ("2026-05-30", 10, 0),
+            ("2026-05-31", 12, 2),
+            ("2026-05-31", 15, 3),
+            ("2026-06-01", 15, 0),
+            ("2026-06-02", 16, 1),
+        ];
+        for (through, (date, records, new)) in (1..).zip(looks) {
+            let points = vec![
+                (None, created(date, records, new)),
+                (Some(agency()), created(date, records, new)),
+            ];
+            history.record(Today { counted: counted(through), points }).unwrap();
+        }
+        for history in [history, History::open(&file)] {
+            let of = history.of(Some(&agency()));
+            let seen: Vec<_> = of.iter().map(|day| (&*day.date, day.created.unwrap())).collect();
+            // On the first of June nothing changed, so it has no line.
+            assert_eq!(seen, [("2026-05-30", 0), ("2026-05-31", 5), ("2026-06-02", 1)]);
+            assert_eq!(history.churn_since("2026-05-31")[&None].created, 6);
+            assert_eq!(history.churn_since("2026-06-01")[&Some(agency())].created, 1);
+            assert_eq!(history.counted_since(None).as_deref(), Some("2026-05-30"));
+            assert_eq!(history.counted(), (Some(counted(5)), BTreeMap::from([(agency(), 16)])));
+        }
+    }
+
+    #[test]
+    fn lines_of_earlier_versions_are_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(HISTORY);
+        let line = "{\"date\":\"2026-05-30\",\"datasets\":1,\"distributions\":2,\"points\":187.5,\
+                    \"high_value\":0,\"open_licence\":1}\n";
+        fs::write(&file, line).unwrap();
+        let history = History::open(&file);
+        assert_eq!(history.of(None), [point("2026-05-30", 1)]);
+        // The line has no log position, so counting restarts.
+        assert_eq!(history.counted(), (None, BTreeMap::new()));
+        assert_eq!(history.counted_since(None), None);
+        history.record(today(vec![(None, created("2026-05-31", 3, 2))])).unwrap();
+        assert_eq!(History::open(&file).of(None).len(), 2);
+    }
+
+    #[test]
+    fn the_oldest_days_are_dropped_first() {
+        let own: Vec<_> = (0..ROWS_MAX + 10).map(|day| point(&format!("{day:08}"), 1)).collect();
+        let mut days = Days::from([(None, own)]);
+        drop_oldest(&mut days);
+        assert_eq!(days[&None].len(), ROWS_MAX);
+        assert_eq!(days[&None][0].date, "00000010");
+    }
+
+    #[test]
+    fn the_file_stays_small_however_long_the_node_runs() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(HISTORY);
+        let history = History::open(&file);
+        for datasets in 0..2_500 {
+            let points = vec![(None, point("2026-05-31", datasets))];
+            history.record(Today { counted: counted(datasets), points }).unwrap();
+        }
+        let lines = fs::read_to_string(&file).unwrap().lines().count();
+        assert!(lines <= REPLACED_MIN + 2, "{lines} lines for one day");
+        let again = History::open(&file);
+        assert_eq!(again.of(None), [point("2026-05-31", 2_499)]);
+        assert_eq!(again.counted().0, Some(counted(2_499)));
+    }
+
+    #[test]
+    fn a_failed_write_can_be_retried() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("not-there-yet").join(HISTORY);
+        let history = History::open(&file);
+        let now = today(vec![(None, point("2026-05-31", 1))]);
+        assert!(history.record(now.clone()).is_err());
+        fs::create_dir(file.parent().unwrap()).unwrap();
+        history.record(now).unwrap();
+        assert_eq!(History::open(&file).of(None), [point("2026-05-31", 1)]);
+    }
+}

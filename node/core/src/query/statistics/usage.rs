@@ -1,0 +1,368 @@
+//! Usage counts and searches without results, summed over the counts that agencies have signed.
+//!
+//! Each node counts the uses that it serves, regardless of the publisher. The total for a dataset
+//! is the sum over all nodes. It is a lower bound, because some nodes may not count.
+//!
+//! Invariants:
+//! - A month is summed after it has ended, and again only when an agency's counts change.
+//! - Only datasets known to this node are summed, so counts for non-existent datasets use no
+//!   memory.
+
+use core::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_catalogue::calendar::Day;
+use dela_protocol::api::{CountReport, CountedUses, DatasetUses, MonthUses, Sought};
+use dela_protocol::counts::{Counts, Uses};
+use dela_protocol::dcat::Resource;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::RecordKind;
+use dela_search::Matching;
+
+use super::months::months_before;
+use crate::query::{DatasetName, Described, Index, IndexError, SearchRequest, get_or_try_insert};
+
+/// The number of months that totals cover.
+const MONTHS: usize = 12;
+
+/// The maximum number of datasets with totals of their own in a month: twice as many as Sweden has.
+const DATASETS_MAX: usize = 50_000;
+
+/// The maximum number of distinct searches in a month's totals. People do not read more.
+const SEARCHES_MAX: usize = 5_000;
+
+/// How many failed searches are rerun, to drop those that now have results. Each takes a few
+/// milliseconds, once for each change to the index.
+const SEARCHES_RERUN_MAX: usize = 100;
+
+/// The batch size for scanning the change log for new counts.
+const CHANGES_PER_STEP: usize = 10_000;
+
+/// Usage counts summed over agencies.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct UsageTotals {
+    /// The number of uses.
+    pub uses: Uses,
+    /// A lower bound on the number of agencies whose nodes counted them.
+    pub counted_by: u64,
+}
+
+impl UsageTotals {
+    /// Adds the totals of another dataset or month. The same agencies may have counted both, so
+    /// `counted_by` is the maximum.
+    fn and(mut self, other: Self) -> Self {
+        self.uses.add(other.uses);
+        self.counted_by = self.counted_by.max(other.counted_by);
+        self
+    }
+
+    /// Adds the counts of one more agency.
+    fn add(&mut self, uses: Uses) {
+        self.uses.add(uses);
+        self.counted_by += 1;
+    }
+}
+
+/// The cached monthly totals, and the last change that they reflect.
+#[derive(Debug, Default)]
+pub(crate) struct CachedTotals {
+    through: u64,
+    months: BTreeMap<String, Arc<MonthTotals>>,
+}
+
+/// A month's counts, summed over agencies.
+#[derive(Debug, Default)]
+struct MonthTotals {
+    /// The totals of each dataset, grouped by its publishing agency.
+    datasets: BTreeMap<AgencyId, BTreeMap<EntityId, UsageTotals>>,
+    /// The number of datasets in `datasets`.
+    count: usize,
+    /// All uses, including those that were not attributed to a dataset.
+    all: UsageTotals,
+    /// For each failed search, the number of days on which it occurred and the number of nodes that
+    /// counted it.
+    searches: BTreeMap<String, (u64, u64)>,
+}
+
+impl MonthTotals {
+    fn of(&self, agency: Option<&AgencyId>, dataset: Option<&EntityId>) -> UsageTotals {
+        let Some(agency) = agency else { return self.all };
+        let own = self.datasets.get(agency);
+        match dataset {
+            Some(dataset) => own.and_then(|own| own.get(dataset)).copied().unwrap_or_default(),
+            None => own
+                .into_iter()
+                .flat_map(BTreeMap::values)
+                .copied()
+                .fold(UsageTotals::default(), UsageTotals::and),
+        }
+    }
+}
+
+impl Index {
+    /// Returns the usage of one dataset, or of all datasets of an agency, in the last twelve
+    /// complete months.
+    pub fn used(
+        &self,
+        agency: &AgencyId,
+        dataset: Option<&EntityId>,
+        today: Day,
+    ) -> Result<UsageTotals, IndexError> {
+        let months = self.months(today)?;
+        let months = months.iter().map(|(_, month)| month.of(Some(agency), dataset));
+        Ok(months.fold(UsageTotals::default(), UsageTotals::and))
+    }
+
+    /// Returns the usage report of one agency, or of all, for the last twelve complete months. It
+    /// lists the `limit` most used datasets.
+    pub fn uses(
+        &self,
+        agency: Option<&AgencyId>,
+        limit: usize,
+        today: Day,
+    ) -> Result<CountReport, IndexError> {
+        if let Some(agency) = agency {
+            self.catalogue(agency)?;
+        }
+        let months = self.months(today)?;
+        let mut by_dataset: BTreeMap<EntityId, UsageTotals> = BTreeMap::new();
+        for (_, month) in &months {
+            let own = month
+                .datasets
+                .iter()
+                .filter(|(publisher, _)| agency.is_none_or(|one| one == *publisher));
+            for (dataset, used) in own.flat_map(|(_, datasets)| datasets) {
+                let sum = by_dataset.entry(*dataset).or_default();
+                *sum = sum.and(*used);
+            }
+        }
+        let mut by_dataset: Vec<(EntityId, UsageTotals)> = by_dataset.into_iter().collect();
+        by_dataset.sort_by_key(|(dataset, used)| (Reverse(used.uses.total()), *dataset));
+        let mut datasets = Vec::new();
+        for (dataset, used) in by_dataset {
+            if datasets.len() >= limit {
+                break;
+            }
+            datasets.extend(self.named_uses(dataset, used)?);
+        }
+        let report = report(&months, agency, None);
+        Ok(CountReport { agency: agency.copied(), datasets, ..report })
+    }
+
+    /// Returns the usage report of one dataset, with the counts from each agency.
+    pub fn uses_of(&self, name: &DatasetName, today: Day) -> Result<CountReport, IndexError> {
+        let Described { record, .. } = self.described(name)?;
+        let (agency, dataset) = (record.agency(), record.entity());
+        let months = self.months(today)?;
+        let mut counted = Vec::new();
+        for (name, _) in months
+            .iter()
+            .rev()
+            .filter(|(_, month)| month.of(Some(&agency), Some(&dataset)).counted_by > 0)
+        {
+            for by in self.catalogues() {
+                let Some(counts) = self.counts_of(&by.id(), name)? else { continue };
+                let place = counts.datasets.binary_search_by_key(&dataset, |one| one.dataset);
+                let Some(one) = place.ok().and_then(|place| counts.datasets.get(place)) else {
+                    continue;
+                };
+                counted.push(CountedUses {
+                    month: name.clone(),
+                    agency: by.id(),
+                    agency_name: self.profile_of(&by)?.name,
+                    uses: one.uses,
+                });
+            }
+        }
+        let report = report(&months, Some(&agency), Some(&dataset));
+        let used = UsageTotals { uses: report.uses, counted_by: report.counted_by };
+        let datasets = self.named_uses(dataset, used)?.into_iter().collect();
+        Ok(CountReport {
+            agency: Some(agency),
+            dataset: Some(dataset),
+            datasets,
+            counted,
+            ..report
+        })
+    }
+
+    /// Returns the searches that found nothing and still do, most frequent first.
+    pub fn sought(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
+        self.caches.failed_searches.get(self.now()?, today, || self.find_failed_searches(today))
+    }
+
+    fn find_failed_searches(&self, today: Day) -> Result<Arc<Vec<Sought>>, IndexError> {
+        let mut all: BTreeMap<String, Sought> = BTreeMap::new();
+        for (name, month) in self.months(today)? {
+            for (words, (days, counted_by)) in &month.searches {
+                let one = all.entry(words.clone()).or_insert_with(|| Sought {
+                    words: words.clone(),
+                    days: 0,
+                    counted_by: 0,
+                    month: String::new(),
+                });
+                one.days += days;
+                one.counted_by = one.counted_by.max(*counted_by);
+                one.month.clone_from(&name);
+            }
+        }
+        let mut sought: Vec<Sought> = all.into_values().collect();
+        sought.sort_by_key(|one| (Reverse((one.counted_by, one.days)), one.words.clone()));
+        sought.truncate(SEARCHES_RERUN_MAX);
+        let mut still = Vec::new();
+        for one in sought {
+            let (words, matching) = (one.words.clone(), Matching::Most);
+            let request = SearchRequest { words, matching, limit: 1, ..SearchRequest::default() };
+            let found = self.search(&request)?;
+            still.extend(Some(one).filter(|_| found.total == 0 || found.corrected.is_some()));
+        }
+        Ok(Arc::new(still))
+    }
+
+    fn named_uses(
+        &self,
+        dataset: EntityId,
+        used: UsageTotals,
+    ) -> Result<Option<DatasetUses>, IndexError> {
+        let Described { record, description } = match self.described(&DatasetName::Id(dataset)) {
+            Ok(described) => described,
+            // The dataset has been withdrawn or hidden since it was counted.
+            Err(
+                IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. },
+            ) => {
+                return Ok(None);
+            }
+            Err(error) => return Err(error),
+        };
+        let agency = record.agency();
+        Ok(Some(DatasetUses {
+            dataset,
+            title: Resource::of(&description).title,
+            agency,
+            agency_name: self.profile(&agency)?.name,
+            counted_by: used.counted_by,
+            uses: used.uses,
+        }))
+    }
+
+    /// Returns the totals of the last twelve complete months, oldest first.
+    fn months(&self, today: Day) -> Result<Vec<(String, Arc<MonthTotals>)>, IndexError> {
+        let mut names: Vec<String> = months_before(today).take(MONTHS).collect();
+        names.reverse();
+        // The lock is held while summing, so that concurrent requests share the result.
+        let mut cached = self.caches.usage_totals.lock();
+        let (through, changed) = self.changed_months(cached.through, &names)?;
+        cached.through = through;
+        cached.months.retain(|name, _| names.contains(name) && !changed.contains(name));
+        let (mut months, mut publishers) = (Vec::with_capacity(MONTHS), BTreeMap::new());
+        for name in names {
+            let sum = || self.sum_month(&name, &mut publishers).map(Arc::new);
+            let month = Arc::clone(get_or_try_insert(&mut cached.months, name.clone(), sum)?);
+            months.push((name, month));
+        }
+        Ok(months)
+    }
+
+    /// Returns the last change that was scanned, and the months for which any agency's counts
+    /// changed after change `after`.
+    fn changed_months(
+        &self,
+        after: u64,
+        names: &[String],
+    ) -> Result<(u64, BTreeSet<String>), IndexError> {
+        let reader = &self.parts.reader;
+        if after == 0 || after.saturating_add(1) < reader.first_change()? {
+            return Ok((reader.last_change()?, names.iter().cloned().collect()));
+        }
+        let (mut through, mut changed) = (after, BTreeSet::new());
+        let mut entities: BTreeMap<AgencyId, Vec<EntityId>> = BTreeMap::new();
+        loop {
+            let changes = reader.changes_after(through, CHANGES_PER_STEP)?;
+            let Some(last) = changes.last() else { return Ok((through, changed)) };
+            through = last.number;
+            for change in changes {
+                let of = |month: &String| EntityId::of(&change.agency, &Counts::iri(month));
+                let own = entities.entry(change.agency);
+                let own = own.or_insert_with(|| names.iter().map(of).collect());
+                let place = own.iter().position(|entity| *entity == change.entity);
+                changed.extend(place.and_then(|place| names.get(place)).cloned());
+            }
+        }
+    }
+
+    /// Sums a month's counts. `publishers` caches the agency of each dataset, since most are
+    /// counted by many agencies and in every month.
+    fn sum_month(
+        &self,
+        name: &str,
+        publishers: &mut BTreeMap<EntityId, AgencyId>,
+    ) -> Result<MonthTotals, IndexError> {
+        let mut month = MonthTotals::default();
+        for catalogue in self.catalogues() {
+            let Some(counts) = self.counts_of(&catalogue.id(), name)? else { continue };
+            let mut all = counts.others;
+            for one in counts.datasets {
+                all.add(one.uses);
+                let known = publishers.get(&one.dataset).copied();
+                let found = known.or_else(|| self.parts.reader.agency_of(&one.dataset));
+                let Some(agency) = found else { continue };
+                if known.is_none() && publishers.len() < DATASETS_MAX {
+                    publishers.insert(one.dataset, agency);
+                }
+                let own = month.datasets.entry(agency).or_default();
+                match own.get_mut(&one.dataset) {
+                    Some(used) => used.add(one.uses),
+                    None if month.count < DATASETS_MAX => {
+                        month.count += 1;
+                        own.insert(one.dataset, UsageTotals { uses: one.uses, counted_by: 1 });
+                    }
+                    None => {}
+                }
+            }
+            month.all.add(all);
+            for one in counts.searches {
+                let is_full = month.searches.len() >= SEARCHES_MAX;
+                if is_full && !month.searches.contains_key(&one.words) {
+                    continue;
+                }
+                let (days, counted_by) = month.searches.entry(one.words).or_default();
+                *days += u64::from(one.days);
+                *counted_by += 1;
+            }
+        }
+        Ok(month)
+    }
+
+    /// Returns the counts that an agency has signed for a month.
+    fn counts_of(&self, agency: &AgencyId, month: &str) -> Result<Option<Counts>, IndexError> {
+        let entity = EntityId::of(agency, &Counts::iri(month));
+        let record = self.parts.reader.newest(&entity)?;
+        let record = record.filter(|record| record.kind() == RecordKind::Counts);
+        // Counts that are invalid, or for a different month than their IRI names, are ignored.
+        let counts = record.and_then(|record| Counts::decode(record.body()).ok());
+        Ok(counts.filter(|counts| counts.month == month))
+    }
+}
+
+/// Returns a report with the monthly totals and no list of datasets.
+fn report(
+    months: &[(String, Arc<MonthTotals>)],
+    agency: Option<&AgencyId>,
+    dataset: Option<&EntityId>,
+) -> CountReport {
+    let used: Vec<UsageTotals> =
+        months.iter().map(|(_, month)| month.of(agency, dataset)).collect();
+    let sum = used.iter().copied().fold(UsageTotals::default(), UsageTotals::and);
+    let months = months.iter().zip(&used).map(|((name, _), used)| MonthUses {
+        month: name.clone(),
+        counted_by: used.counted_by,
+        uses: used.uses,
+    });
+    CountReport {
+        uses: sum.uses,
+        counted_by: sum.counted_by,
+        months: months.collect(),
+        ..CountReport::default()
+    }
+}
