@@ -1,0 +1,164 @@
+//! The settings of every release together, and the services that they configure.
+
+use std::net::SocketAddr;
+use std::path::Path;
+
+use dela_tables::specification::PopulationTable;
+use figment::Figment;
+use figment::providers::{Format as _, Toml};
+use serde::{Deserialize, Serialize};
+
+use super::sources::{places, table, variables};
+use super::{Config, ConfigError, Flags};
+use crate::combined::CombinedSettings;
+use crate::fetch::{Outbound, OutboundSettings};
+use crate::jobs::{JobAccess, JobSettings};
+use crate::oidc::OidcSettings;
+use crate::ops::mail::{MailSettings, Mailer};
+use crate::replicas::ReplicaSettings;
+use crate::site::{AccessibilitySettings, Authority, MapSettings, Site, Tiles};
+use crate::tables::sql::SqlSettings;
+use crate::values::SearchSettings;
+
+/// All settings of a node: [`Config`], whose fields are fixed by its release, and the later ones.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct FullConfig {
+    /// The settings of the first release.
+    #[serde(flatten)]
+    pub base: Config,
+    /// The proxy, certificate authorities and credentials for requests to other machines.
+    pub outbound: OutboundSettings,
+    /// The room that the node offers for other agencies' files, and how it audits holders.
+    pub replicas: ReplicaSettings,
+    /// The budgets for searching the cell values of tables.
+    pub search: SearchSettings,
+    /// The disk space for combined tables.
+    pub combined: CombinedSettings,
+    /// The tile server for the background of maps.
+    pub map: MapSettings,
+    /// Single sign-on to the web UI.
+    pub oidc: OidcSettings,
+    /// The supervising authority that the accessibility statement names.
+    pub accessibility: AccessibilitySettings,
+    /// The node's role in the network.
+    pub hub: HubSettings,
+    /// The databases, folders and commands that jobs may use.
+    pub jobs: JobSettings,
+    /// E-mail about problems.
+    pub mail: MailSettings,
+    /// The limits of SQL queries.
+    pub sql: SqlSettings,
+    /// The population table of comparisons, in place of those that specifications name.
+    pub population: PopulationTable,
+}
+
+/// The `[hub]` settings.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct HubSettings {
+    /// Whether the node stays a leaf even if others can dial it.
+    pub decline: bool,
+}
+
+impl From<Config> for FullConfig {
+    fn from(base: Config) -> Self {
+        Self { base, ..Self::default() }
+    }
+}
+
+impl FullConfig {
+    /// Loads all settings, from the same places as [`Config::load`].
+    pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
+        let base = Config::load(file, flags)?;
+        let sources = Figment::from(Toml::file(places(file, flags)?.1)).merge(variables());
+        let config = Self {
+            base,
+            outbound: table(&sources, "outbound")?,
+            replicas: table(&sources, "replicas")?,
+            search: table(&sources, "search")?,
+            hub: table(&sources, "hub")?,
+            jobs: table(&sources, "jobs")?,
+            mail: table(&sources, "mail")?,
+            combined: table(&sources, "combined")?,
+            sql: table(&sources, "sql")?,
+            population: table(&sources, "population")?,
+            map: table(&sources, "map")?,
+            oidc: table(&sources, "oidc")?,
+            accessibility: table(&sources, "accessibility")?,
+        };
+        config.replicas()?;
+        config.site()?;
+        Ok(config)
+    }
+
+    /// Validates the `site`, `map` and `accessibility` settings, and reads the files they name.
+    pub fn site(&self) -> Result<Site, ConfigError> {
+        let authority = Authority::read(&self.accessibility).map_err(invalid)?;
+        Ok(self.base.site()?.with_tiles(self.tiles()?).with_authority(authority))
+    }
+
+    /// Validates the `oidc` settings, and returns the identity provider if they name one. It makes
+    /// no request.
+    pub fn oidc(&self) -> Result<Option<crate::oidc::Provider>, ConfigError> {
+        let (data, public_url) = (&self.base.data, self.base.public_url.as_deref());
+        crate::oidc::Provider::new(&self.oidc, data, public_url, &self.outbound)
+            .map_err(|error| invalid(error.to_string()))
+    }
+
+    /// Validates the `jobs` settings.
+    #[doc(hidden)]
+    pub fn job_access(&self) -> Result<JobAccess, ConfigError> {
+        let Self { base, outbound, oidc, mail, .. } = self;
+        let files = [
+            &base.webhook.secret_file,
+            &oidc.client_secret_file,
+            &outbound.proxy_credentials_file,
+            &mail.password_file,
+        ];
+        let files =
+            files.into_iter().flatten().chain(outbound.credentials.iter().map(|it| &it.file));
+        let access = JobAccess {
+            settings: self.jobs.clone(),
+            data: base.data.clone(),
+            secrets: files
+                .map(|file| base.data.join(file))
+                .chain(base.passphrase_file.clone())
+                .collect(),
+            networks: base.link_networks()?,
+            outbound: self.outbound()?,
+            contact: base.public_url.clone(),
+            program: None,
+        };
+        access.validated().map_err(|error| invalid(format!("`jobs`: {error}")))
+    }
+
+    /// Validates the `mail` settings. Without a public URL, links lead to the address `http`.
+    #[doc(hidden)]
+    pub fn mailer(&self, http: SocketAddr) -> Result<Option<Mailer>, ConfigError> {
+        let site = self.base.public_url.clone().unwrap_or_else(|| format!("http://{http}"));
+        Mailer::new(&self.mail, &self.base.data, &site, &self.outbound()?)
+            .map_err(|error| invalid(format!("`mail`: {error}")))
+    }
+
+    /// Validates the `map` settings, and returns the tile server if they name one.
+    pub fn tiles(&self) -> Result<Option<Tiles>, ConfigError> {
+        self.map.validate().map_err(invalid)
+    }
+
+    /// Validates the `replicas` settings, and returns them.
+    pub fn replicas(&self) -> Result<ReplicaSettings, ConfigError> {
+        self.replicas.validate().map(|()| self.replicas).map_err(invalid)
+    }
+
+    /// Validates the `outbound` settings, and reads the files that they name.
+    pub fn outbound(&self) -> Result<Outbound, ConfigError> {
+        Outbound::read(&self.outbound, self.base.proxy()?.as_deref(), &self.base.data)
+            .map_err(invalid)
+    }
+}
+
+fn invalid(message: String) -> ConfigError {
+    ConfigError::Invalid(Box::new(message.into()))
+}
