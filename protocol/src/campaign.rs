@@ -6,7 +6,7 @@
 use crate::codec;
 use crate::id::EntityId;
 use crate::limits::{CAMPAIGN_DESCRIPTION_CHARS_MAX, CAMPAIGN_TITLE_CHARS_MAX, RECORD_BYTES_MAX};
-use crate::record::{Record, RecordKind, Statement};
+use crate::record::{LaterKind, Record, RecordKind, Statement};
 use crate::specification::is_text;
 use crate::time::Timestamp;
 
@@ -28,7 +28,7 @@ pub struct CampaignBody {
 
 impl CampaignBody {
     /// The record kind.
-    pub const KIND: RecordKind = RecordKind::Later(12);
+    pub const KIND: RecordKind = LaterKind::Campaign.record_kind();
     /// The beginning of its entity IRI.
     pub const IRI_PREFIX: &str = "urn:dela:campaign:";
 

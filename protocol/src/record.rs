@@ -25,6 +25,10 @@ use crate::summary::MonthlySummary;
 use crate::table_schema::FileSchemas;
 use crate::time::Timestamp;
 
+mod later_kind;
+
+pub(crate) use later_kind::LaterKind;
+
 /// A record's position in its agency's sequence.
 ///
 /// Positions are ordered by epoch, then by sequence number. An honest agency only moves
@@ -353,15 +357,21 @@ impl Record {
             | RecordKind::Catalogue
             | RecordKind::Profile
             | RecordKind::Note => Some(Description::validate(self.body())?.to_owned()),
-            CampaignBody::KIND => CampaignBody::of(self).map(|it| it.iri()),
-            MonthlySummary::KIND => {
-                MonthlySummary::of(self).map(|it| MonthlySummary::iri(&it.month))
+            RecordKind::Later(number) => self.later_iri(number),
+        })
+    }
+
+    /// Returns `None` for an invalid body too, because older nodes accept any body of these kinds.
+    fn later_iri(&self, number: u8) -> Option<String> {
+        Some(match LaterKind::from_number(number)? {
+            LaterKind::FileSchemas => {
+                let schemas = self.file_schemas()?;
+                FileSchemas::iri(&schemas.dataset, &schemas.name)
             }
-            Offer::KIND => self.offer().map(|_| Offer::iri().to_owned()),
-            SpecificationBody::KIND => self.specification().map(|it| it.iri(&self.agency())),
-            RecordKind::Later(_) => {
-                self.file_schemas().map(|it| FileSchemas::iri(&it.dataset, &it.name))
-            }
+            LaterKind::Offer => self.offer().map(|_| Offer::iri().to_owned())?,
+            LaterKind::Specification => self.specification()?.iri(&self.agency()),
+            LaterKind::Campaign => CampaignBody::of(self)?.iri(),
+            LaterKind::MonthlySummary => MonthlySummary::iri(&MonthlySummary::of(self)?.month),
         })
     }
 

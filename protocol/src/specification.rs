@@ -17,7 +17,7 @@ use crate::limits::{
     SPECIFICATION_IRI_BYTES_MAX, SPECIFICATION_IRIS_MAX, SPECIFICATION_TITLE_CHARS_MAX,
     SPECIFICATION_VERSION_CHARS_MAX,
 };
-use crate::record::{RecordKind, Statement};
+use crate::record::{LaterKind, RecordKind, Statement};
 
 /// The beginning of the entity IRI of every specification.
 const IRI_PREFIX: &str = "urn:dela:specification:";
@@ -43,7 +43,7 @@ pub struct SpecificationBody {
 
 impl SpecificationBody {
     /// The record kind. It is not a separate variant, because programs match on [`RecordKind`].
-    pub const KIND: RecordKind = RecordKind::Later(11);
+    pub const KIND: RecordKind = LaterKind::Specification.record_kind();
 
     /// Returns the key for a name that the author keeps across versions, such as the main IRI.
     pub fn key_of(name: &str) -> [u8; 16] {

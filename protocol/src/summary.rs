@@ -7,7 +7,7 @@ use crate::codec;
 use crate::counts::is_month;
 use crate::id::EntityId;
 use crate::limits::{RECORD_BYTES_MAX, SUMMARY_FIGURES_MAX, SUMMARY_SPECIFICATIONS_MAX};
-use crate::record::{Record, RecordKind, Statement};
+use crate::record::{LaterKind, Record, RecordKind, Statement};
 
 /// The body of a record of kind [`MonthlySummary::KIND`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct MonthlySummary {
 
 impl MonthlySummary {
     /// The record kind.
-    pub const KIND: RecordKind = RecordKind::Later(13);
+    pub const KIND: RecordKind = LaterKind::MonthlySummary.record_kind();
 
     /// Creates a summary without specifications.
     pub const fn new(month: String, figures: Vec<u32>) -> Self {

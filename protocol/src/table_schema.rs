@@ -9,7 +9,7 @@
 use crate::codec::{self, CodecError};
 use crate::id::{EntityId, FileId};
 use crate::limits::{EDITIONS_PER_FILE_MAX, RECORD_BYTES_MAX};
-use crate::record::{RecordKind, Statement};
+use crate::record::{LaterKind, RecordKind, Statement};
 
 /// The body of a record of kind [`FileSchemas::KIND`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct FileSchemas {
 
 impl FileSchemas {
     /// The record kind. It is not a separate variant, because programs match on [`RecordKind`].
-    pub const KIND: RecordKind = RecordKind::Later(9);
+    pub const KIND: RecordKind = LaterKind::FileSchemas.record_kind();
 
     /// Creates a body without editions.
     pub fn new(dataset: EntityId, name: &str) -> Self {

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::codec::{self, CodecError};
 use crate::id::{AgencyId, EntityId, NodeId};
 use crate::limits::{RECORD_BYTES_MAX, REPLICA_RULES_MAX};
-use crate::record::{RecordKind, Statement};
+use crate::record::{LaterKind, RecordKind, Statement};
 
 /// The files that a pin or an exclusion applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -38,7 +38,7 @@ type WireOffer = (NodeId, u64, u8, Vec<AgencyId>, Vec<EntityId>);
 
 impl Offer {
     /// The record kind. It is not a separate variant, because programs match on [`RecordKind`].
-    pub const KIND: RecordKind = RecordKind::Later(10);
+    pub const KIND: RecordKind = LaterKind::Offer.record_kind();
 
     /// Creates an offer without pins.
     pub const fn new(node: NodeId, room_bytes: u64, is_for_everyone: bool) -> Self {
