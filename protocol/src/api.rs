@@ -23,6 +23,7 @@ mod hidden;
 mod imports;
 mod insight;
 mod invitation;
+mod job_state;
 mod jobs;
 mod links;
 mod nodes;
@@ -77,6 +78,7 @@ pub use insight::{
     AgencyInsight, AgencyInsightList, Breakdown, InsightReport, InsightSort, ValueCount, YearCount,
 };
 pub use invitation::{InvitationText, Join, Moving, NewFederation};
+pub use job_state::{JobOutcome, JobState};
 pub use jobs::{
     Job, JobChange, JobList, JobLog, JobProgress, JobRun, LinkSelection, MailReport, NewJob,
 };

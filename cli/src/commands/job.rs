@@ -3,7 +3,7 @@
 use core::time::Duration;
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob};
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobOutcome, JobState, NewJob};
 
 use super::sources::parse_minutes;
 use crate::args::{Global, TokenArgs};
@@ -141,7 +141,7 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     let before = client.job(id)?.value.last_run;
     let spinner = output.spinner("running");
     let mut answer = client.run_job(id)?;
-    while answer.value.state == "running" {
+    while answer.value.is(JobState::Running) {
         spinner.set_message(state(&answer.value));
         std::thread::sleep(Duration::from_millis(500));
         answer = client.job(id)?;
@@ -156,12 +156,16 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
         (clean(&answer.value.definition.file), clean(run.message.as_deref().unwrap_or_default()));
     let rows =
         run.rows.map(|rows| format!(" with {}", count(rows, "row", "rows"))).unwrap_or_default();
-    match &*run.outcome {
-        "published" | "unchanged" if output.is_json() => Ok(()),
-        "published" => Ok(output.done(&format!("Published {file}{rows}"))?),
-        "unchanged" => Ok(output.done(&format!("{file} is up to date"))?),
-        "held" => Err(Error::refused(format!("{file} is held for review: {why}")).hints(run.hint)),
-        _ => Err(Error::refused(format!("{file} was not updated: {why}")).hints(run.hint)),
+    match run.known_outcome() {
+        Some(JobOutcome::Published | JobOutcome::Unchanged) if output.is_json() => Ok(()),
+        Some(JobOutcome::Published) => Ok(output.done(&format!("Published {file}{rows}"))?),
+        Some(JobOutcome::Unchanged) => Ok(output.done(&format!("{file} is up to date"))?),
+        Some(JobOutcome::Held) => {
+            Err(Error::refused(format!("{file} is held for review: {why}")).hints(run.hint))
+        }
+        Some(JobOutcome::Failed) | None => {
+            Err(Error::refused(format!("{file} was not updated: {why}")).hints(run.hint))
+        }
     }
 }
 

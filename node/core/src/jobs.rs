@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use dela_os::clock::now;
 use dela_os::{data_folder, state_file};
-use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob};
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobState, NewJob};
 use dela_protocol::id::EntityId;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
@@ -110,7 +110,7 @@ impl Jobs {
         let mut list = JobList::default();
         list.jobs = self.0.entries.lock().values().map(|entry| self.view(entry)).collect();
         list.jobs.sort_by_cached_key(|job| {
-            (!matches!(&*job.state, "failed" | "held" | "removed"), job.title.clone())
+            (!job.known_state().is_some_and(JobState::needs_attention), job.title.clone())
         });
         list.sources = self.0.access.names();
         list

@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use dela_catalogue::fetch::Validators;
-use dela_protocol::api::{Job, JobChange, JobProgress, JobRun, NewJob};
+use dela_protocol::api::{Job, JobChange, JobProgress, JobRun, JobState, NewJob};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -150,20 +150,28 @@ impl JobEntry {
         }
     }
 
+    fn state(&self, has_started: bool, is_removed: bool) -> JobState {
+        if has_started || self.requests > 0 {
+            JobState::Running
+        } else if self.is_paused {
+            JobState::Paused
+        } else if is_removed {
+            JobState::Removed
+        } else {
+            self.runs.first().and_then(JobRun::known_outcome).map_or(JobState::New, JobState::Idle)
+        }
+    }
+
     pub(super) fn view(&self, progress: Option<JobProgress>, is_removed: bool) -> Job {
         let mut job = Job::default();
-        (job.id, job.title, job.definition) =
-            (self.id.clone(), self.title.clone(), self.definition.clone());
+        job.id.clone_from(&self.id);
+        job.title.clone_from(&self.title);
+        job.definition = self.definition.clone();
         job.definition.from = masked(&self.definition.from);
-        job.state = match self.runs.first() {
-            _ if progress.is_some() || self.requests > 0 => "running",
-            _ if self.is_paused => "paused",
-            _ if is_removed => "removed",
-            last => last.map_or("new", |run| &run.outcome),
-        }
-        .into();
+        job.state = self.state(progress.is_some(), is_removed).as_str().into();
         job.next_at = (!self.is_paused && !is_removed).then_some(self.next_at);
-        (job.progress, job.last_run) = (progress, self.runs.first().cloned());
+        job.progress = progress;
+        job.last_run = self.runs.first().cloned();
         job
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use dela_catalogue::language::Language;
 use dela_os::clock::now;
 use dela_os::state_file;
-use dela_protocol::api::{Job, JobRun};
+use dela_protocol::api::{Job, JobOutcome, JobRun, JobState};
 use dela_protocol::edition::Edition;
 use tokio::time::timeout;
 
@@ -39,7 +39,7 @@ impl Jobs {
             Ok(false)
         };
         blocking(move || jobs.update(&key, request)).await?;
-        let is_running = || self.get(id).is_ok_and(|job| job.state == "running");
+        let is_running = || self.get(id).is_ok_and(|job| job.is(JobState::Running));
         let ended = async { while is_running() && changes.changed().await.is_ok() {} };
         self.0.tasks.token().run_until_cancelled(timeout(wait, ended)).await;
         self.get(id)
@@ -72,7 +72,8 @@ impl Jobs {
         let mut run = JobRun::default();
         run.started_at = now();
         let result = Box::pin(self.deliver(&mut job, &mut run, &handle)).await;
-        (run.ended_at, run.outcome) = (now(), result.clone().unwrap_or("failed").to_owned());
+        (run.ended_at, run.outcome) =
+            (now(), result.clone().unwrap_or(JobOutcome::Failed).as_str().to_owned());
         if let Err(JobError { reason, message, .. }) = &result {
             (run.reason, run.message) = (reason.code(), Some(message.clone()));
             run.hint = Some(reason.remedy().text(Language::English).to_owned());
@@ -125,7 +126,7 @@ impl Jobs {
         job: &mut JobEntry,
         run: &mut JobRun,
         handle: &RunHandle,
-    ) -> Result<&'static str, JobError> {
+    ) -> Result<JobOutcome, JobError> {
         let (publisher, dataset, public) =
             (&self.0.publisher, job.dataset, self.public_edition(job).await?);
         let is_public = |file| {
@@ -145,7 +146,7 @@ impl Jobs {
         let previous =
             Previous { validators, columns: columns.map(|it| it.name.clone()).collect() };
         let fetched = self.fetch(job.definition.clone(), previous, handle.clone()).await?;
-        let Some(fetched) = fetched else { return Ok("unchanged") };
+        let Some(fetched) = fetched else { return Ok(JobOutcome::Unchanged) };
         let (file, digest) = (fetched.received.file, fetched.digest);
         let delivery = Delivery { file, digest, validators: fetched.validators, fetched_at: now() };
         let same = known.filter(|it| it.file == file || digest.is_some() && it.digest == digest);
@@ -155,7 +156,7 @@ impl Jobs {
                 publisher.drop_held(move |it| it.dataset == dataset && it.edition == held).await?;
             }
             job.delivered = Some(Delivery { file: same.file, ..delivery });
-            return Ok("unchanged");
+            return Ok(JobOutcome::Unchanged);
         }
         let name = &job.definition.file;
         let mut options =
@@ -169,13 +170,13 @@ impl Jobs {
             Ok(None) => Err(Reason::Removed.because("the file was removed during the run")),
             Ok(Some(is_new)) => {
                 (job.delivered, job.held) = (Some(delivery), None);
-                Ok(if is_new { "published" } else { "unchanged" })
+                Ok(if is_new { JobOutcome::Published } else { JobOutcome::Unchanged })
             }
             Err(CommitError::Held { findings, .. }) => {
                 job.held = Some(file);
                 run.message = findings.into_iter().next().map(|first| first.message);
                 run.hint = Some("`dela held` lists the editions that wait for review".to_owned());
-                Ok("held")
+                Ok(JobOutcome::Held)
             }
             Err(error) => Err(PublishError::from(error).into()),
         }

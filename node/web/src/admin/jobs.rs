@@ -7,7 +7,9 @@ use axum::http::StatusCode;
 use axum::routing::{get, post};
 use dela_core::jobs::{JobError, Reason};
 use dela_http::App;
-use dela_protocol::api::{Job, JobChange, JobLog, JobProgress, JobRun, NewJob};
+use dela_protocol::api::{
+    Job, JobChange, JobLog, JobOutcome, JobProgress, JobRun, JobState, NewJob,
+};
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
@@ -89,15 +91,15 @@ fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
     html! {
         a href=(ui.path(&format!("/dataset/{dataset}"))) { (job.title) } ": " (file)
         div {
-            strong.bad[job.state == "failed"] { (ui.text(msg::state(&job.state))) }
+            strong.bad[job.is(JobState::Idle(JobOutcome::Failed))] { (ui.text(msg::state(job.known_state()))) }
             span.quiet {
                 " · " (interval(ui.frame, &job.definition))
                 @if let Some(at) = job.next_at { " · " (ui.text(msg::NEXT)) " " (time(at)) }
             }
         }
         @if let Some(so_far) = &job.progress { (progress(ui, so_far)) }
-        @else if job.state == "removed" { (failure(ui, Reason::Removed, None)) }
-        @else if job.state == "held" && ui.may_open(held::PATH) {
+        @else if job.is(JobState::Removed) { (failure(ui, Reason::Removed, None)) }
+        @else if job.is(JobState::Idle(JobOutcome::Held)) && ui.may_open(held::PATH) {
             p { a href=(ui.path(held::PATH)) { (ui.text(held::NAME)) } }
         } @else if let Some(JobRun { reason: Some(code), message, .. }) = &job.last_run {
             (failure(ui, Reason::from_code(code).unwrap_or(Reason::Node), message.as_deref()))
@@ -182,14 +184,14 @@ fn typed(fields: &auth::Fields) -> NewJob {
 fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Markup {
     let (id, file) = (&job.id, &job.definition.file);
     let shown = refused.map_or(&job.definition, |(typed, _)| typed);
-    let is_removed =
-        job.last_run.as_ref().is_some_and(|it| it.reason.as_deref() == Some("removed"));
+    let is_removed = job.last_run.as_ref().and_then(|run| Reason::from_code(run.reason.as_ref()?))
+        == Some(Reason::Removed);
     let pauses = job.next_at.is_some() && !is_removed;
     let main = html! {
         h1 { (file) }
         (refusal(ui, refused.map(|(_, error)| error)))
         (summary(ui, job))
-        @if job.state == "running" { p { a href=(ui.path_with(PATH, [("id", &**id)])) { (ui.text(msg::UPDATE)) } } }
+        @if job.is(JobState::Running) { p { a href=(ui.path_with(PATH, [("id", &**id)])) { (ui.text(msg::UPDATE)) } } }
         @if ui.may_open(CHANGE_PATH) {
             div.buttons {
                 (ui.form(RUN_PATH, &[("id", id)], &ui.button(msg::RUN, file)))
@@ -212,7 +214,7 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
         @if !log.runs.is_empty() {
             h2 { (ui.text(msg::LOG)) }
             ul { @for run in &log.runs { li {
-                (time(run.started_at)) ": " (ui.text(msg::state(&run.outcome)))
+                (time(run.started_at)) ": " (ui.text(msg::state(run.known_outcome().map(JobState::Idle))))
                 @if let Some(count) = run.rows { ", " (rows(ui.frame, count)) }
                 @if let Some(message) = &run.message { (technical::english(ui.language(), [&**message])) }
             } } }

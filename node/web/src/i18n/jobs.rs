@@ -1,6 +1,7 @@
 //! Texts about jobs and e-mail.
 
 use dela_catalogue::language::{Words, words};
+use dela_protocol::api::{JobOutcome, JobState};
 
 pub(crate) const NAME: Words = words("Jobb", "Jobs");
 pub(crate) const TEXT: Words = words(
@@ -87,14 +88,14 @@ pub(crate) const INTERVALS: [(&str, Words); 4] = [
 ];
 
 /// Names the state of a job or the outcome of a run.
-pub(crate) fn state(state: &str) -> Words {
-    match state {
-        "running" => FETCHING,
-        "published" => words("Publicerad", "Published"),
-        "unchanged" => words("Oförändrad", "Unchanged"),
-        "held" => words("Stoppad för granskning", "Held for review"),
-        "failed" => words("Misslyckades", "Failed"),
-        "paused" | "removed" => words("Pausat", "Paused"),
-        _ => words("Schemalagt", "Scheduled"),
+pub(crate) fn state(state: Option<JobState>) -> Words {
+    match state.unwrap_or(JobState::New) {
+        JobState::Running => FETCHING,
+        JobState::Idle(JobOutcome::Published) => words("Publicerad", "Published"),
+        JobState::Idle(JobOutcome::Unchanged) => words("Oförändrad", "Unchanged"),
+        JobState::Idle(JobOutcome::Held) => words("Stoppad för granskning", "Held for review"),
+        JobState::Idle(JobOutcome::Failed) => words("Misslyckades", "Failed"),
+        JobState::Paused | JobState::Removed => words("Pausat", "Paused"),
+        JobState::New => words("Schemalagt", "Scheduled"),
     }
 }

@@ -1,5 +1,7 @@
 //! Problems with jobs. A held file is reported as an edition instead.
 
+use dela_protocol::api::JobState;
+
 use super::{Problem, quoted};
 use crate::jobs::{Jobs, Reason};
 use crate::ops::health::Localiser;
@@ -8,11 +10,14 @@ pub(crate) const KIND: &str = "job";
 
 pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
     let failing = jobs.list().jobs.into_iter().filter_map(|job| {
+        let state = job.known_state()?;
         let last = job.last_run.unwrap_or_default();
-        let (reason, detail) = match &*job.state {
-            "paused" => return None,
-            "removed" => (Reason::Removed, None),
-            _ => (Reason::from_code(&last.reason?)?, last.message),
+        let (reason, detail) = match state {
+            JobState::Paused => return None,
+            JobState::Removed => (Reason::Removed, None),
+            JobState::New | JobState::Running | JobState::Idle(_) => {
+                (Reason::from_code(&last.reason?)?, last.message)
+            }
         };
         let (name, title) = (quoted(&job.definition.file), quoted(&job.title));
         let cause = say.of(
