@@ -1,7 +1,8 @@
 //! Jobs: each fetches one file on a schedule, and submits it as an edition.
 //!
-//! `source` parses where a job fetches from, `settings` has the operator's definitions, `fetch` gets
-//! the bytes, and `run` schedules and publishes.
+//! `source` parses where a job fetches from, `settings` has the operator's definitions, and `run`
+//! starts the jobs that are due. `deliver` gets the bytes from `fetch`, and submits them if `decision`
+//! finds a change. `entry` has a job's stored state, its schedule and its retries.
 //!
 //! Invariants:
 //! - A run that fails or has a finding leaves the previous edition public.
@@ -27,6 +28,8 @@ use crate::query::Index;
 use crate::tasks::{Tasks, blocking};
 
 mod command;
+mod decision;
+mod deliver;
 mod entry;
 mod error;
 mod fetch;

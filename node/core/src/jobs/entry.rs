@@ -46,6 +46,13 @@ pub(super) struct Delivery {
     pub(super) fetched_at: Timestamp,
 }
 
+impl Delivery {
+    /// Returns whether it has the same bytes, or the same rows in another order.
+    pub(super) fn has_same_rows(&self, other: &Self) -> bool {
+        self.file == other.file || (self.digest.is_some() && self.digest == other.digest)
+    }
+}
+
 /// Returns a job's interval and its time of day, in minutes.
 pub(super) fn schedule(job: &NewJob) -> Result<(u32, Option<u32>), JobError> {
     let every = job.every_minutes.unwrap_or(DAY_MINUTES);
@@ -99,11 +106,10 @@ impl JobEntry {
         const DAY: u64 = DAY_MINUTES as u64;
         match schedule(&self.definition) {
             Ok((every, at)) if every.is_multiple_of(DAY_MINUTES) => {
-                let (minute, at) =
-                    (now.as_millis() / 60_000, at.map_or(180 + self.jitter() % 60, u64::from));
-                Timestamp::from_millis(
-                    (minute + u64::from(every) - (minute + DAY - at) % DAY) * 60_000,
-                )
+                let minute = now.as_millis() / 60_000;
+                let time_of_day = at.map_or(3 * 60 + self.jitter() % 60, u64::from);
+                let minutes_late = (minute + DAY - time_of_day) % DAY;
+                Timestamp::from_millis((minute + u64::from(every) - minutes_late) * 60_000)
             }
             _ => now.after(self.every()),
         }
@@ -124,8 +130,8 @@ impl JobEntry {
         job.every_minutes = change.every_minutes.or(job.every_minutes);
         let is_daily = job.every_minutes.is_none_or(|it| it.is_multiple_of(DAY_MINUTES));
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
-        let is_other = (&job.from, &job.query) != (&before.from, &before.query);
-        if is_other || change.is_paused == Some(false) {
+        let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
+        if has_new_source || change.is_paused == Some(false) {
             (self.delivered, self.next_at) = (None, now);
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
@@ -134,7 +140,7 @@ impl JobEntry {
         if change.is_paused == Some(true) {
             self.requests = 0;
         }
-        is_other || change.is_paused.is_some()
+        has_new_source || change.is_paused.is_some()
     }
 
     /// Logs a run, and schedules the next.

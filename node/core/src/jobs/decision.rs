@@ -1,0 +1,143 @@
+//! Decides whether a job's source has changed, so that its file must be submitted.
+//!
+//! Invariant: an edition that a person has chosen stays public until the source changes, or a person
+//! requests a run.
+
+use std::time::Duration;
+
+use dela_catalogue::fetch::Validators;
+use dela_protocol::id::FileId;
+use dela_protocol::time::Timestamp;
+
+use super::entry::Delivery;
+
+/// How long conditional requests are used, in case a server's validators are wrong.
+const CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+/// The state that a run compares its source with.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Baseline<'a> {
+    /// The last file that the job published.
+    pub(super) delivered: Option<&'a Delivery>,
+    /// A later file of the job that was held for review.
+    pub(super) held: Option<FileId>,
+    /// The file of the public edition, if it is on the disk.
+    pub(super) public: Option<FileId>,
+    /// Whether a person requested the run.
+    pub(super) is_requested: bool,
+}
+
+/// The decision about a fetched file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Decision {
+    /// It has the rows of this file, which the job has already delivered.
+    SameAs(FileId),
+    /// It is submitted as an edition, which may still be held or refused.
+    Submit,
+}
+
+impl<'a> Baseline<'a> {
+    /// Returns the last delivery, unless a person wants it published again.
+    fn valid_delivery(self) -> Option<&'a Delivery> {
+        let delivery = self.delivered?;
+        let is_public = self.public == Some(delivery.file);
+        (is_public || !self.is_requested).then_some(delivery)
+    }
+
+    /// Returns the validators for a conditional request, or `None` if the whole file is needed.
+    pub(super) fn validators(self, now: Timestamp) -> Option<&'a Validators> {
+        let delivery = self.valid_delivery()?;
+        if self.held.is_some() || now.since(delivery.fetched_at) >= CACHED_FOR {
+            return None;
+        }
+        // A date has whole seconds and may be copied with a file, so a person's request ignores it.
+        if self.is_requested && delivery.validators.etag.is_none() {
+            return None;
+        }
+        Some(&delivery.validators)
+    }
+
+    pub(super) fn decide(self, fetched: &Delivery) -> Decision {
+        // If a person has accepted the held file, a return to the one before is a change.
+        if self.held.is_some() && self.held == self.public {
+            return Decision::Submit;
+        }
+        match self.valid_delivery() {
+            Some(delivery) if delivery.has_same_rows(fetched) => Decision::SameAs(delivery.file),
+            _ => Decision::Submit,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Decision::{SameAs, Submit};
+    use super::*;
+
+    const OLD: FileId = FileId::from_bytes([1; 32]);
+    const NEW: FileId = FileId::from_bytes([2; 32]);
+    const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+    const START: Timestamp = Timestamp::from_millis(0);
+
+    fn delivery(file: FileId, digest: Option<u64>) -> Delivery {
+        Delivery { file, digest, validators: Validators::default(), fetched_at: START }
+    }
+
+    fn scheduled(delivered: &Delivery) -> Baseline<'_> {
+        Baseline { delivered: Some(delivered), held: None, public: Some(OLD), is_requested: false }
+    }
+
+    #[test]
+    fn only_other_rows_are_a_change() {
+        for (case, digest, fetched, expected) in [
+            ("the same bytes", None, delivery(OLD, None), SameAs(OLD)),
+            ("other bytes", None, delivery(NEW, None), Submit),
+            ("the rows in another order", Some(7), delivery(NEW, Some(7)), SameAs(OLD)),
+            ("other rows", Some(7), delivery(NEW, Some(8)), Submit),
+        ] {
+            assert_eq!(scheduled(&delivery(OLD, digest)).decide(&fetched), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn an_unchanged_source_is_submitted_only_where_a_person_expects_it() {
+        let old = delivery(OLD, None);
+        let usual = scheduled(&old);
+        let requested = Baseline { is_requested: true, ..usual };
+        for (case, baseline, expected) in [
+            ("the first run", Baseline { delivered: None, ..usual }, Submit),
+            ("a request", requested, SameAs(OLD)),
+            ("a correction", Baseline { public: Some(NEW), ..usual }, SameAs(OLD)),
+            ("a correction and a request", Baseline { public: Some(NEW), ..requested }, Submit),
+            ("a lost file", Baseline { public: None, ..usual }, SameAs(OLD)),
+            ("a lost file and a request", Baseline { public: None, ..requested }, Submit),
+            ("a hold", Baseline { held: Some(NEW), ..usual }, SameAs(OLD)),
+            ("an accepted hold", Baseline { held: Some(NEW), public: Some(NEW), ..usual }, Submit),
+        ] {
+            assert_eq!(baseline.decide(&old), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn a_conditional_request_is_made_only_while_its_response_can_be_trusted() {
+        let dated = delivery(OLD, None);
+        let mut tagged = dated.clone();
+        tagged.validators.etag = Some("\"1\"".to_owned());
+        let requested = |delivery| Baseline { is_requested: true, ..scheduled(delivery) };
+        for (case, baseline, days, expected) in [
+            ("within a week", scheduled(&dated), 6, true),
+            ("after a week", scheduled(&tagged), 7, false),
+            ("during a hold", Baseline { held: Some(NEW), ..scheduled(&tagged) }, 0, false),
+            ("a request with an ETag", requested(&tagged), 0, true),
+            ("a request with only a date", requested(&dated), 0, false),
+            (
+                "a request for a lost file",
+                Baseline { public: None, ..requested(&tagged) },
+                0,
+                false,
+            ),
+        ] {
+            assert_eq!(baseline.validators(START.after(DAY * days)).is_some(), expected, "{case}");
+        }
+    }
+}
