@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod child;
 #[cfg(feature = "fuzz")]
 mod fuzz;
 mod http;

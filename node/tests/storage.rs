@@ -352,14 +352,9 @@ fn an_agency_that_takes_the_id_of_a_foreign_entity_hides_nothing() {
 
 // -- Crashes ---------------------------------------------------------------
 
-const CHILD: &str = "DELA_TEST_CRASH_DIR";
-
-/// The subprocess that [`a_killed_process_loses_nothing_it_acknowledged`] starts and kills while it
-/// writes. Run as an ordinary test, it does nothing.
-#[test]
-fn crash_child() {
-    let Some(dir) = std::env::var_os(CHILD) else { return };
-    let mut store = open(Path::new(&dir));
+/// Commits batches until the process is killed, and prints each one that is durable.
+fn write_until_killed(dir: &Path) {
+    let mut store = open(dir);
     let publisher = Publisher::numbered(1);
     let mut catalogue = store
         .catalogues()
@@ -384,13 +379,8 @@ fn crash_child() {
 /// Starts the child, kills it after this many acknowledgements, and returns the last number that it
 /// acknowledged.
 fn run_until_killed(dir: &Path, acknowledgements: usize) -> u64 {
-    let mut child = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "storage::crash_child", "--nocapture"])
-        .env(CHILD, dir)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
+    let mut child =
+        crate::child::command(dir).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let numbers = lines.filter_map(|line| {
         line.unwrap().strip_prefix("acknowledged ").map(|number| number.parse::<u64>().unwrap())
@@ -403,6 +393,9 @@ fn run_until_killed(dir: &Path, acknowledgements: usize) -> u64 {
 
 #[test]
 fn a_killed_process_loses_nothing_it_acknowledged() {
+    if let Some(dir) = crate::child::folder() {
+        return write_until_killed(&dir);
+    }
     let dir = tempfile::tempdir().unwrap();
     let publisher = Publisher::numbered(1);
     for acknowledgements in [1, 2, 5, 3, 11, 4, 20, 7] {
