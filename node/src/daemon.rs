@@ -199,6 +199,7 @@ pub fn main_until(
     arguments: impl IntoIterator<Item = OsString>,
     stop: &CancellationToken,
 ) -> ExitCode {
+    dela_os::panics::install_hook();
     let arguments = match Arguments::try_parse_from(arguments) {
         Ok(arguments) => arguments,
         Err(error) => {
@@ -333,7 +334,6 @@ fn run(
     if let Some(warning) = config::unknown_variables() {
         tracing::warn!("{warning}");
     }
-    std::panic::set_hook(Box::new(report_bug));
     raise_file_limit();
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
@@ -525,11 +525,4 @@ fn fail(code: u8, error: &impl core::fmt::Display, hints: &[&str]) -> ExitCode {
         eprintln!("hint: {hint}");
     }
     ExitCode::from(code)
-}
-
-#[expect(clippy::print_stderr, reason = "panics are reported on stderr")]
-fn report_bug(panic: &std::panic::PanicHookInfo<'_>) {
-    let version = dela_os::VERSION;
-    eprintln!("delad {version} crashed because of a bug: {panic}");
-    eprintln!("hint: please report this message; published data is safe on disk");
 }

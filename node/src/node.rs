@@ -34,6 +34,7 @@ use dela_core::usage::UsageCounter;
 use dela_http::{Access, App};
 use dela_os::clock::now;
 use dela_os::disk::Disk;
+use dela_os::panics::OnPanic;
 use dela_os::subprocess::Program;
 use dela_os::{atomic_file, data_folder};
 use dela_p2p::ws_inbound::Call;
@@ -405,7 +406,9 @@ impl ReadSide {
         network: &Network,
         live: &watch::Receiver<DriverStatus>,
     ) -> Result<Self, StartError> {
-        let search = Search::open(&config.data.join(data_folder::SEARCH))?;
+        // Some damage makes the engine panic. `open` catches that, and the index is rebuilt.
+        let search =
+            OnPanic::Unwind.run(|| Search::open(&config.data.join(data_folder::SEARCH)))?;
         let reader = VisibleReader::new(reader.clone(), Hidden::open(&config.data)?);
         let indexer = Indexer::start(SearchSource::new(reader.clone()), &search)?;
         let history = History::open(&config.data.join(data_folder::HISTORY));

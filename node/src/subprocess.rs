@@ -11,16 +11,20 @@ use dela_os::subprocess::{self, Role};
 ///
 /// Call it first in `main`: a subprocess must not read settings, log or start threads.
 pub fn begin() -> Result<Program, ExitCode> {
-    subprocess::begin().map_err(|(role, arguments)| match role {
-        Role::Reader => sandbox::serve(),
-        Role::TableReader => sandbox::serve_contents(arguments),
-        Role::StatisticsReader => sandbox::serve_statistics(arguments),
-        Role::RobotsReader => sandbox::serve_robots(arguments),
-        Role::Conformer => sandbox::serve_conforming(arguments),
-        Role::Collector => sandbox::serve_collector(),
-        Role::Sql => sandbox::serve_sql(dela_sql::run),
-        Role::Command => subprocess::command::serve(arguments),
-        Role::Examiner => dela_store::examine(arguments),
-        Role::Compactor => dela_store::serve_compaction(arguments),
+    subprocess::begin().map_err(|(role, arguments)| {
+        // The storage engine may panic on a thread of its own, which must end the subprocess too.
+        dela_os::panics::install_hook();
+        match role {
+            Role::Reader => sandbox::serve(),
+            Role::TableReader => sandbox::serve_contents(arguments),
+            Role::StatisticsReader => sandbox::serve_statistics(arguments),
+            Role::RobotsReader => sandbox::serve_robots(arguments),
+            Role::Conformer => sandbox::serve_conforming(arguments),
+            Role::Collector => sandbox::serve_collector(),
+            Role::Sql => sandbox::serve_sql(dela_sql::run),
+            Role::Command => subprocess::command::serve(arguments),
+            Role::Examiner => dela_store::examine(arguments),
+            Role::Compactor => dela_store::serve_compaction(arguments),
+        }
     })
 }

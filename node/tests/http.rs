@@ -51,6 +51,7 @@ mod notes;
 mod notices;
 mod own_files;
 mod page_errors;
+mod panics;
 mod partial_tables;
 mod peer_downloads;
 mod pxweb;

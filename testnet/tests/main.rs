@@ -27,6 +27,7 @@ mod removal;
 mod replicas;
 mod scenarios;
 mod schemas;
+mod search_index;
 mod smoke;
 mod tidy;
 mod upgrade;

@@ -361,6 +361,17 @@ fn every_file_named_in_the_architecture_exists() {
     findings.none();
 }
 
+/// Tests always unwind, so a profile that aborts would ship a policy that no test has seen.
+#[test]
+fn every_profile_unwinds_after_a_panic() {
+    let manifest = read("Cargo.toml");
+    let mut findings = Findings::default();
+    for (line, _) in manifest.lines().filter(|(_, text)| text.starts_with("panic")) {
+        findings.add(&manifest.path, line, "leave panics to node/os/src/panics.rs");
+    }
+    findings.none();
+}
+
 #[test]
 fn the_lock_file_does_not_grow_unnoticed() {
     let lock = read("Cargo.lock");
@@ -659,11 +670,10 @@ fn every_record_kind_is_documented() {
 
 #[test]
 fn every_warning_has_a_documented_code() {
-    let reference = pages().filter(|page| page.path.starts_with("docs/reference/"));
-    let reference: String = reference.map(|page| page.text).collect();
+    let manual: String = pages().map(|page| page.text).collect();
     let mut findings = Findings::default();
     for code in dela_tables::WarningCode::ALL.iter().map(|code| code.as_str()) {
-        if !reference.contains(&format!("`{code}`")) {
+        if !manual.contains(&format!("`{code}`")) {
             findings.add("docs/reference/tables.md", 1, format!("describe the warning `{code}`"));
         }
     }

@@ -37,6 +37,7 @@ use crate::driver::startup_publish::StartupPublication;
 use crate::federation::own_details::Introduction;
 use crate::ops::alerts;
 use crate::ops::alerts::{Alerts, Findings};
+use crate::tasks::spawn_blocking;
 use crate::telemetry::Counts;
 
 mod applications;
@@ -303,7 +304,7 @@ impl Driver {
     fn verify(&self, id: u64, checks: Vec<Check>) {
         let verified = self.verified.0.clone();
         let (reader, search) = (self.reader.clone(), self.search.clone());
-        tokio::task::spawn_blocking(move || {
+        spawn_blocking(move || {
             if let Ok(last) = reader.last_change() {
                 search.wait_for_reading(last.saturating_sub(SEARCH_LAG_MAX), SEARCH_WAIT_MAX);
             }

@@ -21,7 +21,6 @@ use openidconnect::{
     PkceCodeVerifier, RedirectUrl, Scope,
 };
 use tokio::sync::{Mutex, Semaphore};
-use tokio::task::spawn_blocking;
 
 use self::claims::Claims;
 use self::discovery::{Metadata, unavailable};
@@ -31,6 +30,7 @@ use self::token_response::IssuedTokens;
 use crate::fetch::{OutboundSettings, ProviderClient};
 use crate::identity::key_file;
 use crate::identity::tokens::TokenHolder;
+use crate::tasks::spawn_blocking;
 
 mod claims;
 mod discovery;

@@ -46,7 +46,7 @@ use crate::files::uploads::{UploadError, Uploads};
 use crate::publish::storage::own_files::OwnFiles;
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
-use crate::tasks::{self, Tasks};
+use crate::tasks::{self, Tasks, spawn_blocking};
 
 pub mod community;
 pub mod descriptions;
@@ -364,9 +364,8 @@ impl Publisher {
         let part = ImportScope { left: self.shares.all(), withdraw, hold_new: false, uploads };
         let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
         // This only adds warnings, so it runs on another core while the records are signed.
-        let private = tokio::task::spawn_blocking(move || {
-            identity_numbers::warnings(&reading.statements, language)
-        });
+        let private =
+            spawn_blocking(move || identity_numbers::warnings(&reading.statements, language));
         let later = planned.report.warnings.len();
         let about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
         planned.report.warnings.splice(..0, about_files);

@@ -38,7 +38,7 @@ use crate::identity::random_bytes;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::Publisher;
 use crate::query::Index;
-use crate::tasks::Tasks;
+use crate::tasks::{Tasks, spawn_blocking};
 
 mod confirmation;
 pub mod courier;
@@ -201,7 +201,7 @@ impl Shared {
         work: impl FnOnce(&Self) -> T + Send + 'static,
     ) -> Option<T> {
         let shared = Arc::clone(self);
-        tokio::task::spawn_blocking(move || work(&shared)).await.ok()
+        spawn_blocking(move || work(&shared)).await.ok()
     }
 
     /// Sends a question to a node. Returns `None` if it is not reached.

@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use dela_catalogue::fetch::{Answer, Fetch, NoWeb, Request};
 use dela_catalogue::reading::{self, Account, Place, Reading, Task, Unreadable};
+use dela_os::panics::OnPanic;
 use dela_os::subprocess::{Limits, Program, Role, WorkerExit};
 use dela_protocol::description::Description;
 use dela_protocol::record::{RecordKind, Statement};
@@ -342,9 +343,10 @@ pub(crate) async fn on_thread<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
     let (sender, receiver) = oneshot::channel();
+    let on_panic = OnPanic::current();
     let begun = std::thread::Builder::new().name("reader".to_owned()).spawn(move || {
         // The caller may have stopped waiting.
-        drop(sender.send(work()));
+        drop(sender.send(on_panic.run(work)));
     });
     begun.ok()?;
     receiver.await.ok()

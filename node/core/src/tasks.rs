@@ -10,9 +10,10 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use dela_os::panics::OnPanic;
 use futures::FutureExt as _;
 use parking_lot::Mutex;
-use tokio::task::{Id, JoinError, JoinSet, spawn_blocking};
+use tokio::task::{Id, JoinError, JoinHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -42,7 +43,7 @@ impl Tasks {
     }
 
     /// Spawns a task that watches [`Self::token`] itself, and so can finish a write before it ends.
-    /// A panic is logged with `name`.
+    /// A panic ends `delad`. In a program without its panic hook, it is logged with `name`.
     pub fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
         let task = AssertUnwindSafe(task.boxed()).catch_unwind().map(move |outcome| {
             if outcome.is_err() {
@@ -120,8 +121,24 @@ pub async fn repeat(stop: &CancellationToken, mut step: impl FnMut() -> Duration
     }
 }
 
-/// Runs fallible `work` on a blocking thread. A panic, or a runtime that is shutting down, becomes
-/// an error of the same type. `io::Error` has the conversion that this needs.
+/// Spawns a part of the caller's work that must finish even if the caller stops waiting. It has the
+/// caller's policy for panics.
+pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
+    tokio::spawn(OnPanic::current().scope(work))
+}
+
+/// Runs `work` on a blocking thread, with the caller's policy for panics.
+pub fn spawn_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> JoinHandle<T> {
+    let on_panic = OnPanic::current();
+    // With a box, tokio's task code is compiled for each type of result instead of each closure.
+    let work: Box<dyn FnOnce() -> T + Send> = Box::new(move || on_panic.run(work));
+    tokio::task::spawn_blocking(work)
+}
+
+/// Runs fallible `work` on a blocking thread. A panic in a request, or a runtime that is shutting
+/// down, becomes an error of the same type. `io::Error` has the conversion that this needs.
 pub async fn blocking<T, E>(work: impl FnOnce() -> Result<T, E> + Send + 'static) -> Result<T, E>
 where
     T: Send + 'static,

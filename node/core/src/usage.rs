@@ -33,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 use crate::config::Config;
 use crate::publish::Publisher;
 use crate::query::statistics::months::month_of;
-use crate::tasks::Tasks;
+use crate::tasks::{Tasks, spawn_blocking};
 
 mod failed_searches;
 mod visitors;
@@ -268,7 +268,7 @@ impl UsageCounter {
             }
             let stored = self.clone();
             // This fails only if the runtime is shutting down, and `Node::stop` saves once more.
-            drop(tokio::task::spawn_blocking(move || stored.keep()).await);
+            drop(spawn_blocking(move || stored.keep()).await);
             if stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {
                 return;
             }

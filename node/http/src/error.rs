@@ -580,12 +580,6 @@ impl From<PublishRefused> for ApiError {
     }
 }
 
-/// Returns the response for a handler that panicked. The panic hook logs the message, which is not
-/// sent to the client.
-pub(crate) fn panicked() -> Response {
-    StatusCode::INTERNAL_SERVER_ERROR.into_response()
-}
-
 /// Middleware that converts the bare error responses of axum and other layers to [`Problem`]s.
 pub(crate) async fn explain(request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();

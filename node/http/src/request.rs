@@ -21,6 +21,7 @@ use axum::http::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
+use dela_core::tasks::{spawn, spawn_blocking};
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
 use serde::de::DeserializeOwned;
@@ -383,11 +384,11 @@ pub async fn blocking_picture<T: Send + 'static>(
 ) -> ApiResult<T> {
     let permit = std::sync::Arc::new(acquire_permit(|all| &all.pictures).await?);
     let held = std::sync::Arc::clone(&permit);
-    tokio::spawn(async move {
+    spawn(async move {
         tokio::time::sleep(core::time::Duration::from_millis(500)).await;
         drop(held);
     });
-    tokio::task::spawn_blocking(move || (work(), permit).0).await?
+    spawn_blocking(move || (work(), permit).0).await?
 }
 
 async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
@@ -395,7 +396,7 @@ async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> ApiResult<T> {
     let permit = acquire_permit(limit).await?;
-    let done = tokio::task::spawn_blocking(move || {
+    let done = spawn_blocking(move || {
         let done = work();
         // The permit is released on this thread, because the request's future is dropped if the
         // client disconnects.
@@ -409,7 +410,7 @@ async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
 pub async fn run_to_completion<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl Future<Output = Result<T, E>> + Send + 'static,
 ) -> ApiResult<T> {
-    tokio::spawn(work).await?.map_err(Into::into)
+    spawn(work).await?.map_err(Into::into)
 }
 
 /// Runs work with a timeout, and returns status 408 if it expires.

@@ -11,7 +11,6 @@ use axum::routing::{MethodRouter, get, post};
 use dela_core::harvest::source;
 use futures::future::BoxFuture;
 use tower::ServiceBuilder;
-use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::TimeoutLayer;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -198,9 +197,11 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state(app.clone(), request_log::trace))
         .layer(from_fn_with_state(app.clone(), security_headers::set))
         .layer(from_fn(cors::allow_public_reads))
+        // This one covers the error pages. The inner one lets them explain any other panic.
+        .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), web.error_pages))
         .layer(from_fn(error::explain))
-        .layer(CatchPanicLayer::custom(|_| error::panicked()))
+        .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), auth::check_host))
         .layer(from_fn_with_state(app.clone(), request_context::limit_per_client))
         .layer(from_fn_with_state((app.clone(), roles), auth::authorise))

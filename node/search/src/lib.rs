@@ -5,7 +5,7 @@
 //! starts again from change 0.
 
 use std::fs;
-use std::panic::{self, AssertUnwindSafe};
+use std::panic;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -513,15 +513,16 @@ fn version() -> String {
 }
 
 fn open_existing(dir: &Path) -> Result<Search, SearchError> {
-    let open = || {
-        let index = Index::open_in_dir(dir)?;
-        let broken = index.validate_checksum()?;
-        Ok((index, broken))
-    };
-    let opened: Result<_, TantivyError> = panic::catch_unwind(AssertUnwindSafe(open))
-        .unwrap_or_else(|_| Err(TantivyError::InternalError("it panicked".to_owned())));
+    panic::catch_unwind(|| open_and_check(dir)).unwrap_or_else(|_| {
+        let what = "the search engine panicked while opening it".to_owned();
+        Err(SearchError::Damaged { dir: dir.to_owned(), what })
+    })
+}
+
+fn open_and_check(dir: &Path) -> Result<Search, SearchError> {
     let damaged = |what: String| SearchError::Damaged { dir: dir.to_owned(), what };
-    let (index, broken) = opened.map_err(|error| damaged(error.to_string()))?;
+    let index = Index::open_in_dir(dir).map_err(|error| damaged(error.to_string()))?;
+    let broken = index.validate_checksum().map_err(|error| damaged(error.to_string()))?;
     if let Some(file) = broken.iter().next() {
         return Err(damaged(format!("{} has a wrong checksum", file.display())));
     }
@@ -529,7 +530,7 @@ fn open_existing(dir: &Path) -> Result<Search, SearchError> {
     if index.schema() != schema {
         return Err(damaged("its schema does not match its version".to_owned()));
     }
-    Search::of(dir, index, fields)
+    Search::of(dir, index, fields).map_err(|error| damaged(error.to_string()))
 }
 
 /// Creates an empty index in `dir`, replacing the folder's contents.

@@ -1,7 +1,7 @@
 //! Checks a store in a subprocess before the node opens it.
 //!
 //! Some kinds of corruption make the engine panic, sometimes on a background thread after the store
-//! has been opened, and in release builds a panic aborts the process. A separate process therefore
+//! has been opened, and such a panic ends the whole process. A separate process therefore
 //! opens, reads and closes the store first.
 //!
 //! Invariant: only a crash of the subprocess counts as a failure. The node runs into ordinary

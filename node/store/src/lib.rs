@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use dela_os::panics::OnPanic;
 use dela_os::subprocess::Program;
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId, FederationId};
@@ -371,6 +372,12 @@ impl Shared {
             }
             error
         })
+    }
+
+    /// Reads the tables. A panic may leave the engine inconsistent, so it ends the process even if
+    /// the caller is a request.
+    fn read<T>(&self, read: impl FnOnce() -> Result<T, TableError>) -> Result<T, StoreError> {
+        self.check_damage(OnPanic::Abort.run(read))
     }
 
     fn number(&self, agency: &AgencyId) -> Option<u32> {

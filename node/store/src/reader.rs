@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use dela_os::panics::OnPanic;
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Position, Record, RecordKind};
@@ -80,7 +81,7 @@ impl Reader {
 
     /// Returns the newest record about an entity, which may be a withdrawal.
     pub fn newest(&self, entity: &EntityId) -> Result<Option<Record>, StoreError> {
-        self.shared.check_damage(self.find_newest(entity, |_| true))
+        self.shared.read(|| self.find_newest(entity, |_| true))
     }
 
     fn find_newest(
@@ -111,7 +112,7 @@ impl Reader {
         entity: &EntityId,
     ) -> Result<Option<Record>, StoreError> {
         let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        self.shared.check_damage(self.find_newest(entity, |found| found == number))
+        self.shared.read(|| self.find_newest(entity, |found| found == number))
     }
 
     /// Returns the agency that owns an entity, without reading the record.
@@ -124,7 +125,7 @@ impl Reader {
     /// Returns the entity's versions before `newest`, newest first. Only versions that this node
     /// has held are included.
     pub fn versions(&self, newest: &Record) -> Result<Vec<Version>, StoreError> {
-        self.shared.check_damage(self.find_versions(newest))
+        self.shared.read(|| self.find_versions(newest))
     }
 
     fn find_versions(&self, newest: &Record) -> Result<Vec<Version>, TableError> {
@@ -158,7 +159,7 @@ impl Reader {
         kind: Option<RecordKind>,
     ) -> impl Iterator<Item = Result<Record, StoreError>> {
         let shared = &*self.shared;
-        let all = shared.number(agency).into_iter().flat_map(move |number| {
+        let mut all = shared.number(agency).into_iter().flat_map(move |number| {
             shared.tables.bundles_after(number, Position::START).flat_map(move |bundle| {
                 let is_shown = |one: &PackedRecord| {
                     kind.is_none_or(|kind| kind.number() == one.label.kind)
@@ -172,6 +173,7 @@ impl Reader {
                 }
             })
         });
+        let all = core::iter::from_fn(move || OnPanic::Abort.run(|| all.next()));
         all.scan(false, |has_failed, record| {
             (!core::mem::replace(has_failed, record.is_err())).then(|| shared.check_damage(record))
         })
@@ -211,7 +213,7 @@ impl Reader {
 
     /// Returns up to `limit` changes after change `number`, in order.
     pub fn changes_after(&self, number: u64, limit: usize) -> Result<Vec<Change>, StoreError> {
-        self.shared.check_damage(self.find_changes(number, limit))
+        self.shared.read(|| self.find_changes(number, limit))
     }
 
     fn find_changes(&self, number: u64, limit: usize) -> Result<Vec<Change>, TableError> {
@@ -251,22 +253,23 @@ impl Reader {
     /// Returns the number of the oldest change in the log, or 1 if the log is empty. A consumer
     /// whose next change is older than this has missed changes, and must read the whole store.
     pub fn first_change(&self) -> Result<u64, StoreError> {
-        let first = self.shared.tables.trees().and_then(|trees| Ok(trees.changes.first()?));
-        let first = first
-            .and_then(|entry| entry.map(|(key, value)| tables::commit(&key, &value)).transpose());
-        Ok(self.shared.check_damage(first)?.map_or(1, |commit| commit.first))
+        let first = self.shared.read(|| {
+            let entry = self.shared.tables.trees()?.changes.first()?;
+            entry.map(|(key, value)| tables::commit(&key, &value)).transpose()
+        })?;
+        Ok(first.map_or(1, |commit| commit.first))
     }
 
     /// Returns the time of the newest change, if any.
     pub fn changed_at(&self) -> Result<Option<Timestamp>, StoreError> {
-        let last = self.shared.tables.last_commit();
-        Ok(self.shared.check_damage(last)?.map(|commit| commit.at))
+        let last = self.shared.read(|| self.shared.tables.last_commit())?;
+        Ok(last.map(|commit| commit.at))
     }
 
     /// Returns the number of the first logged change at or after `moment`. If there is none,
     /// returns the number that the next change will get.
     pub fn first_change_since(&self, moment: Timestamp) -> Result<u64, StoreError> {
-        self.shared.check_damage(self.find_first_since(moment))
+        self.shared.read(|| self.find_first_since(moment))
     }
 
     /// Uses binary search, since the log's times never decrease.
@@ -300,7 +303,7 @@ impl Reader {
         let shared = &*self.shared;
         let directory = shared.directory.read();
         let mut again = Directory { ids: directory.ids.clone(), ..Directory::default() };
-        shared.check_damage(shared.tables.check(&mut again, &shared.federation, true))
+        shared.read(|| shared.tables.check(&mut again, &shared.federation, true))
     }
 
     /// Returns the record at a position.
@@ -310,7 +313,7 @@ impl Reader {
         position: Position,
     ) -> Result<Option<Record>, StoreError> {
         let Some(number) = self.shared.number(agency) else { return Ok(None) };
-        let found = self.shared.check_damage(self.shared.tables.record(number, position))?;
+        let found = self.shared.read(|| self.shared.tables.record(number, position))?;
         let shown = found.filter(|(_, at)| self.shared.is_shown(number, position, *at));
         Ok(shown.map(|(record, _)| record))
     }

@@ -36,3 +36,13 @@ fn a_change_is_not_visible_before_its_record() {
     assert_eq!(reader.newest(&record.entity()).unwrap(), Some(record));
     assert_eq!(reader.last_change().unwrap(), 1);
 }
+
+#[test]
+fn a_panic_in_the_engine_is_fatal_even_during_a_request() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name);
+    let opened = SledStore::open(&path("store"), &path("mark"), FederationId::open("test"));
+    let store = opened.unwrap().store;
+    let while_reading = OnPanic::Unwind.run(|| store.shared.read(|| Ok(OnPanic::current())));
+    assert_eq!(while_reading.unwrap(), OnPanic::Abort);
+}

@@ -31,6 +31,7 @@ use crate::files::cache::CacheError;
 use crate::files::tables::instructions;
 use crate::publish::storage::edition_files::{EditionError, SharedEdition};
 use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
+use crate::tasks::spawn_blocking;
 
 /// The first pause before an unreachable file is tried again. It doubles each time.
 const RETRY_FIRST: Duration = Duration::from_secs(2);
@@ -404,6 +405,6 @@ impl PartJob {
         work: impl FnOnce(&Self) -> Result<T, Absence> + Send + 'static,
     ) -> Result<T, Absence> {
         let job = Arc::clone(self);
-        tokio::task::spawn_blocking(move || work(&job)).await.unwrap_or(Err(Absence::Unreadable))
+        spawn_blocking(move || work(&job)).await.unwrap_or(Err(Absence::Unreadable))
     }
 }

@@ -25,7 +25,7 @@ use dela_protocol::limits::{HIDDEN_MAX, REASON_BYTES_MAX};
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::{JoinError, spawn_blocking};
+use tokio::task::JoinError;
 
 use super::domain::{DomainError, Domains};
 use crate::control::command::{Command, CommandRefused, request};
@@ -36,6 +36,7 @@ pub use crate::membership::CardTexts;
 use crate::membership::{CurrentFederation, Founding, Membership, MembershipError, moving};
 use crate::policy::PolicyFileError;
 use crate::query::{Index, IndexError};
+use crate::tasks::{spawn, spawn_blocking};
 use crate::{membership, policy};
 
 mod admissions;
@@ -318,7 +319,7 @@ impl Council {
         let recovery = recovery_keys(new)?;
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
-        tokio::spawn(async move { council.rotate_now(recovery, now).await }).await?
+        spawn(async move { council.rotate_now(recovery, now).await }).await?
     }
 
     async fn rotate_now(
@@ -392,7 +393,7 @@ impl Council {
     pub async fn set_policy(&self, new: NodePolicy) -> Result<NodePolicy, CouncilError> {
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
-        tokio::spawn(async move {
+        spawn(async move {
             let policy = policy::of_replica(&new);
             let _turn = council.changing.lock().await;
             council.request(|reply| Command::Policy { policy, reply }).await??;

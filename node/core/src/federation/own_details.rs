@@ -19,7 +19,7 @@ use crate::config::Config;
 use crate::query::Index;
 use crate::site::details::{self, Details, Fault, Field};
 use crate::site::{Logo, Site, profile};
-use crate::tasks::blocking;
+use crate::tasks::{blocking, spawn};
 
 /// The agency's new details, for the driver to present to other nodes.
 #[derive(Debug, Clone)]
@@ -154,7 +154,7 @@ impl OwnDetails {
     ) -> Result<(), SaveError> {
         let own = self.clone();
         // The task runs to completion even if the client disconnects.
-        let saving = tokio::spawn(async move { own.save_now(&typed, logo, now).await });
+        let saving = spawn(async move { own.save_now(&typed, logo, now).await });
         saving.await.map_err(io::Error::other)?
     }
 

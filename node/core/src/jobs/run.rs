@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 use super::entry::JobEntry;
 use super::{FORM, JobError, Jobs, RunHandle};
-use crate::tasks::blocking;
+use crate::tasks::{blocking, spawn_blocking};
 
 /// The most scheduled runs at once, which leaves CPU time for visitors.
 const SCHEDULED_MAX: usize = 2;
@@ -82,7 +82,7 @@ impl Jobs {
         }
         tracing::info!(job = job.id, outcome = run.outcome, reason = run.reason, "a run ended");
         let finish = move || self.finish(job, run, result.as_ref().err(), &handle);
-        drop(tokio::task::spawn_blocking(finish).await);
+        drop(spawn_blocking(finish).await);
     }
 
     /// Saves the result of a run, unless the job was changed or removed meanwhile. `job` is the

@@ -19,6 +19,7 @@ use super::health::Localiser;
 use super::problems::{CurrentProblems, Problem, remedy_page};
 use crate::fetch::Outbound;
 use crate::sandbox::on_thread;
+use crate::tasks::spawn_blocking;
 
 mod settings;
 
@@ -166,7 +167,7 @@ impl Mailer {
             tokio::time::sleep(interval).await;
             for (to, language) in self.recipients.clone() {
                 let (key, examine) = (to.email.to_string(), examine.clone());
-                let current = tokio::task::spawn_blocking(move || examine(language)).await;
+                let current = spawn_blocking(move || examine(language)).await;
                 let Ok(Some(current)) = current else { continue };
                 let (mut after, since) =
                     (reported.clone(), changed_since.remove(&key).unwrap_or_else(Instant::now));

@@ -20,7 +20,7 @@ use super::listings::signed_offer;
 use super::runner::connected;
 use crate::control::command;
 use crate::query::Index;
-use crate::tasks::Tasks;
+use crate::tasks::{Tasks, spawn_blocking};
 
 /// How often the node checks for new peers and changes, and the shortest time between two
 /// comparisons with one peer.
@@ -152,7 +152,7 @@ impl Exchange {
             }
             if let Some((_, bundle)) = response.bundle {
                 let exchange = Arc::clone(self);
-                tokio::task::spawn_blocking(move || exchange.merge(&agency, &bundle)).await.ok()?;
+                spawn_blocking(move || exchange.merge(&agency, &bundle)).await.ok()?;
             }
         }
         Some(())

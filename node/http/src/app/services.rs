@@ -15,6 +15,7 @@ use dela_core::query::DatasetName;
 use dela_core::replicas::Replicas;
 use dela_core::reports::replicas::rules::{RuleChange, SubjectName};
 use dela_core::reports::replicas::{Coverage, ReplicaReporter};
+use dela_core::tasks::spawn_blocking;
 use dela_os::clock::now;
 use dela_protocol::api::{LinkList, MailReport, ReplicaRuleReport};
 
@@ -115,7 +116,7 @@ impl App {
         let mailer = self.mailer.clone().ok_or_else(unset)?;
         let mut report = MailReport::default();
         report.recipients = mailer.recipients();
-        tokio::task::spawn_blocking(move || mailer.test())
+        spawn_blocking(move || mailer.test())
             .await?
             .map_err(|it| ApiError::new(Kind::BadSource, it, HINT))?;
         Ok(report)

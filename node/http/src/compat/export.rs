@@ -10,6 +10,7 @@ use axum::body::Body;
 use axum::http::Version;
 use axum::response::Response;
 use dela_core::tables::OpenTable;
+use dela_core::tasks::spawn_blocking;
 use dela_tables::{Batch, Cursor, check_text_size};
 
 use crate::app::App;
@@ -130,7 +131,7 @@ impl Export {
         let file_bytes = table.source_bytes();
         let check =
             move || check_text_size(rows, Some(&table), name_bytes, file_bytes).map(|()| permit);
-        let permit = tokio::task::spawn_blocking(check).await??;
+        let permit = spawn_blocking(check).await??;
         streamed(app.publisher.files(), &app.stop, permit, version, move || self.next_chunk()).await
     }
 }

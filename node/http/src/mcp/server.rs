@@ -21,6 +21,7 @@ use super::{dataset, overview, rows, search, specification, sql};
 use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::limits::RequestContext;
+use crate::middleware::panics;
 use crate::middleware::usage::UsageRecorder;
 use crate::public_url::PublicAddress;
 use crate::request::shown;
@@ -164,9 +165,10 @@ impl ServerHandler for Server {
         };
         let work = Box::pin(self.run_within_limits(tool, request.arguments.unwrap_or_default()));
         // rmcp cancels the token when the client disconnects, but does not stop the task.
-        match context.ct.run_until_cancelled(work).await {
-            Some(Ok(reply)) => Ok(reply.into_result().into()),
-            Some(Err(error)) => Ok(error.into_result().into()),
+        match context.ct.run_until_cancelled(panics::catch(work)).await {
+            Some(Some(Ok(reply))) => Ok(reply.into_result().into()),
+            Some(Some(Err(error))) => Ok(error.into_result().into()),
+            Some(None) => Err(ErrorData::internal_error("the tool failed because of a bug", None)),
             None => Err(ErrorData::internal_error("the request was cancelled", None)),
         }
     }

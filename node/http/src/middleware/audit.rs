@@ -9,6 +9,7 @@ use std::sync::Arc;
 use axum::http::header::LOCATION;
 use axum::response::Response;
 use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, AuditDetails, AuditEntry, AuditLog};
+use dela_core::tasks::spawn_blocking;
 use dela_os::clock::now;
 use dela_protocol::api::{Deed, Extended};
 use dela_protocol::dcat::Resource;
@@ -117,7 +118,7 @@ impl About {
         let is_wanted = |entry: &AuditEntry| entry.more.title.is_none() && target(entry).is_some();
         let Some(entry) = self.entry().filter(is_wanted) else { return };
         let app = app.clone();
-        let title = tokio::task::spawn_blocking(move || title(&app, &entry)).await;
+        let title = spawn_blocking(move || title(&app, &entry)).await;
         self.0.lock().details.title = title.ok().flatten();
     }
 

@@ -14,8 +14,10 @@ use axum::body::Body;
 use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, ETAG};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Version};
 use axum::response::{IntoResponse as _, Response};
+use dela_core::tasks::spawn_blocking;
 use dela_files::{CheckedFile, Files};
 use dela_os::disk::{Disk, DiskSpace};
+use dela_os::panics::OnPanic;
 use dela_tables::Storage as _;
 use futures::StreamExt as _;
 use mime_guess::mime::APPLICATION_OCTET_STREAM;
@@ -73,7 +75,9 @@ fn chunked<S: Send + 'static>(
 ) -> Response {
     let chunks = futures::stream::try_unfold(state, move |mut state| async move {
         let step = move || next(&mut state).map(|chunk| chunk.map(|chunk| (chunk, state)));
-        let stepped = tokio::task::spawn_blocking(step).await.map_err(io::Error::other)?;
+        // The status has been sent, so a panic cuts the download off.
+        let stepped =
+            spawn_blocking(|| OnPanic::Unwind.run(step)).await.map_err(io::Error::other)?;
         stepped.map_err(|error| io::Error::other(error.problem.detail))
     });
     (Extension(Paced), Body::from_stream(chunks)).into_response()
@@ -160,7 +164,7 @@ pub(crate) async fn spooled(
         file.rewind().map_err(failed)?;
         Ok::<_, ApiError>((file, bytes, permit))
     };
-    let (file, bytes, permit) = tokio::task::spawn_blocking(work).await??;
+    let (file, bytes, permit) = spawn_blocking(work).await??;
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);
     // The permit limits the disk space of temporary files until they are sent.
     let chunks = chunks.map(move |chunk| {
@@ -199,7 +203,7 @@ fn verified_body(file: CheckedFile, range: Range<u64>) -> Body {
             file.read_at(range.start, &mut chunk)?;
             Ok::<_, io::Error>(Some((chunk, (file, range.start + length as u64..range.end))))
         };
-        tokio::task::spawn_blocking(read).await?
+        spawn_blocking(|| OnPanic::Unwind.run(read)).await?
     }))
 }
 

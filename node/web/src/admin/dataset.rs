@@ -11,6 +11,7 @@ use dela_catalogue::vocabulary::is_restricted;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{EditionPlan, PublishError, title_of};
 use dela_core::query::Index;
+use dela_core::tasks::spawn_blocking;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
@@ -282,7 +283,7 @@ pub(super) async fn wait_until_searchable(app: &App) {
     /// The index normally applies a change within a few tens of milliseconds.
     const LIST_WITHIN: Duration = Duration::from_secs(2);
     let index = app.index.clone();
-    let waited = tokio::task::spawn_blocking(move || index.wait_for_search(LIST_WITHIN));
+    let waited = spawn_blocking(move || index.wait_for_search(LIST_WITHIN));
     if let Ok(Err(error)) = waited.await {
         tracing::debug!(%error, "could not read the progress of the search index");
     }

@@ -8,6 +8,7 @@ use dela_core::publish::NoteOutcome;
 use dela_core::publish::community::inbox::{Outcome, Received, Submission};
 use dela_core::query::{Index, NotesRequest};
 use dela_core::reports::health::SEES_SUBMISSIONS;
+use dela_core::tasks::spawn_blocking;
 use dela_http::App;
 use dela_http::error::{ApiError, Kind};
 use dela_http::request::run_to_completion;
@@ -182,7 +183,7 @@ pub(super) async fn settle(app: App, Submitted { signed, fields }: Submitted) ->
         };
         let published =
             if let Some(Outcome::Published(note)) = &outcome { Some(*note) } else { None };
-        let settled = tokio::task::spawn_blocking(move || {
+        let settled = spawn_blocking(move || {
             if let Some(outcome) = outcome {
                 return inbox.settle(&id, outcome, now());
             }

@@ -13,11 +13,11 @@ use dela_protocol::id::{AgencyId, MotionId};
 use dela_protocol::limits::APPLICATIONS_MAX;
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
-use tokio::task::spawn_blocking;
 
 use super::impact::preview;
 use super::voting::{open_motions, refused, support};
 use super::{Council, CouncilError, charter_with_seat, find_by_prefix, report};
+use crate::tasks::spawn_blocking;
 
 /// The most domains that are checked at once. Each takes a thread for up to half a minute.
 pub(super) const DOMAIN_CHECKS_MAX: usize = 16;

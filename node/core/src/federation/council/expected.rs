@@ -26,6 +26,7 @@ use super::voting::refused;
 use super::{Council, CouncilError, charter_with_seat};
 use crate::federation::domain;
 use crate::membership::MembershipError;
+use crate::tasks::spawn_blocking;
 
 const FORM: &str = "dela expected members 1";
 
@@ -183,7 +184,7 @@ impl Council {
             let wait = tried.get(&card.id()).map_or(RETRY_MIN, |(_, it)| RETRY_MAX.min(*it * 2));
             tried.insert(card.id(), (Instant::now() + wait, wait));
             let domains = self.domains.clone();
-            tokio::task::spawn_blocking(move || {
+            spawn_blocking(move || {
                 let check = domains.check(card.id(), &card.statement().domain, now()).ok()?;
                 (check.web.outcome == DomainOutcome::Confirmed).then_some(card)
             })

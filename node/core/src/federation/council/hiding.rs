@@ -14,6 +14,7 @@ use super::{Council, CouncilError};
 use crate::control::command::Command;
 use crate::query::DatasetName;
 use crate::query::hidden::Hidden;
+use crate::tasks::{spawn, spawn_blocking};
 
 impl Council {
     /// Builds the record for hiding an entry, without hiding it.
@@ -63,7 +64,7 @@ impl Council {
     pub async fn hide(&self, entry: HiddenEntry) -> Result<HiddenEntry, CouncilError> {
         let council = self.clone();
         // The task runs to completion even if the client disconnects.
-        tokio::spawn(async move {
+        spawn(async move {
             let _turn = council.changing.lock().await;
             let mut list = council.index.hidden().list();
             list.hidden.retain(|one| one.id != entry.id);
@@ -87,7 +88,7 @@ impl Council {
     pub async fn show_again(&self, name: &DatasetName) -> Result<HiddenEntry, CouncilError> {
         let entry = self.index.hidden_as(name)?;
         let council = self.clone();
-        tokio::spawn(async move {
+        spawn(async move {
             let _turn = council.changing.lock().await;
             let before = council.index.hidden().list();
             let mut list = before.clone();
@@ -106,7 +107,7 @@ impl Council {
 
     async fn save_hidden(&self, list: HiddenList) -> Result<(), CouncilError> {
         let folder = self.keys().folder.clone();
-        Ok(tokio::task::spawn_blocking(move || Hidden::write(&folder, &list)).await??)
+        Ok(spawn_blocking(move || Hidden::write(&folder, &list)).await??)
     }
 
     /// Adds an entry to the change log, so that the search index and other followers process it

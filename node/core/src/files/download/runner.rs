@@ -17,6 +17,7 @@ use tokio::time::{Duration, Instant, sleep_until};
 use super::priority::{Allowance, Priority};
 use super::{DownloadError, Downloader};
 use crate::files::blocking;
+use crate::tasks::spawn_blocking;
 
 /// How long a visitor's download may take, plus a second for every [`BYTES_PER_SECOND`]: two hours
 /// for the largest file, which is 1.2 Mbit/s.
@@ -196,7 +197,7 @@ impl<'a> Runner<'a> {
         }
         if self.sync.is_none() {
             let part = Arc::clone(&self.part);
-            self.sync = Some(tokio::task::spawn_blocking(move || part.sync_data()));
+            self.sync = Some(spawn_blocking(move || part.sync_data()));
         }
         Ok(())
     }

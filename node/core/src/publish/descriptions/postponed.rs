@@ -28,6 +28,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::publish::{PublishError, Publisher};
 use crate::query::{DatasetName, IndexError};
+use crate::tasks::spawn_blocking;
 
 /// How long a withdrawal can be undone: long enough to notice a mistake, and short enough that the
 /// user still has the page open.
@@ -211,7 +212,7 @@ impl Withdrawals {
     /// shows as interrupted after a restart.
     async fn ended(&self, id: EntityId, state: Option<PostponedState>) {
         let withdrawals = self.clone();
-        let written = tokio::task::spawn_blocking(move || {
+        let written = spawn_blocking(move || {
             // The lock is held during the write, to exclude concurrent changes.
             let mut waiting = withdrawals.inner.waiting.lock();
             match state {

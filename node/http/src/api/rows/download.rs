@@ -18,6 +18,7 @@ use axum::http::{HeaderValue, Method, Version};
 use axum::response::Response;
 use dela_catalogue::language::Language;
 use dela_core::tables::{OpenTable, Provenance};
+use dela_core::tasks::spawn_blocking;
 use dela_tables::{Cursor, Export, ExportFormat, Request, check_export_size};
 
 use super::Summary;
@@ -139,7 +140,7 @@ impl Download {
             let export = Export::new(self.open()?, format, &self.source.metadata())?;
             Ok::<_, ApiError>((export, permit))
         };
-        let (mut export, permit) = tokio::task::spawn_blocking(start).await??;
+        let (mut export, permit) = spawn_blocking(start).await??;
         streamed(&files, &stop, permit, version, move || Ok(export.next_chunk()?)).await
     }
 

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use axum::http::request::Parts;
 use axum::response::Response;
 use dela_core::tables::{Exports, Origin};
+use dela_core::tasks::spawn_blocking;
 use dela_files::{CheckedFile, ChecksumWriter};
 
 use super::Summary;
@@ -61,7 +62,7 @@ async fn find_or_write(
     let small = blocking_query(move || this.write_if_small(this.table.run(&this.request)?)).await?;
     let permit = if small.is_some() { None } else { wait_for_download().await? };
     // The work continues if the client disconnects, so that its next attempt finds the file.
-    let written = tokio::task::spawn_blocking(move || {
+    let written = spawn_blocking(move || {
         let _held = (lock, permit);
         let files = download.app.publisher.files().clone();
         let watchdog = Watchdog { files, cancelled: download.app.stop.clone() };

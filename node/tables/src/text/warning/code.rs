@@ -1,6 +1,6 @@
 //! The kinds of warning, and their codes in the API and in stored tables.
 //!
-//! Invariant: a released code never changes. `docs/reference/` explains each of them.
+//! Invariant: a released code never changes. The manual explains each of them.
 
 macro_rules! warning_codes {
     ($($variant:ident = $code:literal,)*) => {

@@ -4,6 +4,7 @@ use core::time::Duration;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use dela_core::query::specifications::Specification;
+use dela_core::tasks::spawn;
 use dela_http::App;
 use dela_tables::specification::Report;
 use tokio::sync::OnceCell;
@@ -53,7 +54,7 @@ pub(super) async fn run(app: &App, file: &WaitingFile, specification: &Specifica
         })?;
         reports.into_iter().next().map(Arc::new).ok_or(())
     };
-    let task = tokio::spawn(async move { slot.get_or_try_init(|| conform).await.cloned() });
+    let task = spawn(async move { slot.get_or_try_init(|| conform).await.cloned() });
     match tokio::time::timeout(WAIT_MAX, task).await {
         Ok(Ok(Ok(report))) => Check::Done(report),
         Ok(_) => Check::Failed,
