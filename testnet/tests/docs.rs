@@ -133,7 +133,7 @@ impl Reader {
             typed = typed.replace(word, value);
         }
         for (verb, program) in [("client", "dela"), ("node", "delad")] {
-            let prefix = format!("target/demo/dela-demo {verb} ");
+            let prefix = format!("target/debug/dela-demo {verb} ");
             if let Some(rest) = typed.strip_prefix(&prefix) {
                 typed = format!("{program} {rest}");
             }
@@ -230,10 +230,10 @@ fn the_tutorial_works_word_for_word() {
         if reads("cargo build")
             || reads("alias")
             || reads("ONE=")
-            || reads("cargo run -p dela-demo --profile demo")
+            || reads("cargo run -p dela-demo")
         {
             // `Reader::new` has already done these steps.
-        } else if reads("target/demo/dela-demo node") {
+        } else if reads("target/debug/dela-demo node") {
             reader.start_node(&command);
         } else if reads("kill") || reads("sed") {
             reader.expect(&command, 0, &[]);
@@ -366,7 +366,7 @@ fn the_commands_of_the_readme_do_what_it_says() {
     let all = commands(&readme);
     // `scripts/try-install` covers the last two, which need a release build.
     let install = r#"cargo install --locked --git "file://$PWD" dela-node dela-cli"#;
-    assert_eq!(all, ["cargo run -p dela-demo --profile demo", "scripts/test", install, "delad"]);
+    assert_eq!(all, ["cargo run -p dela-demo", "scripts/test", install, "delad"]);
 
     let reader = Reader::new();
     let tries: Vec<&str> =
@@ -391,7 +391,7 @@ fn the_tutorial_shows_the_output_of_the_sample_federation() {
     child.stdout.take().unwrap().read_to_string(&mut data).unwrap();
     assert!(child.wait().unwrap().success(), "{stderr}");
     let shown = blocks(&page("docs/tutorial/first-federation.md"), "text").remove(0);
-    let data = data.replace(PROGRAM, "target/demo/dela-demo");
+    let data = data.replace(PROGRAM, "target/debug/dela-demo");
     assert_eq!(masked(&shown), masked((stderr + &data).trim_end()), "update the tutorial");
 }
 

@@ -196,7 +196,7 @@ fn large_libraries_stay_in_one_place() {
 /// Returns each package of a build with its features.
 fn packages(arguments: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-        .args(["tree", "--workspace", "--offline", "--locked", "--prefix=none", "-f", "{p} {f}"])
+        .args(["tree", "--offline", "--locked", "--prefix=none", "-f", "{p} {f}"])
         .args(arguments)
         .current_dir(root())
         .output()
@@ -209,9 +209,20 @@ fn packages(arguments: &[&str]) -> BTreeSet<String> {
 /// Otherwise the tests would compile the package, and everything above it, a second time.
 #[test]
 fn the_tests_build_every_package_with_the_features_of_a_plain_build() {
-    let plain = packages(&["-e", "normal,build"]);
-    let tests = packages(&["-e", "normal,build,dev", "--all-features"]);
+    let plain = packages(&["--workspace", "-e", "normal,build"]);
+    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
     assert!(plain.len() > 100, "cargo tree listed only {} packages", plain.len());
     let differing: Vec<_> = plain.difference(&tests).collect();
     assert!(differing.is_empty(), "these get more features in test builds: {differing:#?}");
+}
+
+/// Otherwise the README's second command would compile the dependencies of the first again.
+#[test]
+fn the_demo_builds_every_dependency_with_the_features_of_the_tests() {
+    let mut demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
+    demo.retain(|package| !package.starts_with("dela-"));
+    assert!(demo.len() > 100, "cargo tree listed only {} packages", demo.len());
+    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
+    let differing: Vec<_> = demo.difference(&tests).collect();
+    assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
 }

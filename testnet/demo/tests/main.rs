@@ -69,7 +69,7 @@ fn the_build_leaves_out_test_tools() {
     assert!(tree.contains("dela_node"), "{tree}");
     for line in tree.lines() {
         let mut words = line.split([' ', ',']);
-        let unwanted = ["dela_testnet", "fuzz", "sim", "test-util"];
+        let unwanted = ["dela_testnet", "fuzz", "sim"];
         assert!(!words.any(|word| unwanted.contains(&word)), "the demo must not build {line}");
     }
 }
