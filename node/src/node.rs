@@ -28,6 +28,7 @@ use dela_core::query::statistics::history::History;
 use dela_core::query::{Index, IndexParts, SearchSource, VisibleReader};
 use dela_core::replicas::courier;
 use dela_core::site::profile;
+use dela_core::tables::sql::SqlSettings;
 use dela_core::tasks::Tasks;
 use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
@@ -169,7 +170,7 @@ impl Node {
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
         let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
-        let app = app.with_combined_settings(combined).with_analysis(sql, population);
+        let app = app.with_combined_settings(combined).with_analysis(as_built(sql), population);
         let app = wiring.complete(app.with_mailer(mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
@@ -279,6 +280,12 @@ impl Node {
             Ok(Ok(())) | Err(_) => Ok(ending),
         }
     }
+}
+
+/// Records whether this build has the SQL engine.
+fn as_built(mut settings: SqlSettings) -> SqlSettings {
+    settings.has_engine = cfg!(feature = "sql");
+    settings
 }
 
 /// Returns the message that announces a new agency.

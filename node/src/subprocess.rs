@@ -21,7 +21,11 @@ pub fn begin() -> Result<Program, ExitCode> {
             Role::RobotsReader => sandbox::serve_robots(arguments),
             Role::Conformer => sandbox::serve_conforming(arguments),
             Role::Collector => sandbox::serve_collector(),
+            #[cfg(feature = "sql")]
             Role::Sql => sandbox::serve_sql(dela_sql::run),
+            // The node refuses a query before it starts a worker.
+            #[cfg(not(feature = "sql"))]
+            Role::Sql => ExitCode::FAILURE,
             Role::Command => subprocess::command::serve(arguments),
             Role::Examiner => dela_store::examine(arguments),
             Role::Compactor => dela_store::serve_compaction(arguments),

@@ -77,6 +77,7 @@ mod table_page;
 mod table_schemas;
 mod tables;
 mod uploads;
+mod without_sql;
 
 use fixture::{Node, OWN, TOKEN, empty_node, node, node_without_search};
 

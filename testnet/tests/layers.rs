@@ -226,3 +226,14 @@ fn the_demo_builds_every_dependency_with_the_features_of_the_tests() {
     let differing: Vec<_> = demo.difference(&tests).collect();
     assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
 }
+
+#[test]
+fn only_the_default_feature_builds_the_sql_engine() {
+    let has_engine = |arguments: &[&str]| {
+        packages(arguments).iter().any(|package| package.starts_with("datafusion"))
+    };
+    for program in ["dela-node", "dela-demo"] {
+        assert!(has_engine(&["-p", program]), "{program}");
+        assert!(!has_engine(&["-p", program, "--no-default-features"]), "{program}");
+    }
+}

@@ -71,6 +71,7 @@ pub enum Kind {
     Internal,
     Recovering,
     Unavailable,
+    SqlUnavailable,
 }
 
 impl Kind {
@@ -96,6 +97,7 @@ impl Kind {
             Self::WrongHost => StatusCode::MISDIRECTED_REQUEST,
             Self::BadContent | Self::Faulty => StatusCode::UNPROCESSABLE_ENTITY,
             Self::BadSource => StatusCode::BAD_GATEWAY,
+            Self::SqlUnavailable => StatusCode::NOT_IMPLEMENTED,
             Self::Internal => StatusCode::INTERNAL_SERVER_ERROR,
             Self::Recovering | Self::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
         }
@@ -129,6 +131,7 @@ impl Kind {
             Self::Internal => ("/problems/internal", "Internal error"),
             Self::Recovering => ("/problems/recovering", "The node is recovering its catalogue"),
             Self::Unavailable => ("/problems/unavailable", "Temporarily unavailable"),
+            Self::SqlUnavailable => ("/problems/sql-unavailable", "Built without SQL"),
         }
     }
 

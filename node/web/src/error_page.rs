@@ -36,7 +36,7 @@ use crate::admin;
 use crate::page::{PageRequest, mark_as_html, visible};
 
 /// The first path segments of the public pages.
-const PAGES: [&str; 21] = [
+const PAGES: [&str; 22] = [
     "",
     "about",
     "accessibility",
@@ -58,6 +58,7 @@ const PAGES: [&str; 21] = [
     "sources",
     "specification",
     "specifications",
+    "sql",
 ];
 
 /// Marks an error that a page's handler returned, which is rendered whatever the client accepts.

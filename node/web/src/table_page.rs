@@ -82,7 +82,7 @@ pub(super) async fn frame_of(app: &App, request: &PageRequest) -> Result<Frame, 
     let (app, masthead) = (app.clone(), Masthead::from(request));
     let look_up = move || {
         let mut frame = Frame::new(&app.index, masthead)?;
-        frame.has_sql = app.sql.enabled;
+        frame.sql = Some(app.sql);
         Ok::<_, ApiError>(frame.with_sources(app.reporter().sources_status()))
     };
     blocking(look_up).await

@@ -40,6 +40,9 @@ pub enum SqlFailure {
     /// This node runs no SQL.
     #[error("SQL is turned off on this node")]
     Off,
+    /// The program lacks the Cargo feature `sql`.
+    #[error("this node was built without SQL")]
+    NotBuilt,
     /// The machine has too little time or memory to spare.
     #[error("the node is too busy to finish the query")]
     Busy,

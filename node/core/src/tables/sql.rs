@@ -39,11 +39,15 @@ pub struct SqlSettings {
     pub seconds: u16,
     /// The memory of one query.
     pub memory_bytes: u64,
+    /// Whether the program was built with the SQL engine. It is not a setting.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub has_engine: bool,
 }
 
 impl Default for SqlSettings {
     fn default() -> Self {
-        Self { enabled: true, seconds: 5, memory_bytes: 1024 * 1024 * 1024 }
+        Self { enabled: true, seconds: 5, memory_bytes: 1024 * 1024 * 1024, has_engine: true }
     }
 }
 
@@ -59,12 +63,22 @@ pub struct SqlOrigin {
 }
 
 impl SqlSettings {
+    /// Fails if this node runs no SQL.
+    #[doc(hidden)]
+    pub const fn check_available(&self) -> Result<(), SqlFailure> {
+        if !self.enabled {
+            Err(SqlFailure::Off)
+        } else if self.has_engine {
+            Ok(())
+        } else {
+            Err(SqlFailure::NotBuilt)
+        }
+    }
+
     /// Refuses a query before any of its tables is opened.
     pub fn admit(&self, query: &SqlQuery) -> Result<(), SqlFailure> {
         let refuse = |message: [&str; 2], hint| Err(SqlError::new(message, hint).into());
-        if !self.enabled {
-            return Err(SqlFailure::Off);
-        }
+        self.check_available()?;
         if query.sql.len() > SQL_BYTES_MAX || query.tables.len() > TABLES_MAX {
             let size = SQL_BYTES_MAX >> 10;
             return refuse(

@@ -168,6 +168,11 @@ impl From<SqlFailure> for ApiError {
                 failure.to_string(),
                 "use another node, or run DuckDB on the tables' Parquet URLs",
             ),
+            SqlFailure::NotBuilt => Self::new(
+                Kind::SqlUnavailable,
+                failure.to_string(),
+                "use another node, or build this one without `--no-default-features`",
+            ),
             SqlFailure::Busy => Self::unavailable(failure.to_string(), "retry in a few seconds"),
             SqlFailure::Io(error) => QueryError::Storage(error).into(),
         }

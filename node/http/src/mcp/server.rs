@@ -145,7 +145,7 @@ impl ServerHandler for Server {
         let tools = ListToolsResult::with_all_items(
             TOOLS
                 .iter()
-                .filter(|it| self.app.sql.enabled || it.name != sql::NAME)
+                .filter(|it| self.app.sql.check_available().is_ok() || it.name != sql::NAME)
                 .cloned()
                 .collect(),
         );

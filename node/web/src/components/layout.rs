@@ -9,6 +9,7 @@ use dela_catalogue::language::Words;
 use dela_core::query::{Index, IndexError, Overview};
 use dela_core::site::Site;
 use dela_core::site::profile::placeholder_name;
+use dela_core::tables::sql::SqlSettings;
 use dela_http::public_url::PublicAddress;
 use dela_http::url;
 use dela_protocol::api::SourcesStatus;
@@ -76,8 +77,8 @@ pub(crate) struct Frame {
     overview: Overview,
     sources: SourcesStatus,
     preview: LinkPreview,
-    /// Whether tables link to the SQL page.
-    pub(crate) has_sql: bool,
+    /// The settings of SQL, on the pages that can link to it.
+    pub(crate) sql: Option<SqlSettings>,
 }
 
 impl Frame {
@@ -93,7 +94,7 @@ impl Frame {
             overview,
             sources: SourcesStatus::default(),
             preview: LinkPreview::default(),
-            has_sql: false,
+            sql: None,
         })
     }
 

@@ -48,6 +48,7 @@ pub(crate) const fn of_kind(kind: Kind) -> ErrorText {
         Kind::Internal => INTERNAL,
         Kind::Recovering => RECOVERING,
         Kind::Unavailable => UNAVAILABLE,
+        Kind::SqlUnavailable => SQL_UNAVAILABLE,
     }
 }
 
@@ -301,6 +302,13 @@ texts! {
             "The site is very busy, or this feature is not available at the moment.",
         ),
         TELL_OPERATOR;
+    SQL_UNAVAILABLE:
+        words("SQL finns inte här", "SQL is not available here"),
+        super::sql::NOT_BUILT,
+        words(
+            "Filtrera och summera på tabellens sida, eller använd en annan medlems webbplats.",
+            "Filter and sum on the table's page, or use another member's site.",
+        );
 
     NO_DATASET:
         NO_PAGE,
@@ -473,7 +481,7 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [Kind; 24] = [
+    const KINDS: [Kind; 25] = [
         Kind::BadRequest,
         Kind::Unauthorized,
         Kind::Forbidden,
@@ -498,6 +506,7 @@ mod tests {
         Kind::Internal,
         Kind::Recovering,
         Kind::Unavailable,
+        Kind::SqlUnavailable,
     ];
 
     #[test]

@@ -26,3 +26,5 @@ pub(crate) const ROUNDED: Words = words(
     "Långa decimaltal är avrundade. De nedladdade filerna har alla decimaler.",
     "Long decimals are rounded. The downloads have all digits.",
 );
+pub(crate) const NOT_BUILT: Words =
+    words("Den här webbplatsen är byggd utan SQL.", "This site was built without SQL.");

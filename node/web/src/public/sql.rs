@@ -3,6 +3,7 @@
 //! Invariant: a result is shown below its query, and below the statement that a visitor wrote it.
 
 use dela_catalogue::calendar::Day;
+use dela_core::sandbox::SqlFailure;
 use dela_core::tables::sql::TABLES_MAX;
 use dela_core::tables::{OpenTable, Origin};
 use dela_http::request::table::EDITION;
@@ -77,8 +78,15 @@ fn table_name(query: &SqlQuery, title: &str) -> String {
 
 /// Links to a request on a table as SQL.
 pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> Markup {
+    match frame.sql.map(|settings| settings.check_available()) {
+        Some(Ok(())) => {}
+        Some(Err(SqlFailure::NotBuilt)) => {
+            return html! { p.quiet.rests { (frame.text(msg::NOT_BUILT)) } };
+        }
+        Some(Err(_)) | None => return html! {},
+    }
     let (title, fields) = match sheet.table.origin() {
-        Origin::Edition(it, index) if frame.has_sql => (
+        Origin::Edition(it, index) => (
             &it.name,
             vec![
                 ("dataset", it.dataset().to_string()),
@@ -87,10 +95,10 @@ pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> 
                 ("edition", sheet.given(EDITION).to_owned()),
             ],
         ),
-        Origin::Combined(it) if frame.has_sql => {
+        Origin::Combined(it) => {
             (&it.specification.title, vec![("specification", it.specification.id.to_string())])
         }
-        _ => return html! {},
+        Origin::Sql(_) => return html! {},
     };
     let mut query = SqlQuery::default();
     let name = table_name(&query, title);

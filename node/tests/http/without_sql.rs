@@ -1,0 +1,45 @@
+//! A node that runs no SQL, because of its build or its settings.
+
+use dela_core::tables::sql::SqlSettings;
+use dela_protocol::api::{Problem, PublishReport};
+
+use super::fixture::{Node, empty_node};
+use super::held::table;
+use super::{get, write};
+
+/// Returns a node with changed SQL settings, and the English page of one of its tables.
+async fn node_and_table_page(change: fn(&mut SqlSettings)) -> (Node, String) {
+    let mut node = empty_node();
+    let mut settings = SqlSettings::default();
+    change(&mut settings);
+    node.router =
+        dela_web::router(node.app.clone().with_analysis(settings, node.app.population.clone()));
+    let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
+    let PublishReport { id, .. } =
+        write(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
+    let path = format!("/api/v1/datasets/{id}/files?name=bad.csv");
+    write(&node, "POST", &path, "application/octet-stream", &table(3, 0)).await;
+    let page = get(&node, &format!("/dataset/{id}/table?lang=en")).await;
+    assert_eq!(page.status, 200);
+    (node, page.text())
+}
+
+#[tokio::test]
+async fn a_build_without_the_engine_says_so_where_sql_would_be_offered() {
+    let (node, page) = node_and_table_page(|settings| settings.has_engine = false).await;
+    assert!(page.contains("built without SQL") && !page.contains("Edit as SQL"));
+    let editor = get(&node, "/sql?lang=en").await;
+    assert!(editor.text().contains("<p>This site was built without SQL."), "{}", editor.text());
+    let response = get(&node, "/api/v1/sql?sql=SELECT+1").await;
+    assert_eq!(response.status, 501);
+    assert_eq!(response.json::<Problem>().problem_type, "/problems/sql-unavailable");
+}
+
+#[tokio::test]
+async fn sql_is_offered_unless_the_operator_has_turned_it_off() {
+    let (_, page) = node_and_table_page(|_| ()).await;
+    assert!(page.contains("Edit as SQL"));
+    let (node, page) = node_and_table_page(|settings| settings.enabled = false).await;
+    assert!(!page.contains("Edit as SQL") && !page.contains("built without SQL"));
+    assert_eq!(get(&node, "/api/v1/sql?sql=SELECT+1").await.status, 404);
+}
