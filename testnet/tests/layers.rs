@@ -237,3 +237,13 @@ fn only_the_default_feature_builds_the_sql_engine() {
         assert!(!has_engine(&["-p", program, "--no-default-features"]), "{program}");
     }
 }
+
+#[test]
+fn the_install_command_builds_no_package_twice() {
+    let [node, client] = ["dela-node", "dela-cli"].map(|program| {
+        packages(&["-p", program, "-e", "normal,build", "--features", "shared-build"])
+    });
+    assert!(node.len() > 100, "cargo tree listed only {} packages", node.len());
+    let differing: Vec<_> = node.difference(&client).collect();
+    assert!(differing.is_empty(), "give these the client's features in the node: {differing:#?}");
+}
