@@ -14,6 +14,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use dela_os::atomic_file::unless_missing;
 use dela_os::clock::now;
 use dela_os::{data_folder, state_file};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobState, NewJob};
@@ -81,11 +82,14 @@ impl Jobs {
         tasks: &Tasks,
     ) -> io::Result<Self> {
         let folder = access.data.join(data_folder::JOBS);
-        let (mut entries, mut unreadable) = (BTreeMap::new(), Vec::new());
-        for found in folder.exists().then(|| folder.read_dir()).transpose()?.into_iter().flatten() {
-            let Some(path) = Some(found?.path()).filter(|path| path.extension().is_none()) else {
+        let mut entries = BTreeMap::new();
+        let mut unreadable = Vec::new();
+        for found in unless_missing(folder.read_dir())?.into_iter().flatten() {
+            let path = found?.path();
+            // Only an unfinished write has an extension.
+            if path.extension().is_some() {
                 continue;
-            };
+            }
             match state_file::read::<JobEntry>(&path, FORM) {
                 Ok(entry) => drop(entries.insert(entry.id.clone(), entry)),
                 Err(_) => unreadable.push(path),
@@ -156,11 +160,11 @@ impl Jobs {
 
     /// Validates a new job. `dataset` is `None` for one that is yet to be published.
     pub fn check(&self, new: &NewJob, dataset: Option<EntityId>) -> Result<(), JobError> {
-        Source::of(new, &self.0.access)?;
+        Source::parse(new, &self.0.access)?;
         let entries = self.0.entries.lock();
         if let Some(other) = entries
             .values()
-            .find(|it| Some(it.dataset) == dataset && it.definition.file == new.file)
+            .find(|job| Some(job.dataset) == dataset && job.definition.file == new.file)
         {
             return Err(
                 Reason::Exists.because(format!("the job {} already publishes this file", other.id))
@@ -188,7 +192,8 @@ impl Jobs {
         }
         let jobs = self.clone();
         blocking(move || {
-            let (_saving, publisher) = (jobs.0.saving.lock(), &jobs.0.publisher);
+            let _saving = jobs.0.saving.lock();
+            let publisher = &jobs.0.publisher;
             jobs.check(&new, Some(dataset))?;
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
             entry.known_removal = publisher.last_removal(dataset, &entry.definition.file);
@@ -234,7 +239,7 @@ impl Jobs {
             let before = entry.definition.clone();
             let is_outdated = entry.apply(change, now());
             if entry.definition != before {
-                Source::of(&entry.definition, &self.0.access)?;
+                Source::parse(&entry.definition, &self.0.access)?;
             }
             Ok(is_outdated)
         })

@@ -451,8 +451,9 @@ impl Publisher {
         let compared = statement.clone();
         let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
         let entry = change.is_some().then_some(statement);
-        let mut about_files =
-            Vec::from_iter(plan.as_ref().and_then(|it| it.file.no_table_warning(options.language)));
+        let mut about_files = Vec::from_iter(
+            plan.as_ref().and_then(|plan| plan.file.no_table_warning(options.language)),
+        );
         if entry.as_ref().is_some_and(transaction::ends_files) {
             about_files.extend(self.trash_warning(id, &description, options.language).await?);
         }

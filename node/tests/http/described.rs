@@ -76,7 +76,7 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let specification = super::specifications::add(&node).await;
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
-        // The event stream never ends. SQL needs a worker process, so interop_sql.py tries it.
+        // The event stream never ends. SQL needs a worker process, so test_sql.py tries it.
         let is_left_out = ["/api/v1/events", "/api/v1/sql"].contains(&path.as_str());
         if item.get("get").is_none() || is_left_out || path.contains("/sources") {
             continue;

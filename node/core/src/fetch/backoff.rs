@@ -1,5 +1,5 @@
-//! Scheduling for sources and link checks: intervals with jitter, and retry with exponential
-//! backoff.
+//! Scheduling for jobs, harvest sources and link checks: intervals with jitter, and retries with
+//! exponential backoff.
 //!
 //! Invariant: regardless of failures and clock changes, a source that is not paused is harvested
 //! again within its interval. If the interval is shorter than a day, the server can extend the wait
@@ -20,13 +20,13 @@ const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RunResult {
     /// It succeeded.
-    Well,
+    Success,
     /// It failed.
-    Badly {
+    Failure {
         /// The number of consecutive failures.
         failures: u32,
         /// Whether the failure may be transient.
-        may_pass: bool,
+        is_transient: bool,
         /// The server's `Retry-After`.
         retry_after: Option<Duration>,
     },
@@ -37,8 +37,10 @@ pub(crate) enum RunResult {
 pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, jitter: u64) -> Timestamp {
     let wait = match ended {
         // Up to a tenth earlier or later.
-        RunResult::Well | RunResult::Badly { may_pass: false, .. } => spread(every, 90, 20, jitter),
-        RunResult::Badly { failures, retry_after, .. } => {
+        RunResult::Success | RunResult::Failure { is_transient: false, .. } => {
+            spread(every, 90, 20, jitter)
+        }
+        RunResult::Failure { failures, retry_after, .. } => {
             let doubled = 2_u32.saturating_pow(failures.saturating_sub(1).min(16));
             let wait = RETRY_FIRST.saturating_mul(doubled).min(every);
             let wait = spread(wait, 75, 50, jitter).min(every);
@@ -73,33 +75,34 @@ mod tests {
         next(NOW, every, ended, jitter).since(NOW)
     }
 
-    fn badly(failures: u32) -> RunResult {
-        RunResult::Badly { failures, may_pass: true, retry_after: None }
+    fn failure(failures: u32) -> RunResult {
+        RunResult::Failure { failures, is_transient: true, retry_after: None }
     }
 
     #[test]
     fn the_interval_is_kept_within_a_tenth() {
         for jitter in [0, 1, 999, 2_000, 2_001, u64::MAX] {
-            let wait = wait(6 * HOUR, RunResult::Well, jitter);
+            let wait = wait(6 * HOUR, RunResult::Success, jitter);
             assert!(wait >= 6 * HOUR * 9 / 10 && wait <= 6 * HOUR * 11 / 10, "{wait:?}");
         }
-        assert_ne!(wait(HOUR, RunResult::Well, 1), wait(HOUR, RunResult::Well, 1_000));
+        assert_ne!(wait(HOUR, RunResult::Success, 1), wait(HOUR, RunResult::Success, 1_000));
     }
 
     #[test]
     fn failures_are_retried_with_exponential_backoff() {
-        assert!(wait(6 * HOUR, badly(1), 500) < HOUR / 4);
-        assert!(wait(6 * HOUR, badly(3), 500) > wait(6 * HOUR, badly(1), 500));
+        assert!(wait(6 * HOUR, failure(1), 500) < HOUR / 4);
+        assert!(wait(6 * HOUR, failure(3), 500) > wait(6 * HOUR, failure(1), 500));
         for failures in [10, 40, u32::MAX] {
-            assert!(wait(6 * HOUR, badly(failures), 5_000) <= 6 * HOUR);
+            assert!(wait(6 * HOUR, failure(failures), 5_000) <= 6 * HOUR);
         }
-        let lasting = RunResult::Badly { failures: 1, may_pass: false, retry_after: None };
+        let lasting = RunResult::Failure { failures: 1, is_transient: false, retry_after: None };
         assert!(wait(6 * HOUR, lasting, 0) > 5 * HOUR);
     }
 
     #[test]
     fn retry_after_is_honoured_up_to_a_limit() {
-        let asks = |time| RunResult::Badly { failures: 1, may_pass: true, retry_after: Some(time) };
+        let asks =
+            |time| RunResult::Failure { failures: 1, is_transient: true, retry_after: Some(time) };
         assert_eq!(wait(HOUR, asks(3 * HOUR), 0), 3 * HOUR);
         assert_eq!(wait(HOUR, asks(1_000 * HOUR), 0), WAIT_MAX);
     }

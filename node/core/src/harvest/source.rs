@@ -378,7 +378,8 @@ impl Sources {
         let postpone = |entry: &mut SourceEntry| {
             entry.unended = entry.unended.saturating_add(1);
             let failures = entry.failures.saturating_add(entry.unended);
-            let ended = backoff::RunResult::Badly { failures, may_pass: true, retry_after: None };
+            let ended =
+                backoff::RunResult::Failure { failures, is_transient: true, retry_after: None };
             entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
         };
         self.update(id, postpone).map(drop)

@@ -47,7 +47,8 @@ pub(super) async fn run(
         io::Result::Ok(())
     };
     let ((), errors) = tokio::try_join!(copy, async { Ok(said(&mut child).await) })?;
-    let (status, folder) = (child.wait().await?, access.data.join(data_folder::COMMAND_ERRORS));
+    let status = child.wait().await?;
+    let folder = access.data.join(data_folder::COMMAND_ERRORS);
     if status.success() {
         atomic_file::unless_missing(std::fs::remove_file(folder.join(name)))?;
         return Ok(spool.finish()?);

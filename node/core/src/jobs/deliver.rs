@@ -50,7 +50,9 @@ impl Jobs {
 
     /// Returns the public edition of a job's file. Fails if the job may not publish.
     async fn public_edition(&self, job: &JobEntry) -> Result<Option<Edition>, JobError> {
-        let (publisher, index, dataset) = (&self.0.publisher, self.0.index.clone(), job.dataset);
+        let publisher = &self.0.publisher;
+        let index = self.0.index.clone();
+        let dataset = job.dataset;
         publisher.refuse_while_recovering().map_err(PublishError::from)?;
         if publisher.own_dataset(DatasetName::Id(dataset)).await.is_err()
             || publisher.is_restricted(dataset).await?

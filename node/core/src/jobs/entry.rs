@@ -121,18 +121,20 @@ impl JobEntry {
 
     /// Applies a change, and returns whether a current run is no longer wanted.
     pub(super) fn apply(&mut self, change: JobChange, now: Timestamp) -> bool {
-        let (before, job) = (self.definition.clone(), &mut self.definition);
+        let before = self.definition.clone();
+        let job = &mut self.definition;
         let stated = |text: &String| !text.trim().is_empty();
         if let Some(from) = change.from.filter(|from| *from != masked(&job.from)) {
             job.from = from;
         }
         job.query = change.query.or(job.query.take()).filter(stated);
         job.every_minutes = change.every_minutes.or(job.every_minutes);
-        let is_daily = job.every_minutes.is_none_or(|it| it.is_multiple_of(DAY_MINUTES));
+        let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
-            (self.delivered, self.next_at) = (None, now);
+            self.delivered = None;
+            self.next_at = now;
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
         }
@@ -149,9 +151,12 @@ impl JobEntry {
         self.runs.insert(0, run);
         self.runs.truncate(RUNS_MAX);
         self.next_at = self.next_regular(now);
-        if let Some(&JobError { retry_after, .. }) = error.filter(|it| it.reason.may_pass()) {
-            let failures = self.runs.iter().map_while(|run| run.reason.as_ref().map(|_| 1)).sum();
-            let ended = RunResult::Badly { failures, may_pass: true, retry_after };
+        if let Some(&JobError { retry_after, .. }) =
+            error.filter(|error| error.reason.is_transient())
+        {
+            let failures = self.runs.iter().take_while(|run| run.reason.is_some()).count();
+            let failures = u32::try_from(failures).unwrap_or(u32::MAX);
+            let ended = RunResult::Failure { failures, is_transient: true, retry_after };
             self.next_at = backoff::next(now, self.next_at.since(now), ended, self.jitter());
         }
     }
@@ -195,7 +200,7 @@ mod tests {
         let mut wait_after = |minute: u64, error: Option<JobError>| {
             let mut run = JobRun::default();
             run.ended_at = Timestamp::from_millis(minute * 60_000);
-            run.reason = error.as_ref().and_then(|it| it.reason.code());
+            run.reason = error.as_ref().and_then(|error| error.reason.code());
             job.record(run, error.as_ref());
             job.next_at.as_millis() / 60_000 - minute
         };

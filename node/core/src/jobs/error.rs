@@ -61,7 +61,7 @@ impl Reason {
     }
 
     /// Returns whether the failure may end without a change to the job.
-    pub(super) const fn may_pass(self) -> bool {
+    pub(super) const fn is_transient(self) -> bool {
         use Reason::{Command, Database, Folder, Incomplete, Node, Unreachable};
         matches!(self, Unreachable | Incomplete | Database | Folder | Command | Node)
     }

@@ -58,7 +58,7 @@ impl Fetched {
         }
     }
 
-    fn of_table(spool: Spool, table: &Collected, schema: TableSchema) -> Result<Self, JobError> {
+    fn from_table(spool: Spool, table: &Collected, schema: TableSchema) -> Result<Self, JobError> {
         Ok(Self {
             declared: Some(schema),
             digest: table.digest,
@@ -102,7 +102,8 @@ impl Jobs {
         mut run: RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
         // The thread may be stuck in a read, so it is cancelled and not awaited.
-        let (jobs, outer) = (self.clone(), run.stop);
+        let jobs = self.clone();
+        let outer = run.stop;
         run.stop = outer.child_token();
         let _stop = run.stop.clone().drop_guard();
         let thread = on_thread(move || {
@@ -125,11 +126,13 @@ impl Jobs {
         previous: &Previous,
         run: &RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
-        let (access, publisher) = (&self.0.access, &self.0.publisher);
+        let access = &self.0.access;
+        let publisher = &self.0.publisher;
         let new_spool =
             || Spool::new(publisher.files(), SHARED_FILE_BYTES_MAX, run.progress.clone());
         let limits = Limits { document: self.timeout(), ..Limits::default() };
-        let (deadline, contact) = (Instant::now() + self.timeout(), access.contact.as_deref());
+        let deadline = Instant::now() + self.timeout();
+        let contact = access.contact.as_deref();
         let web = Web::new(
             &job.from,
             access.networks.clone(),
@@ -142,10 +145,10 @@ impl Jobs {
         let collect = |task: &Task, mut spool: Spool| {
             let mut table = publisher.readers().collect(task, &web, Duration::ZERO, &mut spool)?;
             table.or_columns(&previous.columns);
-            Fetched::of_table(spool, &table, table.schema())
+            Fetched::from_table(spool, &table, table.schema())
         };
         let mut spool = new_spool()?;
-        Ok(Some(match Source::of(job, access)? {
+        Ok(Some(match Source::parse(job, access)? {
             Source::Pages(task) => collect(&task, spool)?,
             Source::File(url) => {
                 let known = previous.validators.as_ref().filter(|_| !is_paged(&url));
@@ -168,7 +171,7 @@ impl Jobs {
             Source::Database { database, is_defined, query, format } => {
                 let client = postgres::connect(&database, is_defined, access).await?;
                 let (table, schema) = postgres::copy(&client, &query, format, &mut spool).await?;
-                Fetched::of_table(spool, &table, schema)?
+                Fetched::from_table(spool, &table, schema)?
             }
             Source::Folder { root, pattern } => {
                 Fetched::new(folder::copy(&root, &pattern, access, spool).await?)

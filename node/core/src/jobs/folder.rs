@@ -51,11 +51,14 @@ fn newest(root: &Path, pattern: &Path, access: &JobAccess) -> Result<(String, Fi
     let unreadable = |error: io::Error| {
         Reason::Folder.because(format!("the folder or file cannot be read: {error}"))
     };
-    let (root, hidden) = (root.canonicalize().map_err(unreadable)?, access.hidden()?);
+    let root = root.canonicalize().map_err(unreadable)?;
+    let hidden = access.hidden()?;
     let resolve = |path: &Path| {
         let real = path.canonicalize().map_err(unreadable)?;
-        let inside =
-            real.strip_prefix(&root).ok().filter(|_| hidden.iter().all(|it| !real.starts_with(it)));
+        let inside = real
+            .strip_prefix(&root)
+            .ok()
+            .filter(|_| hidden.iter().all(|secret| !real.starts_with(secret)));
         inside.map(Path::to_owned).ok_or_else(|| {
             Reason::Forbidden
                 .because("the path leads out of the folder, or to the node's own files")

@@ -68,7 +68,8 @@ impl From<tokio_postgres::Error> for JobError {
             let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
             return Reason::Database.because(format!("{error}{cause}"));
         };
-        let (code, message) = (error.code().code(), error.message());
+        let code = error.code().code();
+        let message = error.message();
         // A message about bad data quotes the cell, which may not be public.
         let message =
             message.split(['"', ':']).next().filter(|_| code.starts_with("22")).unwrap_or(message);
@@ -100,8 +101,11 @@ pub(super) async fn connect(
         addresses.extend(found.map_err(|error| Reason::Database.because(error.to_string()))?);
     }
     if !is_defined {
-        let listed =
-            addresses.iter().map(SocketAddr::ip).filter(|it| access.networks.contains(*it)).min();
+        let listed = addresses
+            .iter()
+            .map(SocketAddr::ip)
+            .filter(|address| access.networks.contains(*address))
+            .min();
         config.hostaddr(listed.ok_or_else(|| {
             Reason::Forbidden
                 .because("the database is not in `link_networks`, or under `[jobs.databases]`")
@@ -113,7 +117,7 @@ pub(super) async fn connect(
     if !database.url.0.contains("sslmode=") {
         let remote =
             if database.password_file.is_some() { SslMode::Require } else { SslMode::Prefer };
-        let is_local = addresses.iter().all(|it| it.ip().is_loopback());
+        let is_local = addresses.iter().all(|address| address.ip().is_loopback());
         config.ssl_mode(if is_local { SslMode::Disable } else { remote });
     }
     let connecting = config.application_name("dela").connect(tls(access)?);
@@ -122,7 +126,9 @@ pub(super) async fn connect(
         connected.map_err(|_| Reason::Database.because("the connection timed out"))??;
     // It ends with the run's own runtime. The server's notices are dropped instead of logged.
     tokio::spawn(async move {
-        while let Some(Ok(_)) = std::future::poll_fn(|it| connection.poll_message(it)).await {}
+        while let Some(Ok(_)) =
+            std::future::poll_fn(|context| connection.poll_message(context)).await
+        {}
     });
     let seconds = access.settings.timeout_seconds;
     let begin = format!(
@@ -190,8 +196,9 @@ pub(super) async fn copy(
     let aliases: Vec<String> = (0..names.len()).map(|index| format!("c{index}")).collect();
     let columns = statement.columns().iter().zip(&aliases);
     let (texts, kinds): (Vec<_>, Vec<_>) =
-        columns.map(|(it, alias)| as_text(it, alias, format)).unzip();
-    let (texts, aliases) = (texts.join(", "), aliases.join(", "));
+        columns.map(|(column, alias)| as_text(column, alias, format)).unzip();
+    let texts = texts.join(", ");
+    let aliases = aliases.join(", ");
     let wrapped = format!(
         "SELECT CASE WHEN pg_column_size(cells) <= {ROW_BYTES_MAX} THEN cells END \
          FROM (SELECT ARRAY[{texts}] AS cells FROM ({query}\n) AS q ({aliases}) OFFSET 0) AS r"
@@ -231,7 +238,8 @@ fn declared(table: &Collected, mut columns: Vec<(&str, Kind)>) -> TableSchema {
     }
     schema.columns.extend(columns.into_iter().map(|(name, kind)| {
         let mut column = ColumnSchema::default();
-        (column.name, column.kind) = (name.to_owned(), Some(kind));
+        column.name = name.into();
+        column.kind = Some(kind);
         column.decimal_comma = (kind == Kind::Number).then_some(false);
         column
     }));

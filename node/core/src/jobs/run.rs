@@ -26,7 +26,9 @@ const TICK: Duration = Duration::from_secs(5);
 impl Jobs {
     /// Requests a run, and waits for its end for at most `wait`.
     pub async fn run_now(&self, id: &str, wait: Duration) -> Result<Job, JobError> {
-        let (jobs, key, mut changes) = (self.clone(), id.to_owned(), self.0.changed.subscribe());
+        let jobs = self.clone();
+        let key = id.to_owned();
+        let mut changes = self.0.changed.subscribe();
         let request = |entry: &mut JobEntry| {
             entry.requests = entry.requests.saturating_add(1);
             Ok(false)

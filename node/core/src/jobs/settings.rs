@@ -72,10 +72,14 @@ impl JobAccess {
     /// Validates the settings, and adds their credentials and secrets.
     pub(crate) fn validated(mut self) -> Result<Self, String> {
         let JobSettings { databases, folders, commands, credentials, .. } = &self.settings;
-        let is_plain =
-            |name: &str| name.chars().all(|it| it.is_alphanumeric() || "-_".contains(it));
-        if let Some(name) =
-            databases.keys().chain(folders.keys()).chain(commands.keys()).find(|it| !is_plain(it))
+        let is_plain = |name: &str| {
+            name.chars().all(|character| character.is_alphanumeric() || "-_".contains(character))
+        };
+        if let Some(name) = databases
+            .keys()
+            .chain(folders.keys())
+            .chain(commands.keys())
+            .find(|name| !is_plain(name))
         {
             return Err(format!("the name \"{name}\" may have only letters, digits, - and _"));
         }
@@ -89,9 +93,11 @@ impl JobAccess {
         }
         let passwords = databases
             .values()
-            .flat_map(|it| &it.password_file)
-            .chain(credentials.iter().map(|it| &it.file));
-        for file in passwords.chain(commands.values().flat_map(|it| it.secret_files.values())) {
+            .flat_map(|database| &database.password_file)
+            .chain(credentials.iter().map(|credential| &credential.file));
+        for file in
+            passwords.chain(commands.values().flat_map(|command| command.secret_files.values()))
+        {
             read_secret(&self.data.join(file))?;
             self.secrets.push(self.data.join(file));
         }

@@ -47,12 +47,13 @@ fn is_pxweb(url: &str) -> bool {
 }
 
 impl Source {
-    pub(super) fn of(job: &NewJob, access: &JobAccess) -> Result<Self, JobError> {
+    pub(super) fn parse(job: &NewJob, access: &JobAccess) -> Result<Self, JobError> {
         entry::schedule(job)?;
         if !is_file_name(&job.file) || job.file.contains(is_bidi_control) {
             return Err(Reason::FileName.because("the file name is empty, too long or invalid"));
         }
-        let (from, query) = (job.from.trim(), job.query.as_deref().unwrap_or_default().trim());
+        let from = job.from.trim();
+        let query = job.query.as_deref().unwrap_or_default().trim();
         if from.len().max(query.len()) > TEXT_BYTES_MAX {
             return Err(Reason::Source
                 .because(format!("the source or the query exceeds {TEXT_BYTES_MAX} bytes")));
@@ -74,14 +75,16 @@ impl Source {
             })
         };
         let (scheme, rest) = from.split_once(':').ok_or_else(unknown)?;
-        let (name, settings) = (rest.trim_start_matches('/'), &access.settings);
+        let name = rest.trim_start_matches('/');
+        let settings = &access.settings;
         let source = match &*scheme.to_ascii_lowercase() {
-            "http" | "https" => Self::of_url(from, &job.file)?,
+            "http" | "https" => Self::from_url(from, &job.file)?,
             "database" => {
                 database(settings.databases.get(name).ok_or_else(unknown)?.clone(), true)?
             }
             "postgres" | "postgresql" => {
-                let url = from.to_owned().try_into().map_err(|it| Reason::Source.because(it))?;
+                let url =
+                    from.to_owned().try_into().map_err(|error| Reason::Source.because(error))?;
                 database(Database { url, password_file: None }, false)?
             }
             "command" => Self::Command(
@@ -106,7 +109,7 @@ impl Source {
         }
     }
 
-    fn of_url(url: &str, file: &str) -> Result<Self, JobError> {
+    fn from_url(url: &str, file: &str) -> Result<Self, JobError> {
         check_address(url).map_err(|error| Reason::Source.because(error.to_string()))?;
         if url.split(['?', '&']).skip(1).any(|pair| is_named(pair, &["password", "passwd", "pwd"]))
         {
@@ -143,8 +146,8 @@ pub fn suggested_name(job: &NewJob) -> String {
     let mut words = job
         .query
         .iter()
-        .flat_map(|it| it.split_whitespace())
-        .skip_while(|it| !it.eq_ignore_ascii_case("from"));
+        .flat_map(|query| query.split_whitespace())
+        .skip_while(|word| !word.eq_ignore_ascii_case("from"));
     let place = job
         .from
         .split('?')
@@ -156,7 +159,8 @@ pub fn suggested_name(job: &NewJob) -> String {
         words.nth(1).map_or(place.rsplit(['/', ':']).next(), |table| table.rsplit('.').next());
     let last =
         form_urlencoded::parse(last.unwrap_or_default().as_bytes()).next().unwrap_or_default().0;
-    let last = last.replace(|it: char| !it.is_alphanumeric() && !"._- ".contains(it), "");
+    let last = last
+        .replace(|character: char| !character.is_alphanumeric() && !"._- ".contains(character), "");
     let (stem, end) = last.rsplit_once('.').unwrap_or((&last, "csv"));
     let end =
         if is_pxweb(&job.from) { "px" } else { Api::of_url(&job.from).map_or(end, |_| "csv") };

@@ -305,12 +305,12 @@ impl LinkEntry {
             }
             _ => None,
         };
-        if let Some((error, may_pass, retry_after)) = failure {
+        if let Some((error, is_transient, retry_after)) = failure {
             self.failures = self.failures.saturating_add(1);
             self.failing_since.get_or_insert(now);
             self.error = Some(error);
             let retry_after = retry_after.map(Duration::from_secs);
-            let ended = RunResult::Badly { failures: self.failures, may_pass, retry_after };
+            let ended = RunResult::Failure { failures: self.failures, is_transient, retry_after };
             self.next_at = backoff::next(now, EVERY, ended, chance);
             return;
         }

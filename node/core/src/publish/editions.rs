@@ -110,7 +110,8 @@ pub fn earlier_with_findings(files: &Files, file: &DataFile) -> Vec<FileId> {
     let newest = file.newest().map(|newest| newest.file);
     let mut earlier = hashes(core::slice::from_ref(file));
     earlier.retain(|hash| {
-        Some(*hash) != newest && files.contents(hash).is_ok_and(|it| !it.findings.is_empty())
+        Some(*hash) != newest
+            && files.contents(hash).is_ok_and(|contents| !contents.findings.is_empty())
     });
     earlier.into_iter().collect()
 }

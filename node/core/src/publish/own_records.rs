@@ -133,14 +133,18 @@ impl BackupRecords {
     /// Returns how many entries of a kind there are.
     pub fn count(&self, kind: RecordKind) -> usize {
         let signed = self.records.iter().map(Record::kind);
-        signed.chain(self.unsigned.iter().map(|one| one.kind)).filter(|it| *it == kind).count()
+        signed
+            .chain(self.unsigned.iter().map(|one| one.kind))
+            .filter(|found| *found == kind)
+            .count()
     }
 
     /// Returns the hash and the file name of every edition.
     pub fn editions(&self) -> BTreeMap<FileId, String> {
-        let records = self.records.iter().filter(|it| it.kind() == RecordKind::Editions);
-        let files =
-            records.filter_map(|it| Editions::decode(it.body()).ok()).flat_map(|it| it.files);
+        let records = self.records.iter().filter(|record| record.kind() == RecordKind::Editions);
+        let files = records
+            .filter_map(|record| Editions::decode(record.body()).ok())
+            .flat_map(|editions| editions.files);
         let mut all = BTreeMap::new();
         for file in files {
             all.extend(file.editions.iter().map(|edition| (edition.file, file.name.clone())));
@@ -188,7 +192,9 @@ impl Restored {
     /// store has nothing of the agency. Otherwise `statements` signs them again.
     pub fn load(&self, store: &mut SledStore) -> Result<(), StoreError> {
         let held = store.reader().catalogue(&self.agency.id());
-        let is_empty = held.is_none_or(|it| it.cursor == Position::START && it.claimed.is_none());
+        let is_empty = held.is_none_or(|catalogue| {
+            catalogue.cursor == Position::START && catalogue.claimed.is_none()
+        });
         let is_valid = |head: &&Head| head.key_index() == self.agency.key_index();
         let Some(head) = self.backup.head.as_ref().filter(is_valid) else { return Ok(()) };
         let mut catalogue = Catalogue::new(self.agency.clone());
@@ -199,11 +205,13 @@ impl Restored {
         // Positions after the head may have been used since the backup, so a new epoch begins.
         let mark = store.high_water()?;
         let used = mark.reserved.max(head.position());
-        let (epoch, seq) = (used.epoch.saturating_add(1), used.seq.saturating_add(EPOCH_GAP));
+        let epoch = used.epoch.saturating_add(1);
+        let seq = used.seq.saturating_add(EPOCH_GAP);
         store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..mark })?;
         catalogue.advance(head.position(), true);
         catalogue.head = Some(head.clone());
-        let put = self.backup.records.iter().map(|it| (it.clone(), Standing::Verified)).collect();
+        let put =
+            self.backup.records.iter().map(|record| (record.clone(), Standing::Verified)).collect();
         store.commit(Batch { put, ..Batch::of(catalogue, now()) })?;
         store.flush()
     }

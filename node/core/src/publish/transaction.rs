@@ -51,7 +51,7 @@ impl PublishGuard {
 
     /// Reads the agency's published entries.
     pub(crate) async fn held(&self) -> Result<Held, PublishError> {
-        self.blocking(move |this| Ok(Held::of(&this.index)?)).await
+        self.blocking(move |this| Ok(Held::read(&this.index)?)).await
     }
 
     /// Plans the changes that make a part of the catalogue match `reading`. An incomplete reading
@@ -142,8 +142,10 @@ impl PreparedPublication {
         mut statements: Vec<Statement>,
         before: &FileIntent,
     ) -> Result<Self, PublishError> {
-        let (own, own_files) = (publisher.index.own(), &publisher.own_files);
-        let (mut datasets, mut withdrawals) = (BTreeSet::new(), Vec::new());
+        let own = publisher.index.own();
+        let own_files = &publisher.own_files;
+        let mut datasets = BTreeSet::new();
+        let mut withdrawals = Vec::new();
         // After an import the links are listed anyway, which spares decoding every description.
         let mut is_redescribed = statements.len() > 100 || statements.iter().any(is_marked);
         for statement in &mut statements {

@@ -155,17 +155,19 @@ impl HealthReporter<'_> {
         language: Language,
         depth: Depth,
     ) -> (FullHealth, CurrentProblems) {
-        let (say, own) = (Localiser(language), self.index.reader().catalogue(&self.index.own()));
+        let say = Localiser(language);
+        let own = self.index.reader().catalogue(&self.index.own());
         let mut summarised = self.folder.problems(own.as_ref().map(|own| &own.agency), now(), say);
-        let (roles, figures) = (self.index.roles(), self.replica_figures());
+        let roles = self.index.roles();
+        let figures = self.replica_figures();
         summarised.extend(
             self.council
                 .iter()
-                .flat_map(|it| problems::council::find(self.index, it.has_seat(), say)),
+                .flat_map(|council| problems::council::find(self.index, council.has_seat(), say)),
         );
         summarised.extend(problems::hubs::find(
             &roles,
-            figures.as_ref().map_or(0, |it| it.without_room),
+            figures.as_ref().map_or(0, |figures| figures.without_room),
             say,
         ));
         let mut health = self.run_checks(status, &summarised, figures, say, depth);
@@ -175,8 +177,9 @@ impl HealthReporter<'_> {
             if reach.state == HealthState::Warning {
                 reach.message = format!("{role} {}", reach.message);
             } else {
-                (reach.state, reach.message, reach.hint) =
-                    (HealthState::Good, role.to_owned(), None);
+                reach.state = HealthState::Good;
+                reach.message = role.into();
+                reach.hint = None;
             }
         }
         let at = health.examined_at;
@@ -190,16 +193,17 @@ impl HealthReporter<'_> {
 
     /// Adds the problems of the services. A new source of problems is one more line here.
     fn survey(&self, survey: &mut Survey, now: Timestamp, say: Localiser) {
-        let sources = self.scheduler.map(|it| it.sources().list()).unwrap_or_default();
+        let sources =
+            self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
         survey.found.extend(problems::sources::find(&sources, now, say));
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
-        survey.found.extend(self.oidc.and_then(|it| problems::sign_in::find(it, say)));
-        survey.found.extend(self.jobs.iter().flat_map(|it| problems::jobs::find(it, say)));
-        survey.found.extend(self.mailer.and_then(|it| it.problem(say)));
-        let export = self
-            .details
-            .map(|it| problems::export::find(self.index, &it.current(), &self.tracker.export, say));
+        survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));
+        survey.found.extend(self.jobs.iter().flat_map(|jobs| problems::jobs::find(jobs, say)));
+        survey.found.extend(self.mailer.and_then(|mailer| mailer.problem(say)));
+        let export = self.details.map(|details| {
+            problems::export::find(self.index, &details.current(), &self.tracker.export, say)
+        });
         match export.transpose() {
             Ok(found) => survey.found.extend(found.flatten()),
             Err(_) => survey.unchecked.push(problems::export::KIND.to_owned()),

@@ -35,12 +35,16 @@ pub fn report(
     language: Language,
 ) -> Result<NetworkReport, IndexError> {
     let sources = Sources::read(index, agency, period.today)?;
-    let (before, after) = (sources.at(period.first.before(1)), sources.at(period.last));
+    let before = sources.at(period.first.before(1));
+    let after = sources.at(period.last);
     let mut report = NetworkReport::default();
     report.period = period.name();
-    report.months = period.months().map(|it| sources.at(it).overview).collect();
-    let new = sources.members.iter().filter(|it| (period.first..=period.last).contains(&it.joined));
-    report.new_members = new.map(|it| it.name.clone()).collect();
+    report.months = period.months().map(|month| sources.at(month).overview).collect();
+    let new = sources
+        .members
+        .iter()
+        .filter(|member| (period.first..=period.last).contains(&member.joined));
+    report.new_members = new.map(|member| member.name.clone()).collect();
     let comparison = Comparison { sources, before, after, period, agency, language };
     report.compared = comparison.pairs().count() as u64;
     report.sections = comparison.sections(index)?;
@@ -58,7 +62,7 @@ pub fn entries(
     agency: Option<&AgencyId>,
     language: Language,
 ) -> Result<Option<(&'static str, Vec<EntityId>)>, IndexError> {
-    let Some((figure, _)) = Figure::ALL.into_iter().find(|it| it.1 == name) else {
+    let Some((figure, _)) = Figure::ALL.into_iter().find(|(_, known)| *known == name) else {
         return Ok(None);
     };
     let today = Period::current(dela_os::clock::now()).today;
@@ -86,7 +90,9 @@ struct Comparison<'a> {
 
 fn row(name: &str, label: &str, value: Option<u64>) -> ReportFigure {
     let mut row = ReportFigure::default();
-    (row.name, row.label, row.value) = (name.to_owned(), label.to_owned(), value);
+    row.name = name.into();
+    row.label = label.into();
+    row.value = value;
     row
 }
 
@@ -109,9 +115,10 @@ impl Comparison<'_> {
         value: impl Fn(&Totals) -> Option<u32>,
     ) -> ReportFigure {
         let mut row = row(name, label, sum(&self.after.totals, &value));
-        let changes =
-            self.pairs().map(|it| Some(i64::from(value(it.2)?) - i64::from(value(it.1)?)));
-        row.change = changes.reduce(|sum, it| Some(sum? + it?)).flatten();
+        let changes = self
+            .pairs()
+            .map(|(_, before, after)| Some(i64::from(value(after)?) - i64::from(value(before)?)));
+        row.change = changes.reduce(|sum, change| Some(sum? + change?)).flatten();
         row.page = (self.after.overview.basis == "current").then_some(page);
         row
     }
@@ -124,21 +131,22 @@ impl Comparison<'_> {
         page: String,
         holds: impl Fn(&Totals) -> Option<bool>,
     ) -> ReportFigure {
-        let mut row = self.count(name, label, page, |it| holds(it).map(u32::from));
+        let mut row = self.count(name, label, page, |totals| holds(totals).map(u32::from));
         row.of = row.value.and(Some(self.after.overview.counted));
         row
     }
 
     fn figures(&self, first: Figure, last: Figure) -> Vec<ReportFigure> {
         let filter = self.agency.map(|id| format!("?agency={id}")).unwrap_or_default();
-        let wanted = Figure::ALL.into_iter().filter(|it| (first..=last).contains(&it.0));
+        let wanted = Figure::ALL.into_iter().filter(|(figure, _)| (first..=last).contains(figure));
         let rows = wanted.map(|(figure, name)| {
             let page = format!("/report/{name}{filter}");
-            let mut row = self.count(name, figure.label(self.language), page, |it| it.get(figure));
+            let mut row =
+                self.count(name, figure.label(self.language), page, |totals| totals.get(figure));
             row.of = row
                 .value
                 .and(figure.whole())
-                .and_then(|whole| sum(&self.after.totals, |it| it.get(whole)));
+                .and_then(|whole| sum(&self.after.totals, |totals| totals.get(whole)));
             row
         });
         rows.collect()
@@ -146,15 +154,17 @@ impl Comparison<'_> {
 
     fn sections(&self, index: &Index) -> Result<Vec<ReportSection>, IndexError> {
         let mut specifications = Vec::new();
-        for one in index.specifications()? {
-            let (label, page) = (
-                format!("{} ({})", one.title, one.agency_name),
-                format!("/specification/{}/coverage", one.id),
-            );
-            specifications
-                .push(self.share(&one.id.to_string(), &label, page, |it| it.follows(&one.id)));
+        for specification in index.specifications()? {
+            let label = format!("{} ({})", specification.title, specification.agency_name);
+            let page = format!("/specification/{}/coverage", specification.id);
+            specifications.push(self.share(
+                &specification.id.to_string(),
+                &label,
+                page,
+                |totals| totals.follows(&specification.id),
+            ));
         }
-        specifications.sort_by_key(|it| Reverse(it.value));
+        specifications.sort_by_key(|row| Reverse(row.value));
         let sections = [
             ("members", words("Medlemmar", "Members"), self.members()),
             (
@@ -192,7 +202,8 @@ impl Comparison<'_> {
         ];
         let sections = sections.map(|(name, label, figures)| {
             let mut section = ReportSection::default();
-            (section.name, section.figures) = (name.to_owned(), figures);
+            section.name = name.to_owned();
+            section.figures = figures;
             label.text(self.language).clone_into(&mut section.label);
             section
         });
@@ -200,10 +211,11 @@ impl Comparison<'_> {
     }
 
     fn members(&self) -> Vec<ReportFigure> {
-        let (say, count) = (Localiser(self.language), self.after.overview.members);
+        let say = Localiser(self.language);
+        let count = self.after.overview.members;
         let label = say.of("Medlemmar som delar data", "Members that share data");
-        let sharing = self.share("sharing", &label, "/insight/agencies".to_owned(), |it| {
-            Some(it.get(Figure::Datasets)? > 0)
+        let sharing = self.share("sharing", &label, "/insight/agencies".to_owned(), |totals| {
+            Some(totals.get(Figure::Datasets)? > 0)
         });
         let mut all = row("members", &say.of("Medlemmar", "Members"), Some(count));
         all.change = count.checked_signed_diff(self.before.overview.members);
@@ -212,19 +224,23 @@ impl Comparison<'_> {
     }
 
     fn uses(&self) -> Vec<ReportFigure> {
-        let (say, uses) =
-            (Localiser(self.language), self.sources.uses(self.period.first, self.period.last));
+        let say = Localiser(self.language);
+        let uses = self.sources.uses(self.period.first, self.period.last);
         let mut rows = vec![
-            row("views", &say.of("Visningar, minst", "Views, at least"), uses.map(|it| it.opened)),
+            row(
+                "views",
+                &say.of("Visningar, minst", "Views, at least"),
+                uses.map(|uses| uses.opened),
+            ),
             row(
                 "downloads",
                 &say.of("Nedladdningar, minst", "Downloads, at least"),
-                uses.map(|it| it.files),
+                uses.map(|uses| uses.files),
             ),
             row(
                 "queries",
                 &say.of("Tabellfrågor, minst", "Table queries, at least"),
-                uses.map(|it| it.tables),
+                uses.map(|uses| uses.tables),
             ),
         ];
         rows.extend(self.figures(Figure::Reuses, Figure::Reuses));
@@ -234,22 +250,25 @@ impl Comparison<'_> {
     fn improved(&self) -> Vec<ReportFigure> {
         let gains = self.pairs().filter_map(|(member, before, after)| {
             let count = after.get(Figure::Reusable)?;
-            let gain = count.checked_sub(before.get(Figure::Reusable)?).filter(|it| *it > 0)?;
+            let gain = count.checked_sub(before.get(Figure::Reusable)?).filter(|gain| *gain > 0)?;
             let mut row = row(&member.id.to_string(), &member.name, Some(count.into()));
-            (row.change, row.of) = (Some(gain.into()), after.get(Figure::Datasets).map(u64::from));
+            row.change = Some(gain.into());
+            row.of = after.get(Figure::Datasets).map(u64::from);
             row.page = Some(format!("/report?period={}&agency={}", self.period.name(), member.id));
             Some(row)
         });
         let mut rows: Vec<_> = gains.collect();
-        rows.sort_by_key(|it| Reverse(it.change));
+        rows.sort_by_key(|row| Reverse(row.change));
         rows.truncate(IMPROVED_MAX);
         rows
     }
 
     fn notes(&self) -> Vec<String> {
-        let (say, compared) = (Localiser(self.language), self.pairs().count());
+        let say = Localiser(self.language);
+        let compared = self.pairs().count();
         let ReportMonth { counted, members, .. } = self.after.overview;
-        let [from, to] = [&self.before, &self.after].map(|it| basis(&it.overview).text(say.0));
+        let [from, to] =
+            [&self.before, &self.after].map(|snapshot| basis(&snapshot.overview).text(say.0));
         let previous = &self.before.overview.month;
         let mut notes = vec![
             say.of(

@@ -81,9 +81,10 @@ impl HealthReporter<'_> {
         let current = self.problems(language)?;
         let (urgent, others): (Vec<_>, Vec<_>) =
             current.list.into_iter().partition(|problem| problem.state == HealthState::Bad);
-        let mut notices: Vec<Notice> = urgent.into_iter().map(|it| notice(it, language)).collect();
+        let mut notices: Vec<Notice> =
+            urgent.into_iter().map(|problem| notice(problem, language)).collect();
         notices.extend(self.waiting_for_council(language));
-        notices.extend(others.into_iter().map(|it| notice(it, language)));
+        notices.extend(others.into_iter().map(|problem| notice(problem, language)));
         Ok(Notifications { notices, unconfirmed: current.unconfirmed })
     }
 }

@@ -77,7 +77,8 @@ impl<'a> ReplicaReporter<'a> {
         view: &DatasetView,
         coverage: Coverage,
     ) -> Result<DatasetReplicas, IndexError> {
-        let (agency, dataset) = (view.summary.agency, view.summary.id);
+        let agency = view.summary.agency;
+        let dataset = view.summary.id;
         let title = view.resource.title_in(&self.language.preferred()).unwrap_or_default();
         let mut report = DatasetReplicas::default();
         report.target = count(REPLICAS_TARGET);
@@ -123,14 +124,18 @@ impl<'a> ReplicaReporter<'a> {
     /// agency's files.
     pub fn overview(&mut self, now: Timestamp) -> Result<ReplicaOverview, IndexError> {
         self.index.ensure_recovered()?;
-        let (rules, usage) = (self.replicas.rules(), self.replicas.usage());
+        let rules = self.replicas.rules();
+        let usage = self.replicas.usage();
         let figures = figures(self.replicas, &self.index.own(), now);
         let mut own = OwnReplicas::default();
         own.files = figures.own_files;
         own.below_target = figures.below_target();
         own.without_replica = figures.without_replica;
-        own.shortfalls =
-            figures.shortfalls.iter().map(|(it, files)| (it.word().to_owned(), *files)).collect();
+        own.shortfalls = figures
+            .shortfalls
+            .iter()
+            .map(|(shortfall, files)| (shortfall.word().to_owned(), *files))
+            .collect();
         own.unconfirmed_removals = figures.unconfirmed_removals;
 
         let mut overview = ReplicaOverview::default();
@@ -237,7 +242,8 @@ impl<'a> ReplicaReporter<'a> {
         filter: RemovalFilter,
         request: &PageRequest,
     ) -> Result<RemovalList, IndexError> {
-        let (mut removals, agency) = (self.replicas.removals(), self.index.own());
+        let mut removals = self.replicas.removals();
+        let agency = self.index.own();
         removals.retain(|removal| {
             filter.dataset.is_none_or(|dataset| removal.dataset == dataset)
                 && (removal.is_waiting || !filter.is_unconfirmed)
@@ -250,8 +256,9 @@ impl<'a> ReplicaReporter<'a> {
         list.total = page.total;
         list.next = page.next;
         let removals: Vec<Removal> =
-            page.items.iter().filter_map(|it| self.replicas.removal(&it.file)).collect();
-        list.removals = removals.iter().map(|it| self.removal(it)).collect::<Result<_, _>>()?;
+            page.items.iter().filter_map(|item| self.replicas.removal(&item.file)).collect();
+        list.removals =
+            removals.iter().map(|removal| self.removal(removal)).collect::<Result<_, _>>()?;
         Ok(list)
     }
 
@@ -263,7 +270,7 @@ impl<'a> ReplicaReporter<'a> {
         let removals = self.index.reader().removals();
         if let Some(set) = removals.of(&self.index.own()) {
             let left = LeftFederation::all(removals.data_folder());
-            let views = left.iter().filter_map(|it| it.view(&set, &[removal.file]));
+            let views = left.iter().filter_map(|departure| departure.view(&set, &[removal.file]));
             listed.former_federations.extend(views);
         }
         let mut party = |agency: &AgencyId, at: Option<Timestamp>| {

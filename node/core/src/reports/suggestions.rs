@@ -75,15 +75,17 @@ impl HealthReporter<'_> {
         problems: &[NodeProblem],
         language: Language,
     ) -> Result<Vec<Suggestion>, IndexError> {
-        let (found, say) = (self.index.opportunities()?, Localiser(language));
+        let found = self.index.opportunities()?;
+        let say = Localiser(language);
         let own = if found.has_datasets {
             correction(self.index, say)?.into_iter().collect()
         } else {
             first_datasets(say)
         };
         let campaigns = campaigns(&self.index.campaigns_for_own()?, &found, say);
-        let covered: Vec<_> = campaigns.iter().map(|it| it.action).collect();
-        let is_free = |it: &Unfollowed| !covered.contains(&Action::Follow(it.specification.id));
+        let covered: Vec<_> = campaigns.iter().map(|campaign| campaign.action).collect();
+        let is_free =
+            |candidate: &Unfollowed| !covered.contains(&Action::Follow(candidate.specification.id));
         let kinds = [
             repairs(problems, links::KIND, &say.of("Laga en länk", "Repair a link")),
             requests(
@@ -92,7 +94,7 @@ impl HealthReporter<'_> {
                 say,
             ),
             campaigns,
-            specifications(&found, |it| it.peers > 0 && is_free(it), say),
+            specifications(&found, |candidate| candidate.peers > 0 && is_free(candidate), say),
             repairs(problems, overdue::KIND, &say.of("Uppdatera en datamängd", "Update a dataset")),
             own,
             requests(
@@ -100,31 +102,13 @@ impl HealthReporter<'_> {
                 &say.of("Ni har data inom samma ämne.", "You have data in its theme."),
                 say,
             ),
-            specifications(&found, |it| it.peers == 0 && is_free(it), say),
+            specifications(&found, |candidate| candidate.peers == 0 && is_free(candidate), say),
         ];
         let dismissed = dismissed::read(self.folder).unwrap_or_else(|error| {
             tracing::warn!(%error, "cannot read the dismissed suggestions");
             Vec::new()
         });
-        let mut ranked = Vec::new();
-        for kind in kinds {
-            let mut turn = 0;
-            for mut suggestion in kind {
-                suggestion.is_dismissed = dismissed.contains(&suggestion.id);
-                turn += usize::from(!suggestion.is_dismissed);
-                ranked.push((turn, suggestion));
-            }
-        }
-        ranked.sort_by_key(|(turn, it)| (it.is_dismissed, *turn));
-        let mut next_turns = BTreeMap::new();
-        for (turn, suggestion) in ranked.iter_mut().filter(|it| it.1.member.is_some()) {
-            let next = next_turns.entry(suggestion.member).or_insert(0);
-            *turn = (*turn).max(*next);
-            // It then comes after the other suggestions of the following turn.
-            *next = *turn + 2;
-        }
-        ranked.sort_by_key(|(turn, it)| (it.is_dismissed, *turn));
-        Ok(ranked.into_iter().map(|it| it.1).collect())
+        Ok(interleave(kinds.into(), &dismissed))
     }
 
     /// Dismisses a suggestion for all staff, or brings it back.
@@ -133,40 +117,83 @@ impl HealthReporter<'_> {
     }
 }
 
-/// Orders items by weight. A member's second item counts half, its third a third, and so on.
-fn shared_fairly(items: impl Iterator<Item = (AgencyId, usize, Suggestion)>) -> Vec<Suggestion> {
-    let mut items: Vec<_> = items.collect();
-    items.sort_by_key(|(_, weight, _)| Reverse(*weight));
-    let (mut counts, mut kept) = (BTreeMap::new(), Vec::new());
-    for (member, weight, item) in items {
+/// Takes one suggestion of each kind in turn, and puts the dismissed ones last. Suggestions that come
+/// from the same member are spread out, so that no member fills the top of the list.
+fn interleave(kinds: Vec<Vec<Suggestion>>, dismissed: &[String]) -> Vec<Suggestion> {
+    let rank = |(turn, suggestion): &(usize, Suggestion)| (suggestion.is_dismissed, *turn);
+    let mut ranked = Vec::new();
+    for kind in kinds {
+        let mut turn = 0;
+        for mut suggestion in kind {
+            suggestion.is_dismissed = dismissed.contains(&suggestion.id);
+            turn += usize::from(!suggestion.is_dismissed);
+            ranked.push((turn, suggestion));
+        }
+    }
+    ranked.sort_by_key(rank);
+
+    let mut next_turns = BTreeMap::new();
+    for (turn, suggestion) in &mut ranked {
+        let Some(member) = suggestion.member else { continue };
+        let next_turn = next_turns.entry(member).or_insert(0);
+        *turn = (*turn).max(*next_turn);
+        // The member's next one then comes after the other suggestions of the following turn.
+        *next_turn = *turn + 2;
+    }
+    ranked.sort_by_key(rank);
+    ranked.into_iter().map(|(_, suggestion)| suggestion).collect()
+}
+
+/// Orders suggestions by weight. The weight of a member's second suggestion is divided by two, that
+/// of its third by three, and so on.
+fn shared_fairly(weighted: impl Iterator<Item = (AgencyId, usize, Suggestion)>) -> Vec<Suggestion> {
+    let mut weighted: Vec<_> = weighted.collect();
+    weighted.sort_by_key(|(_, weight, _)| Reverse(*weight));
+    let mut counts = BTreeMap::new();
+    let mut ranked = Vec::new();
+    for (member, weight, suggestion) in weighted {
         let count = counts.entry(member).or_insert(0);
         *count += 1;
         if *count <= PER_MEMBER_MAX {
-            kept.push((
-                (Reverse(weight * 1_000 / *count), *count),
-                Suggestion { member: Some(member), ..item },
-            ));
+            let rank = (Reverse(weight * 1_000 / *count), *count);
+            ranked.push((rank, Suggestion { member: Some(member), ..suggestion }));
         }
     }
-    kept.sort_by_key(|it| it.0);
-    kept.into_iter().map(|it| it.1).collect()
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().map(|(_, suggestion)| suggestion).collect()
 }
 
 /// Suggests the campaign with the first deadline for each specification.
 fn campaigns(all: &[CampaignSummary], found: &Opportunities, say: Localiser) -> Vec<Suggestion> {
-    let mut open: BTreeMap<_, _> =
-        found.specifications.iter().map(|it| (it.specification.id.to_string(), it)).collect();
-    shared_fairly(all.iter().filter_map(|it| {
-let Unfollowed { specification, members, .. } = open.remove(&it.specification)?;
-let (title, author, deadline) = (quoted(&specification.title), quoted(&it.agency_name), &it.deadline);
-let reason = say.of(
-format!("{author} ber er dela ”{title}” senast {deadline}. Medlemmar som redan gör det: {members}."),
-format!("{author} asks you to share “{title}” by {deadline}. Members that already do: {members}."),
-);
-let title = format!("{}: {}", say.of("Kampanj", "Campaign"), it.title);
-let suggestion = Suggestion::new(format!("campaign-{}", it.id), Action::Follow(specification.id), title, reason);
-Some((it.agency.parse().ok()?, *members, suggestion))
-}))
+    let mut open: BTreeMap<_, _> = found
+        .specifications
+        .iter()
+        .map(|candidate| (candidate.specification.id.to_string(), candidate))
+        .collect();
+    shared_fairly(all.iter().filter_map(|campaign| {
+        let Unfollowed { specification, members, .. } = open.remove(&campaign.specification)?;
+        let title = quoted(&specification.title);
+        let author = quoted(&campaign.agency_name);
+        let deadline = &campaign.deadline;
+        let reason = say.of(
+            format!(
+                "{author} ber er dela ”{title}” senast {deadline}. \
+                 Medlemmar som redan gör det: {members}."
+            ),
+            format!(
+                "{author} asks you to share “{title}” by {deadline}. \
+                 Members that already do: {members}."
+            ),
+        );
+        let title = format!("{}: {}", say.of("Kampanj", "Campaign"), campaign.title);
+        let suggestion = Suggestion::new(
+            format!("campaign-{}", campaign.id),
+            Action::Follow(specification.id),
+            title,
+            reason,
+        );
+        Some((campaign.agency.parse().ok()?, *members, suggestion))
+    }))
 }
 
 fn specifications(
@@ -175,81 +202,109 @@ fn specifications(
     say: Localiser,
 ) -> Vec<Suggestion> {
     let is_municipal = found.group == Some(PeerGroup::Municipalities);
-    shared_fairly(found.specifications.iter().filter(|it| is_wanted(it)).map(|it| {
-        let count = if it.peers > 0 { it.peers } else { it.members };
-        let who = match (it.peers, count) {
-            (0, 0) => words("Ingen annan medlem delar", "No other member shares"),
-            (0, 1) => words("En annan medlem delar", "One other member shares"),
-            (0, _) => words("andra medlemmar delar", "other members share"),
-            (1, _) if is_municipal => {
-                words("En annan kommun delar", "One other municipality shares")
-            }
-            (1, _) => words("En organisation av er typ delar", "One agency of your type shares"),
-            _ if is_municipal => words("kommuner delar", "municipalities share"),
-            _ => words("organisationer av er typ delar", "agencies of your type share"),
-        };
-        let who = if count > 1 {
-            format!("{count} {}", who.text(say.0))
-        } else {
-            who.text(say.0).to_owned()
-        };
-        let specification = &it.specification;
-        let (id, title, author) =
-            (specification.id, quoted(&specification.title), quoted(&specification.agency_name));
-        let reason = say.of(
-            format!("{who} data enligt den här specifikationen från {author}."),
-            format!("{who} data that follow this specification by {author}."),
-        );
-        let title = say.of(format!("Dela ”{title}”"), format!("Share “{title}”"));
-        (
-            specification.agency,
-            count,
-            Suggestion::new(format!("specification-{id}"), Action::Follow(id), title, reason),
-        )
-    }))
+    shared_fairly(found.specifications.iter().filter(|candidate| is_wanted(candidate)).map(
+        |candidate| {
+            let count = if candidate.peers > 0 { candidate.peers } else { candidate.members };
+            let who = match (candidate.peers, count) {
+                (0, 0) => words("Ingen annan medlem delar", "No other member shares"),
+                (0, 1) => words("En annan medlem delar", "One other member shares"),
+                (0, _) => words("andra medlemmar delar", "other members share"),
+                (1, _) if is_municipal => {
+                    words("En annan kommun delar", "One other municipality shares")
+                }
+                (1, _) => {
+                    words("En organisation av er typ delar", "One agency of your type shares")
+                }
+                _ if is_municipal => words("kommuner delar", "municipalities share"),
+                _ => words("organisationer av er typ delar", "agencies of your type share"),
+            };
+            let who = if count > 1 {
+                format!("{count} {}", who.text(say.0))
+            } else {
+                who.text(say.0).to_owned()
+            };
+            let specification = &candidate.specification;
+            let id = specification.id;
+            let title = quoted(&specification.title);
+            let author = quoted(&specification.agency_name);
+            let reason = say.of(
+                format!("{who} data enligt den här specifikationen från {author}."),
+                format!("{who} data that follow this specification by {author}."),
+            );
+            let title = say.of(format!("Dela ”{title}”"), format!("Share “{title}”"));
+            (
+                specification.agency,
+                count,
+                Suggestion::new(format!("specification-{id}"), Action::Follow(id), title, reason),
+            )
+        },
+    ))
 }
 
 fn requests(notes: &[NoteSummary], relevance: &str, say: Localiser) -> Vec<Suggestion> {
-    shared_fairly(notes.iter().map(|it| {
-        let title = Text::in_languages(&it.note.title, &say.0.preferred())
-            .map_or_else(|| it.id.short(), quoted);
-        let (signer, since) = (quoted(&it.agency_name), day(it.signed_at));
+    shared_fairly(notes.iter().map(|request| {
+        let title = Text::in_languages(&request.note.title, &say.0.preferred())
+            .map_or_else(|| request.id.short(), quoted);
+        let signer = quoted(&request.agency_name);
+        let since = day(request.signed_at);
         let reason = say.of(
             format!("{signer} publicerade önskemålet {since}. {relevance}"),
             format!("{signer} published the request on {since}. {relevance}"),
         );
         let title = say.of(format!("Svara på ”{title}”"), format!("Answer “{title}”"));
         (
-            it.agency,
+            request.agency,
             1,
-            Suggestion::new(format!("request-{}", it.id), Action::Answer(it.id), title, reason),
+            Suggestion::new(
+                format!("request-{}", request.id),
+                Action::Answer(request.id),
+                title,
+                reason,
+            ),
         )
     }))
 }
 
 fn repairs(problems: &[NodeProblem], kind: &str, title: &str) -> Vec<Suggestion> {
-    let repair = |it: &NodeProblem| {
+    let repair = |problem: &NodeProblem| {
         // A problem that returns is suggested again.
-        let id = format!("{}-{}", it.id, day(it.since));
-        let suggestion =
-            Suggestion::new(id, Action::Update(it.dataset?), title.to_owned(), it.cause.clone());
-        Some(Suggestion { problem: Some(it.id.clone()), ..suggestion })
+        let id = format!("{}-{}", problem.id, day(problem.since));
+        let suggestion = Suggestion::new(
+            id,
+            Action::Update(problem.dataset?),
+            title.to_owned(),
+            problem.cause.clone(),
+        );
+        Some(Suggestion { problem: Some(problem.id.clone()), ..suggestion })
     };
-    problems.iter().filter(|it| it.kind == kind).filter_map(repair).collect()
+    problems.iter().filter(|problem| problem.kind == kind).filter_map(repair).collect()
 }
 
 /// Returns the correction that adds most to the quality score, if it adds a whole point.
 fn correction(index: &Index, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
     let indicators = index.quality(Some(&index.own()), say.0)?.indicators.into_iter();
-    let useful = indicators.filter(|it| it.checked && it.missed() > 0 && it.gain() >= 1.0);
-    Ok(useful.min_by(|one, other| other.gain().total_cmp(&one.gain())).map(|it| {
-        let (label, gain, missed, total) = (&it.label, it.gain(), it.missed(), it.total);
-        let title = say.of(format!("Förbättra beskrivningarna: {label}"), format!("Improve the descriptions: {label}"));
-        let reason = say.of(
-            format!("{missed} av {total} klarar inte kontrollen. Rättelsen höjer kvalitetspoängen med ungefär {gain:.0}."),
-            format!("The check fails for {missed} of {total}. The correction raises the quality score by about {gain:.0}."),
+    let useful = indicators
+        .filter(|indicator| indicator.checked && indicator.missed() > 0 && indicator.gain() >= 1.0);
+    Ok(useful.min_by(|one, other| other.gain().total_cmp(&one.gain())).map(|indicator| {
+        let label = &indicator.label;
+        let gain = indicator.gain();
+        let missed = indicator.missed();
+        let total = indicator.total;
+        let title = say.of(
+            format!("Förbättra beskrivningarna: {label}"),
+            format!("Improve the descriptions: {label}"),
         );
-        Suggestion::new(format!("quality-{}", it.name), Action::Improve, title, reason)
+        let reason = say.of(
+            format!(
+                "{missed} av {total} klarar inte kontrollen. \
+                 Rättelsen höjer kvalitetspoängen med ungefär {gain:.0}."
+            ),
+            format!(
+                "The check fails for {missed} of {total}. \
+                 The correction raises the quality score by about {gain:.0}."
+            ),
+        );
+        Suggestion::new(format!("quality-{}", indicator.name), Action::Improve, title, reason)
     }))
 }
 

@@ -23,7 +23,7 @@ pub enum Period {
 
 impl Period {
     /// Returns the shortest period that keeps this many days within the row limit.
-    const fn of(days: i32) -> Self {
+    const fn from_days(days: i32) -> Self {
         if days < ROWS_MAX {
             Self::Day
         } else if days < 7 * ROWS_MAX {
@@ -85,7 +85,7 @@ impl Trend {
             return Self { period: Period::Day, rows: Vec::new() };
         };
         let today = today.max(*last);
-        let period = Period::of(today.number().saturating_sub(first.number()));
+        let period = Period::from_days(today.number().saturating_sub(first.number()));
         let mut begins = Vec::new();
         let mut begin = period.begin(today);
         for _ in 0..ROWS_MAX {

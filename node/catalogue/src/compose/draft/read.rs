@@ -370,8 +370,8 @@ impl<'a> Reader<'a> {
         let entity = self.entity.clone();
         let nodes = self.objects(&entity, term::DCAT_DISTRIBUTION).iter();
         for node in nodes.filter_map(Object::as_node).take(DISTRIBUTIONS_MAX) {
-            let single_value = self.distribution(&node);
-            self.read.draft.distributions.push(single_value);
+            let distribution = self.distribution(&node);
+            self.read.draft.distributions.push(distribution);
             self.read.parts.distributions.push(node);
         }
         let own = self.licence(&entity);
@@ -382,23 +382,23 @@ impl<'a> Reader<'a> {
     /// Fills the dataset's licence field with its own licence, or with one that all distributions
     /// share. Distributions with that licence get an empty field.
     fn share_licence(&mut self, own: (String, String)) {
-        let of = |single_value: &DraftDistribution| {
-            (single_value.licence.clone(), single_value.licence_other.clone())
+        let of = |distribution: &DraftDistribution| {
+            (distribution.licence.clone(), distribution.licence_other.clone())
         };
         let draft = &mut self.read.draft;
         let shared = match draft.distributions.first().map(of) {
             Some(first) if own.0.is_empty() => {
                 let is_shared =
-                    draft.distributions.iter().all(|single_value| of(single_value) == first);
+                    draft.distributions.iter().all(|distribution| of(distribution) == first);
                 if is_shared { first } else { own }
             }
             _ => own,
         };
-        for single_value in
-            draft.distributions.iter_mut().filter(|single_value| of(single_value) == shared)
+        for distribution in
+            draft.distributions.iter_mut().filter(|distribution| of(distribution) == shared)
         {
-            single_value.licence.clear();
-            single_value.licence_other.clear();
+            distribution.licence.clear();
+            distribution.licence_other.clear();
         }
         (draft.licence, draft.licence_other) = shared;
     }

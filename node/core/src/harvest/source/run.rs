@@ -42,7 +42,7 @@ pub(super) type RunOutcome = Extended<SourceReport, ImportFiles>;
 #[derive(Debug)]
 struct RunFailure {
     error: SourceError,
-    may_pass: bool,
+    is_transient: bool,
     retry_after: Option<Duration>,
     /// Whether the node is stopping, in which case the failure is not recorded against the source.
     is_stopping: bool,
@@ -50,11 +50,12 @@ struct RunFailure {
 
 impl From<Unreadable> for RunFailure {
     fn from(error: Unreadable) -> Self {
-        let Unreadable { message: reason, hint, line, may_pass, retry_after, .. } = error;
+        let Unreadable { message: reason, hint, line, may_pass: is_transient, retry_after, .. } =
+            error;
         let hint = Some(hint).filter(|hint| !hint.is_empty());
         let error = SourceError { reason, hint, line, findings: Vec::new() };
         let retry_after = retry_after.map(Duration::from_secs);
-        Self { error, may_pass, retry_after, is_stopping: false }
+        Self { error, is_transient, retry_after, is_stopping: false }
     }
 }
 
@@ -85,7 +86,7 @@ impl From<PublishError> for RunFailure {
         };
         Self {
             // Validation errors persist until someone fixes them.
-            may_pass: findings.is_empty(),
+            is_transient: findings.is_empty(),
             retry_after: None,
             is_stopping,
             error: SourceError { reason, hint: Some(hint.to_owned()), line: None, findings },
@@ -106,9 +107,9 @@ impl From<SourceFault> for RunFailure {
         let error =
             SourceError { reason: fault.to_string(), hint, line: None, findings: Vec::new() };
         // A cancelled run must not be retried within minutes.
-        let may_pass = !matches!(fault, SourceFault::Cancelled);
+        let is_transient = !matches!(fault, SourceFault::Cancelled);
         let is_stopping = matches!(fault, SourceFault::Stopped);
-        Self { error, may_pass, retry_after: None, is_stopping }
+        Self { error, is_transient, retry_after: None, is_stopping }
     }
 }
 
@@ -454,14 +455,14 @@ fn save_result(
         let ended = if let Some(failure) = failure {
             entry.failures = entry.failures.saturating_add(1);
             entry.error = Some(failure.error);
-            let (may_pass, retry_after) = (failure.may_pass, failure.retry_after);
-            RunResult::Badly { failures: entry.failures, may_pass, retry_after }
+            let (is_transient, retry_after) = (failure.is_transient, failure.retry_after);
+            RunResult::Failure { failures: entry.failures, is_transient, retry_after }
         } else {
             entry.failures = 0;
             entry.error = None;
             entry.succeeded_at = Some(now);
             apply_run(entry, applied, &run);
-            RunResult::Well
+            RunResult::Success
         };
         entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
         entry.remember(run);

@@ -116,7 +116,7 @@ impl LinkRequest {
         }
         let beginning = beginning(&draft)?;
         // In place of a shared file, such content is held for review.
-        match ContentKind::of_file(draft.path())? {
+        match ContentKind::from_file(draft.path())? {
             kind if has_file || !kind.is_failure() => {}
             ContentKind::ErrorDocument => {
                 let reason = "the server returned an error message instead of data";

@@ -45,9 +45,10 @@ impl Publisher {
             let mut statements = Vec::new();
             for record in index.reader().records_of_kind(&index.own(), CampaignBody::KIND) {
                 let record = record?;
-                if only.as_ref().is_none_or(|it| it.id == record.entity().to_string()) {
+                if only.as_ref().is_none_or(|wanted| wanted.id == record.entity().to_string()) {
                     statements.extend(
-                        CampaignBody::of(&record).map(|it| Statement::withdraw(&it.iri(), "")),
+                        CampaignBody::of(&record)
+                            .map(|campaign| Statement::withdraw(&campaign.iri(), "")),
                     );
                 }
             }
@@ -79,7 +80,7 @@ fn validate(
     };
     let deadline =
         Day::from_typed(&new.deadline).or_else(|| Month::parse(&new.deadline).map(Month::last_day));
-    let Some(deadline) = deadline.filter(|it| *it >= Day::of(now())) else {
+    let Some(deadline) = deadline.filter(|day| *day >= Day::of(now())) else {
         return fail(
             ["sista dagen är inte ett kommande datum", "skriv ÅÅÅÅ-MM-DD eller ÅÅÅÅ-MM"],
             ["the deadline is not a future date", "write it as YYYY-MM-DD or YYYY-MM"],
@@ -109,11 +110,12 @@ fn validate(
             ["the text seems to contain a personal identity number", "remove it"],
         );
     }
-    let (own, replaced) = (index.own().to_string(), specification.to_string());
+    let own = index.own().to_string();
+    let replaced = specification.to_string();
     let others = index
         .campaigns()?
         .iter()
-        .filter(|it| it.agency == own && it.specification != replaced)
+        .filter(|campaign| campaign.agency == own && campaign.specification != replaced)
         .count();
     if others >= CAMPAIGNS_PER_AGENCY_MAX {
         return fail(

@@ -185,7 +185,8 @@ impl Inbox {
                 }
             }
         }
-        let (forms_shown, letters) = (AtomicU64::new(0), Mutex::new(letters));
+        let forms_shown = AtomicU64::new(0);
+        let letters = Mutex::new(letters);
         Ok(Self { inner: Arc::new(Inner { folder, key, forms_shown, letters }) })
     }
 
@@ -337,7 +338,8 @@ impl Inbox {
     fn age_of(&self, form: &str, from: IpAddr, now: Timestamp) -> Option<Duration> {
         let (seconds, rest) = form.split_once('-')?;
         let (nonce, seal) = rest.split_once('-')?;
-        let (seconds, nonce) = (seconds.parse().ok()?, u64::from_str_radix(nonce, 16).ok()?);
+        let seconds = seconds.parse().ok()?;
+        let nonce = u64::from_str_radix(nonce, 16).ok()?;
         let is_own = u64::from_str_radix(seal, 16).ok()? == self.seal(from, seconds, nonce);
         let age = Duration::from_secs((now.as_millis() / 1_000).checked_sub(seconds)?);
         (is_own && age <= FORM_VALID).then_some(age)
@@ -472,7 +474,8 @@ mod tests {
     fn a_form_is_accepted_once_and_only_from_the_client_that_got_it() {
         let folder = tempfile::tempdir().unwrap();
         let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
-        let (one, other) = (IpAddr::from([192, 0, 2, 1]), IpAddr::from([198, 51, 100, 1]));
+        let one = IpAddr::from([192, 0, 2, 1]);
+        let other = IpAddr::from([198, 51, 100, 1]);
         let form = inbox.form(one, at(0));
         for (form, from, seconds) in
             [("", one, 60), ("1800000000-0-0", one, 60), (&form, other, 60), (&form, one, 90_000)]
@@ -490,7 +493,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let inbox = Inbox::open(folder.path().join("inbox")).unwrap();
         let school = IpAddr::from([192, 0, 2, 1]);
-        let (first, second) = (inbox.form(school, at(0)), inbox.form(school, at(0)));
+        let first = inbox.form(school, at(0));
+        let second = inbox.form(school, at(0));
         // The same text in two forms of the same millisecond, and two texts in one form.
         let ids = [(&first, "Skolmat"), (&second, "Skolmat"), (&first, "Färdtjänst")]
             .map(|(form, title)| inbox.receive(letter(title), form, school, at(60)).unwrap());

@@ -141,7 +141,8 @@ impl Publisher {
 }
 
 fn own_bodies(index: &Index) -> Result<Vec<SpecificationBody>, IndexError> {
-    let (own, mut bodies) = (index.own(), Vec::new());
+    let own = index.own();
+    let mut bodies = Vec::new();
     for record in index.reader().records_of_kind(&own, SpecificationBody::KIND) {
         bodies.extend(record?.specification());
     }
@@ -159,7 +160,9 @@ fn prepare(
     let statement = body.statement(&own);
     let id = statement.entity(&own);
     if let Some(hidden) = index.hidden().of(&id) {
-        let (iri, at, reason) = (hidden.iri, hidden.at, hidden.reason);
+        let iri = hidden.iri;
+        let at = hidden.at;
+        let reason = hidden.reason;
         return Err(IndexError::Hidden { iri, at, reason }.into());
     }
     let change = plan::change(&statement, index)?;
@@ -171,7 +174,8 @@ fn prepare(
             "withdraw one that is no longer used",
         ));
     }
-    let (iris, definition) = (body.iris.join(" "), String::from_utf8_lossy(&body.definition));
+    let iris = body.iris.join(" ");
+    let definition = String::from_utf8_lossy(&body.definition);
     let texts = [
         ("title", body.title.as_str()),
         ("description", body.description.as_str()),
@@ -213,7 +217,8 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
     let mut seen = BTreeSet::from([iri_key(&body.iri(own))]);
     body.iris.retain(|iri| seen.insert(iri_key(iri)));
     Definition::decode(&body.definition).map_err(|refusal| {
-        let hint = refusal.hint.map_or_else(|| "simplify the schema".to_owned(), |it| it.english);
+        let hint =
+            refusal.hint.map_or_else(|| "simplify the schema".to_owned(), |hint| hint.english);
         refused(refusal.message.english, hint)
     })?;
     Ok(body)
@@ -261,7 +266,9 @@ fn rival(
     own: &AgencyId,
     language: Language,
 ) -> Option<Finding> {
-    let (title, author, id) = (&other.title, &other.agency_name, other.id.short());
+    let title = &other.title;
+    let author = &other.agency_name;
+    let id = other.id.short();
     let (rule, message) = match (body.iris.iter().find(|iri| other.claims(iri)), language) {
         (Some(iri), Language::Swedish) => {
             ("iri-claimed-twice", format!("även ”{title}” ({id}, {author}) använder {iri}"))

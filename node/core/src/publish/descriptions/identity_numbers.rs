@@ -36,7 +36,8 @@ pub(crate) fn finding(subject: &str, property: &str, language: Language) -> Find
         "ta bort numret om det inte ska vara offentligt",
         "remove the number unless it is meant to be public",
     );
-    let (subject, message) = (mask_identity_numbers(subject), message.text(language).to_owned());
+    let subject = mask_identity_numbers(subject);
+    let message = message.text(language).to_owned();
     let finding = messages::finding(RULE, &subject, message, why, remedy, language);
     Finding { path: Some(mask_identity_numbers(property)), ..finding }
 }

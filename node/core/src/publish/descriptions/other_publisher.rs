@@ -22,7 +22,8 @@ pub(crate) fn compose(
     details: &NewDatasetDetails,
     index: &Index,
 ) -> Result<Description, PublishError> {
-    let (own, agency) = (index.own(), default_publisher(index)?);
+    let own = index.own();
+    let agency = default_publisher(index)?;
     let describe = |dataset: &NewDataset, publisher: Option<&Publisher>| {
         compose::description(dataset, &own, publisher).map_err(|error| refused_form(&error))
     };
@@ -71,7 +72,8 @@ fn publisher_name(details: &NewDatasetDetails) -> Result<Option<String>, Publish
     {
         return Ok(None);
     }
-    let words: Vec<&str> = details.publisher.iter().flat_map(|it| it.split_whitespace()).collect();
+    let words: Vec<&str> =
+        details.publisher.iter().flat_map(|name| name.split_whitespace()).collect();
     let name = words.join(" ");
     if name.is_empty() || name.chars().count() > NAME_CHARS_MAX || name.contains(char::is_control) {
         return Err(refused(

@@ -43,7 +43,7 @@ impl Held {
 
     /// Reads this agency's published entries. Its profile and notes are excluded, because catalogue
     /// files do not list them.
-    pub(crate) fn of(index: &Index) -> Result<Self, IndexError> {
+    pub(crate) fn read(index: &Index) -> Result<Self, IndexError> {
         let mut held = BTreeMap::new();
         for record in index.reader().records(&index.own()) {
             let record = record?;
@@ -130,8 +130,12 @@ impl ImportPlan {
         let own = publisher.index.own();
         let mut gone = held.0.clone();
         gone.retain(|id, _| !part.left.contains(id));
-        let (read, changes) = (reading.account.report.clone(), Vec::new());
-        let (created, changed, withdrawn, unchanged) = (0, 0, 0, 0);
+        let read = reading.account.report.clone();
+        let changes = Vec::new();
+        let created = 0;
+        let changed = 0;
+        let withdrawn = 0;
+        let unchanged = 0;
         let mut plan = Self {
             report: ImportReport {
                 dry_run,
@@ -232,7 +236,8 @@ impl ImportPlan {
 
     /// Fails if the plan empties the catalogue or withdraws suspiciously many datasets.
     pub(crate) fn refuse_shrink(&self) -> Result<(), PublishError> {
-        let (before, after) = (self.datasets_before, self.datasets_after);
+        let before = self.datasets_before;
+        let after = self.datasets_after;
         // An import that leaves nothing is always treated as a mistake.
         let emptied =
             (before > 0 && after == 0) || (self.entries_before > 0 && self.entries_after == 0);
@@ -255,7 +260,8 @@ impl Publisher {
 /// Returns whether a statement describes an entry with a mark that holds links.
 pub(crate) fn is_marked(statement: &Statement) -> bool {
     dataset_kind(statement.kind).is_some()
-        && Description::decode(&statement.body).is_ok_and(|it| access::is_marked(&it))
+        && Description::decode(&statement.body)
+            .is_ok_and(|description| access::is_marked(&description))
 }
 
 /// Returns the effect of publishing a statement, or `None` if it is already published.

@@ -77,7 +77,8 @@ pub enum Verdict {
 impl EditionPlan {
     /// Applies the rules for findings to the plan.
     pub fn verdict(&self) -> Result<Verdict, CommitError> {
-        let (options, language) = (&self.options, self.options.language);
+        let options = &self.options;
+        let language = self.options.language;
         let privacy = if self.is_submitted { self.file.contents.findings.as_slice() } else { &[] };
         let is_refused = match options.submitter {
             Submitter::Link | Submitter::Job => {
@@ -125,7 +126,7 @@ impl EditionPlan {
         let language = self.options.language;
         // The warning about a partial table is among those of the file.
         let concerns =
-            self.concerns().into_iter().filter(|it| it.kind != ConcernKind::PartialTable);
+            self.concerns().into_iter().filter(|concern| concern.kind != ConcernKind::PartialTable);
         let concerns = concerns.map(|concern| concern.finding(&self.file.name, language));
         let of_file = self.file.warnings(language).into_iter();
         of_file.chain(self.joining.warnings.clone()).chain(concerns).collect()
@@ -175,7 +176,9 @@ impl PublishGuard {
             return Ok((report, self.position().await?));
         }
         let EditionPlan { file, options, comparison, is_submitted, is_linked, .. } = plan;
-        let (name, former, hash) = (file.name.clone(), file.replaces.clone(), file.edition.file);
+        let name = file.name.clone();
+        let former = file.replaces.clone();
+        let hash = file.edition.file;
         let mut doubtful = comparison.doubtful;
         let is_seen = !matches!(options.submitter, Submitter::Program { .. }) && report.is_new;
         if let Some(doubtful) = doubtful.as_mut().filter(|_| is_seen) {
@@ -185,8 +188,9 @@ impl PublishGuard {
         // The link checker records its own files.
         let is_accepted_link = is_linked && options.submitter != Submitter::Link;
         if is_accepted_link {
-            let (links, name) = (self.publisher.index.links().clone(), name.clone());
-            let note = move || links.update_file(&dataset, &name, |it| it.will_share(hash));
+            let links = self.publisher.index.links().clone();
+            let name = name.clone();
+            let note = move || links.update_file(&dataset, &name, |link| link.will_share(hash));
             blocking(move || note().map_err(PublishError::Disk)).await?;
         }
         let position = self.sign(entry, dataset, file, kept).await?;
@@ -214,7 +218,8 @@ impl PublishGuard {
         dataset: EntityId,
         plan: &EditionPlan,
     ) -> Result<UploadReport, PublishError> {
-        let (file, language) = (&plan.file, plan.options.language);
+        let file = &plan.file;
+        let language = plan.options.language;
         let mut editions = self.editions(dataset).await?;
         let is_new = file.enter(&mut editions)?;
         let hash = file.edition.file;
@@ -232,7 +237,8 @@ impl PublishGuard {
         more.editions_with_findings = editions_with_findings;
         let no_table = file.contents.refusal.as_ref();
         let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
-        let (name, edition) = (file.name.clone(), file.edition.clone());
+        let name = file.name.clone();
+        let edition = file.edition.clone();
         Ok(Extended { base: EditionReport { dataset, name, is_new, edition, no_table }, more })
     }
 

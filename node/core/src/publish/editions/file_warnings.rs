@@ -20,7 +20,8 @@ pub(crate) fn of_import(report: &ImportFiles, dry_run: bool, language: Language)
 }
 
 fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
-    let (title, files) = (&dataset.title, dataset.files.join(", "));
+    let title = &dataset.title;
+    let files = dataset.files.join(", ");
     finding(
         "kept-for-files",
         &dataset.id.to_string(),
@@ -40,7 +41,8 @@ fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
 
 /// Returns the warning that a dataset's uploaded files move to the trash.
 pub(crate) fn trashed(dataset: &DatasetFiles, dry_run: bool, language: Language) -> Finding {
-    let (title, files) = (&dataset.title, dataset.files.join(", "));
+    let title = &dataset.title;
+    let files = dataset.files.join(", ");
     finding(
         "files-trashed",
         &dataset.id.to_string(),

@@ -34,8 +34,10 @@ impl Publisher {
     /// Returns the origin of the newest edition under a link's file name.
     pub(crate) async fn supplier(&self, linked: LinkedFile) -> Result<Supplier, PublishError> {
         self.blocking(move |Self { own_files, .. }| {
-            let file =
-                own_files.signed(&linked.dataset)?.into_iter().find(|it| it.name == linked.name);
+            let file = own_files
+                .signed(&linked.dataset)?
+                .into_iter()
+                .find(|file| file.name == linked.name);
             let Some(newest) = file.as_ref().and_then(DataFile::newest) else {
                 return Ok(Supplier::Nobody);
             };
@@ -56,7 +58,8 @@ impl Publisher {
         was_shared: bool,
         editions_max: usize,
     ) -> Result<bool, CommitError> {
-        let (turn, dataset) = (self.turn().await?, linked.dataset);
+        let turn = self.turn().await?;
+        let dataset = linked.dataset;
         // The file may have been removed while it was being fetched.
         if self.is_link_paused(dataset, &linked.name) {
             return Err(PublishError::NoFile(linked.name).into());
@@ -97,7 +100,8 @@ impl Publisher {
                 by_dataset.entry(file.dataset).or_default().push(file.name);
             }
         }
-        let (mut statements, mut intent) = (Vec::new(), FileIntent::default());
+        let mut statements = Vec::new();
+        let mut intent = FileIntent::default();
         for (dataset, names) in by_dataset {
             let mut editions = turn.editions(dataset).await?;
             let retired: Vec<DataFile> =

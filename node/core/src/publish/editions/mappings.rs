@@ -27,8 +27,9 @@ impl Publisher {
     ) -> Result<Option<Vec<TableSchema>>, PublishError> {
         let tables = file.contents.schema.as_ref().map(|schema| schema.tables.clone());
         let tables = tables.unwrap_or_default();
-        let is_misfit =
-            |table: &TableSchema| table.warnings.iter().any(|it| it.is(WarningCode::SchemaMisfit));
+        let is_misfit = |table: &TableSchema| {
+            table.warnings.iter().any(|warning| warning.is(WarningCode::SchemaMisfit))
+        };
         let is_open =
             |main: &&TableSchema| main.status != Status::Confirmed && !tables.iter().any(is_misfit);
         let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };
@@ -40,7 +41,7 @@ impl Publisher {
             for file in &files {
                 let Some(edition) = file.newest() else { continue };
                 let signed = edition_schema(&this.index, named, &file.name, &edition.file)?;
-                let Some(old) = signed.and_then(|it| it.tables.into_iter().next()) else {
+                let Some(old) = signed.and_then(|schema| schema.tables.into_iter().next()) else {
                     continue;
                 };
                 if (previous.is_some() || headers(&old) == headers(&main))
@@ -67,7 +68,8 @@ fn headers(table: &TableSchema) -> BTreeSet<&str> {
 
 /// Returns an inferred schema with the mapping of `old`, or `None` if that maps none of its columns.
 fn with_mapping(new: &TableSchema, old: &TableSchema) -> Option<TableSchema> {
-    let mapped = old.columns.iter().filter_map(|it| Some((header(it), it.maps_to.as_ref()?)));
+    let mapped =
+        old.columns.iter().filter_map(|column| Some((header(column), column.maps_to.as_ref()?)));
     let mapped: BTreeMap<&str, &String> = mapped.collect();
     let mut table = new.clone();
     for column in &mut table.columns {

@@ -195,14 +195,15 @@ impl Publisher {
         let names = options.conforms_to.clone();
         let joining = self.plan_joining(options.dataset, names, options.language).await?;
         self.blocking(move |this| {
-            let content = ContentKind::of_file(file.received.draft.path())?;
+            let content = ContentKind::from_file(file.received.draft.path())?;
             let hash = file.edition.file;
             let mut is_linked = options.submitter == Submitter::Link;
             if is_submitted && this.is_removed_as_personal_data(&hash) {
                 file.contents.findings.insert(0, concerns::removed_before());
                 // Holding such bytes would store them again.
                 if options.submitter.is_unattended() {
-                    let (findings, language) = (file.contents.findings, options.language);
+                    let findings = file.contents.findings;
+                    let language = options.language;
                     return Err(PublishError::Sensitive { findings, language });
                 }
             }
@@ -223,7 +224,8 @@ impl Publisher {
                 file.mark_partial(may_be_a_page());
             }
             file.is_uploaded &= !is_linked;
-            let (dataset, comparison) = (options.dataset, Comparison::default());
+            let dataset = options.dataset;
+            let comparison = Comparison::default();
             let mut plan = EditionPlan {
                 file,
                 joining,
@@ -245,7 +247,8 @@ impl Publisher {
         plan: &EditionPlan,
         dataset: Option<EntityId>,
     ) -> Result<Comparison, PublishError> {
-        let (file, is_unattended) = (&plan.file, plan.options.submitter.is_unattended());
+        let file = &plan.file;
+        let is_unattended = plan.options.submitter.is_unattended();
         let new = Shape { outlines: &file.edition.tables, schemas: file.schemas() };
         let name = file.replaces.as_ref().unwrap_or(&file.name);
         let signed = dataset.map(|dataset| self.own_files.signed(&dataset)).transpose()?;
@@ -273,8 +276,9 @@ impl Publisher {
         result.concerns.extend(concerns::partial(Some(&old), &new));
         result.concerns.extend(concerns::broken_off(&new, plan.content));
 
-        let mut baseline = result.doubtful.as_ref().and_then(|it| it.baseline.clone());
-        let tables = baseline.as_ref().map(|it| self.baseline_tables(dataset, signed, it));
+        let mut baseline = result.doubtful.as_ref().and_then(|doubtful| doubtful.baseline.clone());
+        let tables =
+            baseline.as_ref().map(|baseline| self.baseline_tables(dataset, signed, baseline));
         let tables = tables.transpose()?.flatten();
         baseline.take_if(|_| tables.is_none());
         let before = tables.as_ref().map_or(old, |(outlines, schemas)| Shape { outlines, schemas });
@@ -285,7 +289,7 @@ impl Publisher {
         result.concerns.extend(concerns::sharp_changes(&before, &new, specifications, intended));
 
         let is_signed = |hash: &FileId| signed.editions.iter().any(|edition| edition.file == *hash);
-        let last_good = result.doubtful.take().map(|it| it.last_good).filter(is_signed);
+        let last_good = result.doubtful.take().map(|doubtful| doubtful.last_good).filter(is_signed);
         if result.concerns.iter().any(|concern| concern.kind != ConcernKind::PartialTable) {
             let rows = newest.tables.iter().map(|table| table.rows).collect();
             let first = Baseline { edition: newest.file, rows, since: file.edition.issued_at };
@@ -307,7 +311,8 @@ impl Publisher {
         let wanted = name.to_owned();
         let found = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?.into_iter();
-            let mut editions = files.filter(|it| it.name == wanted).flat_map(|it| it.editions);
+            let mut editions =
+                files.filter(|file| file.name == wanted).flat_map(|file| file.editions);
             let missing = || PublishError::NoFile(format!("{wanted}, edition {hash}"));
             let edition = editions.find(|edition| edition.file == hash).ok_or_else(missing)?;
             Ok((edition.media_type, this.signed_schemas(dataset, &wanted, &hash)?))

@@ -114,9 +114,9 @@ impl ReadFile {
     /// Adds a warning that its main table is only a part, unless it has one.
     pub(crate) fn mark_partial(&mut self, message: Sentence) {
         let main = self.contents.schema.as_mut().and_then(|schema| schema.tables.first_mut());
-        if let Some(main) =
-            main.filter(|it| it.warnings.iter().all(|it| !it.is(WarningCode::PartialTable)))
-        {
+        if let Some(main) = main.filter(|table| {
+            table.warnings.iter().all(|warning| !warning.is(WarningCode::PartialTable))
+        }) {
             main.warnings.insert(0, Warning::from_code(WarningCode::PartialTable, message));
             self.has_new_schema = true;
         }
@@ -228,7 +228,7 @@ impl Publisher {
             (None, Some(same), _) => same.how.clone(),
             (None, None, previous) => {
                 let mut schemas =
-                    previous.as_ref().map(|it| it.confirmed.clone()).unwrap_or_default();
+                    previous.as_ref().map(|earlier| earlier.confirmed.clone()).unwrap_or_default();
                 match (schemas.first_mut(), declared) {
                     // An uploaded edition may have had another delimiter, or a title.
                     (Some(main), Some(declared)) if declared.dialect != Dialect::default() => {
@@ -274,12 +274,15 @@ impl Publisher {
         let how = schemas.map_or(how, Instructions::Supplied);
         let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
         // An empty placeholder for a signed table cannot be part of a schema.
-        if file.contents.schema.is_none() && file.edition.tables.iter().any(|it| it.rows == 0) {
-            let (received, media_type) = (file.received, file.edition.media_type);
+        if file.contents.schema.is_none() && file.edition.tables.iter().any(|table| table.rows == 0)
+        {
+            let received = file.received;
+            let media_type = file.edition.media_type;
             file = self.read_stored(received, name, media_type, &Instructions::INFER).await?;
         }
         file.edition.issued_at = edition.issued_at;
-        (file.is_uploaded, file.is_shared) = (false, true);
+        file.is_uploaded = false;
+        file.is_shared = true;
         Ok(file)
     }
 
@@ -369,8 +372,9 @@ impl Publisher {
             };
             let how = instructions(&this.index, named, &name, &edition)?;
             // An edition that did not fit is skipped, since the next one may fit again.
-            let signed =
-                file_schemas(&this.index, named, &name)?.into_iter().flat_map(|it| it.editions);
+            let signed = file_schemas(&this.index, named, &name)?
+                .into_iter()
+                .flat_map(|schemas| schemas.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
             Ok(Some(PreviousEdition {

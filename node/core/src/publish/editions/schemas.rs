@@ -23,7 +23,8 @@ impl PublishGuard {
         files: &[ReadFile],
     ) -> Result<Option<Statement>, PublishError> {
         let Some(newest) = files.last() else { return Ok(None) };
-        let (index, dataset) = (self.publisher.index.clone(), editions.dataset);
+        let index = self.publisher.index.clone();
+        let dataset = editions.dataset;
         let former = newest.replaces.clone().unwrap_or_else(|| newest.name.clone());
         let named = DatasetRef { agency: index.own(), dataset };
         let signed = blocking(move || Ok(file_schemas(&index, named, &former)?)).await?;

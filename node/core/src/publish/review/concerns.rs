@@ -91,10 +91,10 @@ pub(crate) struct Shape<'a> {
 impl Shape<'_> {
     /// Returns the column names of a table, in lower case.
     fn columns(&self, table: usize) -> BTreeSet<String> {
-        let outlined = self.outlines.get(table).into_iter().flat_map(|it| &it.columns);
-        let described = self.schemas.get(table).into_iter().flat_map(|it| &it.columns);
-        let described = described.flat_map(|it| it.header.iter().chain([&it.name]));
-        outlined.map(|it| &it.name).chain(described).map(|name| folded(name)).collect()
+        let outlined = self.outlines.get(table).into_iter().flat_map(|outline| &outline.columns);
+        let described = self.schemas.get(table).into_iter().flat_map(|schema| &schema.columns);
+        let described = described.flat_map(|column| column.header.iter().chain([&column.name]));
+        outlined.map(|column| &column.name).chain(described).map(|name| folded(name)).collect()
     }
 
     fn rows(&self, table: usize) -> Option<u64> {
@@ -244,7 +244,8 @@ pub(crate) fn sharp_changes(
                 format!("The number of rows has dropped from {before} to {after}."),
             ));
         }
-        let is_confirmed = old.schemas.get(table).is_some_and(|it| it.status == Status::Confirmed);
+        let is_confirmed =
+            old.schemas.get(table).is_some_and(|schema| schema.status == Status::Confirmed);
         let next = next.filter(|_| !(is_confirmed && intended.other_columns));
         found.extend(next.and_then(|next| missing_columns(old, table, &new.columns(next))));
     }

@@ -82,11 +82,11 @@ pub(crate) enum ContentKind {
 
 impl ContentKind {
     /// Examines the file at `path`.
-    pub(crate) fn of_file(path: &Path) -> io::Result<Self> {
+    pub(crate) fn from_file(path: &Path) -> io::Result<Self> {
         let mut bytes = Vec::new();
         let mut limited = File::open(path)?.take(EXAMINED_BYTES_MAX);
         limited.read_to_end(&mut bytes)?;
-        let kind = Self::of(&String::from_utf8_lossy(&bytes), limited.limit() > 0);
+        let kind = Self::from_text(&String::from_utf8_lossy(&bytes), limited.limit() > 0);
         if kind != Self::Other {
             return Ok(kind);
         }
@@ -103,13 +103,13 @@ impl ContentKind {
         matches!(self, Self::Empty | Self::WebPage | Self::ErrorDocument)
     }
 
-    fn of(text: &str, is_whole: bool) -> Self {
+    fn from_text(text: &str, is_whole: bool) -> Self {
         let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\u{feff}').to_lowercase();
         match text.chars().next() {
             None if is_whole => Self::Empty,
-            Some('<') => Self::of_markup(&text, is_whole),
+            Some('<') => Self::from_markup(&text, is_whole),
             Some('{' | '[') => match serde_json::from_str(&text) {
-                Ok(value) if is_whole => Self::of_json(&value),
+                Ok(value) if is_whole => Self::from_json(&value),
                 _ => Self::Structured,
             },
             _ if is_whole && is_error_text(&text) => Self::ErrorDocument,
@@ -117,7 +117,7 @@ impl ContentKind {
         }
     }
 
-    fn of_markup(text: &str, is_whole: bool) -> Self {
+    fn from_markup(text: &str, is_whole: bool) -> Self {
         let beginning: String = text.chars().take(BEGINNING_CHARS).collect();
         let tags = text.split('<').filter(|tag| tag.starts_with(char::is_alphabetic));
         let names = tags.filter_map(|tag| tag.split([' ', '\t', '\r', '\n', '/', '>']).next());
@@ -138,7 +138,7 @@ impl ContentKind {
         }
     }
 
-    fn of_json(value: &Value) -> Self {
+    fn from_json(value: &Value) -> Self {
         match value {
             Value::Object(members) if is_error(members) => Self::ErrorDocument,
             _ if has_empty_list(value) => Self::EmptyList,
@@ -168,21 +168,27 @@ fn ends_with_error(end: &str) -> bool {
 
 /// Returns whether an object reports an error and has no data. Its texts are in lower case.
 fn is_error(members: &Map<String, Value>) -> bool {
-    let (mut reports_error, mut has_status, mut messages) = (false, false, 0);
+    let mut reports_error = false;
+    let mut has_status = false;
+    let mut messages = 0;
     for (name, value) in members {
         let name = name.replace(|c: char| !c.is_alphanumeric(), "");
         match (name.as_str(), value) {
             (name, value) if ERROR_MEMBERS.contains(&name) => reports_error |= is_set(value),
             (name, _) if MESSAGE_MEMBERS.contains(&name) => messages += 1,
             ("success" | "ok", Value::Bool(false)) => reports_error = true,
-            ("status", Value::String(it)) if it == "error" || it.starts_with("fail") => {
+            ("status", Value::String(status))
+                if status == "error" || status.starts_with("fail") =>
+            {
                 reports_error = true;
             }
             ("status" | "statuscode" | "code", code) => {
                 let code = code.as_u64().or_else(|| code.as_str()?.parse().ok());
                 has_status |= code.is_some_and(|code| (400..600).contains(&code));
             }
-            (_, Value::Array(items)) if items.iter().any(|it| it.is_object() || it.is_array()) => {
+            (_, Value::Array(items))
+                if items.iter().any(|item| item.is_object() || item.is_array()) =>
+            {
                 return false;
             }
             _ => {}
@@ -242,7 +248,7 @@ mod tests {
             ("Fel: typ;Antal\nGatlampa;3\n", Other),
             ("Error,Count\nTimeout,3\n", Other),
         ] {
-            assert_eq!(ContentKind::of(text, true), kind, "{text}");
+            assert_eq!(ContentKind::from_text(text, true), kind, "{text}");
         }
     }
 
@@ -263,7 +269,7 @@ mod tests {
 
     #[test]
     fn a_long_file_is_not_an_error_document() {
-        assert_eq!(ContentKind::of("<errors><error id=\"1\"/>", false), Structured);
-        assert_eq!(ContentKind::of("Error: 1\n", false), Other);
+        assert_eq!(ContentKind::from_text("<errors><error id=\"1\"/>", false), Structured);
+        assert_eq!(ContentKind::from_text("Error: 1\n", false), Other);
     }
 }

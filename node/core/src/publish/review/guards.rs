@@ -75,7 +75,8 @@ impl Guards {
         change: impl FnOnce(&mut Guard),
     ) -> io::Result<()> {
         let before = self.read(dataset)?;
-        let (mut guard, path) = (before.clone(), self.0.join(dataset.to_string()));
+        let mut guard = before.clone();
+        let path = self.0.join(dataset.to_string());
         change(&mut guard);
         if guard == before {
             Ok(())

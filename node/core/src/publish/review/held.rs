@@ -108,7 +108,7 @@ impl Publisher {
             let guard = self.guards.read(&dataset)?;
             for file in self.own_files.signed(&dataset)? {
                 let doubtful = guard.doubtful.get(&file.name);
-                if let Some(baseline) = doubtful.and_then(|it| it.baseline.as_ref()) {
+                if let Some(baseline) = doubtful.and_then(|doubtful| doubtful.baseline.as_ref()) {
                     let change = self.unreviewed(dataset, &file, baseline, guard.settings)?;
                     all.extend(change.map(PendingEdition::Published));
                 }
@@ -131,7 +131,7 @@ impl Publisher {
             return Ok(None);
         };
         let described = self.index.described(&DatasetName::Id(dataset)).ok();
-        let iris = described.map(|it| conforms_to(&it.description)).unwrap_or_default();
+        let iris = described.map(|entry| conforms_to(&entry.description)).unwrap_or_default();
         let specifications = self.index.specifications_claiming(&iris)?;
         let signed = self.signed_schemas(dataset, &file.name, &newest.file)?;
         let concerns = concerns::sharp_changes(
@@ -214,7 +214,8 @@ impl Publisher {
         id: &str,
         language: Language,
     ) -> Result<(dela_files::Received, EditionOptions), CommitError> {
-        let ((held, path), files) = (self.held_file(id).await?, self.files.clone());
+        let (held, path) = self.held_file(id).await?;
+        let files = self.files.clone();
         let received = blocking(move || Ok(files.receive_from(&path).ok())).await?;
         let received = received.filter(|received| received.file == held.edition);
         let received = received.ok_or_else(|| not_stored(&held.name))?;
@@ -255,7 +256,8 @@ impl Publisher {
                 self.commit(self.prepare_held(id, anyway, language).await?).await?;
             }
             PendingEdition::Published(UnreviewedChange { dataset, name, .. }) => {
-                let (dataset, name) = (*dataset, name.clone());
+                let dataset = *dataset;
+                let name = name.clone();
                 self.locked(move |publisher| {
                     publisher.guards.update(&dataset, |guard| {
                         guard.doubtful.entry(name).and_modify(|file| file.baseline = None);

@@ -52,9 +52,11 @@ impl Publisher {
 }
 
 fn due(index: &Index, now: Timestamp) -> Result<Option<MonthlySummary>, IndexError> {
-    let (own, month) = (index.own(), Month::of(now).before(1));
+    let own = index.own();
+    let month = Month::of(now).before(1);
     let entity = EntityId::of(&own, &MonthlySummary::iri(&month.to_string()));
-    let was_member = index.members(now)?.iter().any(|it| it.id == own && it.joined <= month);
+    let was_member =
+        index.members(now)?.iter().any(|member| member.id == own && member.joined <= month);
     if !was_member || index.reader().newest_of(&own, &entity)?.is_some() {
         return Ok(None);
     }
@@ -77,7 +79,7 @@ fn due(index: &Index, now: Timestamp) -> Result<Option<MonthlySummary>, IndexErr
     let mut summary =
         MonthlySummary::new(month.to_string(), totals.figures.into_iter().flatten().collect());
     summary.specifications.extend(totals.specifications.unwrap_or_default());
-    summary.specifications.sort_by_key(|it| Reverse(it.1));
+    summary.specifications.sort_by_key(|(_, count)| Reverse(*count));
     summary.specifications.truncate(SUMMARY_SPECIFICATIONS_MAX);
     summary.specifications.sort();
     Ok(Some(summary))

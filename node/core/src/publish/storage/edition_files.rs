@@ -78,7 +78,8 @@ impl EditionFiles {
 
     /// Returns the folder that has an intact, parsed copy of an edition. May read the whole file.
     pub fn local_folder(&self, shared: &SharedEdition) -> Result<Option<Files>, EditionError> {
-        let (own, file) = (self.publisher.files(), &shared.edition.file);
+        let own = self.publisher.files();
+        let file = &shared.edition.file;
         if own.condition(file) == Condition::Intact {
             return Ok(Some(own.clone()));
         }
@@ -94,7 +95,8 @@ impl EditionFiles {
     /// Fetches an edition through the cache, and returns its folder. The agency's own file is
     /// stored among its files again.
     pub async fn obtain(&self, shared: &SharedEdition) -> Result<Files, EditionError> {
-        let (SharedEdition { named, name, edition }, is_own) = (shared, self.is_own(shared));
+        let SharedEdition { named, name, edition } = shared;
+        let is_own = self.is_own(shared);
         let repair = || self.publisher.repair(named.dataset, name, edition);
         if is_own && repair().await? {
             return Ok(self.publisher.files().clone());
@@ -121,7 +123,8 @@ impl EditionFiles {
         index: usize,
     ) -> Result<Option<TableFile>, EditionError> {
         let Some(files) = self.local_folder(shared)? else { return Ok(None) };
-        let (file, key) = (&shared.edition.file, self.instructions(shared)?.key());
+        let file = &shared.edition.file;
+        let key = self.instructions(shared)?.key();
         match files.cached_table(file, &key, index) {
             Some(table) => Ok(Some(table)),
             None => found(shared, files.table(file, &key, index)?),
@@ -152,7 +155,9 @@ impl EditionFiles {
             Some(files) => files,
             None => Box::pin(self.obtain(shared)).await?,
         };
-        let (stored, file, key) = (files.clone(), shared.edition.file, how.key());
+        let stored = files.clone();
+        let file = shared.edition.file;
+        let key = how.key();
         let mut table = blocking(move || stored.table(&file, &key, index)).await?;
         if matches!(table, StoredTable::Outdated) {
             let edition = (shared.name.as_str(), &shared.edition);
@@ -173,14 +178,17 @@ impl EditionFiles {
             return Ok(true);
         };
         let SharedEdition { named, name, edition } = shared;
-        let (file, bytes) = (edition.file, edition.bytes);
+        let file = edition.file;
+        let bytes = edition.bytes;
         let files = if let Some(files) = self.blocking(shared, Self::local_folder).await? {
             files
         } else {
             cache.open(*named, edition, u64::MAX).await?;
             cache.files().clone()
         };
-        let (stored, copies, key) = (files.clone(), cache.files().clone(), how.key());
+        let stored = files.clone();
+        let copies = cache.files().clone();
+        let key = how.key();
         let unparsed = self.blocking(shared, move |_, _| {
             if !matches!(stored.peek_table(&file, &key, 0)?, StoredTable::Outdated) {
                 return Ok(None);
@@ -189,7 +197,8 @@ impl EditionFiles {
             Ok(Some((stored.find(&file).ok_or(CacheError::Coming)?, copies, key)))
         });
         let Some((path, copies, key)) = unparsed.await? else { return Ok(true) };
-        let (kind, tables) = ((name.as_str(), edition.media_type.as_str()), files.draft());
+        let kind = (name.as_str(), edition.media_type.as_str());
+        let tables = files.draft();
         let parsed =
             self.publisher.readers().contents_unasked(&path, kind, how, tables.path()).await;
         if parsed.map_err(io::Error::other)?.is_none() {
@@ -209,7 +218,8 @@ impl EditionFiles {
         shared: &SharedEdition,
         work: impl FnOnce(&Self, &SharedEdition) -> Result<T, EditionError> + Send + 'static,
     ) -> Result<T, EditionError> {
-        let (this, shared) = (self.clone(), shared.clone());
+        let this = self.clone();
+        let shared = shared.clone();
         blocking(move || Ok::<_, io::Error>(work(&this, &shared))).await?
     }
 

@@ -68,7 +68,7 @@ struct KnownSources {
 }
 
 impl KnownSources {
-    fn of(live: &DriverStatus) -> Self {
+    fn from_status(live: &DriverStatus) -> Self {
         let connections = live.peers.iter().map(|peer| (peer.node, peer.connected_at)).collect();
         Self { connections, last_change: live.last_change, is_whole: live.is_whole() }
     }
@@ -81,15 +81,18 @@ impl KnownSources {
 impl Publisher {
     /// Runs rounds until the driver has stopped.
     pub(crate) async fn run_recovery(&self, cache: Option<&FileCache>) {
-        let (mut live, damage) = (self.index.live(), self.own_files.damage());
-        let (mut failed, mut retry) = (BTreeSet::new(), RETRY_MIN);
+        let mut live = self.index.live();
+        let damage = self.own_files.damage();
+        let mut failed = BTreeSet::new();
+        let mut retry = RETRY_MIN;
         let mut has_new_sources = true;
         loop {
             if has_new_sources && cache.is_some() {
                 damage.start_recovery();
             }
             let is_complete = |live: &DriverStatus| !live.is_recovering();
-            let sources = live.wait_for(is_complete).await.map(|live| KnownSources::of(&live));
+            let sources =
+                live.wait_for(is_complete).await.map(|live| KnownSources::from_status(&live));
             let Ok(sources) = sources else { return };
             let outcome = self.round(cache, &failed).await;
             let is_done = outcome.as_ref().is_ok_and(|outcome| outcome.failed.is_empty());
@@ -143,7 +146,8 @@ impl Publisher {
             (bad, failure)
         });
         let mut attempts = attempts.buffer_unordered(RECOVERED_AT_ONCE).boxed();
-        let (mut outcome, mut new_failures) = (RoundOutcome::default(), 0);
+        let mut outcome = RoundOutcome::default();
+        let mut new_failures = 0;
         while let Some((bad, failure)) = attempts.next().await {
             let file = bad.edition.file;
             if let Some(failure) = &failure {
@@ -156,7 +160,8 @@ impl Publisher {
             self.own_files.damage().record(file, failure);
             self.own_files.forget_check();
         }
-        let (recovered, missing) = (outcome.recovered, outcome.failed.len());
+        let recovered = outcome.recovered;
+        let missing = outcome.failed.len();
         if recovered > 0 || new_failures > LOGGED_MAX {
             tracing::info!(recovered, missing, "finished a round of file recovery");
         }
@@ -206,7 +211,8 @@ impl Publisher {
             let has_offer = self.blocking(move |this| {
                 let changes =
                     this.index.reader().changes_after(since, CHANGES_MAX).unwrap_or_default();
-                let has_offer = changes.iter().any(|it| it.entity == Offer::entity(&it.agency));
+                let has_offer =
+                    changes.iter().any(|change| change.entity == Offer::entity(&change.agency));
                 Ok(has_offer || changes.len() >= CHANGES_MAX)
             });
             let has_offer = has_offer.await.unwrap_or(false);
@@ -226,7 +232,9 @@ fn log_failure(bad: &BadFile, failure: &RecoveryFailure, is_error: bool) {
         RecoveryFailure::Hidden => "its dataset is hidden on this node",
         RecoveryFailure::Local(error) => error.as_str(),
     };
-    let (dataset, name, edition) = (bad.dataset, bad.name.as_str(), bad.edition.file);
+    let dataset = bad.dataset;
+    let name = bad.name.as_str();
+    let edition = bad.edition.file;
     if is_error {
         tracing::error!(
             %dataset, name, %edition, reason,

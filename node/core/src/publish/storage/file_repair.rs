@@ -70,7 +70,8 @@ impl Publisher {
             return Err(RecoveryFailure::Hidden);
         }
         let named = DatasetRef { agency: self.index.own(), dataset: *dataset };
-        let (checked, hash) = (cache.clone(), edition.file);
+        let checked = cache.clone();
+        let hash = edition.file;
         // This removes a damaged copy, such as a hard link to the damaged file.
         blocking(move || checked.has_intact(named, &hash).map_err(PublishError::Disk)).await?;
         let mut fetched = Err(CacheError::Coming);

@@ -155,7 +155,8 @@ impl OwnFiles {
         let description = Some(data_encoding::BASE64.encode(record.body()));
         let before =
             Manifest { description, files: without_outlines(files), ..Manifest::default() };
-        let (after, released) = (Manifest::default(), BTreeSet::new());
+        let after = Manifest::default();
+        let released = BTreeSet::new();
         self.trash_lost(dataset, &before, &after, &released, TrashReason::Unlinked)
             .map_err(PublishError::Disk)
     }
@@ -210,7 +211,8 @@ impl OwnFiles {
             before.linked.extend(signed.linked);
             if reason == TrashReason::Restricted {
                 let record = self.index.reader().newest(dataset)?;
-                before.description = record.map(|it| data_encoding::BASE64.encode(it.body()));
+                before.description =
+                    record.map(|record| data_encoding::BASE64.encode(record.body()));
             }
             Manifest::default()
         };
@@ -269,7 +271,8 @@ impl OwnFiles {
     /// Moves the files of restricted datasets to the trash. Returns the datasets whose editions
     /// are still signed and must be withdrawn. Safe while the catalogue is incomplete.
     pub(crate) fn secure_restricted(&self) -> Result<Vec<EntityId>, PublishError> {
-        let (mut restricted, mut lost) = (Vec::new(), BTreeSet::new());
+        let mut restricted = Vec::new();
+        let mut lost = BTreeSet::new();
         for dataset in self.all_signed()?.into_keys() {
             if matches!(self.standing(&dataset)?, DatasetVisibility::Restricted) {
                 lost.extend(self.update(&dataset, &FileIntent::default())?);

@@ -73,10 +73,11 @@ impl Publisher {
 
     /// Returns when a file, or an edition of it, was last removed.
     pub(crate) fn last_removal(&self, dataset: EntityId, name: &str) -> Option<Timestamp> {
-        let (set, name) = (self.own_removals()?, name_hash(name));
+        let set = self.own_removals()?;
+        let name = name_hash(name);
         set.removals()
-            .filter(|it| it.dataset == dataset && it.name == name)
-            .map(|it| it.removed_at)
+            .filter(|removal| removal.dataset == dataset && removal.name == name)
+            .map(|removal| removal.removed_at)
             .max()
     }
 
@@ -102,7 +103,8 @@ impl Publisher {
         let links = self.index.links().declared().into_iter();
         let paused = links.filter(|link| self.is_link_paused(link.dataset, &link.file_name));
         let mut list = PausedLinkList::default();
-        list.links.extend(paused.map(|it| PausedLink::new(it.dataset, it.file_name, it.address)));
+        list.links
+            .extend(paused.map(|link| PausedLink::new(link.dataset, link.file_name, link.address)));
         list
     }
 
@@ -114,9 +116,11 @@ impl Publisher {
         dataset: DatasetName,
         name: Option<String>,
     ) -> Result<PausedLinkList, PublishError> {
-        let (dataset, mut list) = (self.own_dataset(dataset).await?, self.paused_links());
-        list.links
-            .retain(|it| it.dataset == dataset && name.as_ref().is_none_or(|n| *n == it.name));
+        let dataset = self.own_dataset(dataset).await?;
+        let mut list = self.paused_links();
+        list.links.retain(|link| {
+            link.dataset == dataset && name.as_ref().is_none_or(|n| *n == link.name)
+        });
         self.resume(&list.links).await?;
         Ok(list)
     }
@@ -124,11 +128,15 @@ impl Publisher {
     /// Resumes the paused links, except those whose files were removed as personal data.
     #[doc(hidden)]
     pub async fn resume_ordinary_links(&self) -> Result<(), PublishError> {
-        let (mut links, set) = (self.paused_links().links, self.own_removals());
+        let mut links = self.paused_links().links;
+        let set = self.own_removals();
         links.retain(|link| {
             let mut removals = set.iter().flat_map(|set| set.removals());
-            let (dataset, name) = (link.dataset, name_hash(&link.name));
-            !removals.any(|it| it.is_personal_data && (it.dataset, it.name) == (dataset, name))
+            let dataset = link.dataset;
+            let name = name_hash(&link.name);
+            !removals.any(|removal| {
+                removal.is_personal_data && (removal.dataset, removal.name) == (dataset, name)
+            })
         });
         self.resume(&links).await
     }
@@ -143,10 +151,11 @@ impl Publisher {
             }
         })?;
         self.save_removals().await?;
-        let (state, links) = (self.index.links().clone(), links.to_vec());
+        let state = self.index.links().clone();
+        let links = links.to_vec();
         blocking(move || {
             for link in links {
-                state.update_file(&link.dataset, &link.name, |it| it.resume(now()))?;
+                state.update_file(&link.dataset, &link.name, |entry| entry.resume(now()))?;
             }
             state.refresh();
             Ok(())
@@ -159,7 +168,8 @@ impl Publisher {
     }
 
     fn change_removals(&self, change: impl Fn(&mut RemovalSet)) -> Result<(), PublishError> {
-        let (reader, own) = (self.index.reader(), self.index.own());
+        let reader = self.index.reader();
+        let own = self.index.own();
         let catalogue = reader.catalogue(&own).ok_or(IndexError::Incomplete(own))?;
         reader.removals().change(&catalogue.agency, change);
         Ok(())
@@ -183,12 +193,14 @@ impl Publisher {
         }
         let entries = self.own_files.trash().entries()?;
         let trashed: Vec<Placed> = entries.iter().flat_map(trashed_editions).collect();
-        let mut chosen: Vec<Placed> = shared.iter().filter(|it| is_named(it)).cloned().collect();
+        let mut chosen: Vec<Placed> =
+            shared.iter().filter(|candidate| is_named(candidate)).cloned().collect();
         if chosen.is_empty() || *is_personal_data {
-            chosen.extend(trashed.iter().filter(|it| is_named(it)).cloned());
+            chosen.extend(trashed.iter().filter(|candidate| is_named(candidate)).cloned());
         }
         if chosen.is_empty() {
-            let what = edition.map_or_else(|| name.clone(), |it| format!("{name}, edition {it}"));
+            let what =
+                edition.map_or_else(|| name.clone(), |hash| format!("{name}, edition {hash}"));
             return Err(PublishError::NoFile(what));
         }
         if *is_personal_data {
@@ -213,7 +225,8 @@ impl Publisher {
 
     /// Stops serving editions, by adding their removals.
     fn add_removals(&self, chosen: &[Placed], is_personal_data: bool) -> Result<(), PublishError> {
-        let (mut removals, mut uploaded) = (Vec::new(), BTreeMap::new());
+        let mut removals = Vec::new();
+        let mut uploaded = BTreeMap::new();
         for (dataset, ..) in chosen {
             uploaded.insert(*dataset, self.own_files.uploaded(dataset)?);
         }
@@ -263,8 +276,9 @@ impl Publisher {
         for DataFile { name, editions: listed } in &mut editions.files {
             let before = recorded.iter().filter(|file| file.name == *name);
             for edition in listed {
-                let is_same =
-                    |it: &Edition| (it.file, it.issued_at) == (edition.file, edition.issued_at);
+                let is_same = |listed: &Edition| {
+                    (listed.file, listed.issued_at) == (edition.file, edition.issued_at)
+                };
                 let is_recorded = before.clone().flat_map(|file| &file.editions).any(is_same);
                 let removal = set.covering(editions.dataset, name, edition);
                 if let Some(removal) = removal.filter(|_| !is_recorded) {
@@ -298,11 +312,14 @@ impl PublishGuard {
         chosen: Vec<Placed>,
         is_personal_data: bool,
     ) -> Result<RemovalReport, PublishError> {
-        let (publisher, chosen) = (&self.publisher, Arc::new(chosen));
-        let (of, editions) = (publisher.clone(), Arc::clone(&chosen));
+        let publisher = &self.publisher;
+        let chosen = Arc::new(chosen);
+        let of = publisher.clone();
+        let editions = Arc::clone(&chosen);
         blocking(move || of.add_removals(&editions, is_personal_data)).await?;
         publisher.save_removals().await?;
-        let (of, editions) = (publisher.clone(), Arc::clone(&chosen));
+        let of = publisher.clone();
+        let editions = Arc::clone(&chosen);
         let deleted = blocking(move || of.delete_bytes(&editions)).await;
         let released = chosen.iter().map(|(.., edition)| edition.file).collect();
         let published = self.publish_removals(FileIntent { released, uploaded: None }).await;
@@ -343,7 +360,9 @@ fn report(publisher: &Publisher, chosen: &[Placed], is_pending: bool) -> Removal
     let files: Vec<FileId> = chosen.iter().map(|(.., edition)| edition.file).collect();
     if let Some(set) = publisher.own_removals() {
         let left = LeftFederation::all(publisher.index.reader().removals().data_folder());
-        report.former_federations.extend(left.iter().filter_map(|it| it.view(&set, &files)));
+        report
+            .former_federations
+            .extend(left.iter().filter_map(|departure| departure.view(&set, &files)));
     }
     report
 }
@@ -354,7 +373,7 @@ fn placed(dataset: EntityId, file: &DataFile) -> impl Iterator<Item = Placed> {
 
 /// Returns the editions in an entry of the trash, if their origin is known.
 pub(crate) fn trashed_editions(entry: &TrashEntry) -> Vec<Placed> {
-    let listed = entry.origin().into_iter().flat_map(|it| placed(it.dataset, &it.file));
+    let listed = entry.origin().into_iter().flat_map(|origin| placed(origin.dataset, &origin.file));
     listed.filter(|(.., edition)| entry.editions.contains(&edition.file)).collect()
 }
 

@@ -83,7 +83,7 @@ impl Publisher {
         let (own, Some(origin)) = (self.index.own(), entry.origin()) else { return Ok(false) };
         let entity = EntityId::of(&own, &Editions::iri(&origin.dataset));
         Ok(self.index.reader().newest_of(&own, &entity)?.is_some_and(|record| {
-            let is_earlier = |it: &Edition| it.issued_at < record.issued_at();
+            let is_earlier = |edition: &Edition| edition.issued_at < record.issued_at();
             record.issued_at() <= view.trashed_at && origin.file.editions.iter().all(is_earlier)
         }))
     }
@@ -129,7 +129,8 @@ impl Publisher {
         };
         let deleted = self.blocking(move |Self { own_files, .. }| {
             let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]));
-            let (mut views, mut removed) = (Vec::new(), Vec::new());
+            let mut views = Vec::new();
+            let mut removed = Vec::new();
             for entry in entries? {
                 let view = entry.view();
                 if let ("withdrawn" | "restricted", Some(dataset)) = (&*view.reason, view.dataset) {
@@ -162,7 +163,9 @@ impl Publisher {
         let turn = self.turn().await?;
         self.blocking(Self::purge_trash).await?;
         let entry = self.trashed(name).await?;
-        if !request.anyway && entry.editions.iter().any(|it| self.is_removed_as_personal_data(it)) {
+        if !request.anyway
+            && entry.editions.iter().any(|edition| self.is_removed_as_personal_data(edition))
+        {
             return Err(TrashError::PersonalData);
         }
         let (dataset, description) = self.destination(request.dataset.clone(), &entry).await?;
@@ -172,13 +175,17 @@ impl Publisher {
         let mut editions = turn.editions(dataset).await?;
         let present = editions.files.iter().find(|file| file.name == name);
         let present = present.map(|file| hashes(core::slice::from_ref(file)));
-        if present.as_ref().is_some_and(|it| entry.editions.iter().any(|one| !it.contains(one))) {
+        if present
+            .as_ref()
+            .is_some_and(|present| entry.editions.iter().any(|one| !present.contains(one)))
+        {
             return Err(TrashError::NameTaken(name));
         }
         let mut files = self.read_trashed(&entry, &name, &request).await?;
         let newest = files.first().ok_or_else(|| TrashError::NotFound(name.clone()))?;
         let mut more = UploadNotices::default();
-        (more.repaired, more.warnings) = (present.is_some(), newest.warnings(request.language));
+        more.repaired = present.is_some();
+        more.warnings = newest.warnings(request.language);
         let base = EditionReport {
             dataset,
             name: name.clone(),
@@ -242,7 +249,8 @@ impl Publisher {
             }
             let signed = entry.origin().map(|origin| origin.file.editions.as_slice());
             let signed = signed.unwrap_or_default().iter().find(|one| one.file == *hash);
-            let (kind, how) = ((name, signed.map(|it| &*it.media_type)), as_before(entry, hash));
+            let kind = (name, signed.map(|edition| &*edition.media_type));
+            let how = as_before(entry, hash);
             let mut file = self.read_by(received, kind, &how).await?;
             if let Some(signed) = signed {
                 file.edition.issued_at = signed.issued_at;

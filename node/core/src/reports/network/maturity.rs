@@ -15,18 +15,21 @@ pub(super) fn evidence(sections: &[ReportSection], language: Language) -> Maturi
             return None;
         };
         let mut question = MaturityQuestion::default();
-        (question.number, question.subject) =
-            (number.to_owned(), words(swedish, english).text(language).to_owned());
-        let figures = sections.iter().flat_map(|it| &it.figures);
-        question.figures =
-            figures.filter(|it| names.split(' ').any(|name| name == it.name)).cloned().collect();
+        question.number = number.into();
+        question.subject = words(swedish, english).text(language).into();
+        let figures = sections.iter().flat_map(|section| &section.figures);
+        question.figures = figures
+            .filter(|figure| names.split(' ').any(|name| name == figure.name))
+            .cloned()
+            .collect();
         question.page = (!page.is_empty()).then(|| page.to_owned());
         Some(question)
     };
     let mut evidence = MaturityEvidence::default();
-    (evidence.edition, evidence.caveat) = (EDITION.to_owned(), CAVEAT.text(language).to_owned());
+    evidence.edition = EDITION.into();
+    evidence.caveat = CAVEAT.text(language).into();
     let questions = include_str!("maturity.tsv").lines().filter_map(question);
     (evidence.questions, evidence.unanswered) =
-        questions.partition(|it| !it.figures.is_empty() || it.page.is_some());
+        questions.partition(|question| !question.figures.is_empty() || question.page.is_some());
     evidence
 }

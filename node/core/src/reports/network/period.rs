@@ -25,9 +25,10 @@ impl Period {
 
     /// Parses `2026-12` or `2026`.
     pub fn parse(text: &str, now: Timestamp) -> Option<Self> {
-        let (current, year) = (Self::current(now), Month::parse(&format!("{}-01", text.trim())));
-        let first = year.or_else(|| Month::parse(text)).filter(|it| *it <= current.last)?;
-        let last = year.map_or(first, |it| Month(it.0 + 11).min(current.last));
+        let current = Self::current(now);
+        let year = Month::parse(&format!("{}-01", text.trim()));
+        let first = year.or_else(|| Month::parse(text)).filter(|month| *month <= current.last)?;
+        let last = year.map_or(first, |january| Month(january.0 + 11).min(current.last));
         Some(Self { first, last, is_year: year.is_some(), ..current })
     }
 

@@ -39,21 +39,27 @@ impl<'a> Sources<'a> {
         agency: Option<&AgencyId>,
         today: Timestamp,
     ) -> Result<Self, IndexError> {
-        let (census, mut members) = (index.census(today)?, index.members(today)?);
-        members.retain(|it| agency.is_none_or(|id| *id == it.id));
-        let summaries =
-            members.iter().map(|it| index.signed_totals(&it.id)).collect::<Result<_, _>>()?;
-        let uses = members.iter().map(|it| index.signed_uses(&it.id)).collect::<Result<_, _>>()?;
+        let census = index.census(today)?;
+        let mut members = index.members(today)?;
+        members.retain(|member| agency.is_none_or(|id| *id == member.id));
+        let summaries = members
+            .iter()
+            .map(|member| index.signed_totals(&member.id))
+            .collect::<Result<_, _>>()?;
+        let uses =
+            members.iter().map(|member| index.signed_uses(&member.id)).collect::<Result<_, _>>()?;
         Ok(Self { index, this_month: Month::of(today), census, members, summaries, uses })
     }
 
     /// Sums the uses in those of the months that have ended, if any were counted.
     pub(super) fn uses(&self, first: Month, last: Month) -> Option<Uses> {
-        let all = self.uses.iter().flat_map(|it| it.range(first..=last));
-        all.filter(|it| *it.0 < self.this_month).map(|it| *it.1).reduce(|mut sum, it| {
-            sum.add(it);
-            sum
-        })
+        let all = self.uses.iter().flat_map(|months| months.range(first..=last));
+        all.filter(|(month, _)| **month < self.this_month).map(|(_, uses)| *uses).reduce(
+            |mut sum, uses| {
+                sum.add(uses);
+                sum
+            },
+        )
     }
 
     pub(super) fn at(&self, month: Month) -> Snapshot {
@@ -77,13 +83,17 @@ impl<'a> Sources<'a> {
             read("signed").or_else(|| read("local"))
         };
         let (basis, totals) = found.unwrap_or_else(|| ("unknown", vec![None; self.members.len()]));
-        let count = |figure| sum(&totals, |it| it.get(figure));
+        let count = |figure| sum(&totals, |member| member.get(figure));
         let mut overview = ReportMonth::default();
-        (overview.month, overview.basis) = (month.to_string(), basis.to_owned());
-        overview.members = self.members.iter().filter(|it| it.joined <= month).count() as u64;
+        overview.month = month.to_string();
+        overview.basis = basis.into();
+        overview.members =
+            self.members.iter().filter(|member| member.joined <= month).count() as u64;
         overview.counted = totals.iter().flatten().count() as u64;
-        (overview.datasets, overview.open) = (count(Figure::Datasets), count(Figure::Open));
-        (overview.scheduled, overview.fresh) = (count(Figure::Scheduled), count(Figure::Fresh));
+        overview.datasets = count(Figure::Datasets);
+        overview.open = count(Figure::Open);
+        overview.scheduled = count(Figure::Scheduled);
+        overview.fresh = count(Figure::Fresh);
         overview.machine_readable = count(Figure::MachineReadable);
         overview.uses = self.uses(month, month).map(Uses::total);
         Snapshot { overview, totals }
@@ -95,5 +105,9 @@ pub(super) fn sum(
     totals: &[Option<Arc<Totals>>],
     value: impl Fn(&Totals) -> Option<u32>,
 ) -> Option<u64> {
-    totals.iter().flatten().map(|it| value(it).map(u64::from)).reduce(|sum, it| Some(sum? + it?))?
+    totals
+        .iter()
+        .flatten()
+        .map(|member| value(member).map(u64::from))
+        .reduce(|sum, count| Some(sum? + count?))?
 }

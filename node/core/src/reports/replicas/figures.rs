@@ -24,8 +24,11 @@ pub(super) fn shortfall_of(status: &FileStatus) -> Option<Shortfall> {
 
 /// Returns the current figures of the node whose agency is `own`.
 pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFigures {
-    let (files, removals) = (replicas.own_files(), replicas.removals());
-    let (usage, counters, offers) = (replicas.usage(), replicas.counters(), replicas.offers());
+    let files = replicas.own_files();
+    let removals = replicas.removals();
+    let usage = replicas.usage();
+    let counters = replicas.counters();
+    let offers = replicas.offers();
     let shortfalls = Shortfall::ALL.into_iter().map(|shortfall| {
         let short = files.iter().filter(|file| shortfall_of(&file.status) == Some(shortfall));
         (shortfall, count(short.count()))
@@ -33,8 +36,8 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
     let offers = offers
         .iter()
         .filter(|(agency, offer)| *agency != own && offer.accepts(own) && !offers.is_leaf(agency));
-    let unheld = files.iter().filter(|it| it.status.holders.is_empty());
-    let reasons = unheld.clone().filter_map(|it| it.status.shortfall);
+    let unheld = files.iter().filter(|file| file.status.holders.is_empty());
+    let reasons = unheld.clone().filter_map(|file| file.status.shortfall);
     let lacks_room = [Shortfall::NoRoom, Shortfall::Declined, Shortfall::TooFewOffers];
     let unconfirmed = removals.iter().filter(|removal| removal.is_waiting);
     let allowed = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
@@ -44,7 +47,7 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         own_files: count(files.len()),
         shortfalls: shortfalls.filter(|(_, files)| *files > 0).collect(),
         without_replica: count(unheld.count()),
-        without_room: count(reasons.filter(|it| lacks_room.contains(it)).count()),
+        without_room: count(reasons.filter(|reason| lacks_room.contains(reason)).count()),
         room_bytes: usage.room_bytes,
         used_bytes: usage.used_bytes,
         held: usage.files,

@@ -87,17 +87,18 @@ mod tests {
     use super::*;
 
     fn cursor(number: u8) -> Cursor {
-        let (file, agency) = (FileId::from_bytes([number; 32]), AgencyId::from_bytes([1; 32]));
+        let file = FileId::from_bytes([number; 32]);
+        let agency = AgencyId::from_bytes([1; 32]);
         Cursor::new(0, None, FileKey { file, agency })
     }
 
     #[test]
     fn paging_continues_after_an_item_that_was_deleted() {
         let request = PageRequest { after: None, limit: 2 };
-        let first = request.page(vec![5, 3, 1, 4], |it| cursor(*it));
+        let first = request.page(vec![5, 3, 1, 4], |number| cursor(*number));
         assert_eq!((first.total, first.items), (4, vec![1, 3]));
         let after = Some(first.next.unwrap().parse().unwrap());
-        let second = PageRequest { after, limit: 2 }.page(vec![5, 4], |it| cursor(*it));
+        let second = PageRequest { after, limit: 2 }.page(vec![5, 4], |number| cursor(*number));
         assert_eq!((second.items, second.next), (vec![4, 5], None));
     }
 

@@ -122,7 +122,8 @@ impl ReplicaReporter<'_> {
                 (Scope::Dataset(dataset), self.index.reader().agency_of(&dataset))
             }
         };
-        let (subject, previous) = (self.names.scope(scope)?, rule_of(&rules, scope));
+        let subject = self.names.scope(scope)?;
+        let previous = rule_of(&rules, scope);
         let rule = match change {
             RuleChange::Set(_) if publisher == Some(self.index.own()) => {
                 return Err(RuleError::Own);
@@ -165,7 +166,8 @@ impl ReplicaReporter<'_> {
         name: &DatasetName,
         prefers_rule: bool,
     ) -> Result<EntityId, IndexError> {
-        let (reader, rules) = (self.index.reader(), self.replicas.rules());
+        let reader = self.index.reader();
+        let rules = self.replicas.rules();
         let ruled = rules.pins.iter().chain(&rules.exclusions).filter_map(|scope| match scope {
             Scope::Dataset(id) => Some(*id),
             Scope::Agency(_) => None,
@@ -180,7 +182,10 @@ impl ReplicaReporter<'_> {
             }
             DatasetName::Iri(iri) => {
                 let catalogues = reader.catalogues();
-                (iri.clone(), catalogues.iter().map(|it| EntityId::of(&it.id(), iri)).collect())
+                (
+                    iri.clone(),
+                    catalogues.iter().map(|catalogue| EntityId::of(&catalogue.id(), iri)).collect(),
+                )
             }
         };
         let mut ranked = Vec::new();
@@ -247,7 +252,7 @@ impl RulePlan {
         let remaining = replicas.copies();
         let keys: BTreeSet<_> = remaining.iter().map(|copy| copy.key).collect();
         let deleted: Vec<&HeldCopy> =
-            affected.iter().filter(|it| !keys.contains(&it.key)).collect();
+            affected.iter().filter(|file| !keys.contains(&file.key)).collect();
         if self.rule == Some(Rule::Exclude) {
             let files: BTreeSet<_> = affected.iter().map(|copy| copy.key.file).collect();
             let is_held_for_other = remaining.iter().any(|copy| {

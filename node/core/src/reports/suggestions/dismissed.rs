@@ -34,7 +34,7 @@ pub(super) fn set(folder: &DataFolder, id: &str, is_dismissed: bool) -> io::Resu
     let path = folder.path().ok_or_else(|| io::Error::other("the node has no data folder"))?;
     let _writing = WRITING.lock();
     let mut ids = read(folder)?;
-    ids.retain(|it| it != id);
+    ids.retain(|known| known != id);
     ids.extend(is_dismissed.then(|| id.to_owned()));
     ids.drain(..ids.len().saturating_sub(IDS_MAX));
     state_file::write(&path.join(FILE_NAME), FORM, &ids)
@@ -47,12 +47,13 @@ mod tests {
     #[test]
     fn a_damaged_list_starts_again_and_a_full_one_forgets_the_oldest() {
         let data = tempfile::tempdir().unwrap();
-        let (folder, file) = (DataFolder::new(data.path()), data.path().join(FILE_NAME));
+        let folder = DataFolder::new(data.path());
+        let file = data.path().join(FILE_NAME);
         std::fs::write(&file, "cut o").unwrap();
         set(&folder, "a", true).unwrap();
         assert_eq!(read(&folder).unwrap(), ["a"]);
 
-        let ids: Vec<_> = (0..=IDS_MAX).map(|it| it.to_string()).collect();
+        let ids: Vec<_> = (0..=IDS_MAX).map(|number| number.to_string()).collect();
         state_file::write(&file, FORM, &&ids[..IDS_MAX]).unwrap();
         set(&folder, &ids[IDS_MAX], true).unwrap();
         assert_eq!(read(&folder).unwrap(), ids[1..]);

@@ -125,7 +125,7 @@ impl<'a> PxWebClient<'a> {
         let task = StatisticsTask::CountingQueries;
         let Some(mut queries) = self.parse::<Vec<String>>(task, &[description.path()]).await?
         else {
-            let kind = ContentKind::of_file(description.path())?;
+            let kind = ContentKind::from_file(description.path())?;
             let is_page = matches!(kind, ContentKind::Empty | ContentKind::WebPage);
             return Ok(Ok(LinkContent::NoTable(match beginning(&description)? {
                 text if text.starts_with('[') => IS_FOLDER,

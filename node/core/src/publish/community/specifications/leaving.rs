@@ -47,7 +47,8 @@ fn without(
     let is_link = |property: &str, object: &Object| {
         property == term::DCTERMS_CONFORMS_TO && object.text().is_some_and(&is_claimed)
     };
-    let (mut seen, mut kept) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut kept = Vec::new();
     let mut pending = vec![Node::Iri(description.iri().to_owned())];
     while let Some(node) = pending.pop() {
         let Some(subject) = description.subject(&node).filter(|_| seen.insert(node.clone())) else {

@@ -115,7 +115,8 @@ impl HeldFolder {
         let used: u64 = others.iter().filter(|one| one.is_stored).map(|one| one.bytes).sum();
         held.is_stored = used + held.bytes <= HELD_BYTES_MAX;
         held.since = earlier.first().map_or(held.since, |earlier| earlier.since);
-        let (folder, path) = (self.folder(&held.dataset, &held.name), self.path(&held));
+        let folder = self.folder(&held.dataset, &held.name);
+        let path = self.path(&held);
         create_private(&folder)?;
         if held.is_stored {
             let draft = path.with_extension("draft");

@@ -94,7 +94,8 @@ impl OwnFiles {
                         Some(condition) => {
                             self.damage.report(&edition.file);
                             let recovery = self.damage.recovery_of(&edition.file);
-                            let (name, is_newest) = (file.name.clone(), age == 0);
+                            let name = file.name.clone();
+                            let is_newest = age == 0;
                             check.bad.push(BadFile {
                                 dataset,
                                 name,

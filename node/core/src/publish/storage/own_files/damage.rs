@@ -126,7 +126,8 @@ mod tests {
 
     #[test]
     fn a_recovery_is_in_progress_until_an_attempt_fails() {
-        let (watch, file) = (DamageWatch::default(), FileId::from_bytes([1; 32]));
+        let watch = DamageWatch::default();
+        let file = FileId::from_bytes([1; 32]);
         assert_eq!(watch.recovery_of(&file), RecoveryState::Off);
         watch.start_recovery();
         assert_eq!(watch.recovery_of(&file), RecoveryState::InProgress);

@@ -153,7 +153,8 @@ impl Trash {
     pub(crate) fn entries(&self) -> io::Result<Vec<TrashEntry>> {
         let mut entries = Vec::new();
         for folder in list_folder(&self.0)? {
-            if unless_missing(folder.symlink_metadata())?.is_some_and(|it| it.is_dir()) {
+            if unless_missing(folder.symlink_metadata())?.is_some_and(|metadata| metadata.is_dir())
+            {
                 entries.extend(unless_missing(TrashEntry::read(folder))?);
             }
         }

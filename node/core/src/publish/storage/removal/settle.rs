@@ -25,7 +25,9 @@ const RETRY: Duration = Duration::from_secs(10);
 impl Publisher {
     /// Completes removals whenever they, or the node's ability to publish, change. Never returns.
     pub(in crate::publish) async fn settle_removals(&self) {
-        let (live, mut seen, mut retry_at) = (self.index.live(), None, None::<Instant>);
+        let live = self.index.live();
+        let mut seen = None;
+        let mut retry_at = None::<Instant>;
         loop {
             let revision = self.index.reader().removals().revision_of(&self.index.own());
             let may_publish = live.borrow().is_whole();
@@ -59,7 +61,7 @@ impl Publisher {
     /// their labels distinguish them from later uploads of the same bytes.
     fn purge(&self) -> Result<(), PublishError> {
         if let Some(set) = self.own_removals().filter(|_| !self.is_incomplete()) {
-            let present = set.removals().filter(|it| self.files.find(&it.file).is_some());
+            let present = set.removals().filter(|removal| self.files.find(&removal.file).is_some());
             let datasets: BTreeSet<EntityId> = present.map(|removal| removal.dataset).collect();
             let mut lost = BTreeSet::new();
             for dataset in &datasets {
@@ -76,7 +78,8 @@ impl Publisher {
         let purge = || -> io::Result<()> {
             for entry in self.own_files.trash().entries()? {
                 let editions = entry.editions.iter().copied();
-                let removed: Vec<_> = editions.filter(|it| is_removed(&set, &entry, it)).collect();
+                let removed: Vec<_> =
+                    editions.filter(|edition| is_removed(&set, &entry, edition)).collect();
                 if removed.len() == entry.editions.len() {
                     entry.delete()?;
                 } else {
@@ -148,7 +151,8 @@ fn is_removed(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
 
 /// Deletes one edition of an entry, with the files that are derived from it.
 fn delete_edition(entry: &TrashEntry, edition: &FileId) -> io::Result<()> {
-    let (path, prefix) = (entry.path(edition), edition.to_string());
+    let path = entry.path(edition);
+    let prefix = edition.to_string();
     for found in fs::read_dir(dela_os::atomic_file::folder_of(&path))? {
         let found = found?;
         if found.file_name().to_string_lossy().starts_with(&prefix) {
