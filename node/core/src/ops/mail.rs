@@ -15,13 +15,17 @@ use lettre::message::{Mailbox, SinglePart};
 use lettre::{Message, SmtpTransport, Transport as _};
 use parking_lot::Mutex;
 
+use self::digest::{Digest, Reported};
 use super::health::Localiser;
-use super::problems::{CurrentProblems, Problem, remedy_page};
+use super::problems::{CurrentProblems, Problem};
 use crate::fetch::Outbound;
 use crate::sandbox::on_thread;
 use crate::tasks::spawn_blocking;
 
+mod digest;
 mod settings;
+#[cfg(test)]
+mod tests;
 
 pub use settings::MailSettings;
 
@@ -31,8 +35,13 @@ pub(crate) const KIND: &str = "mail";
 const FILE_NAME: &str = "mailed";
 const FORM: &str = "dela mailed 1";
 
-/// The causes of reported problems, by their ids.
-type Reported = BTreeMap<String, String>;
+/// The state of the digests, by each recipient's address.
+#[derive(Debug, Default)]
+struct DigestState {
+    reported: BTreeMap<String, Reported>,
+    /// Since when the problems have differed from the reported ones.
+    changed_since: BTreeMap<String, Instant>,
+}
 
 /// Sends e-mail.
 #[derive(Debug)]
@@ -118,78 +127,63 @@ impl Mailer {
         Some(Problem::new(KIND, "delivery", cause, remedy).with_detail(error))
     }
 
-    /// Returns the subject and the text about the changes since `known`, and updates that.
-    fn digest(
-        &self,
-        known: &mut Reported,
-        current: &CurrentProblems,
-        say: Localiser,
-    ) -> Option<(String, String)> {
-        let (mut begun, mut ended, site) = (Vec::new(), Vec::new(), &self.site);
-        known.retain(|id, cause| {
-            let lasts =
-                current.unconfirmed.contains(id) || current.list.iter().any(|it| it.id == *id);
-            ended.extend((!lasts).then(|| format!("* {cause}\n")));
-            lasts
-        });
-        for problem in current.list.iter().filter(|it| it.kind != KIND) {
-            if known.insert(problem.id.clone(), problem.cause.clone()).is_none() {
-                let page = remedy_page(problem).unwrap_or("/share/health");
-                let link = format!("{site}{page}?lang={}", say.0.tag());
-                begun.push(format!("* {}\n  {}\n  {link}\n", problem.cause, problem.remedy));
-            }
-        }
-        let sections = [
-            (say.of("Nya problem", "New problems"), begun),
-            (say.of("Lösta problem", "Resolved problems"), ended),
-        ];
-        let sections = sections.into_iter().filter(|(_, items)| !items.is_empty());
-        let (counts, texts): (Vec<_>, Vec<_>) = sections
-            .map(|(name, items)| {
-                (format!("{name} ({})", items.len()), format!("{name}\n\n{}", items.join("\n")))
-            })
-            .unzip();
-        let text = format!("{}\n-- \n{site}/share\n", texts.join("\n"));
-        (!texts.is_empty()).then(|| (format!("Dela: {}", counts.join(", ")), text))
+    fn load_state(&self) -> DigestState {
+        // If the file is damaged, the current problems are reported again.
+        let reported = state_file::read(&self.file, FORM).unwrap_or_default();
+        DigestState { reported, ..DigestState::default() }
     }
 
-    /// Sends each recipient a digest once there have been changes for the delay. Never returns.
+    /// Sends a recipient a digest, if there have been changes for the delay. Blocks.
+    fn send_digest_if_due(
+        &self,
+        state: &mut DigestState,
+        (to, language): &(Mailbox, Language),
+        current: &CurrentProblems,
+        now: Instant,
+    ) {
+        let address = to.email.to_string();
+        let changed_since = state.changed_since.remove(&address).unwrap_or(now);
+        let reported = state.reported.entry(address.clone()).or_default();
+        let Some(digest) = Digest::new(reported, current, &self.site, *language) else { return };
+        if now.duration_since(changed_since) < self.delay {
+            state.changed_since.insert(address, changed_since);
+            return;
+        }
+        // `send` turns a failure into a problem.
+        if let Err(error) = self.send(to, digest.subject, digest.text) {
+            tracing::warn!("{error}; will retry");
+            return;
+        }
+        *reported = digest.reported;
+        if let Err(error) = state_file::write(&self.file, FORM, &state.reported) {
+            tracing::warn!(%error, "could not record an e-mail; a restart repeats it");
+        }
+    }
+
+    /// Checks for problems at intervals, and sends the digests. Never returns.
     pub async fn follow(
         self: Arc<Self>,
         examine: impl Fn(Language) -> Option<CurrentProblems> + Clone + Send + 'static,
     ) {
-        // If the file is damaged, the current problems are reported again.
-        let mut reported: BTreeMap<String, Reported> =
-            state_file::read(&self.file, FORM).unwrap_or_default();
-        let mut changed_since = BTreeMap::new();
+        let state = Arc::new(Mutex::new(self.load_state()));
         let interval = (self.delay / 10).clamp(Duration::from_secs(1), Duration::from_secs(60));
         loop {
             tokio::time::sleep(interval).await;
             for (to, language) in self.recipients.clone() {
-                let (key, examine) = (to.email.to_string(), examine.clone());
+                let examine = examine.clone();
                 let current = spawn_blocking(move || examine(language)).await;
                 let Ok(Some(current)) = current else { continue };
-                let (mut after, since) =
-                    (reported.clone(), changed_since.remove(&key).unwrap_or_else(Instant::now));
-                let known = after.entry(key.clone()).or_default();
-                let Some((subject, text)) = self.digest(known, &current, Localiser(language))
-                else {
-                    continue;
-                };
-                if since.elapsed() < self.delay {
-                    changed_since.insert(key, since);
-                    continue;
-                }
                 let mailer = Arc::clone(&self);
-                let sent = on_thread(move || {
-                    let sent = mailer.send(&to, subject, text);
-                    sent.inspect_err(|error| tracing::warn!("{error}; will retry")).ok()?;
-                    if let Err(error) = state_file::write(&mailer.file, FORM, &after) {
-                        tracing::warn!(%error, "could not record an e-mail; a restart repeats it");
-                    }
-                    Some(after)
-                });
-                reported = sent.await.flatten().unwrap_or(reported);
+                let state = Arc::clone(&state);
+                on_thread(move || {
+                    mailer.send_digest_if_due(
+                        &mut state.lock(),
+                        &(to, language),
+                        &current,
+                        Instant::now(),
+                    );
+                })
+                .await;
             }
         }
     }

@@ -1,0 +1,246 @@
+//! Tests of the digest and its delivery, with virtual time and an SMTP server on loopback.
+
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::*;
+
+const ENGLISH: Localiser = Localiser(Language::English);
+const SITE: &str = "https://provby.example";
+const NOTHING: [&str; 0] = [];
+
+#[derive(Default)]
+struct Mailboxes {
+    messages: Vec<String>,
+    /// The recipient whose mailbox is full.
+    full: Option<&'static str>,
+}
+
+/// Serves one session of RFC 5321, without extensions.
+fn serve(mut stream: &TcpStream, mailboxes: &Mutex<Mailboxes>) -> io::Result<()> {
+    let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
+    stream.write_all(b"220 mail.provby.example\r\n")?;
+    while let Some(command) = lines.next() {
+        let is_full = mailboxes.lock().full.is_some_and(|name| command.contains(name));
+        let reply = match command.get(..4) {
+            Some("RCPT") if is_full => "452 the mailbox is full\r\n",
+            Some("DATA") => {
+                stream.write_all(b"354 go on\r\n")?;
+                let message: Vec<_> = lines.by_ref().take_while(|line| line != ".").collect();
+                mailboxes.lock().messages.push(message.join("\n"));
+                "250 accepted\r\n"
+            }
+            Some("QUIT") => return stream.write_all(b"221 bye\r\n"),
+            _ => "250 ok\r\n",
+        };
+        stream.write_all(reply.as_bytes())?;
+    }
+    Ok(())
+}
+
+/// Returns the problems with these ids, such as `job-a`.
+fn problems(ids: &[&str]) -> CurrentProblems {
+    let list = ids.iter().map(|id| {
+        let (kind, subject) = id.split_once('-').unwrap();
+        let problem = Problem::new(kind, subject, format!("{id} fails."), "Repair it.".to_owned());
+        problem.with_detail("an internal URL".to_owned()).view().clone()
+    });
+    CurrentProblems { list: list.collect(), counts: BTreeMap::new(), unconfirmed: Vec::new() }
+}
+
+fn mailer(folder: &Path, changes: &[(&str, Value)]) -> Result<Mailer, String> {
+    let mut settings = json!({
+        "host": "127.0.0.1",
+        "security": "none",
+        "from": "dela@provby.example",
+        "to": [{ "address": "drift@provby.example", "language": "en" }],
+    });
+    for (key, value) in changes {
+        settings[key] = value.clone();
+    }
+    let settings = serde_json::from_value(settings).unwrap();
+    Ok(Mailer::new(&settings, folder, &format!("{SITE}/"), &Outbound::default())?.unwrap())
+}
+
+/// A mailer with the default delay of ten minutes, and its server.
+struct Office {
+    mailer: Arc<Mailer>,
+    state: DigestState,
+    mailboxes: Arc<Mutex<Mailboxes>>,
+    start: Instant,
+    _folder: TempDir,
+}
+
+impl Office {
+    fn new(changes: &[(&str, Value)]) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = ("port", json!(listener.local_addr().unwrap().port()));
+        let mailboxes = Arc::<Mutex<Mailboxes>>::default();
+        let shared = Arc::clone(&mailboxes);
+        std::thread::spawn(move || {
+            for stream in listener.incoming() {
+                // The client may hang up after an error.
+                drop(serve(&stream.unwrap(), &shared));
+            }
+        });
+        let folder = tempfile::tempdir().unwrap();
+        let mailer = Arc::new(mailer(folder.path(), &[changes, &[port]].concat()).unwrap());
+        Self {
+            state: mailer.load_state(),
+            mailer,
+            mailboxes,
+            start: Instant::now(),
+            _folder: folder,
+        }
+    }
+
+    /// Runs the check of one minute, and returns the subjects of the messages that it sent.
+    fn check(&mut self, minute: u64, ids: &[&str]) -> Vec<String> {
+        let now = self.start + Duration::from_secs(60 * minute);
+        for recipient in &self.mailer.recipients {
+            self.mailer.send_digest_if_due(&mut self.state, recipient, &problems(ids), now);
+        }
+        self.take_subjects()
+    }
+
+    fn take_subjects(&self) -> Vec<String> {
+        let messages = std::mem::take(&mut self.mailboxes.lock().messages);
+        let subjects = messages.iter().map(|message| {
+            assert!(message.contains("Auto-Submitted: auto-generated"), "{message}");
+            assert!(
+                message.contains("Message-ID: <") && !message.contains("example//"),
+                "{message}"
+            );
+            message
+                .lines()
+                .find_map(|line| line.strip_prefix("Subject: Dela: "))
+                .unwrap()
+                .to_owned()
+        });
+        subjects.collect()
+    }
+}
+
+fn two_recipients() -> (&'static str, Value) {
+    let english = json!({ "address": "drift@provby.example", "language": "en" });
+    ("to", json!([english, { "address": "kansli@provby.example" }]))
+}
+
+#[test]
+fn a_digest_has_the_changes_with_remedies_and_no_details() {
+    let first = problems(&["job-a", "job-b", "job-c"]);
+    let first = Digest::new(&Reported::new(), &first, SITE, Language::Swedish).unwrap();
+    assert!(first.text.contains("/share/jobs?lang=sv"), "{}", first.text);
+
+    let mut current = problems(&["job-a", "job-d", "backup-old", "mail-delivery"]);
+    current.unconfirmed.push("job-b".to_owned());
+    let second = Digest::new(&first.reported, &current, SITE, Language::English).unwrap();
+    assert_eq!(second.subject, "Dela: New problems (2), Resolved problems (1)");
+    assert_eq!(
+        second.text,
+        "New problems\n\n\
+         * job-d fails.\n  Repair it.\n  https://provby.example/share/jobs?lang=en\n\n\
+         * backup-old fails.\n  Repair it.\n  https://provby.example/share/health?lang=en\n\n\
+         Resolved problems\n\n\
+         * job-c fails.\n\n\
+         -- \nhttps://provby.example/share\n"
+    );
+    assert_eq!(
+        second.reported.keys().collect::<Vec<_>>(),
+        ["backup-old", "job-a", "job-b", "job-d"]
+    );
+
+    current.list[0].cause = "The same problem in other words.".to_owned();
+    assert!(Digest::new(&second.reported, &current, SITE, Language::English).is_none());
+}
+
+#[test]
+fn changes_are_gathered_for_the_delay_and_reported_once() {
+    let mut office = Office::new(&[]);
+    assert_eq!(office.check(0, &["job-a"]), NOTHING);
+    assert_eq!(office.check(9, &["job-a", "job-b"]), NOTHING);
+    assert_eq!(office.check(10, &["job-a", "job-b"]), ["New problems (2)"]);
+    assert_eq!(office.check(11, &["job-a"]), NOTHING);
+    assert_eq!(office.check(21, &["job-a"]), ["Resolved problems (1)"]);
+    assert_eq!(office.check(40, &["job-a"]), NOTHING);
+    assert_eq!(office.check(60, &["job-a", "job-b"]), NOTHING);
+    assert_eq!(office.check(70, &["job-a", "job-b"]), ["New problems (1)"]);
+}
+
+#[test]
+fn short_outages_send_nothing() {
+    let mut office = Office::new(&[]);
+    for start in [0, 20] {
+        assert_eq!(office.check(start, &["job-a"]), NOTHING);
+        assert_eq!(office.check(start + 6, &[]), NOTHING);
+    }
+}
+
+#[test]
+fn a_restart_repeats_nothing_unless_the_state_is_damaged() {
+    let mut office = Office::new(&[("delay_seconds", json!(0))]);
+    assert_eq!(office.check(0, &["job-a"]), ["New problems (1)"]);
+    office.state = office.mailer.load_state();
+    assert_eq!(office.check(1, &["job-a"]), NOTHING);
+    std::fs::write(&office.mailer.file, "damaged").unwrap();
+    office.state = office.mailer.load_state();
+    assert_eq!(office.check(2, &["job-a"]), ["New problems (1)"]);
+}
+
+#[test]
+fn a_refused_message_is_a_problem_and_is_sent_again_to_that_recipient_alone() {
+    let mut office = Office::new(&[two_recipients()]);
+    office.mailboxes.lock().full = Some("drift");
+    assert_eq!(office.check(0, &["job-a"]), NOTHING);
+    assert_eq!(office.check(10, &["job-a"]), ["Nya problem (1)"]);
+    let problem = office.mailer.problem(ENGLISH).unwrap();
+    assert!(problem.view().detail.as_ref().unwrap().contains("the mailbox is full"));
+    assert!(office.mailer.test().unwrap_err().contains("drift@provby.example"));
+
+    office.mailboxes.lock().full = None;
+    assert_eq!(office.check(11, &["job-a"]), NOTHING);
+    assert_eq!(office.check(21, &["job-a"]), ["New problems (1)"]);
+    assert!(office.mailer.problem(ENGLISH).is_none());
+    office.mailer.test().unwrap();
+    assert_eq!(office.take_subjects(), ["test message", "testmeddelande"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_background_task_writes_to_each_recipient_in_their_language() {
+    let office = Office::new(&[two_recipients(), ("delay_seconds", json!(0))]);
+    let (checks, mut checked) = tokio::sync::mpsc::channel(1);
+    tokio::spawn(Arc::clone(&office.mailer).follow(move |language| {
+        checks.blocking_send(language).ok()?;
+        Some(problems(&["job-a"]))
+    }));
+    for language in [Language::English, Language::Swedish].repeat(3) {
+        assert_eq!(checked.recv().await, Some(language));
+    }
+    assert_eq!(office.take_subjects(), ["New problems (1)", "Nya problem (1)"]);
+}
+
+#[test]
+fn nothing_is_sent_to_a_server_that_lacks_the_required_tls() {
+    let office = Office::new(&[("security", json!("starttls"))]);
+    assert!(office.mailer.test().unwrap_err().contains("STARTTLS"));
+    assert_eq!(office.take_subjects(), NOTHING);
+}
+
+#[test]
+fn unsafe_and_incomplete_settings_are_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let german = json!([{ "address": "a@provby.example", "language": "de" }]);
+    for (changes, expected) in [
+        (vec![("user", json!("dela")), ("password_file", json!("secret"))], "and TLS"),
+        (vec![("to", json!([]))], "both `host` and `to`"),
+        (vec![("host", Value::Null)], "both `host` and `to`"),
+        (vec![("from", json!("dela"))], "not an e-mail address"),
+        (vec![("to", german)], "neither sv nor en"),
+    ] {
+        let error = mailer(folder.path(), &changes).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+}
