@@ -23,6 +23,7 @@ mod dataset_page;
 mod datastore;
 mod described;
 mod downloads;
+mod expected_members;
 mod face;
 mod feed;
 mod feeds;

@@ -127,8 +127,14 @@ impl Node {
 
     /// Delivers an agency's application for membership.
     pub(crate) fn hears_of(&self, card: Card) {
+        self.hears_of_all(&[card]);
+    }
+
+    /// Replaces the applications for membership.
+    pub(crate) fn hears_of_all(&self, cards: &[Card]) {
+        let applications = cards.iter().map(|card| (card.clone(), then())).collect();
         let world = self.world.lock().unwrap();
-        world.live.send_modify(|live| live.applications = Arc::new(vec![(card, then())]));
+        world.live.send_modify(|live| live.applications = Arc::new(applications));
     }
 
     /// Creates keys in the data folder, and returns the names of its files.

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use dela_os::clock::now;
 use dela_os::{data_folder, state_file};
-use dela_protocol::api::{DomainOutcome, ExpectedMember, ExpectedMembers};
+use dela_protocol::api::{DomainCheck, DomainOutcome, ExpectedMember, ExpectedMembers};
 use dela_protocol::federation::Federation;
 use dela_protocol::federation::card::{Card, organisation_number};
 use dela_protocol::id::AgencyId;
@@ -147,10 +147,14 @@ impl Council {
 
     /// Votes for expected members as they apply, until the driver stops.
     pub(super) async fn follow_expected(self) {
-        let (mut live, mut tried) = (self.index.live(), BTreeMap::new());
+        let mut live = self.index.live();
+        let mut tried = BTreeMap::new();
+        let domains = self.domains.clone();
+        let check_domain =
+            move |card: &Card| domains.check(card.id(), &card.statement().domain, now()).ok();
         while live.wait_for(|it| it.recovery.is_none()).await.is_ok() {
             let seen = self.index.applications();
-            match self.admit_expected(&mut tried).await {
+            match self.admit_expected(&mut tried, check_domain.clone()).await {
                 Ok(true) => continue,
                 Ok(false) => {}
                 Err(error) => tracing::warn!(%error, "cannot vote for the expected members"),
@@ -167,10 +171,12 @@ impl Council {
     }
 
     /// Checks the next applicants that are due, and returns whether there were any. `tried` has the
-    /// time of each applicant's next check, and its backoff.
-    async fn admit_expected(
+    /// time of each applicant's next check, and its backoff. `check_domain` may block.
+    #[doc(hidden)]
+    pub async fn admit_expected(
         &self,
         tried: &mut BTreeMap<AgencyId, (Instant, Duration)>,
+        check_domain: impl Fn(&Card) -> Option<DomainCheck> + Clone + Send + 'static,
     ) -> Result<bool, CouncilError> {
         let mut due = self.eligible(&self.index.live_federation(), &self.expected()?);
         tried.retain(|agency, _| due.iter().any(|card| card.id() == *agency));
@@ -183,9 +189,9 @@ impl Council {
         let checks = due.into_iter().map(|card| {
             let wait = tried.get(&card.id()).map_or(RETRY_MIN, |(_, it)| RETRY_MAX.min(*it * 2));
             tried.insert(card.id(), (Instant::now() + wait, wait));
-            let domains = self.domains.clone();
+            let check_domain = check_domain.clone();
             spawn_blocking(move || {
-                let check = domains.check(card.id(), &card.statement().domain, now()).ok()?;
+                let check = check_domain(&card)?;
                 (check.web.outcome == DomainOutcome::Confirmed).then_some(card)
             })
         });
