@@ -1,5 +1,5 @@
 <gmd:MD_Metadata xmlns:gmd="http://www.isotc211.org/2005/gmd" xmlns:gco="http://www.isotc211.org/2005/gco">
-  <!-- The template for the fictional records of try_csw.py. -->
+  <!-- The template for the fictional records of test_csw.py. -->
   <gmd:fileIdentifier><gco:CharacterString>{identifier}</gco:CharacterString></gmd:fileIdentifier>
   <gmd:language><gmd:LanguageCode codeListValue="eng"/></gmd:language>
   <gmd:hierarchyLevel><gmd:MD_ScopeCode codeListValue="dataset"/></gmd:hierarchyLevel>

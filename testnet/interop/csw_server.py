@@ -1,4 +1,4 @@
-"""Serves records/*.xml with pycsw on the port in the first argument, for try_csw.py.
+"""Serves records/*.xml with pycsw on the port in the first argument, for test_csw.py.
 
 Creates the file `ready` once it listens. While the file `stop` exists, a request for the third
 page ends the process.
@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 from wsgiref.simple_server import make_server
 
-from pycsw import wsgi  # type: ignore[import-not-found]
-from pycsw.core import admin, config, metadata, repository  # type: ignore[import-not-found]
+from pycsw import wsgi
+from pycsw.core import admin, config, metadata, repository
 
 DATABASE = f"sqlite:///{Path.cwd()}/records.db"
 

@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 """Compares what `dela check --profile dcat-ap` finds with what pySHACL finds by the
 shapes the EU publishes, over real catalogues.
-
-usage: interop_check.py DELA NODE SHAPES FILE...
 
 For each file the two must break the same rules. How often is not compared: a node
 lists at most a thousand findings, and one that stands in several entries once for each.
@@ -10,7 +7,6 @@ lists at most a thousand findings, and one that stands in several entries once f
 
 import json
 import subprocess
-import sys
 
 import rdflib
 from pyshacl import validate
@@ -83,25 +79,3 @@ def rule(path):
         if path.startswith(namespace):
             return f"dcat-ap-{prefix}-{path[len(namespace):]}"
     return f"dcat-ap-{path.rsplit('/', 1)[-1].rsplit('#', 1)[-1]}"
-
-
-def main(dela, node, shapes, files):
-    failed = 0
-    for file in files:
-        with open(file, "rb") as opened:
-            if len(opened.read()) > BYTES_MAX:
-                continue
-        syntax, found = ours(dela, node, file)
-        if syntax not in FORMATS:
-            continue  # Refused, or no RDF: that is for other checks.
-        expected = theirs(file, FORMATS[syntax], shapes)
-        if found != expected:
-            failed += 1
-            print(f"{file}: only here {sorted(found - expected)}, "
-                  f"only by pySHACL {sorted(expected - found)}")
-    print(f"interop: {len(files)} files checked as pySHACL does, {failed} otherwise")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1], sys.argv[2], sys.argv[3], sys.argv[4:]))

@@ -1,19 +1,14 @@
 """Checks of scripts/interop for CKAN's clients and for feed readers.
 
-    interop_ckan.py ADDRESS    ask the node at ADDRESS as they do
-
 ckanapi and feedparser are run as they are. What CKAN's harvester and udata do
 is written down here from reading them: how they page, and which fields they
 refuse a package without.
-
-Exit code 0 if everything holds, 1 with the reason if not.
 """
 
 import json
 import re
 import subprocess
 import sys
-import urllib.error
 import urllib.parse
 import urllib.request
 from datetime import datetime, timedelta
@@ -300,25 +295,3 @@ def check_feeds(base: str) -> None:
     ]
     for path in paths:
         check_feed(base, path)
-
-
-def main(arguments: list[str]) -> int:
-    """Runs all checks against one node."""
-    if len(arguments) != 1:
-        print(__doc__, file=sys.stderr)
-        return 2
-    base = arguments[0].rstrip("/")
-    try:
-        names = check_ckanapi(base)
-        check_harvester(base, names)
-        check_udata(base, names)
-        check_qgis(base)
-        check_feeds(base)
-    except (Failed, urllib.error.HTTPError, subprocess.CalledProcessError) as failed:
-        print(f"interop: FAILED, this does not hold: {failed}", file=sys.stderr)
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

@@ -1,17 +1,11 @@
 """Proves over real catalogues that an import loses nothing, with rdflib.
 
-    interop_corpus.py DELA DELAD CORPUS     import every file of the corpus into
-                                            a node and export it again
-
 Every entity of a file must come out as it went in: the entity with everything
 that is reached from it, isomorphic to the same of the source. What the node's
 report says it repaired or did not carry is checked to be just that. For the
 forms that are no RDF, every value of the JSON must be somewhere in the export.
-
-Exit code 0 if everything holds, 1 with what does not.
 """
 
-import csv
 import json
 import logging
 import os
@@ -29,8 +23,6 @@ from rdflib import DCAT, FOAF, RDF, SKOS, XSD, BNode, Graph, Literal, URIRef
 from rdflib.compare import to_canonical_graph
 from rdflib.namespace import DCTERMS
 
-# Literals are compared as they are written.
-rdflib.NORMALIZE_LITERALS = False
 # rdflib logs each literal it cannot make a value of; values are not needed.
 logging.disable(logging.WARNING)
 
@@ -287,28 +279,3 @@ def check(node: Node, path: Path, form: str) -> list[str]:
     for subject in left["subjects"][:3]:
         print(f"interop:     not carried: {subject[:140]}")
     return problems
-
-
-def main(dela: str, delad: str, corpus: str) -> int:
-    """Checks every well-formed file of the corpus."""
-    node = Node(dela, delad)
-    failed = 0
-    try:
-        with open(Path(corpus) / "MANIFEST.tsv", encoding="utf-8") as manifest:
-            rows = [row for row in csv.DictReader(manifest, delimiter="\t")
-                    if row["rdflib"] == "ok" and (row["datasets"] or "0") != "0"]
-        for row in rows:
-            problems = check(node, Path(corpus) / row["file"], row["format"])
-            for problem in problems[:5]:
-                print(f"interop: FAILED {row['file']}: {problem}", file=sys.stderr)
-            failed += bool(problems)
-    finally:
-        node.close()
-    print(f"interop: {len(rows) - failed} of {len(rows)} files came out as they went in")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 4:
-        sys.exit(__doc__)
-    sys.exit(main(*sys.argv[1:]))

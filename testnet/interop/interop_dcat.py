@@ -1,15 +1,10 @@
 """Reads a node as CKAN's harvesters do, with CKAN's own code.
 
-    interop_dcat.py ADDRESS    read every page of the node at ADDRESS, as
-                               RDF/XML and as Turtle, and make its groups
-
 Every dataset that the node's API lists must come out of ckanext-dcat's parser with one
 of its titles, all of its distributions, and the licence of each. Of the harvester of
 CKAN sites (ckanext-harvest, with `"remote_groups": "create"`) it is written down here how
 it finds a package's groups; whether they can be made, CKAN's own validators say. Its
 database and its search are not needed.
-
-Exit code 0 if everything holds, 1 with the reason if not.
 """
 
 import json
@@ -110,31 +105,3 @@ def ungrouped(node: str) -> list[str]:
         found.append(f"groups have one id and one name each: {made}")
     print(f"interop: CKAN can make {len(made)} groups of {len(packages)} packages")
     return found
-
-
-def main(node: str) -> int:
-    """Reads the node in each form."""
-    datasets = listed(node)
-    if not any(one["resource"]["distribution"] for one in datasets.values()):
-        sys.exit(f"interop: {node} has nothing to read")
-    told = ungrouped(node)
-    for problem in told:
-        print(f"interop: FAILED {problem}", file=sys.stderr)
-    failed = len(told)
-    for path, form in FORMS.items():
-        packages = harvested(node, path, form)
-        told = [f"{iri} is not there" for iri in datasets.keys() - packages.keys()]
-        told += [f"{iri} is not in the index" for iri in packages.keys() - datasets.keys()]
-        for iri in sorted(datasets.keys() & packages.keys()):
-            told += [f"{iri}: {problem}" for problem in problems(datasets[iri], packages[iri])]
-        for problem in told[:10]:
-            print(f"interop: FAILED {path}: {problem}", file=sys.stderr)
-        failed += len(told)
-        print(f"interop: ckanext-dcat reads {len(packages)} datasets of {path}")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    sys.exit(main(sys.argv[1].rstrip("/")))

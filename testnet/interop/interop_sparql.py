@@ -1,26 +1,19 @@
 """Follows docs/how-to/query-with-sparql.md to the letter.
 
-    interop_sparql.py ADDRESS FOLDER    copy the index of the node at ADDRESS, which has
-                                        the sample catalogues, and ask every question
-
 Only the address of the node and the port of the engine are others than on the page. What
 the page installs goes into FOLDER, and stays there for the next time.
-
-Exit code 0 if everything holds, 1 with the reason if not.
 """
 
 import re
 import shutil
-import socket
 import subprocess
-import sys
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
 from pathlib import Path
 
-PAGE = Path(__file__).parent.parent / "docs/how-to/query-with-sparql.md"
+PAGE = Path(__file__).parents[2] / "docs/how-to/query-with-sparql.md"
 NODE, ENGINE = "http://127.0.0.1:4800", "127.0.0.1:7878"
 QUESTIONS = 10
 PATIENCE_SECONDS = 30
@@ -28,13 +21,6 @@ PATIENCE_SECONDS = 30
 
 class Failed(Exception):
     """Something does not hold."""
-
-
-def free_port() -> int:
-    """A port that nobody listens at."""
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return found.getsockname()[1]
 
 
 def blocks(page: str) -> list[tuple[str, str]]:
@@ -93,35 +79,3 @@ def check(question: str, shown: str, answer: str, over_http: str) -> None:
     if sorted(over_http.splitlines()) != sorted(lines):
         raise Failed(f"{name}: the answer is the same over HTTP\n{over_http}")
     print(f"interop: {len(lines) - 1} lines for SELECT {name}")
-
-
-def main(node: str, folder: Path) -> None:
-    """Follows the page."""
-    engine = f"127.0.0.1:{free_port()}"
-    page = PAGE.read_text(encoding="utf-8")
-    typed = [one.replace(NODE, node).replace(ENGINE, engine) for one in commands(page)]
-    install = [one for one in typed if "venv" in one or "pip install" in one]
-    ask = next(one for one in typed if "oxigraph query" in one)
-    serve = next(one for one in typed if "oxigraph serve" in one)
-    prepare(install, [one for one in typed if one not in (*install, ask, serve)], folder)
-    texts = [(language, text) for language, text in blocks(page) if language != "console"]
-    pairs = list(zip(texts[::2], texts[1::2]))
-    if [(one[0], two[0]) for one, two in pairs] != [("sparql", "text")] * QUESTIONS:
-        raise Failed(f"there are {QUESTIONS} questions, each with some of its answer")
-    served = subprocess.Popen(serve.split(), cwd=folder, stderr=subprocess.DEVNULL)
-    try:
-        for (_, question), (_, shown) in pairs:
-            (folder / "question.rq").write_text(question, encoding="utf-8")
-            check(question, shown, run(ask, folder), asked(engine, question))
-    finally:
-        served.terminate()
-        served.wait()
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 3:
-        sys.exit(__doc__)
-    try:
-        main(sys.argv[1].rstrip("/"), Path(sys.argv[2]))
-    except Failed as failed:
-        sys.exit(f"interop: FAILED, this does not hold: {failed}")

@@ -1,17 +1,11 @@
 """Checks of scripts/interop for software that reads tables.
 
-    interop_tables.py ADDRESS    ask the node at ADDRESS as it does
-
 pandas, DuckDB with its own extension for HTTP, and ckanapi are run as they are. For
 EntryScape's RowStore there is no client: it is asked as its documentation says, and as
 programs do that are written for one.
-
-Exit code 0 if everything holds, 1 with the reason if not.
 """
 
 import json
-import sys
-import urllib.error
 import urllib.parse
 import urllib.request
 from pathlib import Path
@@ -109,28 +103,3 @@ def check_rowstore(base: str, table: pandas.DataFrame) -> None:
     demand(begin == expected, "a regular expression finds what begins so")
     info = ask(f"{address}/info")
     demand(info["rowcount"] == len(table) and info["status"] == 3, "it tells of the table")
-
-
-def main(arguments: list[str]) -> int:
-    """Runs all checks against one node."""
-    if len(arguments) != 1:
-        print(__doc__, file=sys.stderr)
-        return 2
-    base = arguments[0].rstrip("/")
-    try:
-        query = urllib.parse.urlencode({"iri": DATASET})
-        dataset = ask(f"{base}/api/v1/datasets?{query}")["datasets"][0]["id"]
-        rows = f"{base}/api/v1/datasets/{dataset}/rows"
-        file = f"{base}/dataset/{dataset}/file/{FILE}"
-        table = check_pandas(rows, file)
-        check_duckdb(rows, file, table)
-        check_ckan(base, dataset, table)
-        check_rowstore(base, table)
-    except (Failed, urllib.error.HTTPError) as failed:
-        print(f"interop: FAILED, this does not hold: {failed}", file=sys.stderr)
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

@@ -1,10 +1,6 @@
 """Harvests a node with udata's own DCAT backend, as a preview, which keeps nothing.
 
-    interop_udata.py ADDRESS    take the whole index of the node at ADDRESS
-
 All that is stood in for is udata's database, which a preview looks into and finds empty.
-
-Exit code 0 if udata takes everything, 1 with its reasons if not.
 """
 
 import collections
@@ -56,9 +52,3 @@ def main(node: str) -> int:
         return 1
     print(f"interop: udata takes all {len(taken)} datasets and services")
     return 0
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    sys.exit(main(sys.argv[1].rstrip("/")))

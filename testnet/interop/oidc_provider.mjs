@@ -1,6 +1,6 @@
 // The identity provider of scripts/try-oidc: oidc-provider with fictional accounts and no passwords.
 //
-//   node try_oidc_provider.mjs PACKAGE-FOLDER PORT REDIRECT-URI CLIENT-SECRET
+//   node oidc_provider.mjs PACKAGE-FOLDER PORT REDIRECT-URI CLIENT-SECRET
 //
 // The ID token of an account in `faults` is altered and signed again on its way to the node.
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The second half of try-package: a first installation, and three agencies on one host behind nginx.
 #
-# The caller defines say, fail, on and expect, and has sourced try_two_nodes.sh. Every command runs
+# The caller defines say, fail, on and expect, and has sourced two_nodes.sh. Every command runs
 # in the trial's own machine, which has no network but its loopback.
 
 agencies=(havsvik tallmark is-och-farled)

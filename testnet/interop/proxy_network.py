@@ -1,10 +1,17 @@
-"""Sets up the network, the certificates, squid and the web server for try_proxy.py."""
+"""Sets up the network, the certificates, squid and the web server for test_proxy.py."""
 
 import os
+import shutil
 import sys
 from pathlib import Path
 
-from trial import SCRIPTS, Aborted, Trial, require, run
+import pytest
+from trial import (
+    HERE,
+    Trial,
+    require,
+    run,
+)
 
 PROXY = "10.9.0.2:3128"
 LOGIN = "anna:proxy@secret"
@@ -32,6 +39,7 @@ access_log stdio:{folder}/squid/access
 cache_log {folder}/squid/log
 cache deny all
 pinger_enable off
+shutdown_lifetime 0 seconds
 visible_hostname proxy.example
 auth_param basic program /usr/lib/squid/basic_ncsa_auth {folder}/passwords
 acl users proxy_auth REQUIRED
@@ -52,8 +60,6 @@ def run_lines(lines: str) -> None:
 
 def replace_system_files() -> None:
     """Replaces name resolution, and the folder where a killed squid leaves its shared memory."""
-    if "TRY_PROXY_UNSHARED" not in os.environ:
-        raise Aborted("this needs its own namespaces; run scripts/try-proxy")
     Path("hosts").write_text(HOSTS)
     Path("resolv.conf").write_text("nameserver 127.0.0.1\n")
     run_lines("""
@@ -75,7 +81,7 @@ def create_certificates() -> None:
 
 def start_server(trial: Trial) -> str:
     """Starts the web server in a second namespace, and returns the command that enters it."""
-    script = SCRIPTS / "try_proxy_server.py"
+    script = HERE / "proxy_server.py"
     server = trial.start("server", "unshare", "--net", sys.executable, script)
     trial.wait_for("the web server", lambda: "listening" in Path("server.log").read_text())
     outside = f"nsenter --target {server.pid} --net"
@@ -108,6 +114,19 @@ def start_squid(trial: Trial, outside: str) -> None:
 
 
 def set_up(trial: Trial) -> None:
+    if "TRY_PROXY_UNSHARED" not in os.environ:
+        pytest.skip("this needs its own namespaces; run scripts/try-proxy as root")
+    for program in (
+        "squid",
+        "/usr/lib/squid/basic_ncsa_auth",
+        "ip",
+        "nsenter",
+        "mount",
+        "openssl",
+        "curl",
+    ):
+        if not shutil.which(program):
+            pytest.skip(f"{program} is missing; scripts/try-proxy lists the packages")
     replace_system_files()
     create_certificates()
     start_squid(trial, start_server(trial))

@@ -1,4 +1,4 @@
-"""The web server behind squid, for try_proxy.py. Prints one line for each request."""
+"""The web server behind squid, for test_proxy.py. Prints one line for each request."""
 
 import ssl
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

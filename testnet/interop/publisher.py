@@ -1,14 +1,19 @@
-"""The node and the table that the parts of try_jobs.py share."""
+"""The node and the table that the tests of jobs and SQL share."""
 
 import csv
 import io
 import json
 import uuid
-from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
-from trial import Node, Output, Trial, require
+from trial import (
+    Node,
+    Output,
+    Trial,
+    require,
+    require_failure,
+)
 
 SECRET = "hemligt-4f7a1c"
 LOOPBACK = 'link_networks = ["127.0.0.1"]\n'
@@ -53,12 +58,6 @@ class Publisher(Node):
         self.output += output.stdout + output.stderr
         return output
 
-    def request(self, path: str, body: str | None = None, **headers: str) -> Any:
-        connection = HTTPConnection("127.0.0.1", self.port, timeout=900)
-        headers = {name.replace("_", "-"): value for name, value in headers.items()}
-        connection.request("POST" if body else "GET", path, body and body.encode(), headers)
-        return connection.getresponse()
-
     def api(self, path: str, body: Any = None) -> Any:
         headers = {"Authorization": f"Bearer {self.token}", "Content_Type": "application/json"}
         return json.load(self.request(f"/api/v1/{path}", body and json.dumps(body), **headers))
@@ -79,14 +78,14 @@ class Publisher(Node):
             job = output.json()["id"]
             output = self.dela("job", "run", job)
             require(self.dela("job", "remove", job))
-        self.trial.fails(f"refused: {source} {' '.join(more)}", pattern, output)
+        require_failure(output, pattern)
 
     def check_secrecy(self) -> None:
         self.dela("--json", "job", "list")
         self.dela("doctor")
         self.dela("audit-log")
         text = self.output + Path(f"{self.name}.log").read_text()
-        self.trial.check(f"{self.name}: no response or log has the secret", SECRET not in text)
+        assert SECRET not in text, f"{self.name}: no response or log has the secret"
 
 
 class Job:
@@ -111,29 +110,27 @@ class Job:
     def download(self, form: str) -> Any:
         return self.node.request(f"/api/v1/datasets/{self.dataset}/rows?_format={form}")
 
-    def check_whole(self, what: str, has_points: bool = False) -> None:
+    def check_whole(self, has_points: bool = False) -> None:
         """Checks that the table API returns ROWS."""
-        check, job = self.node.trial.check, self.node.api(f"jobs/{self.id}")
-        if job["state"] != "published":
-            check(f"{what}: published", False, job)
-            return
+        job = self.node.api(f"jobs/{self.id}")
+        assert job["state"] == "published", job
         received = [
             [str(row.get(key)) for key in ROWS[0]]
             for row in map(json.loads, self.download("jsonl"))
         ]
         sent = [list(map(str, row.values())) for row in ROWS]
         wrong = [pair for pair in zip(received, sent) if pair[0] != pair[1]]
-        check(f"{what}: {len(received)} rows, cell for cell", received == sent, wrong[:2])
+        assert wrong[:2] == []
+        assert len(received) == len(sent)
         if has_points:
             features = json.load(self.download("geojson"))["features"]
             points = [[round(n, 6) for n in it["geometry"]["coordinates"]] for it in features]
-            check(f"{what}: every point", points == list(map(position, ROWS)), points[:2])
+            assert points == list(map(position, ROWS)), points[:2]
 
-    def check_failure(self, what: str, pattern: str) -> None:
-        before, output = self.editions(), self.run()
-        problems = self.node.problems("job", "edition")
-        is_kept = len(before) > 0 and self.editions() == before and len(problems) == 1
-        passed = is_kept and output.code == 1 and output.matches(pattern)
-        self.node.trial.check(
-            f"{what}: the edition stays, with one problem", passed, (output, problems)
-        )
+    def check_failure(self, pattern: str) -> None:
+        """Checks that a run fails, keeps the published edition, and raises one problem."""
+        before = self.editions()
+        output = self.run()
+        assert output.code == 1 and output.matches(pattern), str(output)
+        assert before and self.editions() == before
+        assert len(self.node.problems("job", "edition")) == 1

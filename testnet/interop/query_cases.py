@@ -1,4 +1,4 @@
-"""Generates the random queries of interop_queries.py, each as URL parameters and as plain SQL.
+"""Generates the random queries of test_queries.py, each as URL parameters and as plain SQL.
 
 In SQL, a column NAME is four columns: its value, "NAME.text" as written, "NAME.odd", and "NAME.key"
 for ordering text. A grouped result has the same layout, so the same filters and sorts apply to it.

@@ -1,4 +1,4 @@
-"""Generates the tables of interop_queries.py.
+"""Generates the tables of test_queries.py.
 
 Each cell is generated as a value and then spelled as people do. Dela gets only the spelling, and
 DuckDB gets the value, so neither side depends on the other's parser.

@@ -1,4 +1,4 @@
-"""The checks of scripts/try-csw."""
+"""Harvests ISO 19139 records from pycsw. scripts/try-csw runs these tests."""
 
 import re
 import sqlite3
@@ -8,7 +8,15 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from trial import SCRIPTS, Node, Output, Trial, free_port, main, require
+import pytest
+from trial import (
+    HERE,
+    Node,
+    Output,
+    free_port,
+    require,
+    require_failure,
+)
 
 OWNERS = ("Havsviks kommun", "Tallmarks län", "Is- och farledsverket")
 
@@ -18,7 +26,7 @@ RECORD_COUNT = 25
 
 @dataclass
 class Record:
-    """The values for try_csw_record.xml."""
+    """The values for csw_record.xml."""
 
     identifier: str
     title: str
@@ -42,7 +50,7 @@ RECORDS = [
 
 
 def write_records() -> None:
-    template = (SCRIPTS / "try_csw_record.xml").read_text(encoding="utf-8")
+    template = (HERE / "csw_record.xml").read_text(encoding="utf-8")
     Path("records").mkdir()
     for record in RECORDS:
         path = Path("records", f"{record.identifier}.xml")
@@ -85,79 +93,88 @@ def differences(node: Node, record: Record) -> list[str]:
     ]
 
 
-def check_imports(trial: Trial, node: Node, server: str) -> None:
-    path = f"records/{RECORDS[0].identifier}.xml"
-    trial.succeeds("a record is read from a file", node.dela("import", path, "--dry-run"))
-    output = node.dela("import", f"{server}/csw?dela-owner=nobody", "--dry-run")
-    trial.fails("an unknown owner lists the owners", OWNERS[0], output)
-    output = node.dela("import", f"{server}/?dela-owner=havsviks%20kommun", "--dry-run", "--json")
-    owned = sum(record.owner == OWNERS[0] for record in RECORDS)
-    trial.check("the owner filter selects records", output.json()["datasets"] == owned, output)
-
-
 def source(node: Node, url: str) -> Any:
     return node.dela("sources", "show", url, "--json").json()
 
 
-def check_harvest(trial: Trial, node: Node, peer: Node, url: str) -> None:
+@pytest.fixture
+def server(trial):
+    write_records()
+    port = free_port()
+    trial.start("pycsw", sys.executable, HERE / "csw_server.py", str(port))
+    trial.wait_for("pycsw", Path("ready").exists)
+    return f"http://127.0.0.1:{port}"
+
+
+@pytest.fixture
+def node(trial):
+    node = Node(trial, "Havsvik")
+    node.configure('source_networks = ["127.0.0.1"]')
+    node.start("--federation", "try-csw")
+    return node
+
+
+@pytest.fixture
+def url(trial, node, server):
+    """The URL of a source that the node has harvested once."""
+    url = f"{server}/csw"
+
     def has_run() -> bool:
         state = source(node, url)
         return bool(state.get("attempted_at")) and not state.get("running_since")
 
     require(node.dela("sources", "add", url, "--grace", "0h"))
     trial.wait_for("the first harvest", has_run)
-    state = source(node, url)
-    trial.check(
-        f"all {RECORD_COUNT} records are harvested", state["records"] == RECORD_COUNT, state
-    )
+    assert source(node, url)["records"] == RECORD_COUNT
+    return url
+
+
+def test_a_record_is_read_from_a_file(node):
+    write_records()
+    require(node.dela("import", f"records/{RECORDS[0].identifier}.xml", "--dry-run"))
+
+
+def test_an_unknown_owner_lists_the_owners(node, server):
+    require_failure(node.dela("import", f"{server}/csw?dela-owner=nobody", "--dry-run"), OWNERS[0])
+
+
+def test_the_owner_filter_selects_records(node, server):
+    output = node.dela("import", f"{server}/?dela-owner=havsviks%20kommun", "--dry-run", "--json")
+    owned = sum(record.owner == OWNERS[0] for record in RECORDS)
+    assert output.json()["datasets"] == owned
+
+
+@pytest.mark.usefixtures("url")
+def test_every_record_reaches_a_peer_intact(trial, node):
+    peer = Node(trial, "Tallmark")
+    peer.configure("")
+    peer.start("--federation", "try-csw", "--peer", node.address)
     trial.wait_for("replication", lambda: all(show(peer, record).code == 0 for record in RECORDS))
     wrong = [difference for record in RECORDS for difference in differences(peer, record)]
-    trial.check("a peer has each title, publisher, extent, link and licence", not wrong, wrong)
-    trial.eventually(
+    assert not wrong
+    trial.wait_for(
         "a search on the peer finds the records",
         lambda: "Påhittad sjökarta" in peer.dela("search", "sjökarta").stdout,
     )
 
 
-def check_withdrawals(trial: Trial, node: Node, url: str) -> None:
-    def harvest(what: str, withdrawn: int, left: int) -> Output:
-        # A dataset is withdrawn only after it has been missing from several harvests.
-        outputs = [node.dela("sources", "run", url, "--json") for _ in range(3)]
-        total = sum(output.json()["run"].get("withdrawn", 0) for output in outputs)
-        found = (total, source(node, url)["records"])
-        trial.check(what, found == (withdrawn, left), f"withdrawn and left: {found}; {outputs[-1]}")
-        return outputs[-1]
+def harvest(node: Node, url: str, withdrawn: int) -> Output:
+    # A dataset is withdrawn only after it has been missing from several harvests.
+    outputs = [node.dela("sources", "run", url, "--json") for _ in range(3)]
+    assert sum(output.json()["run"].get("withdrawn", 0) for output in outputs) == withdrawn
+    assert source(node, url)["records"] == RECORD_COUNT - withdrawn
+    return outputs[-1]
 
+
+def test_a_broken_record_is_withdrawn_only_when_it_is_removed(node, url):
     identifier = RECORDS[6].identifier
     sql("update records set xml = '<broken' where identifier = ?", identifier)
-    output = harvest("a broken record withdraws nothing", 0, RECORD_COUNT)
-    trial.check("a broken record gives a warning", output.matches("source-incomplete"), output)
-
+    assert harvest(node, url, withdrawn=0).matches("source-incomplete")
     sql("delete from records where identifier = ?", identifier)
-    harvest("removing a record withdraws one dataset", 1, RECORD_COUNT - 1)
+    harvest(node, url, withdrawn=1)
 
+
+def test_a_server_that_stops_halfway_withdraws_nothing(trial, node, url):
     Path("stop").touch()
-    output = harvest("a server that stops halfway withdraws nothing", 0, RECORD_COUNT - 1)
-    stopped = trial.processes["pycsw"].poll() == 0
-    trial.check("a stopped server fails the harvest", stopped and output.code != 0, output)
-
-
-def checks(trial: Trial) -> None:
-    write_records()
-    port = free_port()
-    trial.start("pycsw", sys.executable, SCRIPTS / "try_csw_server.py", str(port))
-    node, peer = Node(trial, "Havsvik"), Node(trial, "Tallmark")
-    node.configure('source_networks = ["127.0.0.1"]')
-    node.start("--federation", "try-csw")
-    peer.configure("")
-    peer.start("--federation", "try-csw", "--peer", node.address)
-    trial.wait_for("pycsw", Path("ready").exists)
-
-    server = f"http://127.0.0.1:{port}"
-    check_imports(trial, node, server)
-    check_harvest(trial, node, peer, f"{server}/csw")
-    check_withdrawals(trial, node, f"{server}/csw")
-
-
-if __name__ == "__main__":
-    main(checks)
+    assert harvest(node, url, withdrawn=0).code != 0
+    assert trial.processes["pycsw"].poll() == 0

@@ -1,20 +1,22 @@
-"""Checks admission and the council with real nodes on loopback. Needs openssl.
-
-python3 scripts/try_federation.py BINARIES          expected members, and a recovered seat
-python3 scripts/try_federation.py BINARIES OLD      a federation shared with release 0.2.0
-"""
+"""Checks admission and the council with real nodes on loopback. Needs openssl."""
 
 import json
 import re
 import shutil
 import ssl
-import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
-from trial import Node, Trial, main, require, run
+import pytest
+from trial import (
+    Node,
+    Trial,
+    require,
+    require_failure,
+    run,
+)
 
 # The agencies that each domain confirms.
 PROOFS: dict[str, list[str]] = {}
@@ -84,7 +86,7 @@ def start(
     return node
 
 
-def expected_members(trial: Trial) -> None:
+def test_only_expected_agencies_with_a_proof_get_an_automatic_vote(trial):
     seat = start(trial, "Ordby", serve_domains())
     numbers = {
         "Aby": "412000-1070",
@@ -113,24 +115,25 @@ def expected_members(trial: Trial) -> None:
     govern(seat, "refuse", "Ceby")
     expect("Aby", "Beby", "Ceby")
     trial.wait_for("an admission", lambda: len(members(seat)) > 1)
-    trial.check("another name and a refused agency get no vote", members(seat) == ["Aby", "Ordby"])
+    assert members(seat) == ["Aby", "Ordby"], "another name and a refused agency get no vote"
     (real,) = PROOFS["aby.prov.example"]
-    trial.check("the agency with the proof is admitted", real in str(govern(seat)["members"]))
+    assert real in str(govern(seat)["members"]), "the agency with the proof is admitted"
 
     govern(seat, "revoke", real, "--records", "purge")
     require(seat.delad("backup", "seat.tar"))
-    trial.check("a backup has the list", run("tar", "-tf", "seat.tar").matches("expected-members"))
+    assert run("tar", "-tf", "seat.tar").matches("expected-members"), "a backup has the list"
     govern(seat, "expect", "--clear")
     apply("Aby-again", "Aby")
     apply("Deby", "Deby")
     expect("Aby", "Deby")
     trial.wait_for("another admission", lambda: "Deby" in members(seat))
-    trial.check("new keys do not revive a revoked agency", members(seat) == ["Deby", "Ordby"])
+    assert members(seat) == ["Deby", "Ordby"], "new keys do not revive a revoked agency"
+
+
+def test_a_bad_entry_in_the_list_of_expected_members_is_named(trial):
+    seat = start(trial, "Ordby")
     Path("list.csv").write_text("domain,name,orgnr\nhttps://aby.example/,Aby,412000-1070\n")
-    trial.fails(
-        "a bad entry is named", r"entry 1 \(Aby\)", seat.dela("federation", "expect", "list.csv")
-    )
-    trial.stop(seat.name)
+    require_failure(seat.dela("federation", "expect", "list.csv"), r"entry 1 \(Aby\)")
 
 
 def recover_seat(trial: Trial, seat: Node, witness: Node) -> None:
@@ -140,7 +143,7 @@ def recover_seat(trial: Trial, seat: Node, witness: Node) -> None:
     Path("agency.json").write_text(require(seat.dela("agencies", seat.name, "--json")).stdout)
     (seat.data / "council.key").unlink()
     seat.start("--peer", witness.address)
-    trial.fails("a lost council key is urgent", "seat's key", seat.dela("doctor"))
+    require_failure(seat.dela("doctor"), "seat's key")
     trial.stop(seat.name)
     for step in (
         "begin draft --statements agency.json",
@@ -149,18 +152,17 @@ def recover_seat(trial: Trial, seat: Node, witness: Node) -> None:
     ):
         require(seat.delad("recovery", *step.split()))
     seat.start("--peer", witness.address)
-    trial.eventually("a recovery gives the seat back", lambda: govern(seat)["own"]["has_seat"])
+    trial.wait_for("a recovery gives the seat back", lambda: govern(seat)["own"]["has_seat"])
     govern(seat, "amend", "--name", "Återställd")
 
 
-def one_release(trial: Trial) -> None:
-    expected_members(trial)
+def test_a_seat_recovers_from_a_lost_council_key(trial):
     seat = start(trial, "Ensamby")
     member = start(trial, "Vittneby", inviter=seat)
     govern(seat, "admit", "--all")
     recover_seat(trial, seat, member)
     key = govern(seat)["own"]["council_key"]
-    trial.eventually(
+    trial.wait_for(
         "others follow the new key", lambda: govern(member)["charter"]["seats"][0]["key"] == key
     )
 
@@ -182,13 +184,17 @@ def serves(trial: Trial, publisher: Node, reader: Node) -> None:
     require(publisher.dela("import", "dataset.ttl"))
     require(publisher.dela("put", file.name, "--dataset", iri))
     url = f"http://127.0.0.1:{reader.port}/dataset/{publisher.dela('show', iri, '--json').json()['id']}"
-    trial.eventually(
+    trial.wait_for(
         f"{reader.name} serves the file of {publisher.name}",
         lambda: run("curl", "-fs", f"{url}/file/{file}").stdout == file.read_text(),
     )
 
 
-def two_releases(trial: Trial, old: Path) -> None:
+def test_a_federation_is_shared_with_release_0_2_0(trial, pytestconfig):
+    named = pytestconfig.getoption("binaries_0_2_0")
+    if not named:
+        pytest.skip("run scripts/try-previous-release")
+    old = pytestconfig.invocation_params.dir / named
     founder = start(trial, "Gammelby", old=old)
     first, second, lapsed = (start(trial, it, inviter=founder) for it in ("Nyby", "Tvåby", "Borta"))
     for node in (first, second):
@@ -199,7 +205,7 @@ def two_releases(trial: Trial, old: Path) -> None:
     for node in (first, second):
         support(trial, node, handover, "--force")
     nodes = (founder, first, second)
-    trial.eventually(
+    trial.wait_for(
         "the releases agree",
         lambda: all(len(members(it)) == 3 and govern(it)["charter"]["number"] == 2 for it in nodes),
     )
@@ -219,31 +225,22 @@ def two_releases(trial: Trial, old: Path) -> None:
         lambda: sum(it["progress"] == "open" for it in govern(second)["motions"]) == 100,
     )
     govern(second, "admit", *names)
-    trial.eventually(
-        "a hundred admissions reach the old node", lambda: len(members(founder)) == 103
-    )
+    trial.wait_for("a hundred admissions reach the old node", lambda: len(members(founder)) == 103)
 
     support(trial, second, govern(first, "amend", "--seat", first.name))
-    trial.eventually("it follows a new charter", lambda: govern(founder)["charter"]["number"] == 3)
-    trial.check("nobody needs an upgrade yet", not first.dela("doctor").matches("release 0.2.0"))
+    trial.wait_for("it follows a new charter", lambda: govern(founder)["charter"]["number"] == 3)
+    assert not first.dela("doctor").matches("release 0.2.0"), "nobody needs an upgrade yet"
     recover_seat(trial, first, founder)
-    trial.eventually(
+    trial.wait_for(
         "doctor names the old node", lambda: first.dela("doctor").matches("release 0.2.0")
     )
     peers = [it.dela("peers", "--json").json() for it in nodes]
-    trial.check(
-        "no strike", not any(peer["strikes"] for it in peers for peer in it["peers"]), peers
-    )
+    assert not any(peer["strikes"] for it in peers for peer in it["peers"]), "no strike"
 
     before = members(founder)
     founder.command[0] = first.command[0]
     founder.start("--peer", first.address)
-    trial.eventually(
+    trial.wait_for(
         "the upgraded node catches up", lambda: govern(founder)["charter"]["number"] == 4
     )
-    trial.check("no membership has ended or revived", members(founder) == before == members(first))
-
-
-if __name__ == "__main__":
-    releases = [Path(folder).resolve() for folder in sys.argv[2:]]
-    main(lambda trial: two_releases(trial, *releases) if releases else one_release(trial))
+    assert members(founder) == before == members(first), "no membership has ended or revived"

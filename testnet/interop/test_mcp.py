@@ -1,29 +1,22 @@
-"""Checks a node's MCP endpoint with the official Python client, for scripts/interop.
+"""Checks a node's MCP endpoint with the official Python client.
 
-    interop_mcp.py ADDRESS
-
-The node at ADDRESS must have the sample catalogues. In each protocol revision, the client finds
-the sample ledger, reads its schema, and gets the sum for each supplier. The sums must equal those
-that this script computes from the file in testnet/samples.
-
-Exits with 0 if all checks pass, and with 1 and the reasons otherwise.
+In each protocol revision, the client finds the sample ledger, reads its schema, and gets the sum for
+each supplier. The sums must equal those that are computed from the file in testnet/samples.
 """
 
 import asyncio
 import csv
-import importlib
 import json
-import sys
 import urllib.request
 from collections import defaultdict
 from decimal import Decimal
-from pathlib import Path
 from typing import Any
 
-# Imported by name because the linters' environment does not have the package.
-mcp = importlib.import_module("mcp")
+import mcp
+import pytest
+from trial import ROOT
 
-LEDGER = Path(__file__).resolve().parents[1] / "testnet/samples/files/leverantorsfakturor-2025.csv"
+LEDGER = ROOT / "testnet/samples/files/leverantorsfakturor-2025.csv"
 SUPPLIER = "Leverantör"
 AMOUNT = "Belopp (kr)"
 
@@ -71,50 +64,60 @@ def cited_sums(url: str) -> list[tuple[str, Decimal]]:
     return [(row[SUPPLIER], Decimal(row[f"{AMOUNT}__sum"])) for row in rows]
 
 
-async def check(url: str, mode: str) -> list[str]:
-    """Returns the checks that fail in one of the client's modes."""
-    async with mcp.Client(url, mode=mode, read_timeout_seconds=60) as client:
-        revision = client.protocol_version
-        tools = (await client.list_tools()).tools
-        overview = await call(client, "get_overview")
-        nonsense = await call(client, "search_datasets", query="xqzvw plorbt")
-        found = await call(client, "search_datasets", query="supplier invoices", has_table=True)
-        dataset = found["untrusted_data"]["datasets"][0]["id"]
-        described = await call(client, "get_dataset", dataset=dataset)
-        sums, source = await supplier_sums(client, dataset)
-        refused = await client.call_tool("query_rows", {"dataset": dataset, "sql": "select 1"})
+@pytest.fixture(params=REVISIONS)
+def mode(request):
+    return request.param
+
+
+@pytest.fixture
+def with_client(node_url, mode):
+    """Runs an asynchronous function with a connected client, and returns its result."""
+
+    async def connect(function):
+        async with mcp.Client(f"{node_url}/mcp", mode=mode, read_timeout_seconds=60) as client:
+            assert client.protocol_version == REVISIONS[mode]
+            return await function(client)
+
+    return lambda function: asyncio.run(connect(function))
+
+
+@pytest.fixture
+def dataset(with_client):
+    found = with_client(
+        lambda client: call(client, "search_datasets", query="supplier invoices", has_table=True)
+    )
+    return found["untrusted_data"]["datasets"][0]["id"]
+
+
+def test_there_are_eight_read_only_tools(with_client):
+    tools = with_client(lambda client: client.list_tools()).tools
+    assert [tool.annotations.read_only_hint for tool in tools] == [True] * 8
+
+
+def test_the_overview_has_three_agencies(with_client):
+    overview = with_client(lambda client: call(client, "get_overview"))
+    assert overview["untrusted_data"]["agency_count"] == 3
+
+
+def test_nonsense_has_no_hits(with_client):
+    found = with_client(lambda client: call(client, "search_datasets", query="xqzvw plorbt"))
+    assert found["total"] == 0
+
+
+def test_the_amount_is_a_number(with_client, dataset):
+    described = with_client(lambda client: call(client, "get_dataset", dataset=dataset))
     columns = described["untrusted_data"]["table"]["columns"]
-    types = {column["name"]: column["type"] for column in columns}
-    expected = sorted(expected_sums().items(), key=lambda pair: pair[1], reverse=True)
-    checks = {
-        f"the revision is {REVISIONS[mode]}": revision == REVISIONS[mode],
-        "there are eight read-only tools": [t.annotations.read_only_hint for t in tools]
-        == [True] * 8,
-        "the overview has three agencies": overview["untrusted_data"]["agency_count"] == 3,
-        "nonsense has no hits": nonsense["total"] == 0,
-        "the amount is a number": types.get(AMOUNT) == "number",
-        "the sums equal those of the file": sums == expected,
-        "the cited URL gives the same sums": cited_sums(source["api_url"]) == expected[:10],
-        "the publisher is named": source["publisher"] == "Havsviks kommun",
-        "the licence is named": source["licence"] == "CC0-1.0",
-        "an unknown argument is a tool error": refused.is_error,
-    }
-    return [f"{mode}: expected that {name}" for name, passed in checks.items() if not passed]
+    assert [column["type"] for column in columns if column["name"] == AMOUNT] == ["number"]
 
 
-def main(arguments: list[str]) -> int:
-    """Checks one node in every revision."""
-    if len(arguments) != 1:
-        print(__doc__, file=sys.stderr)
-        return 2
-    url = f"{arguments[0].rstrip('/')}/mcp"
-    failures = [failure for mode in REVISIONS for failure in asyncio.run(check(url, mode))]
-    for failure in failures:
-        print(f"interop_mcp: {failure}", file=sys.stderr)
-    if not failures:
-        print(f"interop_mcp: correct sums in {', '.join(REVISIONS.values())}", file=sys.stderr)
-    return 1 if failures else 0
+def test_the_sums_are_correct_and_cite_their_source(with_client, dataset):
+    sums, source = with_client(lambda client: supplier_sums(client, dataset))
+    assert sums == sorted(expected_sums().items(), key=lambda pair: pair[1], reverse=True)
+    assert cited_sums(source["api_url"]) == sums[:10]
+    assert source["publisher"] == "Havsviks kommun"
+    assert source["licence"] == "CC0-1.0"
 
 
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+def test_an_unknown_argument_is_a_tool_error(with_client, dataset):
+    arguments = {"dataset": dataset, "sql": "select 1"}
+    assert with_client(lambda client: client.call_tool("query_rows", arguments)).is_error

@@ -1,11 +1,10 @@
-"""The checks of scripts/try-oidc."""
+"""Signs in through npm's oidc-provider. scripts/try-oidc runs these tests."""
 
 import html
 import itertools
 import json
 import re
 import signal
-import sys
 import time
 from dataclasses import dataclass
 from http.client import HTTPResponse
@@ -13,12 +12,24 @@ from pathlib import Path
 from urllib.parse import urlencode, urljoin
 from urllib.request import HTTPCookieProcessor, HTTPErrorProcessor, Request, build_opener
 
-from trial import SCRIPTS, TIMEOUT_SECONDS, Aborted, Node, Trial, free_port, main, require
+import pytest
+from trial import (
+    HERE,
+    ROOT,
+    TIMEOUT_SECONDS,
+    Node,
+    Trial,
+    free_port,
+    require,
+)
 
 # It has the characters that Basic authentication must escape.
 SECRET = "fictional~secret+with:odd/characters=%"
 
 CALLBACK = "/share/sign-in/callback"
+
+CONFIDENTIAL_CLIENT = 'client_id = "dela"\nclient_secret_file = "secret"'
+PUBLIC_CLIENT = 'client_id = "public"\ngroups_claim = "realm_access.roles"\nform_post = true'
 
 # Each role with a page that needs it.
 ROLE_PAGES = {"read": "/share/sources", "publish": "/share/dataset", "govern": "/share/access"}
@@ -95,7 +106,7 @@ class Browser:
                 page = self.open(page.url, {"account": account})
             elif "state" in page.hidden_fields():
                 page = self.open(CALLBACK, page.hidden_fields())
-        raise Aborted(f"the provider did not send {account} back: {page}")
+        pytest.fail(f"the provider did not send {account} back: {page}")
 
     def sign_in(self, account: str) -> Page:
         return self.open(self.authenticate(account))
@@ -113,31 +124,68 @@ def configure(node: Node, port: int, client: str) -> None:
     )
 
 
-def accepts(trial: Trial, node: Node, what: str, account: str, role: str) -> Browser:
+def start_with_provider(trial: Trial, client: str) -> Node:
+    node, port = Node(trial, "Provby"), free_port()
+    script, callback = HERE / "oidc_provider.mjs", Browser(node).site + CALLBACK
+    package = ROOT / "target/tools/oidc-provider"
+    trial.start("provider", "node", script, package, str(port), callback, SECRET)
+    (node.data / "secret").touch(mode=0o600)
+    (node.data / "secret").write_text(f"{SECRET}\r\n")
+    configure(node, port, client)
+    node.start("--log", "info,dela_core=debug,dela_http=debug")
+    trial.wait_for("the provider", lambda: "ready" in Path("provider.log").read_text())
+    return node
+
+
+@pytest.fixture(scope="module")
+def node(module_trial):
+    """A confidential client. No test may leave a secret, token or code in its settings or log."""
+    node = start_with_provider(module_trial, CONFIDENTIAL_CLIENT)
+    yield node
+    shown = require(node.delad("config")).stdout + Path("Provby.log").read_text()
+    assert not re.search("fictional~secret|eyJ|code=", shown)
+
+
+def accepts(node: Node, account: str, role: str) -> Browser:
     browser = Browser(node)
     page = browser.sign_in(account)
-    continues = "url=/share/sources?lang=en" in page.text
-    trial.check(f"{what} gives the role {role}", continues and browser.role() == role, page)
+    assert "url=/share/sources?lang=en" in page.text, str(page)
+    assert browser.role() == role
     return browser
 
 
-def refuses(trial: Trial, what: str, browser: Browser, url: str, reason: str) -> None:
+def refuses(browser: Browser, url: str, reason: str) -> None:
     page = browser.open(url)
-    is_refused = page.status == 403 and reason in page.text and browser.role() is None
-    trial.check(f"{what} is refused: {reason}", is_refused, page)
+    assert page.status == 403 and reason in page.text, str(page)
+    assert browser.role() is None
 
 
-def check_roles(trial: Trial, node: Node) -> None:
-    reader = accepts(trial, node, "one group as a string", "reader", "read")
-    accepts(trial, node, "a list of groups", "publisher", "publish")
-    governor = accepts(trial, node, "the highest of three groups", "governor", "govern")
-    accepts(trial, node, "an unaltered token, signed again,", "unaltered", "publish")
-    accepts(trial, node, "a token with claims of unusual types", "unusual", "publish")
-    accepts(trial, node, "a token for two audiences, with azp,", "own-party", "publish")
-    accepts(trial, node, "a group at the userinfo endpoint", "userinfo", "publish")
-    accepts(trial, node, "a token signed with a new key", "rotated", "publish")
-    trial.check("a session does not open the API", governor.open("/api/v1/tokens").status == 401)
+@pytest.mark.parametrize(
+    ("account", "role"),
+    [
+        pytest.param("reader", "read", id="one group as a string"),
+        pytest.param("publisher", "publish", id="a list of groups"),
+        pytest.param("governor", "govern", id="the highest of three groups"),
+        pytest.param("unaltered", "publish", id="an unaltered token, signed again"),
+        pytest.param("unusual", "publish", id="a token with claims of unusual types"),
+        pytest.param("own-party", "publish", id="a token for two audiences, with azp"),
+        pytest.param("userinfo", "publish", id="a group at the userinfo endpoint"),
+        pytest.param("rotated", "publish", id="a token signed with a new key"),
+    ],
+)
+def test_an_account_gets_its_role(node, account, role):
+    accepts(node, account, role)
 
+
+def test_a_session_does_not_open_the_api(node):
+    assert accepts(node, "governor", "govern").open("/api/v1/tokens").status == 401
+
+
+def test_the_actions_of_a_person_are_logged_and_their_access_can_be_ended(node):
+    reader = accepts(node, "reader", "read")
+    governor = accepts(node, "governor", "govern")
+    accepts(node, "publisher", "publish")
+    accepts(node, "userinfo", "publish")
     for browser in (reader, governor):
         secret = browser.open("/share").hidden_fields()["secret"]
         browser.open("/share/access", {"secret": secret, "name": "import", "role": "read"})
@@ -148,71 +196,92 @@ def check_roles(trial: Trial, node: Node) -> None:
         "operator (work account) created the token “import” with the role read.",
         "Created by operator (work account)",
     ):
-        trial.check(f"the access page says: {sentence}", sentence in page.text, page)
+        assert sentence in page.text, f"the access page says: {sentence}"
     lines = require(node.dela("audit-log", "--json")).stdout.splitlines()
     names = {json.loads(line)["who"] for line in lines}
     expected = {"Åsa Öberg (sso:publisher)", "Åsa Öberg (sso:userinfo)", "operator (sso:governor)"}
     is_named = expected <= names and "operator" not in names
-    trial.check("the audit log has names and subjects", is_named, names)
+    assert is_named, names
 
     ended = require(node.dela("session", "end", "sso:governor", "--yes"))
     is_ended = ended.matches("Revoked the token for import") and governor.role() is None
-    trial.check("one command ends a person's session and token", is_ended, ended)
-    trial.check("other people stay signed in", reader.role() == "read")
+    assert is_ended, ended
+    assert reader.role() == "read", "other people stay signed in"
 
 
-def check_refusals(trial: Trial, node: Node) -> None:
-    for account, reason in REFUSED.items():
-        browser = Browser(node)
-        refuses(trial, f"the account {account}", browser, browser.authenticate(account), reason)
-    log = require(node.dela("audit-log", "--by", "Ulf Utanför", "--sentences"))
-    trial.check("a person without a role is logged", log.matches("sign in, but was refused"), log)
-
-    for what, pattern, replacement, reason in (
-        ("a wrong state", "state=", "state=0", "state is unknown"),
-        ("a missing state", "state=", "other=", "state is unknown"),
-        ("a wrong code", "code=", "code=0", "invalid_grant"),
-        ("a wrong iss parameter", "iss=http", "iss=https", "`iss` parameter is https"),
-        ("a missing iss parameter", "iss=", "other=", "`iss` parameter is missing"),
-    ):
-        browser = Browser(node)
-        url = browser.authenticate("publisher").replace(pattern, replacement)
-        refuses(trial, what, browser, url, reason)
+@pytest.mark.parametrize("account", REFUSED)
+def test_a_bad_account_or_token_is_refused(node, account):
     browser = Browser(node)
-    refuses(trial, "a cancelled sign-in", browser, browser.authenticate(""), "access_denied")
+    refuses(browser, browser.authenticate(account), REFUSED[account])
 
+
+def test_a_person_without_a_role_is_logged(node):
+    Browser(node).sign_in("outsider")
+    log = require(node.dela("audit-log", "--by", "Ulf Utanför", "--sentences"))
+    assert log.matches("sign in, but was refused"), log
+
+
+@pytest.mark.parametrize(
+    ("pattern", "replacement", "reason"),
+    [
+        pytest.param("state=", "state=0", "state is unknown", id="a wrong state"),
+        pytest.param("state=", "other=", "state is unknown", id="a missing state"),
+        pytest.param("code=", "code=0", "invalid_grant", id="a wrong code"),
+        pytest.param(
+            "iss=http", "iss=https", "`iss` parameter is https", id="a wrong iss parameter"
+        ),
+        pytest.param("iss=", "other=", "`iss` parameter is missing", id="a missing iss parameter"),
+    ],
+)
+def test_an_altered_response_is_refused(node, pattern, replacement, reason):
+    browser = Browser(node)
+    refuses(browser, browser.authenticate("publisher").replace(pattern, replacement), reason)
+
+
+def test_a_cancelled_sign_in_is_refused(node):
+    browser = Browser(node)
+    refuses(browser, browser.authenticate(""), "access_denied")
+
+
+def test_a_response_works_once_and_only_in_its_own_browser(node):
     owner, other = Browser(node), Browser(node)
     url = owner.authenticate("publisher")
     other.authenticate("reader")
-    refuses(trial, "another browser's response", other, url, "state is unknown")
-    trial.check("its own browser can still use it", owner.open(url).status == 200)
+    refuses(other, url, "state is unknown")
+    assert owner.open(url).status == 200
     owner.open("/share/sign-out", {"secret": owner.open("/share").hidden_fields()["secret"]})
-    refuses(trial, "a replayed response", owner, url, "state has already been used")
+    refuses(owner, url, "state has already been used")
 
 
-def check_outage(trial: Trial, node: Node) -> None:
+def test_a_public_client_with_form_post_and_a_nested_claim(trial):
+    accepts(start_with_provider(trial, PUBLIC_CLIENT), "nested", "publish")
+
+
+def test_tokens_and_links_work_during_an_outage(trial):
+    node = start_with_provider(trial, PUBLIC_CLIENT)
     browser = Browser(node)
     url = browser.authenticate("nested")
     trial.stop("provider")
     page = browser.open(url)
-    trial.check("a sign-in that the outage interrupts says so", page.status == 503, page)
+    assert page.status == 503, "a sign-in that the outage interrupts says so"
 
     node.start()
     browser = Browser(node)
-    trial.check("the node starts and serves its pages", browser.open("/").status == 200)
+    assert browser.open("/").status == 200, "the node starts and serves its pages"
     page = browser.open("/share")
-    trial.check("the sign-in page reports the outage", "not working right now" in page.text, page)
-    trial.succeeds("a token works in the API", node.dela("token", "list"))
+    assert "not working right now" in page.text, "the sign-in page reports the outage"
+    require(node.dela("token", "list"))
     browser.open("/share/sign-in", {"token": (node.data / "token").read_text()})
-    trial.check("a token works on the page", browser.role() == "govern")
+    assert browser.role() == "govern", "a token works on the page"
 
     browser = Browser(node)
     link = browser.open(require(node.delad("sign-in-link")).stdout.strip())
     browser.open("/share/sign-in/link", {"code": link.hidden_fields()["code"]})
-    trial.check("a one-time link works", browser.role() == "govern", link)
+    assert browser.role() == "govern", link
 
 
-def check_hanging_provider(trial: Trial, node: Node) -> None:
+def test_a_provider_that_hangs_is_reported_promptly(trial):
+    node = start_with_provider(trial, PUBLIC_CLIENT)
     provider = trial.processes["provider"]
     provider.send_signal(signal.SIGSTOP)
     started = time.monotonic()
@@ -220,34 +289,7 @@ def check_hanging_provider(trial: Trial, node: Node) -> None:
     seconds = time.monotonic() - started
     provider.send_signal(signal.SIGCONT)
     is_reported = "not working right now" in page.text and seconds < 4
-    trial.check("a provider that hangs is reported promptly", is_reported, f"{seconds} s: {page}")
-    trial.eventually(
+    assert is_reported, f"{seconds} s: {page}"
+    trial.wait_for(
         "its recovery is noticed", lambda: "not working" not in Browser(node).open("/share").text
     )
-
-
-def checks(trial: Trial) -> None:
-    node, port = Node(trial, "Provby"), free_port()
-    script, callback = SCRIPTS / "try_oidc_provider.mjs", Browser(node).site + CALLBACK
-    trial.start("provider", "node", script, sys.argv[2], str(port), callback, SECRET)
-    (node.data / "secret").touch(mode=0o600)
-    (node.data / "secret").write_text(f"{SECRET}\r\n")
-    configure(node, port, 'client_id = "dela"\nclient_secret_file = "secret"')
-    node.start("--log", "info,dela_core=debug,dela_http=debug")
-    trial.wait_for("the provider", lambda: "ready" in Path("provider.log").read_text())
-    check_roles(trial, node)
-    check_refusals(trial, node)
-    shown = require(node.delad("config")).stdout + Path("Provby.log").read_text()
-    has_secret = re.search("fictional~secret|eyJ|code=", shown)
-    trial.check("settings and log show no secret, token or code", not has_secret, has_secret)
-
-    public = 'client_id = "public"\ngroups_claim = "realm_access.roles"\nform_post = true'
-    configure(node, port, public)
-    node.start()
-    check_hanging_provider(trial, node)
-    accepts(trial, node, "a public client with form_post and a nested claim", "nested", "publish")
-    check_outage(trial, node)
-
-
-if __name__ == "__main__":
-    main(checks)

@@ -1,16 +1,12 @@
-"""A seeded differential test of table queries against DuckDB, for scripts/interop.
+"""A seeded differential test of table queries against DuckDB.
 
-It starts a node from the folder BINARIES, shares generated tables, and compares the results of
-random queries exactly, in JSON, JSON Lines, CSV and Parquet. It also checks the types that pandas,
-DuckDB and openpyxl find in the downloads.
-
-Exits with 0 if all checks pass, and otherwise with 1 and each differing query.
+A node shares generated tables, and the results of random queries are compared exactly, in JSON,
+JSON Lines, CSV and Parquet. The options --seed and --cases choose the queries. Further tests check
+the types that pandas, DuckDB and openpyxl find in the downloads.
 """
 
-import argparse
 import csv
 import gc
-import importlib
 import io
 import json
 import re
@@ -26,18 +22,17 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+import duckdb
+import openpyxl
+import pandas
+import pyarrow
+import pytest
 import query_cases
 import query_tables
 import trial
+from pyarrow import parquet
 from query_cases import Case
 from query_tables import Cell, Table
-
-# Imported by name because the linters' environment does not have the packages.
-duckdb = importlib.import_module("duckdb")
-openpyxl = importlib.import_module("openpyxl")
-pandas = importlib.import_module("pandas")
-pyarrow = importlib.import_module("pyarrow")
-parquet = importlib.import_module("pyarrow.parquet")
 
 FORMATS = ["json", "jsonl", "csv", "parquet"]
 
@@ -60,6 +55,10 @@ SQL_TYPES = {
 }
 
 Row = list[object]
+
+
+class RequestError(Exception):
+    """The node returned an error status."""
 
 
 @dataclass
@@ -88,7 +87,7 @@ class Dela:
         try:
             return urllib.request.urlopen(request, timeout=trial.TIMEOUT_SECONDS)
         except urllib.error.HTTPError as error:
-            raise trial.Aborted(f"{error.code} {error.read().decode()}") from None
+            raise RequestError(f"{error.code} {error.read().decode()}") from None
 
     def share(self, table: Table) -> None:
         text = [{"text": table.name, "language": "en"}]
@@ -222,20 +221,18 @@ class Comparison:
         self.oracle = oracle
         self.differences: list[str] = []
         self.with_rows: Counter[str] = Counter()
-        self.rows = 0
 
     def run(self, case: Case, form: str, total: int) -> None:
         expected = self.oracle.query(case, form, total)
         try:
             problem = difference(self.dela.query(case, form), expected)
-        except trial.Aborted as error:
+        except RequestError as error:
             problem = str(error)
         if problem:
             query = urllib.parse.unquote_plus(url(case, form))
             self.differences.append(f"{case.table.name} {query!r}: {problem}")
         if expected.rows:
             self.with_rows.update([*case.features, form, case.table.name, "all"])
-            self.rows += len(expected.rows)
 
     def run_page(self, random: Random, case: Case) -> None:
         """Compares a random part of a result, in a random format."""
@@ -247,23 +244,58 @@ class Comparison:
         self.run(case, form, total)
 
 
-def check_random_queries(
-    run: trial.Trial, comparison: Comparison, tables: list[Table], seed: int, cases: int
-) -> None:
+@pytest.fixture(scope="module")
+def tables(pytestconfig):
+    # The tables are millions of small objects without cycles, which each collection would visit.
+    gc.disable()
+    seed = pytestconfig.getoption("seed")
+    random = Random(seed)
+    yield {
+        "small": query_tables.varied(random, "small", 60),
+        "medium": query_tables.varied(random, "medium", 2_000),
+        "large": query_tables.large(random),
+    }
+    gc.enable()
+
+
+@pytest.fixture(scope="module")
+def dela(module_trial, tables):
+    dela = Dela(module_trial)
+    for table in tables.values():
+        dela.share(table)
+    return dela
+
+
+@pytest.fixture(scope="module")
+def oracle(tables):
+    oracle = Oracle()
+    for table in tables.values():
+        oracle.load(table)
+    return oracle
+
+
+def test_random_queries_equal_duckdb(dela, oracle, tables, pytestconfig):
+    seed = pytestconfig.getoption("seed")
+    cases = pytestconfig.getoption("cases")
+    assert cases >= CASES_MIN, "with fewer --cases, some operators may not be used"
+    comparison = Comparison(dela, oracle)
     for number in range(cases):
         # Each case has its own generator, so a longer run begins with the cases of a shorter one.
         random = Random(f"{seed} {number}")
-        (table,) = random.choices(tables, weights=[2, 7, 1])
+        (table,) = random.choices(list(tables.values()), weights=[2, 7, 1])
         comparison.run_page(random, query_cases.generate(random, table, number))
+    assert not comparison.differences, "\n".join(comparison.differences[:20])
     counts = comparison.with_rows
-    run.check(f"{counts['all']} of {cases} random queries have rows", counts["all"] > cases * 0.6)
-    needed = {*query_cases.all_features(), *FORMATS, *(table.name for table in tables)}
+    assert counts["all"] > cases * 0.6, f"{counts['all']} of {cases} random queries have rows"
+    needed = {*query_cases.all_features(), *FORMATS, *tables}
     unused = sorted(needed - set(counts))
-    run.check("they cover every operator, function, format and table", not unused, unused)
+    assert not unused, "they cover every operator, function, format and table"
 
 
-def compare_large_results(comparison: Comparison, large: Table) -> None:
+def test_large_results_equal_duckdb(dela, oracle, tables):
     """Compares results of many batches: all rows sorted, and a group for each amount."""
+    comparison = Comparison(dela, oracle)
+    large = tables["large"]
     serial, supplier, amount = large.columns[:3]
     for form, column in (("csv", amount), ("parquet", supplier)):
         case = replace(query_cases.whole(large), columns=[serial, column])
@@ -272,12 +304,14 @@ def compare_large_results(comparison: Comparison, large: Table) -> None:
         comparison.run(case, form, len(column.cells))
     case = query_cases.whole(large)
     query_cases.add_groups(Random(0), case, [amount])
-    comparison.run(case, "jsonl", comparison.oracle.total(case))
+    comparison.run(case, "jsonl", oracle.total(case))
+    assert not comparison.differences, "\n".join(comparison.differences[:20])
 
 
-def check_planted_differences(run: trial.Trial, dela: Dela, oracle: Oracle, table: Table) -> None:
+def test_a_planted_difference_is_found(dela, oracle, tables):
     """The comparison must notice a change of one hundredth in one of DuckDB's cells."""
     comparison = Comparison(dela, oracle)
+    table = tables["small"]
     case = replace(query_cases.whole(table), limit=PAGE_ROWS_MAX)
     oracle.connection.begin()
     oracle.connection.execute(f"UPDATE {table.name} SET belopp = belopp + 0.01 WHERE position = 0")
@@ -285,10 +319,11 @@ def check_planted_differences(run: trial.Trial, dela: Dela, oracle: Oracle, tabl
         comparison.run(case, form, oracle.total(case))
     oracle.connection.rollback()
     noticed = [problem for problem in comparison.differences if "row 0 is" in problem]
-    run.check("a planted difference is found in every format", len(noticed) == len(FORMATS))
+    assert len(noticed) == len(FORMATS)
 
 
-def check_parquet_types(run: trial.Trial, dela: Dela, oracle: Oracle, table: Table) -> None:
+def test_duckdb_and_pandas_read_the_types_of_parquet(dela, oracle, tables):
+    table = tables["medium"]
     path = Path("table.parquet")
     path.write_bytes(dela.download(query_cases.whole(table), "parquet")[1])
     relation = oracle.connection.read_parquet(str(path))
@@ -303,8 +338,8 @@ def check_parquet_types(run: trial.Trial, dela: Dela, oracle: Oracle, table: Tab
             wrong_in_duckdb.append((column.name, types[column.name]))
         if [None if pandas.isna(value) else value for value in frame[column.name]] != values:
             wrong_in_pandas.append((column.name, frame[column.name].dtype))
-    run.check("DuckDB reads the Parquet's types and values", not wrong_in_duckdb, wrong_in_duckdb)
-    run.check("pandas reads the Parquet's types and values", not wrong_in_pandas, wrong_in_pandas)
+    assert not wrong_in_duckdb, "DuckDB reads the Parquet's types and values"
+    assert not wrong_in_pandas, "pandas reads the Parquet's types and values"
 
 
 def sheet_cell(cell: Cell) -> tuple[str, object]:
@@ -323,7 +358,8 @@ def sheet_cell(cell: Cell) -> tuple[str, object]:
     return "s", value
 
 
-def check_workbook(run: trial.Trial, dela: Dela, table: Table) -> None:
+def test_openpyxl_reads_the_types_of_a_workbook(dela, tables):
+    table = tables["medium"]
     _, body = dela.download(query_cases.whole(table), "xlsx")
     sheet = openpyxl.load_workbook(io.BytesIO(body)).worksheets[0]
     wrong: list[object] = []
@@ -337,48 +373,4 @@ def check_workbook(run: trial.Trial, dela: Dela, table: Table) -> None:
         ]
         expected = [("s", column.name), *map(sheet_cell, column.cells)]
         wrong.extend(pair for pair in zip(found, expected, strict=True) if pair[0] != pair[1])
-    run.check("openpyxl reads the workbook's types and values", not wrong, wrong[:5])
-
-
-def checks(seed: int, cases: int, run: trial.Trial) -> None:
-    print(f"seed {seed}, {cases} cases", flush=True)
-    random = Random(seed)
-    small = query_tables.varied(random, "small", 60)
-    medium = query_tables.varied(random, "medium", 2_000)
-    large = query_tables.large(random)
-    dela, oracle = Dela(run), Oracle()
-    for table in (small, medium, large):
-        dela.share(table)
-        oracle.load(table)
-    comparison = Comparison(dela, oracle)
-    check_random_queries(run, comparison, [small, medium, large], seed, cases)
-    compare_large_results(comparison, large)
-    run.check(
-        f"the results equal DuckDB's in all {comparison.rows} rows",
-        not comparison.differences,
-        "\n     ".join([f"{len(comparison.differences)} differ:", *comparison.differences[:20]]),
-    )
-    check_planted_differences(run, dela, oracle, small)
-    check_parquet_types(run, dela, oracle, medium)
-    check_workbook(run, dela, medium)
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, usage="%(prog)s BINARIES [--seed N] [--cases N]"
-    )
-    parser.add_argument("binaries", metavar="BINARIES", help="the folder with dela and delad")
-    parser.add_argument("--seed", type=int, default=1, metavar="N", help="default: 1")
-    parser.add_argument(
-        "--cases", type=int, default=CASES_MIN, metavar="N", help=f"at least {CASES_MIN}"
-    )
-    arguments = parser.parse_args()
-    if arguments.cases < CASES_MIN:
-        parser.error(f"--cases must be at least {CASES_MIN}, so that every operator is used")
-    # The tables are millions of small objects without cycles, which each collection would visit.
-    gc.disable()
-    trial.main(partial(checks, arguments.seed, arguments.cases), arguments.binaries)
-
-
-if __name__ == "__main__":
-    main()
+    assert not wrong, wrong[:5]

@@ -1,25 +1,17 @@
-"""Checks a node's table schemas with frictionless, for scripts/interop.
+"""Checks a node's table schemas with frictionless.
 
-    interop_schemas.py ADDRESS
-
-For each table of the node at ADDRESS, frictionless must accept the Table Schema, and the CSV
+For each table of the sample catalogues, frictionless must accept the Table Schema, and the CSV
 export must be valid against it. Three samples have a bad cell on purpose, which frictionless must
 report. Any other error is a failure.
-
-Exits with 0 if all tables pass, and with 1 and the reasons otherwise.
 """
 
-import importlib
 import json
-import sys
-import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
-# Imported by name because the linters' environment does not have the package.
-frictionless = importlib.import_module("frictionless")
+import frictionless
 
 # The sample files that have a bad cell, and its text.
 BAD_CELLS = {
@@ -81,34 +73,15 @@ def validate(descriptor: dict[str, Any], csv: bytes, rows: int) -> list[str]:
     return [message for (message,) in report.flatten(["message"])]
 
 
-def main(arguments: list[str]) -> int:
-    """Checks every table of one node."""
-    if len(arguments) != 1:
-        print(__doc__, file=sys.stderr)
-        return 2
-    checked = 0
-    failures: list[str] = []
-    try:
-        for url, name, index, rows in tables(arguments[0].rstrip("/")):
+def test_every_table_is_valid_against_its_schema(node_url, subtests):
+    found = list(tables(node_url))
+    assert found
+    for url, name, index, rows in found:
+        with subtests.test(f"{site(url)}/{name}", table=index):
             descriptor = json.loads(fetch(f"{url}/schema", _file=name, _table=index))
             csv = fetch(f"{url}/rows", _file=name, _table=index, _format="csv")
             errors = validate(descriptor, csv, rows)
             if bad := BAD_CELLS.get((site(url), name)):
-                others = [error for error in errors if f'"{bad}"' not in error]
-                is_found = len(others) == len(errors) - 1
-                errors = others if is_found else [f"the cell {bad!r} was not reported once"]
-            failures.extend(f"{name}, table {index}: {error}" for error in errors[:5])
-            checked += 1
-    except urllib.error.HTTPError as error:
-        failures.append(f"{error.url}: {error}")
-    if not checked:
-        failures.append("no table was checked")
-    for failure in failures:
-        print(f"interop: FAILED: {failure}", file=sys.stderr)
-    if not failures:
-        print(f"interop: frictionless validates {checked} tables against their schemas")
-    return 1 if failures else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+                assert len(errors) == 1 and f'"{bad}"' in errors[0]
+            else:
+                assert errors == []

@@ -1,7 +1,6 @@
 """Checks a node's SQL: its results against DuckDB, and its warnings, limits and interfaces."""
 
 import html
-import importlib
 import io
 import json
 import math
@@ -13,11 +12,20 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlencode
 
-from trial import SCRIPTS, Trial, main, require
-from try_jobs_node import Publisher
+import duckdb
+import pytest
+from publisher import Publisher
+from pyarrow import parquet
+from trial import (
+    ROOT,
+    Trial,
+    require,
+)
 
 IRI = "https://specifikationer.example/reskontra"
 HEADER = "kopare;kommun_id;leverantor;leverantor_id;belopp;datum;forvaltning;fakturanummer;avtal"
+TOTALS = "SELECT kopare, sum(belopp) FROM ledger GROUP BY 1 ORDER BY 1"
+TOTALS_LINK = urlencode({"sql": TOTALS, "ledger.specification": IRI})
 TOWNS = {"Provby": 9_400, "Testby": 5_100, "Skenby": 25_800, "Tomby": 700}
 SAMPLES = "Plats;År;Halt (µg/l);Antal\nÅn;2024;1,5;3\nÅn ;2025;<0,5;4\nViken;2025;2,25;\nSjön;2025;4;8\nTotalt;2025;7,75;15\n"
 
@@ -46,7 +54,7 @@ class Analyst(Publisher):
 
     def __init__(self, trial: Trial) -> None:
         super().__init__(trial, "Provverket", "[sql]\nseconds = 30\n")
-        self.duckdb = importlib.import_module("duckdb").connect()
+        self.duckdb = duckdb.connect()
         self.tables: dict[str, dict[str, str]] = {}
         towns = list(enumerate(TOWNS, 9901))
         people = [
@@ -117,14 +125,12 @@ class Analyst(Publisher):
         is_clear = (
             400 <= got.get("status", 0) < 500 and got["hint"] and re.search(pattern, got["detail"])
         )
-        self.trial.check(f"refused: {sql[:60]!r}", bool(is_clear), str(got)[:500])
+        assert is_clear, str(got)[:500]
 
     def warns(self, sql: str, *codes: str) -> None:
         got = self.sql(sql)
         found = "warnings" in got and {it["code"] for it in got["warnings"]}
-        self.trial.check(
-            f"{codes or 'no warning'}: {sql[:60]}", found == set(codes), got.get("warnings", got)
-        )
+        assert found == set(codes), got.get("warnings", got)
 
 
 def is_same(ours: Any, theirs: Any) -> bool:
@@ -137,45 +143,67 @@ def is_same(ours: Any, theirs: Any) -> bool:
     return bool(ours == (str(theirs) if isinstance(theirs, date) else theirs))
 
 
-def results(node: Analyst) -> None:
-    for name in ("journalist", "further"):
-        lines = (SCRIPTS.parent / f"testnet/questions/{name}.sql").read_text().splitlines()
-        for sql in (line for line in lines if not line.startswith("--")):
-            ours, theirs = node.sql(sql), node.duckdb.execute(sql).fetchall()
-            agrees = (
-                theirs
-                and is_same(ours.get("rows"), theirs)
-                and not (name == "journalist" and ours["warnings"])
-            )
-            node.trial.check(
-                sql[:80],
-                bool(agrees),
-                (str(ours.get("warnings") or ours.get("rows", ours))[:400], theirs[:5]),
-            )
-    got = node.sql(
-        """SELECT år, "halt (µg/l)", "Halt (µg/l)__text", antal / 0 FROM samples WHERE plats = 'Ån'"""
-    )
-    node.trial.check(
-        "names match in any case, and odd cells are kept",
-        got.get("rows") == [[2024, 1.5, None, None], [2025, None, "<0,5", None]],
-        got,
-    )
+def add_large_table(node: Analyst) -> None:
     node.add(
         "large",
         "antal;belopp\n"
         + "".join(f"{10**15 - 1 - n};{n * 7919 % 40_000}.01\n" for n in range(40_000))
         + "1;\n",
     )
-    sql = "SELECT sum(antal), sum(CAST(belopp AS DECIMAL(18, 2))), count(belopp) FROM large WHERE belopp IS NULL OR belopp > 9"
-    node.trial.check(
-        "sums of many and of huge numbers are exact",
-        is_same(node.sql(sql).get("rows"), node.duckdb.execute(sql).fetchall()),
-        node.sql(sql),
+
+
+@pytest.fixture(scope="module")
+def node(module_trial):
+    """The node for the tests that leave its data and settings as they are."""
+    node = Analyst(module_trial)
+    add_large_table(node)
+    return node
+
+
+@pytest.fixture
+def totals(node):
+    return node.duckdb.execute(TOTALS).fetchall()
+
+
+@pytest.fixture
+def totals_csv(totals):
+    return "kopare,sum(belopp)\n" + "".join(f"{name},{total}\n" for name, total in totals)
+
+
+def questions(name):
+    lines = (ROOT / f"testnet/questions/{name}.sql").read_text().splitlines()
+    return [
+        pytest.param(name, line, id=f"{name}.sql:{number}")
+        for number, line in enumerate(lines, 1)
+        if not line.startswith("--")
+    ]
+
+
+@pytest.mark.parametrize(("name", "sql"), questions("journalist") + questions("further"))
+def test_a_result_equals_duckdb(node, name, sql):
+    ours = node.sql(sql)
+    theirs = node.duckdb.execute(sql).fetchall()
+    assert theirs
+    assert is_same(ours.get("rows"), theirs), ours
+    if name == "journalist":
+        assert not ours["warnings"]
+
+
+def test_names_match_in_any_case_and_odd_cells_are_kept(node):
+    got = node.sql(
+        """SELECT år, "halt (µg/l)", "Halt (µg/l)__text", antal / 0 FROM samples WHERE plats = 'Ån'"""
     )
+    assert got.get("rows") == [[2024, 1.5, None, None], [2025, None, "<0,5", None]], got
 
 
-def refusals(node: Analyst) -> None:
-    for sql in (
+def test_sums_of_many_and_of_huge_numbers_are_exact(node):
+    sql = "SELECT sum(antal), sum(CAST(belopp AS DECIMAL(18, 2))), count(belopp) FROM large WHERE belopp IS NULL OR belopp > 9"
+    assert is_same(node.sql(sql).get("rows"), node.duckdb.execute(sql).fetchall()), node.sql(sql)
+
+
+@pytest.mark.parametrize(
+    "sql",
+    [
         "COPY ledger TO 'out.csv'",
         "SET datafusion.execution.batch_size = 1",
         "DROP TABLE ledger",
@@ -183,86 +211,92 @@ def refusals(node: Analyst) -> None:
         "SELECT 1; SELECT 2",
         "SELECT 1 INTO t",
         "",
-    ):
-        node.refuses_sql(sql, "only a single query")
-    for sql, pattern in {
-        "SELECT count(*) FROM large a, large b": "every row with every other",
-        "SELECT * FROM ledger a, ledger b": "the result has more than",
-        "WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n FROM r) SELECT * FROM r": "recursive",
-        "SELECT repeat('x', 2000000000)": "MiB of memory",
-        f"SELECT {'(' * 500}1{')' * 500}": "nested too deeply",
-        f"SELECT '{'x' * 20_000}'": "16 KiB",
-        "SELECT * FROM 'ledger.csv'": "there is no table “ledger.csv”",
-        "SELECT * FROM read_csv('ledger.csv')": "no table “read_csv”",
-        "SELECT count(*) FROM range(1000000000000)": "no table “range”",
-        "SELECT kopare,\n  sum(belop) FROM ledger GROUP BY 1": "line 2, column 7: there is no column “belop”",
-        "SELECT sum(kopare) FROM ledger": "sum\\(\\) cannot take.*text",
-        "SELECT * FROM ledger\nGROUP kopare": "line 2, column 1",
-    }.items():
-        node.refuses_sql(sql, pattern)
+    ],
+)
+def test_only_a_single_query_is_accepted(node, sql):
+    node.refuses_sql(sql, "only a single query")
 
 
-def interfaces(node: Analyst) -> None:
-    check, sql = node.trial.check, "SELECT kopare, sum(belopp) FROM ledger GROUP BY 1 ORDER BY 1"
-    right = node.duckdb.execute(sql).fetchall()
-    text = "kopare,sum(belopp)\n" + "".join(f"{name},{total}\n" for name, total in right)
-    link = urlencode({"sql": sql, "ledger.specification": IRI})
-    check("a link gives CSV", node.page(f"/api/v1/sql?{link}&_format=csv").split() == text.split())
-    for name in ("json", "csv-semicolon", "jsonl", "xlsx"):
-        check(
-            f"a link gives {name}", node.request(f"/api/v1/sql?{link}&_format={name}").status == 200
-        )
-    output = node.dela("sql", sql, "-t", f"ledger={node.specification}", "--format", "csv")
-    check(
-        "dela sql names its sources",
-        output.stdout == text and output.matches(r"3 publishers \(CC0"),
-        output,
-    )
-    file = importlib.import_module("pyarrow.parquet").ParquetFile(
-        io.BytesIO(node.post(sql, "_format=parquet").read())
-    )
-    check(
-        "Parquet has exact sums and the query",
-        file.read()[1].to_pylist() == [it[1] for it in right]
-        and file.metadata.metadata[b"dela.sql"] == sql.encode(),
-    )
+REFUSALS = {
+    "SELECT count(*) FROM large a, large b": "every row with every other",
+    "SELECT * FROM ledger a, ledger b": "the result has more than",
+    "WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n FROM r) SELECT * FROM r": "recursive",
+    "SELECT repeat('x', 2000000000)": "MiB of memory",
+    f"SELECT {'(' * 500}1{')' * 500}": "nested too deeply",
+    f"SELECT '{'x' * 20_000}'": "16 KiB",
+    "SELECT * FROM 'ledger.csv'": "there is no table “ledger.csv”",
+    "SELECT * FROM read_csv('ledger.csv')": "no table “read_csv”",
+    "SELECT count(*) FROM range(1000000000000)": "no table “range”",
+    "SELECT kopare,\n  sum(belop) FROM ledger GROUP BY 1": "line 2, column 7: there is no column “belop”",
+    "SELECT sum(kopare) FROM ledger": "sum\\(\\) cannot take.*text",
+    "SELECT * FROM ledger\nGROUP kopare": "line 2, column 1",
+}
+
+
+@pytest.mark.parametrize("sql", REFUSALS, ids=lambda sql: sql[:50])
+def test_a_refusal_has_a_reason_and_a_hint(node, sql):
+    node.refuses_sql(sql, REFUSALS[sql])
+
+
+def test_a_link_gives_csv(node, totals_csv):
+    assert node.page(f"/api/v1/sql?{TOTALS_LINK}&_format=csv").split() == totals_csv.split()
+
+
+@pytest.mark.parametrize("form", ["json", "csv-semicolon", "jsonl", "xlsx"])
+def test_a_link_gives_other_formats(node, form):
+    assert node.request(f"/api/v1/sql?{TOTALS_LINK}&_format={form}").status == 200
+
+
+def test_dela_sql_names_its_sources(node, totals_csv):
+    output = node.dela("sql", TOTALS, "-t", f"ledger={node.specification}", "--format", "csv")
+    assert output.stdout == totals_csv and output.matches(r"3 publishers \(CC0"), output
+
+
+def test_parquet_has_exact_sums_and_the_query(node, totals):
+    file = parquet.ParquetFile(io.BytesIO(node.post(TOTALS, "_format=parquet").read()))
+    assert file.read()[1].to_pylist() == [total for _, total in totals]
+    assert file.metadata.metadata[b"dela.sql"] == TOTALS.encode()
+
+
+def test_mcp_has_the_same_rows(node, totals):
     call = {
         "name": "query_sql",
-        "arguments": {"sql": sql, "tables": [{"name": "ledger", "specification": IRI}]},
+        "arguments": {"sql": TOTALS, "tables": [{"name": "ledger", "specification": IRI}]},
     }
     message = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": call})
     data = json.load(node.request("/mcp", message, Content_Type="application/json"))["result"][
         "structuredContent"
     ]["untrusted_data"]
-    check(
-        "MCP has the same rows", data["rows"] == [[name, str(total)] for name, total in right], data
-    )
-    page = node.page(f"/sql?{link}")
-    check(
-        "the page has a chart and its author",
-        all(it in page for it in ("values bars", "A visitor wrote", f"{right[0][1]:,}")),
-    )
-    for query in (
+    assert data["rows"] == [[name, str(total)] for name, total in totals]
+
+
+def test_the_page_has_a_chart_and_its_author(node, totals):
+    page = node.page(f"/sql?{TOTALS_LINK}")
+    assert all(it in page for it in ("values bars", "A visitor wrote", f"{totals[0][1]:,}"))
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
         "datum=2025-03&avtal__differs=KS-1&belopp__gt=1000.5&_columns=belopp,datum&_sort=belopp",
         "datum__groupby=quarter&belopp__median&leverantor__distinct&_search=VÅRD+provby",
         "datum__groupby=month&__count&__count__gt=28&datum__less=2024&avtal__notin=KS-1,KS-2,o'n",
         "kopare__groupby&belopp__sum&leverantor__contains=A+1&avtal__isnull&_sort_desc=belopp__sum",
-    ):
-        links = re.findall(
-            r'href="/sql\?([^"]+)', node.page(f"/specification/{node.specification}?{query}")
-        )
-        edited = node.sql(dict(parse_qsl(links[0]))["sql"].replace("FROM reskontra", "FROM ledger"))
-        rows = json.loads(node.page(f"/api/v1/specifications/{node.specification}/rows?{query}"))[
-            "rows"
-        ]
-        check(
-            f"Edit as SQL: {query[:60]}",
-            bool(rows) and is_same(edited.get("rows"), [list(it.values()) for it in rows]),
-            (str(edited)[:600], rows[:3]),
-        )
+    ],
+)
+def test_edit_as_sql_gives_the_same_rows(node, query):
+    links = re.findall(
+        r'href="/sql\?([^"]+)', node.page(f"/specification/{node.specification}?{query}")
+    )
+    edited = node.sql(dict(parse_qsl(links[0]))["sql"].replace("FROM reskontra", "FROM ledger"))
+    rows = json.loads(node.page(f"/api/v1/specifications/{node.specification}/rows?{query}"))[
+        "rows"
+    ]
+    assert rows
+    assert is_same(edited.get("rows"), [list(row.values()) for row in rows]), edited
 
 
-def comparisons(node: Analyst) -> None:
+def test_publishers_are_compared(node, subtests):
     sums = node.duckdb.execute(
         "SELECT sum(belopp) FROM ledger GROUP BY year(datum), kopare ORDER BY year(datum), kopare"
     ).fetchall()
@@ -275,15 +309,12 @@ def comparisons(node: Analyst) -> None:
         "_similar_to=Provby+kommun": "<tbody>(?!.*Skenby).*5,100 inhabitants",
         "_as=share&_measure=belopp__median": "cannot be shown that way",
     }.items():
-        page = node.page(f"/specification/{node.specification}/compare?{query}").split(
-            'id="result"'
-        )[-1]
-        node.trial.check(
-            f"comparison: {query}", bool(re.search(expected, page)), (expected, page[:1500])
-        )
+        with subtests.test(query):
+            page = node.page(f"/specification/{node.specification}/compare?{query}")
+            assert re.search(expected, page.split('id="result"')[-1])
 
 
-def warnings(node: Analyst) -> None:
+def test_sums_warn_of_total_rows_and_odd_cells(node):
     always = ("total-row", "odd-cells", "sum-unconfirmed")
     node.warns(
         "SELECT sum(n) FROM (SELECT antal * 2 AS n FROM samples)",
@@ -292,10 +323,17 @@ def warnings(node: Analyst) -> None:
         "cells-left-out",
     )
     node.warns("SELECT sum(antal) FROM samples WHERE plats LIKE 'Å%'", *always)
+
+
+def test_a_join_that_repeats_rows_gets_a_warning(node):
     node.warns(
         "SELECT sum(belopp) FROM ledger JOIN population ON kommunkod = kommun_id",
         "join-repeats-rows",
     )
+
+
+def test_unequal_periods_and_shared_rows_get_warnings(trial):
+    node = Analyst(trial)
     node.join("Tomby", "".join(ledger("Tomby", 9904).splitlines(keepends=True)[:300]))
     sql = "SELECT kommun, sum(belopp) FROM ledger JOIN population ON kommunkod = kommun_id AND ar = 2024"
     node.warns(f"{sql} GROUP BY 1", "unequal-periods")
@@ -305,7 +343,7 @@ def warnings(node: Analyst) -> None:
     node.refuses_sql("SELECT sum(belopp) FROM ledger", "doubtful", "_strict=true")
 
 
-def access(node: Analyst) -> None:
+def test_an_overwritten_table_is_rebuilt_before_it_is_queried(node):
     sql, stored = (
         "SELECT sum(antal), sum(belopp) FROM large",
         max(node.data.glob("files/**/*.tables"), key=lambda it: it.stat().st_size),
@@ -314,8 +352,12 @@ def access(node: Analyst) -> None:
     with stored.open("r+b") as file:
         file.seek(200_000)
         file.write(bytes(stored.stat().st_size - 220_000))
-    is_repaired = node.sql(sql).get("rows") == before and stored.read_bytes() == content
-    node.trial.check("an overwritten table is rebuilt before it is queried", is_repaired)
+    assert node.sql(sql).get("rows") == before
+    assert stored.read_bytes() == content
+
+
+def test_restricted_hidden_and_removed_tables_are_refused(trial):
+    node = Analyst(trial)
     iri = node.api(f"datasets/{node.tables['population']['dataset']}")["iri"]
     rights = "http://publications.europa.eu/resource/authority/access-right/RESTRICTED"
     Path("restricted.ttl").write_text(
@@ -336,24 +378,23 @@ def access(node: Analyst) -> None:
     )
     for name in ("population", "suppliers", "samples"):
         node.refuses_sql(f"SELECT * FROM {name}", f"^{name}: ")
+
+
+def test_cpu_time_is_limited(trial):
+    node = Analyst(trial)
+    add_large_table(node)
     node.configure("[sql]\nseconds = 1\n")
     node.start()
     node.refuses_sql(
         "SELECT max(a.belopp * b.belopp) FROM large a JOIN large b ON a.antal % 2 = b.antal % 2",
         "1 s of CPU time",
     )
+
+
+def test_sql_can_be_turned_off(trial):
+    node = Analyst(trial)
     node.configure("[sql]\nenabled = false\n")
     node.start()
     node.refuses_sql("SELECT 1", "turned off")
     page = node.page(f"/specification/{node.specification}")
-    node.trial.check("no page then links to SQL", "Reskontra" in page and "/sql" not in page)
-
-
-def checks(trial: Trial) -> None:
-    node = Analyst(trial)
-    for part in (results, refusals, interfaces, comparisons, warnings, access):
-        part(node)
-
-
-if __name__ == "__main__":
-    main(checks)
+    assert "Reskontra" in page and "/sql" not in page

@@ -1,4 +1,4 @@
-"""Processes, nodes and checks for try_csw.py, try_proxy.py and interop_queries.py."""
+"""Commands, background processes and nodes, in a temporary folder."""
 
 import json
 import os
@@ -6,28 +6,27 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
-SCRIPTS = Path(__file__).resolve().parent
+import pytest
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+TARGET = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
+CORPUS = Path(os.environ["DELA_CORPUS"]).resolve() if os.environ.get("DELA_CORPUS") else None
 
 # The limit for a command or a wait. A node looks for webhook notices only once a minute.
 TIMEOUT_SECONDS = 120
 
 # The caller's proxies, certificates and Dela settings must not affect a trial.
 REMOVED_VARIABLES = re.compile(r"\w*_proxy|SSL_CERT_\w*|DELA_\w*", re.IGNORECASE)
-
-STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-
-
-class Aborted(Exception):
-    """A step failed that the remaining checks depend on."""
 
 
 @dataclass
@@ -45,7 +44,7 @@ class Output:
         try:
             return json.loads(self.stdout)
         except ValueError:
-            raise Aborted(f"expected JSON: {self}") from None
+            pytest.fail(f"expected JSON: {self}")
 
 
 def run(*command: str | Path, **variables: str) -> Output:
@@ -64,10 +63,12 @@ def run(*command: str | Path, **variables: str) -> Output:
 
 
 def require(output: Output) -> Output:
-    """Aborts the trial unless the command succeeded."""
-    if output.code != 0:
-        raise Aborted(f"a set-up command failed: {output}")
+    assert output.code == 0, str(output)
     return output
+
+
+def require_failure(output: Output, pattern: str) -> None:
+    assert output.code != 0 and output.matches(pattern), str(output)
 
 
 def free_port() -> int:
@@ -77,20 +78,21 @@ def free_port() -> int:
 
 
 class Trial:
-    """Owns the background processes and counts the failed checks."""
+    """Owns the background processes."""
 
     def __init__(self, binaries: Path) -> None:
         self.binaries = binaries
-        self.failures = 0
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
 
-    def start(self, name: str, *command: str | Path, **variables: str) -> subprocess.Popen[bytes]:
+    def start(
+        self, name: str, *command: str | Path, stdin: int = subprocess.DEVNULL, **variables: str
+    ) -> subprocess.Popen[bytes]:
         """Starts a process in its own group. Its output is appended to NAME.log."""
         with open(f"{name}.log", "ab") as log:
             self.processes[name] = subprocess.Popen(
                 command,
                 env=os.environ | variables,
-                stdin=subprocess.DEVNULL,
+                stdin=stdin,
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
@@ -105,29 +107,13 @@ class Trial:
         del self.processes[name]
 
     def wait_for(self, what: str, condition: Callable[[], object]) -> None:
-        """Polls the condition. Aborts at the timeout, or if a background process has exited."""
+        """Polls the condition. Fails at the timeout, or if a background process has exited."""
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not condition():
             for name, process in self.processes.items():
-                if process.poll() is not None:
-                    raise Aborted(f"{name} exited while waiting for {what}")
-            if time.monotonic() > deadline:
-                raise Aborted(f"timed out waiting for {what}")
+                assert process.poll() is None, f"{name} exited while waiting for: {what}"
+            assert time.monotonic() < deadline, f"timed out waiting for: {what}"
             time.sleep(0.25)
-
-    def check(self, what: str, passed: bool, details: object = "") -> None:
-        print(f"PASS {what}" if passed else f"FAIL {what}\n     {details}", flush=True)
-        self.failures += not passed
-
-    def eventually(self, what: str, condition: Callable[[], object]) -> None:
-        self.wait_for(f"the check '{what}'", condition)
-        self.check(what, True)
-
-    def succeeds(self, what: str, output: Output) -> None:
-        self.check(what, output.code == 0, output)
-
-    def fails(self, what: str, pattern: str, output: Output) -> None:
-        self.check(what, output.code != 0 and output.matches(pattern), output)
 
 
 class Node:
@@ -160,35 +146,54 @@ class Node:
         defaults = {"DELA_NODE": f"http://127.0.0.1:{self.port}", "DELA_DATA": str(self.data)}
         return run(self.trial.binaries / "dela", *arguments, **(defaults | variables))
 
+    def request(self, path: str, body: str | None = None, **headers: str) -> Any:
+        connection = HTTPConnection("127.0.0.1", self.port, timeout=900)
+        headers = {name.replace("_", "-"): value for name, value in headers.items()}
+        connection.request("POST" if body else "GET", path, body and body.encode(), headers)
+        return connection.getresponse()
 
-def interrupt(number: int, _frame: object) -> None:
-    """Aborts the trial, and ignores further signals so that the clean-up finishes."""
-    for other in STOP_SIGNALS:
-        signal.signal(other, signal.SIG_IGN)
-    raise Aborted(f"interrupted by {signal.Signals(number).name}")
 
-
-def main(checks: Callable[[Trial], None], binaries: str | None = None) -> None:
-    """Runs the checks in a temporary folder, cleans up, and exits with 1 if any failed."""
-    trial = Trial(Path(binaries or sys.argv[1]).resolve())
-    for binary in (trial.binaries / "dela", trial.binaries / "delad"):
-        if not binary.is_file():
-            sys.exit(f"error: {binary} is missing; run cargo build, or name another folder")
-    for name in list(filter(REMOVED_VARIABLES.fullmatch, os.environ)):
-        del os.environ[name]
-    for number in STOP_SIGNALS:
-        signal.signal(number, interrupt)
-
-    with tempfile.TemporaryDirectory(prefix="dela-trial-") as folder:
-        os.chdir(folder)
-        os.environ["XDG_DATA_HOME"] = folder
+@contextmanager
+def open_trial(binaries: Path) -> Iterator[Trial]:
+    """Works in a temporary folder with a clean environment, and ends all processes afterwards."""
+    # PostgreSQL and squid run as other users, who cannot enter pytest's temporary folders.
+    with (
+        tempfile.TemporaryDirectory(prefix="dela-trial-") as folder,
+        pytest.MonkeyPatch.context() as patch,
+    ):
+        for name in list(filter(REMOVED_VARIABLES.fullmatch, os.environ)):
+            patch.delenv(name)
+        patch.setenv("XDG_DATA_HOME", folder)
+        patch.chdir(folder)
+        trial = Trial(binaries)
+        stuck = []
         try:
-            checks(trial)
-        except (Aborted, subprocess.TimeoutExpired) as error:
-            trial.check("the trial runs to its end", False, error)
+            yield trial
         finally:
-            for name in list(trial.processes):
-                trial.stop(name, signal.SIGKILL)
-        if trial.failures:
-            print(run("tail", "-v", "-n", "10", *Path().glob("*.log")).stdout, file=sys.stderr)
-            sys.exit(f"error: failed checks: {trial.failures}")
+            for name in reversed(list(trial.processes)):
+                try:
+                    trial.stop(name)
+                except subprocess.TimeoutExpired:
+                    trial.stop(name, signal.SIGKILL)
+                    stuck.append(name)
+        assert not stuck, "these processes did not stop at SIGTERM"
+
+
+@contextmanager
+def sample_federation(trial: Trial) -> Iterator[list[str]]:
+    """Runs three nodes with the sample catalogues, and yields their URLs once they agree."""
+
+    def ready_lines() -> list[str]:
+        return re.findall(r"^\{.*\n", Path("federation.log").read_text(), re.MULTILINE)
+
+    # These nodes use the disk even if temporary files are in memory.
+    with tempfile.TemporaryDirectory(prefix="interop-nodes-", dir=TARGET) as data:
+        program = trial.binaries / "dela-testnet"
+        process = trial.start("federation", program, "up", "--json", "--nodes", "3", "--data", data)
+        try:
+            trial.wait_for("the sample federation", ready_lines)
+            nodes = json.loads(ready_lines()[0])["nodes"]
+            yield ["http://" + node["http"].removeprefix("http://").rstrip("/") for node in nodes]
+        finally:
+            process.terminate()
+            process.wait(TIMEOUT_SECONDS)

@@ -1,4 +1,4 @@
--- Further questions, one on each line, that scripts/interop_sql.py compares with DuckDB.
+-- Further questions, one on each line, that testnet/interop/test_sql.py compares with DuckDB.
 SELECT count(*), count(avtal), count(DISTINCT avtal), min(datum), max(belopp) FROM ledger
 SELECT year(datum), quarter(datum), sum(belopp) FROM ledger GROUP BY ALL ORDER BY 1, 2
 SELECT extract(month FROM datum) AS m, avg(belopp) FROM ledger GROUP BY m ORDER BY m

@@ -1,4 +1,4 @@
--- A journalist's twelve questions, one on each line, for the benchmark and scripts/interop_sql.py.
+-- A journalist's twelve questions, one on each line, for the benchmark and testnet/interop/test_sql.py.
 -- Totals by municipality, the largest suppliers, totals by month, and invoices that were paid twice
 SELECT kopare, sum(belopp) FROM ledger WHERE datum BETWEEN DATE '2025-01-01' AND DATE '2025-12-31' GROUP BY 1 ORDER BY 1
 SELECT leverantor, sum(belopp) FROM ledger GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10

@@ -1,4 +1,4 @@
-"""Jobs against mocks of paged APIs, and their failures.
+"""Mocks of paged APIs.
 
 The mocks follow RowStore's DatasetResource.java, CKAN's datastore/logic/action.py, the ArcGIS REST
 reference for a layer's query, and server-driven paging in OData 4.
@@ -7,13 +7,11 @@ reference for a layer's query, and server-driven paging in OData 4.
 import json
 import threading
 from collections.abc import Callable
-from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qsl
 
-from trial import Trial, require
-from try_jobs_node import ROWS, Job, Publisher, feature, position
+from publisher import ROWS, feature, position
 
 Query = dict[str, str]
 Reply = tuple[int, Any]
@@ -118,45 +116,3 @@ class Portal:
         if (end := offset + self.limit) < len(self.rows):
             body["@odata.nextLink"] = f"{self.url}{path}?$count={count}&$skiptoken={end}"
         return body
-
-
-def apis(trial: Trial) -> None:
-    node, portal = Publisher(trial, "apis"), Portal()
-    for name, path in PATHS.items():
-        Job(node, portal.url + path).check_whole(name, has_points="ArcGIS" in name)
-
-
-def failures(trial: Trial) -> None:
-    node, portal = Publisher(trial, "failures"), Portal()
-
-    def grow(body: Any) -> Reply:
-        portal.rows = ROWS[:96]
-        return 200, body
-
-    def link(url: str) -> Callable[[Any], Reply]:
-        return lambda body: (200, body | {"@odata.nextLink": f"{url}/odata/Bad?$skiptoken=20"})
-
-    faults: list[tuple[str, str, Callable[[Any], Reply]]] = [
-        ("status 500 on page 7", "500", lambda _: (500, b"")),
-        ("an error with status 200", "Timeout", lambda _: (200, {"error": {"message": "Timeout"}})),
-        ("a login page", "not a page", lambda _: (200, b"<html><p>Logga in</p></html>")),
-        ("a total that changes", "from 95 to 96", grow),
-        ("status 429", "429", lambda _: (429, b"")),
-    ]
-    links = [
-        ("a link that loops", "earlier", link(portal.url)),
-        ("a link to another host", "another host", link(Portal().url)),
-    ]
-    for name, path in PATHS.items():
-        portal.rows, portal.limit = ROWS[:95], 10
-        job = Job(node, portal.url + path)
-        for what, pattern, fault in (links if name == "OData" else []) + faults:
-            portal.rows, portal.fault = ROWS[:95], fault
-            job.check_failure(f"{name}, {what}", pattern)
-        state = node.api(f"jobs/{job.id}")
-        end, due = map(datetime.fromisoformat, (state["last_run"]["ended_at"], state["next_at"]))
-        trial.check("the next run respects Retry-After", (due - end).total_seconds() >= 7200, state)
-        portal.fault = None
-        require(job.run())
-        trial.check("the problem ends", not node.problems("job"))
-        trial.check("an unchanged table makes no edition", len(job.editions()) == 1)

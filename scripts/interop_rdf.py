@@ -1,0 +1,1 @@
+../testnet/interop/interop_rdf.py

@@ -1,0 +1,57 @@
+"""Jobs that run the operator's commands in a sandbox."""
+
+import ctypes
+import json
+from pathlib import Path
+
+import pytest
+from publisher import ROWS, SECRET, Job, Publisher, as_csv
+from trial import (
+    require,
+)
+
+LANDLOCK_CREATE_RULESET = 444
+HAS_LANDLOCK = ctypes.CDLL(None).syscall(LANDLOCK_CREATE_RULESET, 0, 0, 1) >= 0
+needs_landlock = pytest.mark.skipif(not HAS_LANDLOCK, reason="the kernel lacks Landlock")
+
+
+@pytest.fixture
+def node(trial):
+    (table := Path("remote.csv").resolve()).write_text(as_csv(ROWS))
+    fetch = f"echo get {table} a | sftp -b - -D /usr/lib/openssh/sftp-server >&2 && cat a"
+    scripts = {
+        "sftp": fetch,
+        "halfway": f"head -n 20000 {table}; echo $PASSWORD >&2; exit 3",
+        "key": f"cat {table.parent}/commands/agency.key",
+        "password": f"cat {table.parent}/secret",
+    }
+    settings = "".join(
+        f"[jobs.commands.{name}]\nrun = {json.dumps(['sh', '-c', script])}\n"
+        'secret_files = { PASSWORD = "../secret" }\n'
+        for name, script in scripts.items()
+    )
+    return Publisher(trial, "commands", settings)
+
+
+@pytest.mark.skipif(HAS_LANDLOCK, reason="the kernel has Landlock")
+def test_no_command_runs_without_landlock(node):
+    node.refuses("command:sftp", "could not be started")
+
+
+@needs_landlock
+def test_output_is_published_unless_the_command_fails_halfway(node):
+    job = Job(node, "command:sftp")
+    job.check_whole()
+    require(node.dela("job", "set", job.id, "--from", "command:halfway"))
+    job.check_failure("status: 3")
+    node.check_secrecy()
+
+
+@needs_landlock
+@pytest.mark.parametrize(
+    ("name", "error"), [("key", "denied"), ("password", "denied"), ("halfway", SECRET)]
+)
+def test_only_the_operator_gets_the_errors_of_a_command(node, name, error):
+    node.refuses(f"command:{name}", "failed")
+    assert error in (node.data / "command-errors" / name).read_text()
+    node.check_secrecy()
