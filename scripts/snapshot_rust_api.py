@@ -8,6 +8,7 @@ function's parameter and return types. testnet/tests/compatibility/rust_api.rs i
 Trait implementations are not listed, and a type that a test cannot name is left to inference.
 Lines that the snapshot of the commit OTHER also has are left out. An item of an internal crate is
 listed only at the paths where a released crate re-exports it, mostly in node/src/facade.rs.
+Items with #[doc(hidden)] are left out, and so are the members of hidden types and modules.
 """
 
 from __future__ import annotations
@@ -33,6 +34,8 @@ INTERNAL_CRATES = {
     f"dela_{name}": f"node/{name}"
     for name in ("os", "files", "store", "search", "p2p", "core", "http", "web")
 } | {"dela_demo": "testnet/demo"}
+# The folders that crates had in earlier releases.
+FORMER_FOLDERS = {"dela_demo": "demo"}
 # Other crates whose types the tests of dela-testnet can name.
 NAMEABLE = {"std", "core", "anyhow", "clap", "serde", "serde_json", "tokio", "tokio_util"}
 PRELUDE = re.compile(
@@ -86,15 +89,25 @@ def members(node: Node, name: str) -> list[Node]:
     return found
 
 
-def is_public(node: Node) -> bool:
-    return any(c.type == "visibility_modifier" and text(c) == "pub" for c in node.children)
-
-
-def is_non_exhaustive(node: Node) -> bool:
+def has_attribute(node: Node, attribute: str) -> bool:
     before = node.prev_named_sibling
     if before is None or not before.type.endswith(("attribute_item", "comment")):
         return False
-    return text(before) == "#[non_exhaustive]" or is_non_exhaustive(before)
+    return text(before) == attribute or has_attribute(before, attribute)
+
+
+def is_hidden(node: Node) -> bool:
+    return has_attribute(node, "#[doc(hidden)]")
+
+
+def is_public(node: Node) -> bool:
+    has_pub = any(c.type == "visibility_modifier" and text(c) == "pub" for c in node.children)
+    return has_pub and not is_hidden(node)
+
+
+def is_non_exhaustive(node: Node) -> bool:
+    """Returns whether a program cannot list all fields or variants with the public API."""
+    return has_attribute(node, "#[non_exhaustive]") or any(map(is_hidden, members(node, "body")))
 
 
 def is_type_parameter(name: Node) -> bool:
@@ -128,6 +141,12 @@ def imported(node: Node, prefix: list[str]) -> Iterator[tuple[str, list[str]]]:
 def expand(invocation: Node) -> str:
     """Returns the public items that the workspace's two item macros define."""
     source = re.sub(r"//.*", "", (invocation.text or b"").decode())
+    if re.match(r"\w+!\(\s*(#\[.*\]\s*)*#\[doc\(hidden\)\]", source):
+        return define_items(source).replace("pub ", "#[doc(hidden)] pub ", 1)
+    return define_items(source)
+
+
+def define_items(source: str) -> str:
     if found := re.match(r"identifier!\(\s*(?:#\[.*\]\s*)*(\w+),\s*(\d+)", source):
         name, size = found.groups()
         return (
@@ -153,13 +172,13 @@ class Workspace:
         self.crates: dict[str, Item] = {}
         self.impls: list[tuple[Item, Node]] = []
         self.files = self.git("ls-tree", "-r", "--name-only", commit).decode().splitlines()
-        for name, folder in (RELEASED_CRATES | INTERNAL_CRATES).items():
+        for name, folder in [*(RELEASED_CRATES | INTERNAL_CRATES).items(), *FORMER_FOLDERS.items()]:
             if f"{folder}/src/lib.rs" in self.files:
                 self.crates[name] = Item(name, None, None, is_public=True, is_module=True)
                 self.load(self.crates[name], self.parse(f"{folder}/src/lib.rs"), f"{folder}/src")
         for module, node in self.impls:
             for item in self.resolve(module, child_text(node, "type").split("<")[0].split("::")):
-                if isinstance(item, Item) and not item.is_module:
+                if isinstance(item, Item) and not item.is_module and not is_hidden(node):
                     item.impls.append((module, node))
         released = [root for name, root in self.crates.items() if name in RELEASED_CRATES]
         self.paths = [path for root in released for path in self.exports(root, root.name)]
@@ -185,6 +204,8 @@ class Workspace:
                     self.load(inner, inner_body, f"{folder}/{name}")
                 elif inner.is_public or file in self.files:
                     self.load(inner, self.parse(file), f"{folder}/{name}")
+            elif node.type == "inner_attribute_item" and text(node) == "#![doc(hidden)]":
+                module.is_public = False
             elif node.type in TYPES | VALUES:
                 module.children.append(Item(name, module, node, is_public(node)))
             elif node.type == "use_declaration":
@@ -360,12 +381,12 @@ def fields(scope: Scope, path: str, owner: Node, node: Node) -> Iterator[str]:
     index = 0
     for member in members(node, "body"):
         if member.type == "visibility_modifier":
-            is_visible = text(member) == "pub"
+            is_visible = text(member) == "pub" and not is_hidden(member)
             continue
         is_named = member.type == "field_declaration"
         name = child_text(member, "name") if is_named else str(index)
         written = member.child_by_field_name("type") if is_named else member
-        if is_visible or is_public(member):
+        if (is_visible and not is_hidden(member)) or is_public(member):
             yield (
                 f"fn _NAME{scope.generics(owner)}(a: &{scope.self_type}) {{ "
                 f"if let {path} {{ {name}: b, .. }} = a {{ "
@@ -404,6 +425,8 @@ def type_checks(workspace: Workspace, path: str, item: Item) -> Iterator[str]:
         elif node.type == "struct_item" and all(is_public_field(one) for one in body):
             yield f"{start} {{ let {path} {all_fields(node)} = a; }}"
     for member in members(node, "body"):
+        if is_hidden(member):
+            continue
         name = f"{path}::{child_text(member, 'name')}"
         if node.type == "enum_item":
             yield f"use {name} as _;"
