@@ -16,6 +16,7 @@ mod fuzz;
 mod groups;
 mod layouts;
 mod old_workbooks;
+mod paging;
 mod privacy;
 mod questions;
 mod schemas;
