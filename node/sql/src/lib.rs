@@ -8,6 +8,8 @@ mod arrays;
 mod error;
 mod parse;
 mod provider;
+#[cfg(test)]
+mod tests;
 mod usage;
 
 use std::sync::Arc;

@@ -1,0 +1,277 @@
+//! Tests of the dialect, the refusals and the warnings that `docs/how-to/query-with-sql.md` promises.
+
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use dela_tables::schema::{Status, Summing};
+use dela_tables::{Column, Hint, read, read_with};
+
+use super::*;
+
+const LEDGER: &str = "Kommun;Datum;Belopp;Antal\n\
+    Aby;2025-01-31;0,10;1\nAby;2025-04-01;0,20;2\nBeby;2024-12-31;1000,00;4\nCeby;2025-04-02;;7\n";
+const POPULATION: &str =
+    "Kommun;År;Folkmängd\nAby;2024;100\nAby;2025;110\nBeby;2024;200\nBeby;2025;210\n";
+const VISITS: &str = "Bad;Besök\nViken;10\nUdden;25\nNäset;5\nTotalt;40\n";
+
+/// Reads a file with a confirmed schema, in which the last column has this rule for sums.
+fn stored(text: &str, summing: Summing) -> TableFile {
+    let mut schema = read(text.as_bytes(), Hint::default()).unwrap()[0].schema();
+    schema.status = Status::Confirmed;
+    schema.columns.last_mut().unwrap().meaning.summing = summing;
+    TableFile::of(&read_with(text.as_bytes(), Hint::default(), &[schema]).unwrap()[0])
+}
+
+static TABLES: LazyLock<[(String, TableFile); 4]> = LazyLock::new(|| {
+    let samples: Vec<String> = (1..=1_100).map(|number| format!("{number};{number},5")).collect();
+    let samples = format!("Nr;Halt\n0;<0,5\n{}\n", samples.join("\n"));
+    [
+        ("ledger", stored(LEDGER, Summing::Always)),
+        ("population", stored(POPULATION, Summing::WithinPeriods)),
+        ("visits", stored(VISITS, Summing::Always)),
+        ("samples", stored(&samples, Summing::Never)),
+    ]
+    .map(|(name, table)| (name.to_owned(), table))
+});
+
+fn query(sql: &str) -> (Table, Report) {
+    run(sql, &*TABLES).unwrap_or_else(|error| panic!("{sql}: {error}"))
+}
+
+/// Compares every query's result, as `show` writes it, and reports all that differ.
+#[track_caller]
+fn check(show: fn(&Table, &Report) -> Vec<String>, cases: &[(&str, &str)]) {
+    let mut wrong = Vec::new();
+    for (sql, expected) in cases {
+        let (table, report) = query(sql);
+        let found = show(&table, &report).join(" ");
+        if found != *expected {
+            wrong.push(format!("{sql}: expected {expected:?}, found {found:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+}
+
+fn rows(table: &Table, _: &Report) -> Vec<String> {
+    (0..table.rows()).map(|row| table.row(row).collect::<Vec<_>>().join("|")).collect()
+}
+
+fn warnings(_: &Table, report: &Report) -> Vec<String> {
+    let named = report.warnings.iter().map(|(table, warning)| match table {
+        Some(index) => format!("{}:{}", TABLES[*index].0, warning.code),
+        None => warning.code.clone(),
+    });
+    named.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+fn requests(_: &Table, report: &Report) -> Vec<String> {
+    let shown = report.requests.iter().map(|(index, parameters)| {
+        let pairs: Vec<_> =
+            parameters.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        format!("{}?{}", TABLES[*index].0, pairs.join("&").replace(dela_tables::BETWEEN, ","))
+    });
+    shown.collect()
+}
+
+#[test]
+fn arithmetic_gives_the_results_that_people_expect() {
+    check(
+        rows,
+        &[
+            ("SELECT sum(belopp) FROM ledger WHERE kommun = 'Aby'", "0.30"),
+            ("SELECT 0.1 + 0.2, 7 / 2, 6 / 2, 1 / 0", "0.3|3.5|3|"),
+            ("SELECT avg(antal), median(antal) FROM ledger WHERE antal < 3", "1.5|1.5"),
+            ("SELECT median(antal) OVER () FROM ledger WHERE antal < 3", "1.5 1.5"),
+            ("SELECT avg(belopp) FROM ledger", "333.43333333333334"),
+            ("SELECT CAST(1e30 AS DOUBLE)", "1e+30"),
+            ("SELECT count(*), count(belopp) FROM ledger", "4|3"),
+        ],
+    );
+}
+
+#[test]
+fn a_sum_of_large_integers_does_not_wrap_around() {
+    let text = format!("Namn;Belopp\n{}", "A;900000000000000\nB;1\n".repeat(11_000));
+    let tables = [("t".to_owned(), stored(&text, Summing::Always))];
+    let (table, report) = run("SELECT count(*), sum(belopp) FROM t", &tables).unwrap();
+    assert_eq!(rows(&table, &report), ["22000|9900000000000011000"]);
+}
+
+#[test]
+fn names_dates_and_missing_values_follow_the_dialect() {
+    check(
+        rows,
+        &[
+            ("select MAX(år) from POPULATION;", "2025"),
+            ("SELECT max(\"A\u{30a}r\") FROM population", "2025"),
+            ("SELECT YEAR(datum), quarter(datum), month(datum) FROM ledger LIMIT 1", "2025|1|1"),
+            ("SELECT antal FROM ledger ORDER BY belopp", "1 2 4 7"),
+            ("SELECT antal FROM ledger ORDER BY belopp DESC", "4 2 1 7"),
+            ("SELECT halt, halt__text FROM samples LIMIT 1", "|<0,5"),
+        ],
+    );
+    let (table, _) = query("SELECT kommun, max(datum) AS Sist, sum(antal) FROM ledger GROUP BY 1");
+    assert_eq!(
+        table.columns().iter().map(Column::key).collect::<Vec<_>>(),
+        ["Kommun", "Sist", "sum(Antal)"]
+    );
+    assert_eq!(
+        table.columns().iter().map(Column::kind).collect::<Vec<_>>(),
+        [Kind::Text, Kind::Date, Kind::Number]
+    );
+}
+
+#[test]
+fn filters_select_the_same_rows_when_they_are_pushed_down() {
+    check(
+        rows,
+        &[
+            ("SELECT antal FROM ledger WHERE kommun <> 'Beby' AND datum > '2025-02-01'", "2 7"),
+            ("SELECT antal FROM ledger WHERE kommun > 'Aby' AND kommun < 'Ceby'", "4"),
+            ("SELECT antal FROM ledger WHERE kommun = 'Beby' OR antal = 1", "1 4"),
+            ("SELECT antal FROM ledger WHERE belopp IS NULL", "7"),
+            ("SELECT antal FROM ledger WHERE nullif(kommun, 'Aby') <> 'Beby'", "7"),
+            ("SELECT antal FROM ledger WHERE kommun <> 'Aby' LIMIT 1 OFFSET 1", "7"),
+            ("SELECT antal FROM ledger WHERE datum = (SELECT min(datum) FROM ledger)", "4"),
+        ],
+    );
+}
+
+#[test]
+fn anything_but_one_bounded_query_is_refused_with_a_hint() {
+    let nested = format!("SELECT {}1{}", "(".repeat(200), ")".repeat(200));
+    for (sql, expected) in [
+        ("DROP TABLE ledger", "only a single query"),
+        ("COPY ledger TO 'copy.csv'", "only a single query"),
+        ("SELECT 1; SELECT 2", "only a single query"),
+        ("SELECT * INTO copy FROM ledger", "only a single query"),
+        ("SELECT * FROM 'ledger.csv'", "there is no table"),
+        ("SELECT * FROM generate_series(1, 9)", "generate_series"),
+        ("WITH RECURSIVE r AS (SELECT 1 UNION SELECT * FROM r) SELECT * FROM r", "recursive"),
+        ("SELECT 1 FROM samples a, samples b, samples c", "a billion pairs"),
+        (&nested, "nested too deeply"),
+    ] {
+        let error = run(sql, &*TABLES).map(drop).unwrap_err().refusal;
+        assert!(error.message.english.contains(expected) && error.hint.is_some(), "{sql}: {error}");
+    }
+}
+
+#[test]
+fn a_result_above_a_limit_is_refused_and_not_cut() {
+    for (cells, text) in [(1_000_000, "x".to_owned()), (16, "x".repeat(1 << 20))] {
+        let mut result = ResultBuilder::new(vec![("a".to_owned(), Kind::Text)]);
+        (0..cells).try_for_each(|_| result.add(0, &text)).unwrap();
+        result.add(0, "x").unwrap_err();
+    }
+    let error = run("SELECT lpad('x', 16000) FROM samples", &*TABLES).map(drop).unwrap_err();
+    assert!(error.to_string().contains("the result has more than"), "{error}");
+}
+
+#[test]
+fn an_error_names_its_place_and_the_alternatives() {
+    let error = run("SELECT antal,\n  summa FROM ledger", &*TABLES).unwrap_err();
+    assert_eq!(error.place, Some((2, 3)));
+    assert!(
+        error.refusal.hint.unwrap().english.contains(r#""Kommun", "Datum", "Belopp", "Antal""#)
+    );
+    assert_eq!(run("SELECT 1\nFROM )", &*TABLES).unwrap_err().place, Some((2, 6)));
+}
+
+#[test]
+fn a_total_among_the_rows_is_found_through_every_form_of_query() {
+    const TOTAL: &str = "visits:includes-totals";
+    check(
+        warnings,
+        &[
+            ("SELECT sum(besök) FROM visits", TOTAL),
+            ("SELECT avg(besök) FROM visits", TOTAL),
+            ("SELECT median(besök) FROM visits", TOTAL),
+            ("SELECT sum(besök / 2) FROM visits", TOTAL),
+            ("SELECT sum(besök) OVER () FROM visits", TOTAL),
+            ("SELECT sum(CASE WHEN besök < 0 THEN 0 ELSE besök END) FROM visits", TOTAL),
+            ("WITH v AS (SELECT 2 * besök AS n FROM visits) SELECT sum(n) FROM v", TOTAL),
+            ("SELECT antal, (SELECT sum(besök) FROM visits) FROM ledger", TOTAL),
+            (
+                "SELECT sum(n) FROM (SELECT antal n FROM ledger UNION ALL SELECT besök FROM visits)",
+                TOTAL,
+            ),
+            ("SELECT sum(n) FROM (SELECT max(besök) n FROM visits GROUP BY bad)", TOTAL),
+            ("SELECT sum(besök) FROM visits WHERE bad <> 'Totalt'", ""),
+            ("SELECT * FROM visits", ""),
+        ],
+    );
+}
+
+#[test]
+fn a_stock_must_not_be_summed_over_periods() {
+    const PERIODS: &str = "population:sum-over-periods";
+    check(
+        warnings,
+        &[
+            ("SELECT sum(folkmängd) FROM population", PERIODS),
+            ("SELECT sum(folkmängd) FROM population GROUP BY kommun", PERIODS),
+            ("SELECT sum(folkmängd) FROM population GROUP BY år", ""),
+            ("SELECT sum(folkmängd) FROM population WHERE år = 2025", ""),
+            ("SELECT sum(folkmängd) OVER (PARTITION BY år) FROM population", ""),
+            ("SELECT sum(CASE WHEN år = 2025 THEN folkmängd END) FROM population", ""),
+            ("SELECT sum(1 / folkmängd) FROM population", ""),
+            ("SELECT sum(CAST(folkmängd > 150 AS INT)) FROM population", ""),
+            ("SELECT max(folkmängd) FROM population", ""),
+        ],
+    );
+}
+
+#[test]
+fn odd_cells_are_reported_only_for_the_columns_that_are_read() {
+    check(
+        warnings,
+        &[
+            ("SELECT halt FROM samples", "samples:odd-cells-null"),
+            ("SELECT nr FROM samples WHERE halt < 3", "samples:odd-cells-null"),
+            ("SELECT nr FROM samples", ""),
+        ],
+    );
+}
+
+#[test]
+fn a_sum_over_a_join_that_repeats_rows_has_a_warning() {
+    check(
+        warnings,
+        &[
+            ("SELECT sum(antal) FROM ledger JOIN population USING (kommun)", "join-repeats-rows"),
+            ("SELECT sum(antal) FROM ledger JOIN population USING (kommun) WHERE år = 2025", ""),
+            ("SELECT sum(a.antal) FROM ledger a JOIN ledger b USING (datum)", ""),
+            ("SELECT sum(antal) FROM ledger FULL JOIN visits ON kommun = bad", ""),
+            ("SELECT max(antal) FROM ledger JOIN population USING (kommun)", ""),
+            ("SELECT antal FROM ledger JOIN population USING (kommun)", ""),
+        ],
+    );
+}
+
+/// The node derives the warnings about a combined table's sources from these requests.
+#[test]
+fn an_aggregate_is_reported_as_a_request_for_at_least_its_rows() {
+    for (filter, parameter) in [
+        ("kommun = 'Aby'", "&Kommun__exact=Aby"),
+        ("kommun <> 'Aby'", "&Kommun__differs=Aby"),
+        ("kommun IN ('A', 'B', 'C', 'D')", "&Kommun__in=A,B,C,D"),
+        ("kommun NOT IN ('A', 'B', 'C', 'D')", ""),
+        ("kommun > 'Aby'", ""),
+        ("datum > '2025-01-31'", "&Datum__gte=2025-01-31"),
+        ("datum <= '2025-01-31'", "&Datum__lte=2025-01-31"),
+        ("datum < '2025-01-31'", "&Datum__lt=2025-01-31"),
+    ] {
+        let sql = format!("SELECT sum(antal) FROM ledger WHERE {filter}");
+        check(requests, &[(&sql, &format!("ledger?Antal__sum={parameter}"))]);
+    }
+    check(
+        requests,
+        &[
+            ("SELECT count(*) FROM ledger GROUP BY kommun", "ledger?Kommun__groupby=&__count="),
+            (
+                "SELECT sum(antal) FROM ledger JOIN visits ON kommun = bad GROUP BY bad",
+                "ledger?Kommun__groupby=&Antal__sum= visits?Bad__groupby=&__count=",
+            ),
+        ],
+    );
+}
