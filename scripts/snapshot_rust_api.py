@@ -300,6 +300,24 @@ class Scope:
             return written
         raise UnnameableError
 
+    def expand_alias(self, node: Node, *, infer: bool) -> str | None:
+        """Returns the definition of a generic type if it is an alias without a public path."""
+        for alias in self.workspace.resolve(self.module, child_text(node, "type").split("::")):
+            if isinstance(alias, str) or alias.public_path or not alias.node or not alias.parent:
+                continue
+            names = [child_text(one, "name") for one in members(alias.node, "type_parameters")]
+            given = members(node, "type_arguments")
+            if alias.node.type == "type_item" and len(names) == len(given):
+                arguments = {
+                    name: self.rewrite(one, infer=infer) for name, one in zip(names, given)
+                }
+                scope = Scope(self.workspace, alias.parent)
+                definition = scope.rewrite(alias.node.child_by_field_name("type"), infer=infer)
+                return "".join(
+                    arguments.get(part, part) for part in re.split(r"([\w':]+)", definition)
+                )
+        return None
+
     def rewrite(self, node: Node | None, *, infer: bool = False) -> str:
         """With `infer`, the parts that a `let` cannot name become `_`."""
         if node is None or node.type.endswith("comment"):
@@ -319,6 +337,8 @@ class Scope:
                 value = self.rewrite(node.child_by_field_name("type"))
                 return f"{child_text(node, 'name')} = {value}"
             if node.type == "generic_type":
+                if expanded := self.expand_alias(node, infer=infer):
+                    return expanded
                 self.rewrite(node.child_by_field_name("type"))
             infer_inside = infer and node.type not in ("dynamic_type", "array_type")
             joined = " ".join(self.rewrite(c, infer=infer_inside) for c in node.children)

@@ -23,6 +23,7 @@ CASES = {
     "glob": "mod a { #[doc(hidden)] pub struct Secret; pub struct Shown; } pub use a::*;",
     "visible re-export": "#[doc(hidden)] pub mod Secret { pub struct Shown; } pub use Secret::Shown;",
     "signature": "#[doc(hidden)] pub struct Secret; pub fn Shown(a: Secret) -> Secret {}",
+    "alias": "#[doc(hidden)] pub type Secret<T> = Vec<T>; pub fn a() -> Secret<std::Shown> {}",
     "macro": "identifier!(#[doc(hidden)] Secret, 8);\nidentifier!(Shown, 8);",
 }
 
