@@ -43,6 +43,7 @@ PRELUDE = re.compile(
     r"|ExactSizeIterator|DoubleEndedIterator|Send|Sync|Sized|Clone|Copy|Default|Ord|Unpin"
     r"|usize|[A-Z]"
 )
+HIDDEN_TYPE = re.compile(r"#\[doc\(hidden\)\] (?:#\[[^\]]*\] )*pub (?:enum|struct) (\w+)")
 TYPES = {"struct_item", "enum_item", "type_item", "trait_item"}
 VALUES = {"function_item", "const_item", "static_item"}
 PARSER = Parser(Language(tree_sitter_rust.language()))
@@ -213,6 +214,10 @@ class Workspace:
                 module.imports += [(alias, path, is_public(node)) for alias, path in tree]
             elif node.type == "impl_item" and not node.child_by_field_name("trait"):
                 self.impls.append((module, node))
+            elif node.type == "macro_definition":
+                # A hidden type that a macro defines is needed only to resolve its re-exports.
+                for hidden in HIDDEN_TYPE.findall(text(node)):
+                    module.children.append(Item(hidden, module, node, is_public=False))
             elif node.type in ("macro_invocation", "expression_statement"):
                 self.load(module, PARSER.parse(expand(node).encode()).root_node, folder)
 

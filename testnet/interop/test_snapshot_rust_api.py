@@ -4,6 +4,7 @@ import subprocess
 
 import pytest
 from snapshot_rust_api import Workspace, checks
+from trial import ROOT
 
 # In each case, the snapshot must name Shown and must not name Secret.
 CASES = {
@@ -42,3 +43,8 @@ def test_hidden_items_are_left_out(case, tmp_path, monkeypatch):
 
     assert "Shown" in snapshot
     assert "Secret" not in snapshot
+
+
+def test_the_current_commit_can_be_read(monkeypatch):
+    monkeypatch.chdir(ROOT)
+    assert "use dela_cli::Client as _;" in list(checks(Workspace("HEAD")))
