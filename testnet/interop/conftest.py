@@ -32,6 +32,10 @@ def pytest_report_header(config):
     return f"seed: {config.getoption('seed')}"
 
 
+def pytest_collection_modifyitems(items):
+    items.sort(key=lambda item: item.get_closest_marker("changes_federation") is not None)
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport():
     """Adds the end of each log in the trial's folder to a failure."""
@@ -65,14 +69,14 @@ def module_trial(binaries):
         yield trial
 
 
-@pytest.fixture(scope="module")
-def federation(module_trial):
-    """The URLs of three nodes with the sample catalogues."""
-    with sample_federation(module_trial) as urls:
+@pytest.fixture(scope="session")
+def federation(binaries):
+    """The URLs of three nodes with the sample catalogues. They are slow to start, and shared."""
+    with open_trial(binaries) as trial, sample_federation(trial) as urls:
         yield urls
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def node_url(federation):
     """The second node, which must get the first agency's records and files from its peer."""
     return federation[1]

@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 from urllib.request import urlopen
 
+import pytest
+
 # OpenAPI 3.1 cannot describe an event stream, and schemathesis cannot generate a part of an upload.
 OPTIONS = """
     --checks not_a_server_error,status_code_conformance,content_type_conformance
@@ -15,6 +17,7 @@ OPTIONS = """
 """
 
 
+@pytest.mark.changes_federation
 def test_responses_match_the_openapi_document(federation):
     api = f"{federation[0]}/api/v1"
     with urlopen(f"{api}/token-file") as response:
