@@ -41,6 +41,7 @@ mod hiding;
 mod identity_numbers;
 mod insight;
 mod inventory;
+mod jobs;
 mod joining;
 mod large_files;
 mod links;

@@ -1,0 +1,279 @@
+//! Whole runs of a job: which files it publishes, holds and leaves alone.
+
+use std::time::Duration;
+
+use dela_core::jobs::Jobs;
+use dela_core::tasks::Tasks;
+use dela_node::FullConfig;
+use dela_protocol::api::{Job, PublishReport};
+use dela_protocol::id::EntityId;
+use serde_json::{Value, from_value, json};
+
+use super::fixture::{Node, empty_node};
+use super::held::{only_waiting, table, waiting};
+use super::requests::call;
+use super::site::Site;
+use super::{get, write};
+
+/// Only a failing test waits this long.
+const TIMEOUT: Duration = Duration::from_secs(300);
+
+/// A yearly job that has published `table(20, 0)`.
+struct Steward {
+    node: Node,
+    site: Site,
+    tasks: Tasks,
+    jobs: Jobs,
+    dataset: EntityId,
+    id: String,
+}
+
+fn start_jobs(node: &Node, tasks: &Tasks) -> Jobs {
+    let mut config = FullConfig::default();
+    config.base.data = node.dir.path().into();
+    config.base.link_networks = vec!["127.0.0.1".to_owned()];
+    Jobs::start(config.job_access().unwrap(), node.index.clone(), node.publisher.clone(), tasks)
+        .unwrap()
+}
+
+impl Steward {
+    async fn new() -> Self {
+        let node = empty_node();
+        let site = Site::start();
+        let tasks = Tasks::default();
+        let jobs = start_jobs(&node, &tasks);
+        let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
+        let PublishReport { id: dataset, .. } =
+            write(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
+        let job = json!({ "dataset": "", "file": "natt.csv", "from": site.address("/export"), "every_minutes": 365 * 24 * 60 });
+        let job = jobs.add(from_value(job).unwrap(), dataset, true).await.unwrap();
+        assert_eq!(job.state, "new");
+        let steward = Self { node, site, tasks, jobs, dataset, id: job.id };
+        assert_eq!(steward.export(&table(20, 0)).await, "published");
+        steward
+    }
+
+    async fn run(&self) -> Job {
+        self.jobs.run_now(&self.id, TIMEOUT).await.unwrap()
+    }
+
+    /// Changes the source, runs the job and returns its state.
+    async fn export(&self, content: &str) -> String {
+        self.site.serve("/export", "text/csv", content);
+        self.run().await.state
+    }
+
+    /// Runs the job, which must fail, and returns the reason.
+    async fn failure(&self) -> String {
+        let run = self.run().await.last_run.unwrap();
+        assert!(run.outcome == "failed" && run.hint.is_some() && run.message.is_some(), "{run:?}");
+        run.reason.unwrap()
+    }
+
+    /// Returns the text of the public file.
+    async fn public(&self) -> String {
+        get(&self.node, &format!("/dataset/{}/file/natt.csv", self.dataset)).await.text()
+    }
+
+    async fn send(&self, method: &str, path: &str, body: &str) {
+        let path = format!("/api/v1/datasets/{}{path}", self.dataset);
+        let response = write(&self.node, method, &path, "text/csv", body).await;
+        assert!(response.status.is_success(), "{}", response.text());
+    }
+
+    fn change(&self, change: Value) -> Job {
+        self.jobs.change(&self.id, from_value(change).unwrap()).unwrap()
+    }
+
+    /// Restarts the service with the job overdue, as after a long stop.
+    async fn restart_overdue(&mut self) {
+        self.tasks.shut_down().await;
+        let path = self.node.dir.path().join("jobs").join(&self.id);
+        let mut stored: Value = dela_os::state_file::read(&path, "dela job 1").unwrap();
+        stored["next_at"] = stored["runs"][0]["started_at"].clone();
+        dela_os::state_file::write(&path, "dela job 1", &stored).unwrap();
+        self.tasks = Tasks::default();
+        self.jobs = start_jobs(&self.node, &self.tasks);
+    }
+
+    /// Waits for a run that the schedule starts, and returns its outcome.
+    async fn scheduled_run(&self) -> String {
+        let runs = || self.jobs.log(&self.id).unwrap().runs;
+        let before = runs().len();
+        poll_until(|| runs().len() > before).await;
+        runs().remove(0).outcome
+    }
+}
+
+async fn poll_until(is_done: impl Fn() -> bool) {
+    let mut ticks = tokio::time::interval(Duration::from_millis(10));
+    let polling = async {
+        while !is_done() {
+            ticks.tick().await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, polling).await.unwrap();
+}
+
+#[tokio::test]
+async fn only_a_changed_file_is_signed() {
+    let steward = Steward::new().await;
+    let signed = || steward.node.world.lock().unwrap().commands;
+    let before = signed();
+    assert_eq!(steward.run().await.state, "unchanged");
+    assert_eq!(signed(), before);
+    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    assert_eq!(steward.public().await, table(21, 0));
+    let runs = steward.jobs.log(&steward.id).unwrap().runs;
+    assert_eq!(runs.iter().map(|run| run.rows).collect::<Vec<_>>(), [Some(21), None, Some(20)]);
+
+    steward.send("POST", "/files?name=natt.csv", &table(22, 0)).await;
+    assert_eq!(steward.export(&table(22, 0)).await, "unchanged", "a person was first");
+}
+
+#[tokio::test]
+async fn a_doubtful_file_is_held_until_the_source_is_healthy_again() {
+    let steward = Steward::new().await;
+    for doubtful in [
+        table(2, 0),
+        String::new(),
+        "<!DOCTYPE html><title>Logga in</title>".to_owned(),
+        table(20, 0).replace("Strand 7", "19121212-1212"),
+    ] {
+        for _ in 0..2 {
+            assert_eq!(steward.export(&doubtful).await, "held", "{doubtful}");
+            only_waiting(&steward.node).await;
+        }
+        assert_eq!(steward.public().await, table(20, 0));
+        assert_eq!(steward.export(&table(20, 0)).await, "unchanged");
+        assert!(waiting(&steward.node).await.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_return_to_the_old_rows_replaces_an_accepted_hold() {
+    let mut steward = Steward::new().await;
+    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    let (held, _) = only_waiting(&steward.node).await;
+    assert_eq!(call(&steward.node, "POST", &format!("{held}/accept")).await.status, 200);
+    steward.site.serve("/export", "text/csv", table(20, 0));
+    steward.restart_overdue().await;
+    assert_eq!(steward.scheduled_run().await, "published");
+    assert_eq!(steward.public().await, table(20, 0));
+
+    // The hold is forgotten, so the same file is now an ordinary correction.
+    steward.send("POST", "/files?name=natt.csv", &table(2, 0)).await;
+    steward.restart_overdue().await;
+    assert_eq!(steward.scheduled_run().await, "unchanged");
+}
+
+#[tokio::test]
+async fn a_correction_outlasts_the_schedule_but_not_a_request() {
+    let mut steward = Steward::new().await;
+    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    steward.restart_overdue().await;
+    assert_eq!(steward.scheduled_run().await, "unchanged");
+    assert_eq!(steward.public().await, table(20, 1));
+    assert_eq!(steward.run().await.state, "published");
+    assert_eq!(steward.public().await, table(20, 0));
+}
+
+#[tokio::test]
+async fn a_request_brings_back_a_file_that_the_disk_has_lost() {
+    let steward = Steward::new().await;
+    let hash = dela_protocol::id::FileId::from_bytes(blake3::hash(table(20, 0).as_bytes()).into());
+    std::fs::remove_file(steward.node.publisher.files().find(&hash).unwrap()).unwrap();
+    steward.run().await;
+    assert_eq!(steward.public().await, table(20, 0));
+}
+
+#[tokio::test]
+async fn the_same_rows_from_an_api_in_another_order_are_no_change() {
+    let steward = Steward::new().await;
+    let serve = |ids: Vec<u32>| {
+        let row = |id: &u32| format!(r#"{{"id":{id},"badplats":"Vik {id}","besok":7}}"#);
+        let rows = ids.iter().map(row).collect::<Vec<_>>().join(",");
+        let page = format!(r#"{{"result":{{"total":20,"records":[{rows}]}}}}"#);
+        steward.site.serve("/datastore_search?*", "application/json", page);
+    };
+    serve((1..=20).collect());
+    steward.change(json!({ "from": steward.site.address("/datastore_search") }));
+    assert_eq!(steward.scheduled_run().await, "published");
+    serve((1..=20).rev().collect());
+    for _ in 0..2 {
+        assert_eq!(steward.run().await.state, "unchanged");
+    }
+    serve((1..=19).collect());
+    assert_eq!(steward.failure().await, "incomplete");
+}
+
+#[tokio::test]
+async fn a_failure_keeps_the_public_file_and_is_retried_soon_only_if_it_is_temporary() {
+    let steward = Steward::new().await;
+    for (status, reason, is_retried) in [
+        (503, "unreachable", true),
+        (200, "unreachable", true),
+        (404, "address", false),
+        (403, "forbidden", false),
+    ] {
+        let cut_off = format!("HTTP/1.1 {status} X\r\nContent-Length: 999\r\n\r\n{}", table(20, 1));
+        steward.site.raw("/export", cut_off, false);
+        assert_eq!(steward.failure().await, reason);
+        let job = steward.jobs.get(&steward.id).unwrap();
+        let wait = job.next_at.unwrap().since(job.last_run.unwrap().ended_at);
+        assert_eq!(wait < Duration::from_secs(60 * 60), is_retried, "{status}: {wait:?}");
+        assert_eq!(steward.public().await, table(20, 0));
+    }
+}
+
+#[tokio::test]
+async fn a_removal_stops_the_job_until_a_person_resumes_it() {
+    let mut steward = Steward::new().await;
+    steward.send("DELETE", "/files?name=natt.csv", "").await;
+    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    steward.site.serve("/export", "text/csv", table(20, 2));
+    steward.restart_overdue().await;
+    tokio::task::yield_now().await;
+    let job = steward.jobs.get(&steward.id).unwrap();
+    assert_eq!((job.state.as_str(), job.next_at), ("removed", None));
+    assert_eq!(steward.failure().await, "removed");
+    assert_eq!(steward.site.asked("/export"), 1);
+
+    steward.send("DELETE", "/files?name=natt.csv", "").await;
+    steward.change(json!({ "is_paused": false }));
+    assert_eq!(steward.scheduled_run().await, "published");
+    assert_eq!(steward.public().await, table(20, 2));
+}
+
+#[tokio::test]
+async fn a_job_brings_back_neither_a_renamed_file_nor_a_withdrawn_dataset() {
+    let steward = Steward::new().await;
+    steward.send("POST", "/files?name=dag.csv&replaces=natt.csv", &table(20, 1)).await;
+    assert_eq!(steward.failure().await, "removed");
+    steward.send("DELETE", "?reason=Fel", "").await;
+    assert_eq!(steward.failure().await, "dataset");
+    assert_eq!(steward.site.asked("/export"), 1);
+}
+
+#[tokio::test]
+async fn a_recovering_node_fetches_nothing() {
+    let steward = Steward::new().await;
+    steward.node.world.lock().unwrap().recover();
+    assert_eq!(steward.failure().await, "node");
+    assert_eq!(steward.site.asked("/export"), 1);
+}
+
+#[tokio::test]
+async fn a_pause_cancels_the_current_run_and_outlasts_a_restart() {
+    let mut steward = Steward::new().await;
+    steward.site.raw("/export", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
+    let (job, _) = tokio::join!(steward.run(), async {
+        poll_until(|| steward.site.asked("/export") == 2).await;
+        steward.change(json!({ "is_paused": true }))
+    });
+    assert_eq!(job.last_run.unwrap().outcome, "published", "a cancelled run is not logged");
+    steward.restart_overdue().await;
+    // The scheduler shares this thread, and now has its turn.
+    tokio::task::yield_now().await;
+    assert_eq!(steward.jobs.get(&steward.id).unwrap().state, "paused");
+}
