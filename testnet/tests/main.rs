@@ -29,6 +29,7 @@ mod scenarios;
 mod schemas;
 mod search_index;
 mod smoke;
+mod stories;
 mod tidy;
 mod upgrade;
 mod values;
