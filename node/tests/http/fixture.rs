@@ -58,9 +58,8 @@ use tokio_util::sync::CancellationToken;
 
 pub(crate) const TOKEN: &str = "hemlig";
 
-/// The timeout for a stalled source. It is short, because some tests have sources that never
-/// respond.
-const STALL: Duration = Duration::from_millis(500);
+/// The timeout for a stalled source, which is longer than any test.
+const STALL: Duration = Duration::from_secs(60 * 60);
 
 /// The total size limit for files fetched from links, which is more than any test reaches.
 const LINKED_BYTES_MAX: u64 = 1 << 30;
@@ -443,9 +442,10 @@ pub(crate) fn node_with_short_log(changes_max: u64) -> Node {
     start(false, Options { changes_max, ..Options::default() }, STALL)
 }
 
-/// Starts an empty node whose timeout for a stalled source is longer than any test.
-pub(crate) fn patient_node() -> Node {
-    start(false, Options::default(), Duration::from_secs(60 * 60))
+/// Starts an empty node that soon gives up on a stalled source. The timeout is still a thousand
+/// times as long as a mock server needs for a response.
+pub(crate) fn impatient_node() -> Node {
+    start(false, Options::default(), Duration::from_secs(3))
 }
 
 /// Starts a node with this many datasets, none of which is indexed yet.

@@ -13,7 +13,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::time::Timestamp;
 
-use super::fixture::{Node, empty_node};
+use super::fixture::{Node, empty_node, impatient_node};
 use super::pxweb::{PxWeb, TABLE, TABLE_2};
 use super::site::Site;
 use super::{get, id_of, write};
@@ -195,7 +195,7 @@ async fn turning_it_off_removes_only_the_fetched_files() {
 
 #[tokio::test]
 async fn a_file_that_cannot_be_shared_is_reported_only_to_its_publisher() {
-    let (node, site) = (empty_node(), Site::start());
+    let (node, site) = (impatient_node(), Site::start());
     site.serve("/sida", "application/json", "<!DOCTYPE html>\n<title>Bad</title>");
     site.serve("/personer.csv", CSV, "Namn;Nummer\nAnna Ek;19121212-1212\n");
     let large = "HTTP/1.1 200 OK\r\nContent-Length: 1073741825\r\nConnection: close\r\n\r\n";

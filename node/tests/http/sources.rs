@@ -6,7 +6,7 @@ use dela_protocol::api::{
     Status, Suspicion,
 };
 
-use super::fixture::{Node, empty_node, node, patient_node};
+use super::fixture::{Node, empty_node, impatient_node, node};
 use super::share::Browser;
 use super::site::Site;
 use super::{get, id_of, write};
@@ -147,7 +147,7 @@ async fn no_source_is_fetched_or_blamed_while_the_node_may_not_publish() {
 
 #[tokio::test]
 async fn a_stalled_run_can_be_cancelled() {
-    let (node, site) = (patient_node(), Site::start());
+    let (node, site) = (empty_node(), Site::start());
     site.raw("/dcat", b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n".to_vec(), true);
     let id = add(&node, &site.address("/dcat")).await;
     let running = run(&node, &id);
@@ -216,7 +216,7 @@ async fn a_different_catalogue_of_the_same_size_is_held_entirely() {
 
 #[tokio::test]
 async fn a_failure_changes_nothing_and_is_cleared_by_a_successful_run() {
-    let (node, site) = (empty_node(), Site::start());
+    let (node, site) = (impatient_node(), Site::start());
     site.serve("/dcat", TURTLE, catalogue(0..20));
     let id = add(&node, &site.address("/dcat")).await;
     run(&node, &id).await;

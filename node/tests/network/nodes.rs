@@ -12,7 +12,7 @@ use dela_protocol::node_record::{NodeRecord, NodeStatement};
 use dela_protocol::node_wire::{BUCKETS, NodesRequest, NodesResponse, PROTOCOL};
 use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
-use futures::future::select_all;
+use futures::stream::FuturesUnordered;
 use libp2p::request_response::{self, Message};
 use libp2p::swarm::SwarmEvent;
 use tokio::time::timeout;
@@ -41,18 +41,18 @@ fn known(network: &Network) -> Vec<KnownNode> {
     network.known().borrow().to_vec()
 }
 
-/// Polls the networks until `holds` is true. It is checked after each event and each change of an
-/// address book.
+/// Polls the networks until `holds` is true. It is checked at intervals, because listing the
+/// connections of many nodes after each event would take most of the CPU time.
 async fn run_until(networks: &mut [Network], mut holds: impl FnMut(&[Network]) -> bool) {
-    let mut books: Vec<_> = networks.iter().map(Network::known).collect();
     let search = async {
         while !holds(networks) {
-            let mut all: Vec<&mut Network> = networks.iter_mut().collect();
-            let changes = books.iter_mut().map(|book| Box::pin(book.changed()));
-            tokio::select! {
-                () = run(&mut all, |_, _| Some(())) => {}
-                _ = select_all(changes) => {}
-            }
+            // Unlike `run`, this polls only the networks that have work, and each gets its turn.
+            let all = networks.iter_mut().map(|network| async move {
+                loop {
+                    network.next().await;
+                }
+            });
+            timeout(fast().tick, all.collect::<FuturesUnordered<_>>().next()).await.ok();
         }
     };
     let ended = timeout(PATIENCE, search).await;
@@ -111,6 +111,10 @@ async fn a_duplicate_node_is_detected_on_connecting_and_forgotten_when_it_stops(
 #[tokio::test]
 async fn nodes_that_know_one_seed_all_learn_of_each_other_and_mix_slowly() {
     const NODES: u8 = 24;
+    // At the usual pace of these tests, the timers of so many nodes would fill a slow core.
+    let pace =
+        Pace { tick: Duration::from_millis(500), exchange: Duration::from_secs(5), ..fast() };
+    let quick = |number| NetworkConfig { pace, ..quick(number) };
     let (first, address) = start(quick(1)).await;
     let mut nodes = vec![first];
     for number in 2..=NODES {
