@@ -7,10 +7,11 @@ use std::time::Duration;
 use dela_node::belonging::Founding;
 use dela_node::council::Council;
 use dela_protocol::api::DomainOutcome::{self, Confirmed, Failed, Missing, Other};
-use dela_protocol::api::{DomainAnswer, DomainCheck};
-use dela_protocol::federation::Federation;
+use dela_protocol::api::{DomainAnswer, DomainCheck, Voted};
 use dela_protocol::federation::card::{Card, CardStatement};
 use dela_protocol::federation::charter::{Guests, Thresholds};
+use dela_protocol::federation::decision::Vote;
+use dela_protocol::federation::{Act, Federation};
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::key::SecretKey;
 use dela_protocol::time::Timestamp;
@@ -33,6 +34,11 @@ fn checked(card: &Card, outcome: DomainOutcome) -> DomainCheck {
     DomainCheck { domain, at: NOW, web: answer(outcome), dns: answer(Confirmed) }
 }
 
+/// Returns the key of the second seat.
+fn other_key() -> SecretKey {
+    SecretKey::from_bytes(&[33; 32])
+}
+
 struct Seat {
     node: Node,
     federation: FederationId,
@@ -49,13 +55,12 @@ impl Seat {
 
     /// Returns a seat whose vote alone admits nobody.
     fn one_of_two() -> Self {
-        let other_key = SecretKey::from_bytes(&[33; 32]);
         let founding = Founding {
             name: "Provet".to_owned(),
             purpose: String::new(),
             cards: vec![
                 card(1, "Älvars kommun", FederationId::ANY, &council_key()),
-                card(3, "Ekby", FederationId::ANY, &other_key),
+                card(3, "Ekby", FederationId::ANY, &other_key()),
             ],
             thresholds: Thresholds::usual(2),
             guests: Guests::Read,
@@ -63,7 +68,7 @@ impl Seat {
         let (federation, acts) = founding.clone().acts(&council_key(), NOW).unwrap();
         let mut state = Federation::chartered(federation);
         state.take(&acts).unwrap();
-        state.take(&founding.acts(&other_key, NOW).unwrap().1).unwrap();
+        state.take(&founding.acts(&other_key(), NOW).unwrap().1).unwrap();
         let node = empty_node();
         node.govern(state);
         Self { node, federation }
@@ -116,10 +121,11 @@ impl Seat {
         self.council().expected().unwrap().members.iter().map(|entry| entry.used_for).collect()
     }
 
-    async fn propose(&self, motion: Value) {
+    async fn propose(&self, motion: Value) -> Voted {
         let (status, response) =
             post(&self.node, "/api/v1/federation/motions", &motion.to_string()).await;
         assert_eq!(status, 201, "{}", response.text());
+        response.json()
     }
 }
 
@@ -169,6 +175,24 @@ async fn an_entry_gives_one_vote_even_if_the_list_is_replaced() {
     seat.expect(&[]).await.unwrap();
     seat.expect(&[ABY]).await.unwrap();
     assert!(!seat.round(Confirmed).await, "the open motion already has this seat's vote");
+}
+
+#[tokio::test]
+async fn a_motion_that_expired_with_its_council_is_made_again() {
+    let seat = Seat::one_of_two();
+    seat.expect(&[ABY]).await.unwrap();
+    let aby = seat.apply(10, ABY);
+    seat.round(Confirmed).await;
+
+    let amendment = json!({ "kind": "amend", "purpose": "Ett nytt syfte", "reason": "" });
+    let amendment = seat.propose(amendment).await.motion.unwrap().id;
+    let vote = Vote::sign(&other_key(), &seat.federation, amendment, true, NOW);
+    let mut state = Federation::clone(&seat.node.index.live().borrow().council);
+    state.take(&[Act::Vote(vote).encode()]).unwrap();
+    seat.node.govern(state);
+
+    assert!(seat.round(Confirmed).await);
+    assert_eq!(seat.supported(), [aby, aby]);
 }
 
 #[tokio::test]
