@@ -62,8 +62,9 @@ impl CampaignArgs {
             }
             CampaignSubcommand::Add { title, spec, by, description, municipalities, token } => {
                 let mut new = NewCampaign::default();
-                (new.title, new.specification, new.deadline) =
-                    (title.clone(), spec.clone(), by.clone());
+                new.title.clone_from(title);
+                new.specification.clone_from(spec);
+                new.deadline.clone_from(by);
                 new.description = description.clone().unwrap_or_default();
                 new.municipalities = *municipalities;
                 ("Announced", global.writing_client(token, output).announce_campaign(&new)?)
@@ -83,12 +84,12 @@ fn list(list: &CampaignList, output: &mut Output) -> Result<(), Error> {
         return Ok(());
     }
     let mut table = Table::new([Left("ID"), Left("DEADLINE"), Cut("TITLE"), Cut("AGENCY")]);
-    for it in &list.campaigns {
+    for campaign in &list.campaigns {
         table.row([
-            format!("{:.8}", it.id),
-            it.deadline.clone(),
-            it.title.clone(),
-            it.agency_name.clone(),
+            format!("{:.8}", campaign.id),
+            campaign.deadline.clone(),
+            campaign.title.clone(),
+            campaign.agency_name.clone(),
         ]);
     }
     Ok(output.table(&table)?)
@@ -101,11 +102,10 @@ fn show(progress: &CampaignProgress, output: &mut Output) -> Result<(), Error> {
         campaign.title, campaign.agency_name, campaign.deadline
     )))?;
     let mut table = Table::new([Cut("NAME"), Left("JOINED"), Cut("VIA")]);
-    for it in joined.iter().chain(missing) {
-        table.row(
-            [&it.name, it.since.as_deref().unwrap_or("missing"), it.via.as_deref().unwrap_or("")]
-                .map(str::to_owned),
-        );
+    for party in joined.iter().chain(missing) {
+        let since = party.since.as_deref().unwrap_or("missing");
+        let via = party.via.as_deref().unwrap_or("");
+        table.row([&party.name, since, via].map(str::to_owned));
     }
     output.table(&table)?;
     if !outside.is_empty() {

@@ -34,8 +34,8 @@ impl ReportArgs {
             .transpose()?
             .map(|id| id.to_string());
         let mut query = vec![("language", output.language())];
-        query.extend(self.period.as_deref().map(|it| ("period", it)));
-        query.extend(agency.as_deref().map(|it| ("agency", it)));
+        query.extend(self.period.as_deref().map(|period| ("period", period)));
+        query.extend(agency.as_deref().map(|agency| ("agency", agency)));
         if self.csv {
             return Ok(output.stream(client.network_report_csv(&query)?)?);
         }
@@ -59,11 +59,12 @@ fn figures(report: &NetworkReport, output: &mut Output) -> Result<(), Error> {
     if !report.new_members.is_empty() {
         output.prose(&format!("New members: {}", clean(&report.new_members.join(", "))))?;
     }
-    for section in report.sections.iter().filter(|it| !it.figures.is_empty()) {
+    for section in report.sections.iter().filter(|section| !section.figures.is_empty()) {
         let mut table = Table::new([Left("FIGURE"), Right("COUNT"), Right("CHANGE")]);
-        for it in &section.figures {
-            let change = it.change.map_or_else(|| "-".to_owned(), |it| format!("{it:+}"));
-            table.row([it.label.clone(), count(it.value, it.of), change]);
+        for figure in &section.figures {
+            let change =
+                figure.change.map_or_else(|| "-".to_owned(), |change| format!("{change:+}"));
+            table.row([figure.label.clone(), count(figure.value, figure.of), change]);
         }
         output.line("")?;
         output.heading(&clean(&section.label))?;
@@ -77,15 +78,14 @@ fn figures(report: &NetworkReport, output: &mut Output) -> Result<(), Error> {
         Right("OPEN"),
         Right("USES"),
     ]);
-    for it in report.months.iter().filter(|it| it.members > 0) {
-        let [datasets, open, uses] = [it.datasets, it.open, it.uses].map(|it| count(it, None));
+    for totals in report.months.iter().filter(|totals| totals.members > 0) {
         table.row([
-            it.month.clone(),
-            it.basis.clone(),
-            count(Some(it.counted), Some(it.members)),
-            datasets,
-            open,
-            uses,
+            totals.month.clone(),
+            totals.basis.clone(),
+            count(Some(totals.counted), Some(totals.members)),
+            count(totals.datasets, None),
+            count(totals.open, None),
+            count(totals.uses, None),
         ]);
     }
     output.line("")?;
@@ -104,7 +104,7 @@ fn evidence(evidence: &MaturityEvidence, output: &mut Output) -> Result<(), Erro
             let figures = question
                 .figures
                 .iter()
-                .map(|it| format!("{}: {}", it.label, count(it.value, it.of)));
+                .map(|figure| format!("{}: {}", figure.label, count(figure.value, figure.of)));
             for line in figures.chain(question.page.clone()) {
                 output.line(&format!("    {}", clean(&line)))?;
             }

@@ -158,9 +158,11 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     let id = ok(&announce(&node, "First", "2099/1/5").await)["id"].as_str().unwrap().to_owned();
     assert_eq!(ok(&announce(&node, "<b>Beaches", "2099-02").await)["deadline"], "2099-02-28");
     other_signs(&node, &[profile(&node.other, "Habo kommun")]);
-    let datasets = [("a", "Parker"), ("b", "Kultur, Habo kommun"), ("c", "Hjo kommun")].map(|(name, publisher)| {
-turtle(name, &format!("dct:conformsTo <{IRI}> ; dct:publisher [ <http://xmlns.com/foaf/0.1/name> {publisher:?} ]"))
-});
+    let publishers = [("a", "Parker"), ("b", "Kultur, Habo kommun"), ("c", "Hjo kommun")];
+    let datasets = publishers.map(|(name, publisher)| {
+        let publisher = format!("[ <http://xmlns.com/foaf/0.1/name> {publisher:?} ]");
+        turtle(name, &format!("dct:conformsTo <{IRI}> ; dct:publisher {publisher}"))
+    });
     node.world.lock().unwrap().other_publishes(&datasets.join("\n"));
 
     let path = format!("{CAMPAIGNS}/{}", &id[..8]);

@@ -19,6 +19,7 @@ use parking_lot::Mutex;
 
 use super::record_cache::{Extract, RecordCache};
 use super::specifications::{Participant, SpecificationError};
+use super::statistics::census::Member;
 use super::statistics::months::Month;
 use super::{Index, IndexError, State, VersionedCache, printable};
 
@@ -51,25 +52,33 @@ impl Extract for Label {
 impl Index {
     /// Returns the running campaigns by deadline, and then those that have ended.
     pub fn campaigns(&self) -> Result<Vec<CampaignSummary>, IndexError> {
-        let shown: BTreeSet<_> = self.specifications()?.iter().map(|it| it.id).collect();
-        let (mut labels, mut found) = (self.caches.campaigns.labels.lock(), Vec::new());
+        let shown: BTreeSet<_> =
+            self.specifications()?.iter().map(|specification| specification.id).collect();
+        let mut labels = self.caches.campaigns.labels.lock();
         labels.update(self.reader())?;
-        for (agency, own) in labels.records.iter().filter(|it| self.shown_catalogue(it.0).is_some())
-        {
-            let mut own: Vec<_> =
-                own.iter().filter(|it| shown.contains(&it.1.specification)).collect();
-            own.sort_by_key(|it| Reverse(it.1.position));
-            own.truncate(CAMPAIGNS_PER_AGENCY_MAX);
-            for (id, _) in own.into_iter().filter(|it| !self.hidden().hides(it.0)) {
-                if let Some(body) =
-                    self.reader().newest_of(agency, id)?.as_ref().and_then(CampaignBody::of)
-                {
+
+        let mut found = Vec::new();
+        for (agency, own) in &labels.records {
+            if self.shown_catalogue(agency).is_none() {
+                continue;
+            }
+            let mut newest: Vec<_> =
+                own.iter().filter(|(_, label)| shown.contains(&label.specification)).collect();
+            newest.sort_by_key(|(_, label)| Reverse(label.position));
+            newest.truncate(CAMPAIGNS_PER_AGENCY_MAX);
+            for (id, _) in newest.into_iter().filter(|(id, _)| !self.hidden().hides(id)) {
+                let record = self.reader().newest_of(agency, id)?;
+                if let Some(body) = record.as_ref().and_then(CampaignBody::of) {
                     found.push(self.campaign_summary(agency, body)?);
                 }
             }
         }
+
         let today = Day::of(now()).to_string();
-        found.sort_by_cached_key(|it| (it.deadline < today, it.deadline.clone(), it.id.clone()));
+        found.sort_by_cached_key(|campaign| {
+            let has_ended = campaign.deadline < today;
+            (has_ended, campaign.deadline.clone(), campaign.id.clone())
+        });
         Ok(found)
     }
 
@@ -80,27 +89,31 @@ impl Index {
     ) -> Result<CampaignSummary, IndexError> {
         let mut summary = CampaignSummary::default();
         summary.id = EntityId::of(agency, &body.iri()).to_string();
-        (summary.agency, summary.agency_name) = (agency.to_string(), self.profile(agency)?.name);
+        summary.agency = agency.to_string();
+        summary.agency_name = self.profile(agency)?.name;
         summary.specification = body.specification.to_string();
-        (summary.title, summary.description) = (body.title, body.description);
-        (summary.deadline, summary.municipalities) = (body.deadline, body.is_municipal);
+        summary.title = body.title;
+        summary.description = body.description;
+        summary.deadline = body.deadline;
+        summary.municipalities = body.is_municipal;
         Ok(summary)
     }
 
     /// Returns the running campaigns that concern this node's agency.
     pub fn campaigns_for_own(&self) -> Result<Vec<CampaignSummary>, IndexError> {
-        let (name, today) = (self.profile(&self.own())?.name, Day::of(now()).to_string());
+        let name = self.profile(&self.own())?.name;
+        let today = Day::of(now()).to_string();
         Ok(self
             .campaigns()?
             .into_iter()
-            .filter(|it| it.deadline >= today && concerns(it, &name))
+            .filter(|campaign| campaign.deadline >= today && concerns(campaign, &name))
             .collect())
     }
 
     /// Returns the campaign with this id, or the only one with this prefix.
     pub fn campaign(&self, name: &str) -> Result<Option<CampaignSummary>, IndexError> {
         let mut found = self.campaigns()?;
-        found.retain(|it| name.len() >= PREFIX_MIN && it.id.starts_with(name));
+        found.retain(|campaign| name.len() >= PREFIX_MIN && campaign.id.starts_with(name));
         Ok(found.pop().filter(|_| found.is_empty()))
     }
 
@@ -124,50 +137,84 @@ impl Index {
         specification: EntityId,
         participants: &[Participant],
     ) -> Result<CampaignProgress, IndexError> {
-        let (council, mut members) = (self.live_federation(), self.members(now())?);
-        members.retain(|it| {
+        let council = self.live_federation();
+        let mut members = self.members(now())?;
+        members.retain(|member| {
             !council
-                .member(&it.id)
-                .is_some_and(|it| matches!(it.standing, Standing::Revoked { .. }))
+                .member(&member.id)
+                .is_some_and(|admitted| matches!(admitted.standing, Standing::Revoked { .. }))
         });
+
         let mut joined = Vec::new();
-        for one in participants {
-            // A member may publish for a municipality, or for another member.
-            let is_hosted = one.publisher != one.agency_name
-                && (municipalities::is_named_as_one(&one.publisher)
-                    || members.iter().any(|it| it.name == one.publisher))
-                && key(&party(&one.publisher)) != key(&party(&one.agency_name));
-            let mut found = party(if is_hosted { &one.publisher } else { &one.agency_name });
-            let Some(record) = self.parts.reader.newest(&one.named.dataset)? else { continue };
-            let mut since = Month::of(record.issued_at().min(now()));
-            if !is_hosted {
-                // An edit replaces the record, but the summaries remember.
-                let mut months = self.signed_totals(&one.named.agency)?.into_iter();
-                since = months
-                    .find(|it| it.1.follows(&specification) == Some(true))
-                    .map_or(since, |it| since.min(it.0));
-            }
-            (found.since, found.dataset) =
-                (Some(since.to_string()), Some(record.entity().to_string()));
-            found.via = is_hosted.then(|| one.agency_name.clone());
-            joined.push(found);
+        for participant in participants {
+            joined.extend(self.joined_party(participant, specification, &members)?);
         }
         // An organisation's own dataset comes before another's claim to publish for it.
-        joined.sort_by_key(|it| (it.via.is_some(), it.since.clone()));
-        let mut seen = BTreeSet::new();
-        let mut is_next =
-            |it: &CampaignParty| concerns(&campaign, &it.name) && seen.insert(key(it).to_owned());
-        joined.retain(&mut is_next);
-        joined.sort_by_cached_key(|it| (Reverse(it.since.clone()), it.name.clone()));
+        joined.sort_by_key(|party| (party.via.is_some(), party.since.clone()));
+
+        // Each organisation is listed once: as joined, else as missing, else as outside.
+        let mut listed = BTreeSet::new();
+        let mut list_once = |party: &CampaignParty| {
+            concerns(&campaign, &party.name) && listed.insert(key(party).to_owned())
+        };
+        joined.retain(&mut list_once);
+        joined.sort_by_cached_key(|party| (Reverse(party.since.clone()), party.name.clone()));
+
         let mut progress = CampaignProgress::default();
-        progress.missing = members.iter().map(|it| party(&it.name)).filter(is_next).collect();
-        let outside = municipalities::all()
-            .iter()
-            .filter(|it| campaign.municipalities && !seen.contains(it.code));
-        progress.outside = outside.map(|it| party(it.name)).collect();
-        (progress.campaign, progress.joined) = (campaign, joined);
+        progress.joined = joined;
+        progress.missing =
+            members.iter().map(|member| party(&member.name)).filter(list_once).collect();
+        if campaign.municipalities {
+            progress.outside = municipalities::all()
+                .iter()
+                .filter(|municipality| !listed.contains(municipality.code))
+                .map(|municipality| party(municipality.name))
+                .collect();
+        }
+        progress.campaign = campaign;
         Ok(progress)
     }
+
+    /// Returns the organisation that joined with a dataset, or `None` if its record is gone.
+    fn joined_party(
+        &self,
+        participant: &Participant,
+        specification: EntityId,
+        members: &[Member],
+    ) -> Result<Option<CampaignParty>, IndexError> {
+        let Some(record) = self.parts.reader.newest(&participant.named.dataset)? else {
+            return Ok(None);
+        };
+        let is_hosted = is_hosted(participant, members);
+        let mut since = Month::of(record.issued_at().min(now()));
+        if !is_hosted {
+            // An edit replaces the record, so the signed summaries may show an earlier month.
+            let summaries = self.signed_totals(&participant.named.agency)?;
+            let first = summaries
+                .into_iter()
+                .find(|(_, totals)| totals.follows(&specification) == Some(true));
+            if let Some((month, _)) = first {
+                since = since.min(month);
+            }
+        }
+        let mut joined =
+            party(if is_hosted { &participant.publisher } else { &participant.agency_name });
+        joined.since = Some(since.to_string());
+        joined.dataset = Some(record.entity().to_string());
+        joined.via = is_hosted.then(|| participant.agency_name.clone());
+        Ok(Some(joined))
+    }
+}
+
+/// Returns whether a member publishes this dataset for a municipality or for another member.
+fn is_hosted(participant: &Participant, members: &[Member]) -> bool {
+    let Participant { publisher, agency_name, .. } = participant;
+    if publisher == agency_name {
+        return false;
+    }
+    let is_known = municipalities::is_named_as_one(publisher)
+        || members.iter().any(|member| member.name == *publisher);
+    is_known && key(&party(publisher)) != key(&party(agency_name))
 }
 
 fn concerns(campaign: &CampaignSummary, name: &str) -> bool {
@@ -177,7 +224,8 @@ fn concerns(campaign: &CampaignSummary, name: &str) -> bool {
 fn party(name: &str) -> CampaignParty {
     let mut party = CampaignParty::default();
     party.name = printable(name, 200);
-    party.municipality = municipalities::of_publisher(name).map(|it| it.code.to_owned());
+    party.municipality =
+        municipalities::of_publisher(name).map(|municipality| municipality.code.to_owned());
     party
 }
 

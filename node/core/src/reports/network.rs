@@ -279,9 +279,15 @@ impl Comparison<'_> {
                 say.of("Ingen var medlem före perioden.", "Nobody was a member before the period.")
             } else {
                 say.of(
-format!("Förändringar är netto sedan slutet av {previous} (underlag: {from}) och gäller {compared} av {members} medlemmar."),
-format!("Changes are net since the end of {previous} (source: {from}), and cover {compared} of {members} members."),
-)
+                    format!(
+                        "Förändringar är netto sedan slutet av {previous} (underlag: {from}) och \
+                         gäller {compared} av {members} medlemmar."
+                    ),
+                    format!(
+                        "Changes are net since the end of {previous} (source: {from}), and cover \
+                         {compared} of {members} members."
+                    ),
+                )
             },
             say.of(
                 "Användning räknas för avslutade månader, vid de noder som signerar den.",

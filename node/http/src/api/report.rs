@@ -28,7 +28,7 @@ impl App {
         agency: Option<String>,
         language: Language,
     ) -> ApiResult<NetworkReport> {
-        let period = match period.filter(|it| !it.trim().is_empty()) {
+        let period = match period.filter(|text| !text.trim().is_empty()) {
             None => Period::current(now()),
             Some(text) => Period::parse(&text, now()).ok_or_else(|| {
                 ApiError::new(
@@ -64,7 +64,8 @@ impl App {
     responses((status = 200, body = NetworkReport, description = "The report"))
 )]
 async fn report(app: App, mut parameters: Parameters) -> ApiResult<Json<NetworkReport>> {
-    let (period, agency) = (parameters.one("period")?, parameters.one("agency")?);
+    let period = parameters.one("period")?;
+    let agency = parameters.one("agency")?;
     let language = parameters.language()?;
     parameters.finish()?;
     app.network_report(period, agency, language).await.map(Json)
@@ -88,7 +89,8 @@ async fn report(app: App, mut parameters: Parameters) -> ApiResult<Json<NetworkR
     responses((status = 200, body = String, content_type = "text/csv", description = "The report"))
 )]
 async fn spreadsheet(app: App, mut parameters: Parameters) -> ApiResult<Response> {
-    let (period, agency) = (parameters.one("period")?, parameters.one("agency")?);
+    let period = parameters.one("period")?;
+    let agency = parameters.one("agency")?;
     let language = parameters.language()?;
     parameters.finish()?;
     let report = app.network_report(period, agency, language).await?;
@@ -112,37 +114,43 @@ fn table(report: &NetworkReport, delimiter: char) -> Table {
             .optional(of)
             .signed(change);
     };
-    let (period, basis) = (&report.period, report.months.last().map_or("", |it| &it.basis));
+    let period = &report.period;
+    let basis = report.months.last().map_or("", |totals| &totals.basis);
     for section in &report.sections {
-        for it in &section.figures {
-            row([period, basis, &section.name, &it.name, &it.label], it.value, it.of, it.change);
+        for figure in &section.figures {
+            row(
+                [period, basis, &section.name, &figure.name, &figure.label],
+                figure.value,
+                figure.of,
+                figure.change,
+            );
         }
     }
-    for it in &report.months {
+    for totals in &report.months {
         for (name, value, of) in [
-            ("counted", Some(it.counted), Some(it.members)),
-            ("datasets", it.datasets, None),
-            ("open", it.open, it.datasets),
-            ("machine_readable", it.machine_readable, it.datasets),
-            ("fresh", it.fresh, it.scheduled),
-            ("uses", it.uses, None),
+            ("counted", Some(totals.counted), Some(totals.members)),
+            ("datasets", totals.datasets, None),
+            ("open", totals.open, totals.datasets),
+            ("machine_readable", totals.machine_readable, totals.datasets),
+            ("fresh", totals.fresh, totals.scheduled),
+            ("uses", totals.uses, None),
         ] {
-            row([&it.month, &it.basis, "months", name, ""], value, of, None);
+            row([&totals.month, &totals.basis, "months", name, ""], value, of, None);
         }
     }
     for question in &report.maturity.questions {
-        for it in &question.figures {
-            let label = format!("{}: {}", question.subject, it.label);
+        for figure in &question.figures {
+            let label = format!("{}: {}", question.subject, figure.label);
             row(
                 [period, basis, &report.maturity.edition, &question.number, &label],
-                it.value,
-                it.of,
+                figure.value,
+                figure.of,
                 None,
             );
         }
     }
-    let new = report.new_members.iter().map(|it| ("new_members", it));
-    let notes = report.notes.iter().chain([&report.maturity.caveat]).map(|it| ("notes", it));
+    let new = report.new_members.iter().map(|name| ("new_members", name));
+    let notes = report.notes.iter().chain([&report.maturity.caveat]).map(|note| ("notes", note));
     for (section, text) in new.chain(notes) {
         row([period, "", section, "", text], None, None, None);
     }

@@ -7,7 +7,7 @@ use dela_core::publish::PublishError;
 use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
-use dela_protocol::api::NewCampaign;
+use dela_protocol::api::{CampaignSummary, NewCampaign};
 use maud::{Markup, html};
 
 use super::AdminUi;
@@ -27,12 +27,15 @@ pub(super) fn routes() -> Router<App> {
 }
 
 async fn form(app: App, signed: SignedIn) -> PageResult {
-    let (id, mut new) = (signed.param("id"), NewCampaign::default());
+    let id = signed.param("id");
+    let mut new = NewCampaign::default();
     if !id.is_empty() {
         let old = app.campaign(&id).await?;
-        (new.specification, new.title, new.description) =
-            (old.specification, old.title, old.description);
-        (new.deadline, new.municipalities) = (old.deadline, old.municipalities);
+        new.specification = old.specification;
+        new.title = old.title;
+        new.description = old.description;
+        new.deadline = old.deadline;
+        new.municipalities = old.municipalities;
     }
     Ok(signed.show(app, move |index, ui| page(index, ui, &new, None)).await)
 }
@@ -43,26 +46,27 @@ fn page(
     new: &NewCampaign,
     error: Option<&str>,
 ) -> Result<Markup, ApiError> {
-    let (own, fields) =
-        (index.own().to_string(), Fields { language: ui.language(), faults: &[], kept: &[] });
+    let own = index.own().to_string();
+    let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
     let specifications = index.specifications()?;
     let options: Vec<_> = specifications
         .iter()
-        .map(|it| (it.id.to_string(), format!("{} ({})", cut(&it.title), cut(&it.agency_name))))
+        .map(|specification| {
+            let label =
+                format!("{} ({})", cut(&specification.title), cut(&specification.agency_name));
+            (specification.id.to_string(), label)
+        })
         .collect();
-    let options: Vec<_> = options.iter().map(|it| (&*it.0, &*it.1)).collect();
-    let chosen = options.iter().find(|it| it.0 == new.specification).or(options.first());
+    let options: Vec<_> = options.iter().map(|(id, label)| (id.as_str(), label.as_str())).collect();
+    let chosen = options.iter().find(|(id, _)| *id == new.specification).or(options.first());
     let main = html! {
         h1 { (ui.text(msg::CAMPAIGNS)) }
         p { (ui.text(msg::CAMPAIGNS_TEXT)) }
-        ul.own { @for it in index.campaigns()?.iter().filter(|it| it.agency == own) { li {
-            div { (link(ui.frame, it)) div.quiet { (ui.text(msg::DEADLINE)) " " (it.deadline) } }
-            (ui.link_button(&ui.path_with(PATH, [("id", &*it.id)]), msg::EDIT, &it.title))
-            details {
-                summary { (ui.text(msg::WITHDRAW)) "…" span.hidden { " " (it.title) } }
-                (ui.form(WITHDRAW_PATH, &[("campaign", &it.id)], &ui.button(msg::WITHDRAW, &it.title)))
+        ul.own {
+            @for campaign in &index.campaigns()? {
+                @if campaign.agency == own { li { (own_campaign(ui, campaign)) } }
             }
-        } } }
+        }
         h2 { (ui.text(msg::ANNOUNCE)) }
         @if let Some(error) = error { p.error role="alert" { "⚠ " (error) } }
         @if let Some((chosen, _)) = chosen {
@@ -81,12 +85,29 @@ fn page(
     Ok(ui.around(ui.text(msg::CAMPAIGNS), PATH, &main))
 }
 
+/// Shows a campaign with the buttons that edit and withdraw it.
+fn own_campaign(ui: &AdminUi<'_>, campaign: &CampaignSummary) -> Markup {
+    let CampaignSummary { id, title, deadline, .. } = campaign;
+    html! {
+        div { (link(ui.frame, campaign)) div.quiet { (ui.text(msg::DEADLINE)) " " (deadline) } }
+        (ui.link_button(&ui.path_with(PATH, [("id", id.as_str())]), msg::EDIT, title))
+        details {
+            summary { (ui.text(msg::WITHDRAW)) "…" span.hidden { " " (title) } }
+            (ui.form(WITHDRAW_PATH, &[("campaign", id)], &ui.button(msg::WITHDRAW, title)))
+        }
+    }
+}
+
 async fn announce(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let mut new = NewCampaign::default();
-    [new.specification, new.title, new.description, new.deadline] =
-        ["specification", "title", "description", "deadline"].map(|it| fields.one(it).to_owned());
+    let text = |name| fields.one(name).to_owned();
+    new.specification = text("specification");
+    new.title = text("title");
+    new.description = text("description");
+    new.deadline = text("deadline");
     new.municipalities = fields.one("municipalities") == "yes";
-    let (id, language) = (app.specification(&new.specification).await?.id, signed.language());
+    let id = app.specification(&new.specification).await?.id;
+    let language = signed.language();
     match app.publisher.announce_campaign(id, new.clone(), language).await {
         Err(PublishError::Dataset { message, hint }) => {
             let shown = signed.show(app, move |index, ui| {

@@ -24,7 +24,7 @@ const MISSING_MAX: usize = 400;
 const MONTHS_MAX: usize = 24;
 
 pub(crate) async fn list(app: App, request: PageRequest) -> PageResult {
-    let after = request.parse(|it| it.parsed("after", "a number"))?.unwrap_or_default();
+    let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let shown = request.show(app, move |index, frame| {
         let all = index.campaigns()?;
         let main = html! {
@@ -33,8 +33,8 @@ pub(crate) async fn list(app: App, request: PageRequest) -> PageResult {
                 p.lede { (frame.text(msg::CAMPAIGNS_TEXT)) }
                 (tabs(frame, View::Campaigns, None))
                 @if all.is_empty() { p { (frame.text(msg::NO_CAMPAIGNS)) } }
-                ul.specifications { @for it in all.iter().skip(after).take(LISTED) {
-                    li { h2 { (link(frame, it)) } (facts(frame, it)) }
+                ul.specifications { @for campaign in all.iter().skip(after).take(LISTED) {
+                    li { h2 { (link(frame, campaign)) } (facts(frame, campaign)) }
                 } }
                 (paging(frame, "/campaigns", after, all.len()))
                 p { a href=(frame.path("/share/campaigns")) { (frame.text(msg::ANNOUNCE)) } }
@@ -68,7 +68,7 @@ fn facts(frame: &Frame, campaign: &CampaignSummary) -> Markup {
 }
 
 pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResult {
-    let after = request.parse(|it| it.parsed("after", "a number"))?.unwrap_or_default();
+    let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let campaign = app.campaign(&id?.0).await?;
     Ok(request
         .show(app, move |index, frame| Ok(show(frame, &*index.campaign_progress(campaign)?, after)))
@@ -80,17 +80,17 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
     let count = |label, all: &[CampaignParty]| {
         figure(frame.text(label), &number(frame, all.len()), &html! {})
     };
-    let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|it| cut(&it.name)).collect();
+    let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|party| cut(&party.name)).collect();
     let absent: Vec<_> = outside
         .iter()
-        .filter_map(|it| municipalities::of_label(it.municipality.as_ref()?))
+        .filter_map(|party| municipalities::of_label(party.municipality.as_ref()?))
         .collect();
     let main = html! {
         div.wide {
             p.by { a href=(frame.path("/campaigns")) { (frame.text(msg::CAMPAIGNS)) } }
             h1 { (campaign.title) }
             (facts(frame, campaign))
-            @for line in campaign.description.lines().filter(|it| !it.trim().is_empty()) { p { (line) } }
+            @for line in campaign.description.lines().filter(|line| !line.trim().is_empty()) { p { (line) } }
             dl.figures {
                 (count(msg::JOINED, joined)) (count(msg::MISSING, missing))
                 @if campaign.municipalities { (count(msg::OUTSIDE, outside)) }
@@ -105,11 +105,11 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
                 section #joined {
                     h2 { (frame.text(msg::JOINED)) }
                     p.quiet { (frame.text(msg::JOINED_TEXT)) }
-                    ul.entries { @for it in joined.iter().skip(after).take(LISTED) { li {
-                        @if let Some(id) = &it.dataset { a href=(frame.path(&format!("/dataset/{id}"))) { (cut(&it.name)) } }
-                        @if let Some(since) = &it.since { ", " (month(frame.language, since)) }
-                        @if let Some(via) = &it.via { ", " (frame.text(general::PASSED_ON_BY)) " " (cut(via)) }
-                    } } }
+                    ul.entries {
+                        @for party in joined.iter().skip(after).take(LISTED) {
+                            li { (participant(frame, party)) }
+                        }
+                    }
                     (paging(frame, &format!("/campaign/{}", campaign.id), after, joined.len()))
                 }
                 section #missing {
@@ -125,6 +125,16 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
     frame.around(&campaign.title, &html! {}, &main)
 }
 
+fn participant(frame: &Frame, party: &CampaignParty) -> Markup {
+    html! {
+        @if let Some(id) = &party.dataset {
+            a href=(frame.path(&format!("/dataset/{id}"))) { (cut(&party.name)) }
+        }
+        @if let Some(since) = &party.since { ", " (month(frame.language, since)) }
+        @if let Some(via) = &party.via { ", " (frame.text(general::PASSED_ON_BY)) " " (cut(via)) }
+    }
+}
+
 /// Colours the municipalities by their part, if the campaign concerns any.
 fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
     let CampaignProgress { joined, missing, outside, .. } = progress;
@@ -134,16 +144,17 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
         (outside, 0.0, msg::STATE_OUTSIDE),
     ];
     let bars = groups.into_iter().flat_map(|(parties, value, text)| {
-        let known =
-            parties.iter().filter_map(|it| municipalities::of_label(it.municipality.as_ref()?));
-        known.map(move |it| Bar {
-            label: it.name.to_owned(),
+        let known = parties
+            .iter()
+            .filter_map(|party| municipalities::of_label(party.municipality.as_ref()?));
+        known.map(move |municipality| Bar {
+            label: municipality.name.to_owned(),
             value: Some(value),
             text: frame.text(text).to_owned(),
             note: String::new(),
         })
     });
-    let details = match joined.iter().filter(|it| it.municipality.is_none()).count() {
+    let details = match joined.iter().filter(|party| party.municipality.is_none()).count() {
         0 => String::new(),
         count => format!("{} {count}", frame.text(msg::UNMAPPED)),
     };
@@ -157,15 +168,18 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
 }
 
 fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Markup {
-    let (mut day, mut names, mut counts) = (Day::of(now()), Vec::new(), Vec::new());
+    let mut day = Day::of(now());
+    let mut names = Vec::new();
+    let mut counts = Vec::new();
+    // Go back one month at a time, to the last month in which nobody had joined.
     while names.len() < MONTHS_MAX && counts.first() != Some(&0) {
         let name = format!("{:.7}", day.to_string());
-        counts
-            .insert(0, joined.iter().filter(|it| it.since.as_ref() <= Some(&name)).count() as u64);
+        let joined_by_then = joined.iter().filter(|party| party.since.as_ref() <= Some(&name));
+        counts.insert(0, joined_by_then.count() as u64);
         names.insert(0, month(frame.language, &name));
         day = day.month_begin().before(1);
     }
-    let values = counts.iter().map(|it| Some(chart::drawn(*it))).collect();
+    let values = counts.iter().map(|count| Some(chart::drawn(*count))).collect();
     let chart = Chart {
         id: "progress",
         title: frame.text(msg::JOINED_CHART),

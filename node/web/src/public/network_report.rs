@@ -1,18 +1,19 @@
 //! The network's report, and the entries behind each of its figures.
 
-use dela_core::query::{DatasetName, IndexError};
+use dela_core::query::{DatasetName, Index, IndexError};
 use dela_core::reports::network;
 use dela_http::request::Segment;
 use dela_http::{App, url};
 use dela_protocol::api::{
-    MaturityEvidence, NetworkReport, ReportFigure, ReportMonth, ReportSection,
+    MaturityEvidence, MaturityQuestion, NetworkReport, ReportFigure, ReportMonth, ReportSection,
 };
 use dela_protocol::dcat::Resource;
+use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
 use maud::{Markup, html};
 
 use super::specification::and_more;
-use super::statistics::{View, figure, month, percent, tabs};
+use super::statistics::{self, View, month, percent, tabs};
 use super::table::{cut, number, pages};
 use crate::components::chart::{self, Chart, Series};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
@@ -29,29 +30,41 @@ const ENTRIES: usize = 50;
 const KEY_FIGURES: [&str; 5] = ["members", "datasets", "open", "machine_readable", "fresh"];
 
 pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
-    let (period, agency) = request.parse(|it| Ok((it.one("period")?, it.one("agency")?)))?;
+    let (period, agency) =
+        request.parse(|query| Ok((query.one("period")?, query.one("agency")?)))?;
     let report = app.network_report(period, agency.clone(), request.language).await?;
     Ok(request.show(app, move |_, frame| Ok(show(frame, &report, agency.as_deref()))).await)
 }
 
 fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
     let title = format!("{}, {}", frame.text(msg::REPORT), period_name(frame, &report.period));
-    let figures = report.sections.iter().flat_map(|it| &it.figures);
-    let new: Vec<_> = report.new_members.iter().take(NAMES_MAX).map(|it| cut(it)).collect();
+    let key_figures = report
+        .sections
+        .iter()
+        .flat_map(|section| &section.figures)
+        .filter(|figure| KEY_FIGURES.contains(&&*figure.name));
+    let new: Vec<_> = report.new_members.iter().take(NAMES_MAX).map(|name| cut(name)).collect();
     let main = html! {
         div.wide.report {
             h1 { (title) }
             (tabs(frame, View::Report, agency))
             (tools(frame, report, agency))
-            dl.figures { @for it in figures.filter(|it| KEY_FIGURES.contains(&&*it.name)) {
-                @if it.of.is_some() { (figure(&it.label, &share(frame, it.value, it.of), &count(frame, it))) }
-                @else { (figure(&it.label, &known(frame, it.value), &html! { (frame.text(msg::CHANGE)) ": " (change(frame, it)) })) }
-            } }
+            dl.figures {
+                @for figure in key_figures { (key_figure(frame, figure)) }
+            }
             p.quiet { (report.notes.join(" ")) }
             @if !new.is_empty() {
-                p { strong { (frame.text(msg::NEW_MEMBERS)) ": " } (new.join(", ")) (and_more(frame, report.new_members.len() - new.len())) }
+                p {
+                    strong { (frame.text(msg::NEW_MEMBERS)) ": " }
+                    (new.join(", "))
+                    (and_more(frame, report.new_members.len() - new.len()))
+                }
             }
-            div.parts { @for it in report.sections.iter().filter(|it| !it.figures.is_empty()) { (section(frame, it)) } }
+            div.parts {
+                @for part in &report.sections {
+                    @if !part.figures.is_empty() { (section(frame, part)) }
+                }
+            }
             (progress(frame, &report.months))
             (evidence(frame, &report.maturity))
         }
@@ -59,15 +72,27 @@ fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
     frame.around(&title, &html! {}, &main)
 }
 
+/// Shows a share with its counts, or a count with its change.
+fn key_figure(frame: &Frame, figure: &ReportFigure) -> Markup {
+    if figure.of.is_some() {
+        let share = share(frame, figure.value, figure.of);
+        statistics::figure(&figure.label, &share, &count(frame, figure))
+    } else {
+        let change = html! { (frame.text(msg::CHANGE)) ": " (change(frame, figure)) };
+        statistics::figure(&figure.label, &known(frame, figure.value), &change)
+    }
+}
+
 fn period_name(frame: &Frame, period: &str) -> String {
     if period.contains('-') { month(frame.language, period) } else { period.to_owned() }
 }
 
 fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
-    let of = |period| [("period", period)].into_iter().chain(agency.map(|it| ("agency", it)));
+    let query_for =
+        |period| [("period", period)].into_iter().chain(agency.map(|agency| ("agency", agency)));
     let download = url::with_query(
         "/api/v1/report.csv",
-        of(&*report.period).chain([("language", frame.language.tag())]),
+        query_for(&*report.period).chain([("language", frame.language.tag())]),
     );
     let previous = report.previous.month.as_str();
     let shortcuts = match report.period.split_once('-') {
@@ -81,7 +106,11 @@ fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup 
             label for="period" { (frame.text(msg::PERIOD)) }
             input #period name="period" size="8" value=(report.period);
             button.small type="submit" { (frame.text(msg::SHOW)) }
-            @for period in shortcuts { a href=(frame.url("/report", of(period))) rel="nofollow" { (period_name(frame, period)) } }
+            @for period in shortcuts {
+                a href=(frame.url("/report", query_for(period))) rel="nofollow" {
+                    (period_name(frame, period))
+                }
+            }
             a href=(download) { (frame.text(msg::SPREADSHEET)) }
             button.small type="button" hidden data-print { (frame.text(year::PRINT)) }
         }
@@ -89,7 +118,7 @@ fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup 
 }
 
 fn known(frame: &Frame, value: Option<u64>) -> String {
-    value.map_or_else(|| frame.text(msg::UNKNOWN).to_owned(), |it| frame.language.number(it))
+    value.map_or_else(|| frame.text(msg::UNKNOWN).to_owned(), |value| frame.language.number(value))
 }
 
 fn share(frame: &Frame, value: Option<u64>, of: Option<u64>) -> String {
@@ -109,10 +138,10 @@ fn change(frame: &Frame, figure: &ReportFigure) -> String {
     match figure.change {
         None => "–".to_owned(),
         Some(0) => "0".to_owned(),
-        Some(it) => format!(
+        Some(change) => format!(
             "{}{}",
-            if it < 0 { '−' } else { '+' },
-            frame.language.number(it.unsigned_abs())
+            if change < 0 { '−' } else { '+' },
+            frame.language.number(change.unsigned_abs())
         ),
     }
 }
@@ -132,11 +161,11 @@ fn section(frame: &Frame, section: &ReportSection) -> Markup {
                     th scope="col" { (frame.text(msg::FIGURE)) }
                     @for name in [msg::COUNT, msg::CHANGE] { th.number scope="col" { (frame.text(name)) } }
                 } }
-                tbody { @for it in section.figures.iter().take(ROWS_MAX) { tr {
-                    th scope="row" { (link(frame, it.page.as_ref(), &cut(&it.label))) }
-                    td.number { (known(frame, it.value)) @if it.of > Some(0) { " " span.quiet { "(" (share(frame, it.value, it.of)) ")" } } }
-                    td.number { (change(frame, it)) }
-                } } }
+                tbody {
+                    @for figure in section.figures.iter().take(ROWS_MAX) {
+                        (figure_row(frame, figure))
+                    }
+                }
             }
             @if section.figures.len() > ROWS_MAX {
                 p { "…" (and_more(frame, section.figures.len() - ROWS_MAX)) ". " (frame.text(msg::REST)) }
@@ -145,12 +174,27 @@ fn section(frame: &Frame, section: &ReportSection) -> Markup {
     }
 }
 
+fn figure_row(frame: &Frame, figure: &ReportFigure) -> Markup {
+    html! {
+        tr {
+            th scope="row" { (link(frame, figure.page.as_ref(), &cut(&figure.label))) }
+            td.number {
+                (known(frame, figure.value))
+                @if figure.of > Some(0) {
+                    " " span.quiet { "(" (share(frame, figure.value, figure.of)) ")" }
+                }
+            }
+            td.number { (change(frame, figure)) }
+        }
+    }
+}
+
 fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
-    let months: Vec<_> = months.iter().filter(|it| it.members > 0).collect();
-    let names: Vec<_> = months.iter().map(|it| month(frame.language, &it.month)).collect();
+    let months: Vec<_> = months.iter().filter(|totals| totals.members > 0).collect();
+    let names: Vec<_> = months.iter().map(|totals| month(frame.language, &totals.month)).collect();
     let line = |label, value: fn(&ReportMonth) -> Option<u64>| Series {
         label: frame.text(label),
-        values: months.iter().map(|it| value(it).map(chart::drawn)).collect(),
+        values: months.iter().map(|totals| value(totals).map(chart::drawn)).collect(),
     };
     let chart = Chart {
         id: "progress",
@@ -159,9 +203,9 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
         marks: chart::marks(&names),
         language: frame.language,
         series: vec![
-            line(general::DATASETS, |it| it.datasets),
-            line(insight::OPEN_LICENCE, |it| it.open),
-            line(insight::MACHINE_READABLE, |it| it.machine_readable),
+            line(general::DATASETS, |totals| totals.datasets),
+            line(insight::OPEN_LICENCE, |totals| totals.open),
+            line(insight::MACHINE_READABLE, |totals| totals.machine_readable),
         ],
     };
     let amounts = [
@@ -174,24 +218,24 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
     ];
     let columns = [(msg::MONTH, Flow::Brief), (msg::BASIS, Flow::Text)]
         .into_iter()
-        .chain(amounts.map(|it| (it, Flow::Amount)));
+        .chain(amounts.map(|name| (name, Flow::Amount)));
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name).to_owned(), flow));
-    let rows = months.iter().zip(names).map(|(it, name)| {
+    let rows = months.iter().zip(names).map(|(totals, name)| {
         let cells = [
-            frame.text(network::basis(it)).to_owned(),
-            format!("{} {} {}", it.counted, frame.text(general::OF), it.members),
-            known(frame, it.datasets),
-            share(frame, it.open, it.datasets),
-            share(frame, it.machine_readable, it.datasets),
-            share(frame, it.fresh, it.scheduled),
-            known(frame, it.uses),
+            frame.text(network::basis(totals)).to_owned(),
+            format!("{} {} {}", totals.counted, frame.text(general::OF), totals.members),
+            known(frame, totals.datasets),
+            share(frame, totals.open, totals.datasets),
+            share(frame, totals.machine_readable, totals.datasets),
+            share(frame, totals.fresh, totals.scheduled),
+            known(frame, totals.uses),
         ];
         [Cell::plain(name).heading()].into_iter().chain(cells.map(Cell::plain)).collect()
     });
     html! {
         @if months.len() > 1 { section {
             h2 { (frame.text(insight::OVER_TIME)) }
-            @if months.iter().filter(|it| it.counted > 0).count() > 1 { (chart.lines()) }
+            @if months.iter().filter(|totals| totals.counted > 0).count() > 1 { (chart.lines()) }
             (DataTable::new(frame.text(insight::OVER_TIME), columns.collect(), rows.collect()).show())
         } }
     }
@@ -202,14 +246,29 @@ fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Markup {
         section #maturity {
             h2 { (frame.text(msg::EVIDENCE)) " " span lang="en" { (evidence.edition) } }
             p { (evidence.caveat) }
-            @for (heading, questions) in [(None, &evidence.questions), (Some(msg::UNANSWERED), &evidence.unanswered)] {
-                @if let Some(heading) = heading { h3 { (frame.text(heading)) } }
-                ul.parts { @for question in questions { li {
-                    strong { (question.number) } " " (link(frame, question.page.as_ref(), &question.subject))
-                    @for it in &question.figures {
-                        div.quiet { (it.label) ": " (count(frame, it)) @if it.of > Some(0) { " (" (share(frame, it.value, it.of)) ")" } }
+            (question_list(frame, &evidence.questions))
+            h3 { (frame.text(msg::UNANSWERED)) }
+            (question_list(frame, &evidence.unanswered))
+        }
+    }
+}
+
+fn question_list(frame: &Frame, questions: &[MaturityQuestion]) -> Markup {
+    html! {
+        ul.parts {
+            @for question in questions {
+                li {
+                    strong { (question.number) } " "
+                    (link(frame, question.page.as_ref(), &question.subject))
+                    @for figure in &question.figures {
+                        div.quiet {
+                            (figure.label) ": " (count(frame, figure))
+                            @if figure.of > Some(0) {
+                                " (" (share(frame, figure.value, figure.of)) ")"
+                            }
+                        }
                     }
-                } } }
+                }
             }
         }
     }
@@ -218,34 +277,52 @@ fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Markup {
 /// Lists the datasets or notes that a figure counts today.
 pub(crate) async fn entries(app: App, name: PathId, request: PageRequest) -> PageResult {
     let Segment(name) = name?;
-    let after: usize = request.parse(|it| it.parsed("after", "a number"))?.unwrap_or_default();
+    let after: usize =
+        request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let shown = request.show_of(app, move |index, frame, agency| {
-let (label, ids) = network::entries(index, &name, agency, frame.language)?.ok_or_else(page_not_found)?;
-let (after, mut items) = (after.min(ids.len()), Vec::new());
-for id in ids.iter().skip(after).take(ENTRIES) {
-let entry = match index.described(&DatasetName::Id(*id)) {
-// The search index may be behind the store.
-Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. }) => continue,
-entry => entry?,
-};
-let kind = if entry.record.kind() == RecordKind::Note { "note" } else { "dataset" };
-items.push((format!("/{kind}/{id}"), Resource::of(&entry.description).title, index.profile(&entry.record.agency())?.name));
-}
-let agency = agency.map(ToString::to_string);
-let filter = agency.as_deref().map(|it| ("agency", it));
-let link = |after: usize| frame.url(&format!("/report/{name}"), [("after", &*after.to_string())].into_iter().chain(filter));
+        let (label, ids) =
+            network::entries(index, &name, agency, frame.language)?.ok_or_else(page_not_found)?;
+        let after = after.min(ids.len());
+        let on_page = after..ids.len().min(after + ENTRIES);
+        let agency = agency.map(ToString::to_string);
+        let filter = agency.as_deref().map(|agency| ("agency", agency));
+        let link = |after: usize| {
+            let path = format!("/report/{name}");
+            frame.url(&path, [("after", &*after.to_string())].into_iter().chain(filter))
+        };
         let main = html! {
             div.wide {
                 p.by { a href=(frame.url("/report", filter)) { (frame.text(msg::REPORT)) } }
                 h1 { (label) ": " (number(frame, ids.len())) }
-                ul.entries { @for (path, titles, agency) in &items {
-                    @let (title, lang) = frame.title(titles);
-                    li { a href=(frame.path(path)) lang=[lang] { (cut(title)) } " " span.quiet { (cut(agency)) } }
-                } }
-                @if ids.len() > ENTRIES { (pages(frame, after..ids.len().min(after + ENTRIES), ids.len(), ENTRIES, link)) }
+                ul.entries {
+                    @for id in ids.iter().skip(after).take(ENTRIES) {
+                        (list_item(index, frame, *id)?)
+                    }
+                }
+                @if ids.len() > ENTRIES { (pages(frame, on_page, ids.len(), ENTRIES, link)) }
             }
         };
-Ok(frame.around(label, &html! {}, &main))
-});
+        Ok(frame.around(label, &html! {}, &main))
+    });
     Ok(shown.await)
+}
+
+fn list_item(index: &Index, frame: &Frame, id: EntityId) -> Result<Markup, IndexError> {
+    let entry = match index.described(&DatasetName::Id(id)) {
+        // The search index may be behind the store.
+        Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. }) => {
+            return Ok(html! {});
+        }
+        entry => entry?,
+    };
+    let kind = if entry.record.kind() == RecordKind::Note { "note" } else { "dataset" };
+    let titles = Resource::of(&entry.description).title;
+    let (title, lang) = frame.title(&titles);
+    let agency = index.profile(&entry.record.agency())?.name;
+    Ok(html! {
+        li {
+            a href=(frame.path(&format!("/{kind}/{id}"))) lang=[lang] { (cut(title)) }
+            " " span.quiet { (cut(&agency)) }
+        }
+    })
 }

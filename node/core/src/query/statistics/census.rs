@@ -51,10 +51,11 @@ impl Index {
     /// Returns the visible agencies by name. One joined with the vote that first admitted it, with
     /// the first charter, or in an open federation when its keys were made.
     pub(crate) fn members(&self, now: Timestamp) -> Result<Vec<Member>, IndexError> {
-        let (council, mut admitted) = (self.live_federation(), BTreeMap::new());
-        for state in council.motions().iter().filter(|it| it.progress == Progress::Passed) {
+        let council = self.live_federation();
+        let mut admitted = BTreeMap::new();
+        for state in council.motions().iter().filter(|state| state.progress == Progress::Passed) {
             let decision = &state.motion.statement().decision;
-            let mut votes: Vec<_> = state.seats_for.iter().map(|it| it.1).collect();
+            let mut votes: Vec<_> = state.seats_for.iter().map(|(_, cast_at)| *cast_at).collect();
             votes.sort();
             if matches!(decision, Decision::Admit { .. })
                 && let Some(at) = votes.get(state.needed.saturating_sub(1))
@@ -63,19 +64,19 @@ impl Index {
             }
         }
         let charter = council.first_charter().map(Charter::statement);
-        for seat in charter.iter().flat_map(|it| &it.seats) {
+        for seat in charter.iter().flat_map(|charter| &charter.seats) {
             admitted.remove(&Some(seat.agency));
         }
         let mut members = Vec::new();
         for catalogue in self.catalogues() {
             let id = catalogue.id();
-            let created = catalogue.agency.history().next().map(|it| it.0.issued_at);
-            let joined =
-                admitted.get(&Some(id)).copied().or(charter.map(|it| it.issued_at).max(created));
+            let created = catalogue.agency.history().next().map(|(keys, _)| keys.issued_at);
+            let founded = charter.map(|charter| charter.issued_at);
+            let joined = admitted.get(&Some(id)).copied().or(founded.max(created));
             let joined = Month::of(joined.unwrap_or(now).min(now));
             members.push(Member { id, name: self.profile_of(&catalogue)?.name, joined });
         }
-        members.sort_by_cached_key(|it| (it.name.to_lowercase(), it.id));
+        members.sort_by_cached_key(|member| (member.name.to_lowercase(), member.id));
         Ok(members)
     }
 
@@ -86,31 +87,35 @@ impl Index {
     }
 
     fn take_census(&self, at: Timestamp) -> Result<Census, IndexError> {
-        let (mut totals, mut notes) = (BTreeMap::new(), Vec::new());
+        let mut totals = BTreeMap::new();
+        let mut notes = Vec::new();
         let mut add = |entry: &Facts, is_waiting| {
             let own = totals.entry(entry.agency).or_insert(Totals::ZERO);
             for (count, (figure, _)) in own.figures.iter_mut().flatten().zip(&Figure::ALL) {
                 *count += u32::from(figure.counts(entry, is_waiting, at));
             }
         };
-        self.visit_facts(&mut |it| {
-            if it.note.is_some() {
-                notes.push(it);
+        self.visit_facts(&mut |entry| {
+            if entry.note.is_some() {
+                notes.push(entry);
             } else {
-                add(&it, None);
+                add(&entry, None);
             }
         })?;
-        notes.sort_by_key(|it| (it.agency, it.signed_at, it.id));
+        notes.sort_by_key(|note| (note.agency, note.signed_at, note.id));
         let mut version = blake3::Hasher::new();
         for note in &notes {
             version.update(note.id.as_bytes()).update(&note.signed_at.as_millis().to_be_bytes());
         }
-        let all: Vec<_> = notes.iter().filter(|it| it.note == Some(NoteKind::Request)).collect();
-        let by_member = || all.chunk_by(|one, next| one.agency == next.agency);
+        let request_notes: Vec<_> =
+            notes.iter().filter(|note| note.note == Some(NoteKind::Request)).collect();
+        let by_member = || request_notes.chunk_by(|one, next| one.agency == next.agency);
         let requests = self.caches.census.requests.get((at, version.finalize()), (), || {
             let mut requests = Requests::new();
-            for note in by_member().flat_map(|it| it.iter().rev().take(REQUESTS_PER_MEMBER_MAX)) {
-                requests.extend(self.is_waiting(&note.id)?.map(|it| (note.id, it)));
+            for note in
+                by_member().flat_map(|requests| requests.iter().rev().take(REQUESTS_PER_MEMBER_MAX))
+            {
+                requests.extend(self.is_waiting(&note.id)?.map(|is_waiting| (note.id, is_waiting)));
             }
             Ok::<_, IndexError>(Arc::new(requests))
         })?;
@@ -120,11 +125,12 @@ impl Index {
         for specification in self.specifications()? {
             for (agency, _) in self.conforming(&specification.keys)? {
                 let own = totals.entry(agency).or_insert(Totals::ZERO);
-                *own.specifications.get_or_insert_default().entry(specification.id).or_default() +=
-                    1;
+                let counts = own.specifications.get_or_insert_default();
+                *counts.entry(specification.id).or_default() += 1;
             }
         }
-        let has_uncounted_requests = by_member().any(|it| it.len() > REQUESTS_PER_MEMBER_MAX);
+        let has_uncounted_requests =
+            by_member().any(|requests| requests.len() > REQUESTS_PER_MEMBER_MAX);
         Ok(Census { totals, has_uncounted_requests, requests })
     }
 
@@ -135,16 +141,17 @@ impl Index {
         agency: Option<&AgencyId>,
         at: Timestamp,
     ) -> Result<Vec<EntityId>, IndexError> {
-        let (census, mut found) = (self.census(at)?, Vec::new());
-        self.visit_facts(&mut |it| {
-            if agency.is_none_or(|id| *id == it.agency)
-                && figure.counts(&it, census.requests.get(&it.id).copied(), at)
+        let census = self.census(at)?;
+        let mut found = Vec::new();
+        self.visit_facts(&mut |entry| {
+            if agency.is_none_or(|id| *id == entry.agency)
+                && figure.counts(&entry, census.requests.get(&entry.id).copied(), at)
             {
-                found.push((it.signed_at, it.id));
+                found.push((entry.signed_at, entry.id));
             }
         })?;
         found.sort_unstable();
-        Ok(found.into_iter().rev().map(|it| it.1).collect())
+        Ok(found.into_iter().rev().map(|(_, id)| id).collect())
     }
 
     fn visit_facts(&self, visit: &mut dyn FnMut(Facts)) -> Result<(), IndexError> {

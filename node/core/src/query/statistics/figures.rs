@@ -89,9 +89,10 @@ impl Figure {
             Self::Answered => words("Besvarade önskemål", "Answered requests"),
             Self::Waiting => words("Önskemål som väntar", "Waiting requests"),
             _ => {
-                let found =
-                    HIGH_VALUE_CATEGORIES.iter().find(|it| it.annex_section() == self.category());
-                return found.map_or("", |it| it.label(language.tag()));
+                let found = HIGH_VALUE_CATEGORIES
+                    .iter()
+                    .find(|category| category.annex_section() == self.category());
+                return found.map_or("", |category| category.label(language.tag()));
             }
         };
         label.text(language)
@@ -99,7 +100,7 @@ impl Figure {
 
     /// Returns the number of its high-value category, from 1.
     fn category(self) -> Option<u8> {
-        (self as u8).checked_sub(Self::HighValue as u8).filter(|it| (1..=6).contains(it))
+        (self as u8).checked_sub(Self::HighValue as u8).filter(|section| (1..=6).contains(section))
     }
 
     /// Returns the figure that it is a share of.
@@ -125,13 +126,13 @@ impl Figure {
             Self::MachineReadable => has(readable),
             Self::Reusable => has(readable | 1 << Marks::OPEN_LICENCE),
             Self::Scheduled => entry.overdue_at.is_some(),
-            Self::Fresh => entry.overdue_at.is_some_and(|it| at <= it),
+            Self::Fresh => entry.overdue_at.is_some_and(|overdue_at| at <= overdue_at),
             Self::Licensed => entry.has_licence,
             Self::Compliant => has(compliant),
             Self::DownloadUrl => entry.distribution_marks & download != 0,
             Self::AccessUrl => entry.distribution_marks & access != 0,
             Self::HighValue => has(1 << Marks::HIGH_VALUE),
-            _ => self.category().is_some_and(|it| entry.categories >> it & 1 == 1),
+            _ => self.category().is_some_and(|section| entry.categories >> section & 1 == 1),
         }
     }
 }
@@ -153,12 +154,14 @@ impl Totals {
     }
 
     pub(crate) fn follows(&self, specification: &EntityId) -> Option<bool> {
-        Some(self.specifications.as_ref()?.get(specification).is_some_and(|it| *it > 0))
+        Some(self.specifications.as_ref()?.get(specification).is_some_and(|count| *count > 0))
     }
 
     /// Returns whether no part is larger than its whole.
     pub(crate) fn is_possible(&self) -> bool {
-        let mut of_datasets = Figure::ALL.iter().filter(|it| it.0 < Figure::Reuses);
-        of_datasets.all(|(it, _)| self.get(*it) <= self.get(it.whole().unwrap_or(Figure::Datasets)))
+        let mut of_datasets = Figure::ALL.iter().filter(|(figure, _)| *figure < Figure::Reuses);
+        of_datasets.all(|(figure, _)| {
+            self.get(*figure) <= self.get(figure.whole().unwrap_or(Figure::Datasets))
+        })
     }
 }

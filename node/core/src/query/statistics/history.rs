@@ -153,7 +153,7 @@ impl History {
     pub(crate) fn at(&self, agency: AgencyId, date: &str) -> Option<HistoryPoint> {
         let stored = self.inner.stored.lock();
         let days = stored.days.get(&Some(agency))?;
-        days.get(days.partition_point(|it| *it.date <= *date).checked_sub(1)?).cloned()
+        days.get(days.partition_point(|day| *day.date <= *date).checked_sub(1)?).cloned()
     }
 
     /// Returns the log position up to which changes were counted, and the number of records that

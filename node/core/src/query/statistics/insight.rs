@@ -80,7 +80,8 @@ impl Index {
         }
         order(&mut agencies, sort);
         let total = agencies.len() as u64;
-        let (agencies, next) = page_of_agencies(agencies, |it| it.id, after.copied(), limit)?;
+        let (agencies, next) =
+            page_of_agencies(agencies, |agency| agency.id, after.copied(), limit)?;
         Ok(AgencyInsightList { total, agencies, next })
     }
 

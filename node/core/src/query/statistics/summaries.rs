@@ -26,7 +26,8 @@ impl Extract for (Month, Arc<Totals>) {
     const KIND: RecordKind = MonthlySummary::KIND;
 
     fn of(record: &Record) -> Option<Self> {
-        let summary = MonthlySummary::of(record).filter(|it| it.figures.len() >= FIGURES_MIN)?;
+        let summary =
+            MonthlySummary::of(record).filter(|summary| summary.figures.len() >= FIGURES_MIN)?;
         let totals = Totals {
             figures: core::array::from_fn(|place| summary.figures.get(place).copied()),
             specifications: Some(summary.specifications.into_iter().collect()),
@@ -77,7 +78,7 @@ impl Index {
             (Figure::MachineReadable, day.machine_readable),
             (Figure::HighValue, Some(day.high_value)),
         ] {
-            totals.figures[figure as usize] = count.and_then(|it| it.try_into().ok());
+            totals.figures[figure as usize] = count.and_then(|count| count.try_into().ok());
         }
         Some(totals)
     }
