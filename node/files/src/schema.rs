@@ -94,9 +94,13 @@ impl EditionSchema {
 
 fn outdated_reader() -> Warning {
     let message = Sentence {
-swedish: "Den här noden är för gammal för att läsa alla celler som utgivaren. Se tabellen hos utgivaren.".to_owned(),
-english: "This node is too old to read all cells as the publisher does. See the table on the publisher's site.".to_owned(),
-};
+        swedish: "Den här noden är för gammal för att läsa alla celler som utgivaren. Se \
+                  tabellen hos utgivaren."
+            .to_owned(),
+        english: "This node is too old to read all cells as the publisher does. See the table on \
+                  the publisher's site."
+            .to_owned(),
+    };
     Warning::from_code(WarningCode::OutdatedReader, message)
 }
 

@@ -89,20 +89,23 @@ struct Sheet<'a> {
 /// inventory.
 fn is_inventory(headings: &[(usize, Heading)], unknown: usize) -> bool {
     let of = |fields: &'static [Field]| {
-        headings.iter().map(|(_, it)| it).filter(move |it| fields.contains(&it.field))
+        headings
+            .iter()
+            .map(|(_, heading)| heading)
+            .filter(move |heading| fields.contains(&heading.field))
     };
     let has = |fields| of(fields).next().is_some();
     let titles = &[Field::Title, Field::TitleEn];
     let has_description = has(&[Field::Description, Field::DescriptionEn]);
     let has_address = has(&[Field::AccessUrl, Field::DownloadUrl]);
     let is_mostly_known = headings.len() > unknown.max(1);
-    match of(&DISTINCTIVE).filter(|it| !it.is_vague).count() {
+    match of(&DISTINCTIVE).filter(|heading| !heading.is_vague).count() {
         _ if !has(titles) => has(&[Field::Iri]) && headings.len() > 1 && unknown == 0,
-        0 if of(titles).any(|it| !it.is_vague) => {
+        0 if of(titles).any(|heading| !heading.is_vague) => {
             is_mostly_known && (has_description || has_address)
         }
         0 => is_mostly_known && has_address && has(&[Field::Format]),
-        1 => is_mostly_known || (has_description && of(titles).any(|it| !it.is_vague)),
+        1 => is_mostly_known || (has_description && of(titles).any(|heading| !heading.is_vague)),
         _ => true,
     }
 }
@@ -156,11 +159,12 @@ impl<'a> Sheet<'a> {
     fn fields(&self, problems: &mut Problems) -> BTreeMap<Field, usize> {
         let mut headings = self.headings.clone();
         headings.sort_by_key(|(_, heading)| (heading.is_vague, !heading.has_language));
-        let has_email = headings.iter().any(|(_, it)| it.field == Field::ContactEmail);
+        let has_email = headings.iter().any(|(_, heading)| heading.field == Field::ContactEmail);
         let mut chosen: BTreeMap<Field, (usize, Heading)> = BTreeMap::new();
         for (column, heading) in headings {
             let mut field = heading.field;
-            let is_stated = |field| chosen.get(&field).is_some_and(|(_, it)| it.has_language);
+            let is_stated =
+                |field| chosen.get(&field).is_some_and(|(_, heading)| heading.has_language);
             let main = TRANSLATED.iter().find(|(_, english)| *english == field);
             if let Some((main, _)) = main.filter(|_| !heading.has_language && is_stated(field)) {
                 field = *main;
@@ -184,8 +188,9 @@ impl<'a> Sheet<'a> {
     }
 
     fn has_only_emails(&self, column: usize) -> bool {
-        let values = || self.rows().map(|row| self.cell(row, column)).filter(|it| !it.is_empty());
-        values().next().is_some() && values().all(|it| it.contains('@') && !it.contains(' '))
+        let values =
+            || self.rows().map(|row| self.cell(row, column)).filter(|cell| !cell.is_empty());
+        values().next().is_some() && values().all(|cell| cell.contains('@') && !cell.contains(' '))
     }
 
     /// Reports the other columns. In delimited text, a cell beyond the header is a split value.
@@ -300,11 +305,12 @@ impl<'a> Sheet<'a> {
     fn refuse_doubts(&self, tables: &[Table]) -> Result<(), ParseError> {
         // Rows are measured against the first one, which means something only for the header.
         let own = self.table.warnings().iter();
-        let own = own.filter(|it| {
-            it.is_any_of(&DOUBTS) || it.is(WarningCode::RowsUneven) && self.header == 0
+        let own = own.filter(|warning| {
+            warning.is_any_of(&DOUBTS) || warning.is(WarningCode::RowsUneven) && self.header == 0
         });
         let of_file = tables.iter().flat_map(Table::warnings);
-        let Some(doubt) = own.chain(of_file.filter(|it| it.is(WarningCode::TablesLeftOut))).next()
+        let Some(doubt) =
+            own.chain(of_file.filter(|warning| warning.is(WarningCode::TablesLeftOut))).next()
         else {
             return Ok(());
         };
@@ -316,7 +322,8 @@ impl<'a> Sheet<'a> {
 
     fn report_surroundings(&self, tables: &[Table], annotations: &mut Annotations) {
         let is_template = |name: &str| {
-            let has = |language| [INSTRUCTIONS_SHEET, LISTS_SHEET].map(|it| it.text(language));
+            let has =
+                |language| [INSTRUCTIONS_SHEET, LISTS_SHEET].map(|sheet| sheet.text(language));
             has(Language::Swedish).contains(&name) || has(Language::English).contains(&name)
         };
         let hidden = tables.iter().flat_map(Table::hidden).filter_map(|hidden| match hidden {
@@ -328,7 +335,12 @@ impl<'a> Sheet<'a> {
                 annotations.notice(Notice::new(&problems::OTHER_SHEET, "").with(excerpt(name)));
             }
         }
-        if self.table.hidden().iter().any(|it| matches!(it, Hidden::Rows(_) | Hidden::Columns(_))) {
+        if self
+            .table
+            .hidden()
+            .iter()
+            .any(|hidden| matches!(hidden, Hidden::Rows(_) | Hidden::Columns(_)))
+        {
             annotations.notice(Notice::new(&problems::HIDDEN, ""));
         }
         if self.table.warnings().iter().any(|warning| warning.is(WarningCode::EncodingGuessed)) {

@@ -125,15 +125,20 @@ impl<'a> FilesByOutcome<'a> {
     /// Adds at most the `signed` number of tables, by which the plan has applied its limit.
     fn add_part(&mut self, file: &'a PlannedFile, part: &'a Part, signed: usize) {
         let tables = || part.tables.iter().enumerate();
-        let mut conformed = tables().filter_map(|(index, it)| Some((index, it.as_ref().ok()?)));
+        let mut conformed =
+            tables().filter_map(|(index, table)| Some((index, table.as_ref().ok()?)));
         let before = self.conformed.len();
-        self.conformed.extend(conformed.by_ref().take(signed).map(|(at, it)| (file, at, part, it)));
+        self.conformed
+            .extend(conformed.by_ref().take(signed).map(|(at, table)| (file, at, part, table)));
         let has_rows = self.conformed.len() > before;
         let is_too_large = |table: &Result<PartTable, Absence>| match table {
-            Ok(table) => table.report.warnings.iter().any(|it| it.is(WarningCode::RowsLeftOut)),
+            Ok(table) => {
+                table.report.warnings.iter().any(|warning| warning.is(WarningCode::RowsLeftOut))
+            }
             Err(reason) => *reason == Absence::TooLarge,
         };
-        let lacks_member = part.tables.iter().any(|it| matches!(it, Err(Absence::Unreadable)));
+        let lacks_member =
+            part.tables.iter().any(|table| matches!(table, Err(Absence::Unreadable)));
         if conformed.next().is_some() || part.tables.iter().any(is_too_large) {
             self.absent.push((file, Absence::TooLarge));
         } else if part.tables.is_empty() || lacks_member {
@@ -141,8 +146,8 @@ impl<'a> FilesByOutcome<'a> {
         } else if !has_rows || file.loses_events {
             self.absent.push((file, Absence::OtherColumns));
         }
-        let others = tables().filter(|(_, it)| {
-            has_rows && !file.loses_events && matches!(it, Err(Absence::OtherColumns))
+        let others = tables().filter(|(_, table)| {
+            has_rows && !file.loses_events && matches!(table, Err(Absence::OtherColumns))
         });
         self.other_sheets.extend(others.map(|(index, _)| (file, index)));
     }
@@ -151,7 +156,8 @@ impl<'a> FilesByOutcome<'a> {
 impl Choice {
     /// Returns the size of the chosen tables, which is about that of the merged one.
     pub(super) fn part_bytes(&self) -> u64 {
-        let lengths = self.included.iter().map(|it| it.range.end.saturating_sub(it.range.start));
+        let lengths =
+            self.included.iter().map(|file| file.range.end.saturating_sub(file.range.start));
         lengths.fold(0, u64::saturating_add)
     }
 
@@ -168,7 +174,7 @@ impl Choice {
             same_as: same_as.map(str::to_owned),
         };
         let times: Vec<String> =
-            sorted.conformed.iter().map(|it| it.0.issued_at.to_string()).collect();
+            sorted.conformed.iter().map(|(file, ..)| file.issued_at.to_string()).collect();
         let candidates =
             sorted.conformed.iter().zip(&times).map(|((file, _, _, table), time)| Candidate {
                 name: &file.name,
@@ -197,7 +203,8 @@ impl Choice {
         self.skipped.extend(sheets);
         let may_have_rows =
             |reason: &Absence| !matches!(reason, Absence::NoFile | Absence::OtherColumns);
-        let has_no_rows = names.is_empty() && !sorted.absent.iter().any(|it| may_have_rows(&it.1));
+        let has_no_rows =
+            names.is_empty() && !sorted.absent.iter().any(|(_, reason)| may_have_rows(reason));
         let missing_before = self.missing.len();
         for &(file, reason) in &sorted.absent {
             let mut others = names.iter().copied().filter(|name| *name != file.name);
@@ -232,8 +239,12 @@ fn unshared_link<'p>(
     participant: &'p Participant,
     sorted: &FilesByOutcome<'_>,
 ) -> Option<&'p String> {
-    let files = sorted.conformed.iter().map(|it| it.0).chain(sorted.absent.iter().map(|it| it.0));
-    let key = |name: &str| stem(name).replace(|it: char| !it.is_alphanumeric(), "");
+    let files = sorted
+        .conformed
+        .iter()
+        .map(|(file, ..)| *file)
+        .chain(sorted.absent.iter().map(|(file, _)| *file));
+    let key = |name: &str| stem(name).replace(|character: char| !character.is_alphanumeric(), "");
     let shared: BTreeSet<String> = files.map(|file| key(&file.name)).collect();
     participant.links.iter().filter(|link| format_rank(link).is_some()).find(|link| {
         let without_host = link.split_once('_').map_or("", |(_, name)| name);
@@ -248,7 +259,11 @@ fn mark_contained<'a>(sorted: &FilesByOutcome<'a>, verdicts: &mut [Option<Repeat
     let mut larger: Vec<(&str, &PartTable)> = Vec::new();
     for at in order {
         let (file, .., table) = sorted.conformed[at];
-        match larger.iter().take(WHOLES_MAX).find(|it| table.profile.is_within(&it.1.profile)) {
+        match larger
+            .iter()
+            .take(WHOLES_MAX)
+            .find(|(_, whole)| table.profile.is_within(&whole.profile))
+        {
             Some(&(same_as, _)) => verdicts[at] = Some(Repeated { same_as, differs: false }),
             None => larger.push((&file.name, table)),
         }
@@ -261,8 +276,8 @@ fn partial_files<'a>(
     verdicts: &[Option<Repeated<'_>>],
 ) -> BTreeSet<&'a str> {
     let partial = sorted.conformed.iter().zip(verdicts).filter(|((.., table), verdict)| {
-        verdict.is_none_or(|it| !it.differs)
-            && table.report.warnings.iter().any(|it| it.is(WarningCode::PartialTable))
+        verdict.is_none_or(|repeated| !repeated.differs)
+            && table.report.warnings.iter().any(|warning| warning.is(WarningCode::PartialTable))
     });
     partial.map(|(&(file, ..), _)| file.name.as_str()).collect()
 }
@@ -376,7 +391,7 @@ fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>
         let (whole, mut groups) = (tables[at], BTreeMap::<&str, Vec<Candidate<'a>>>::new());
         for ((table, format), verdict) in tables.iter().zip(&formats).zip(&*verdicts) {
             let periods = table.period.zip(whole.period);
-            let is_within = periods.is_none_or(|(it, whole)| whole.0 <= it.0 && it.1 <= whole.1);
+            let is_within = periods.is_none_or(|(own, whole)| whole.0 <= own.0 && own.1 <= whole.1);
             if verdict.is_none() && is_within && (1..whole.rows).contains(&table.rows) {
                 groups.entry(format).or_default().push(*table);
             }

@@ -46,7 +46,7 @@ pub(super) fn about(
     differing: &[SkippedFile],
 ) -> Vec<Warning> {
     let differing =
-        differing.iter().map(|it| format!("{} ({})", it.file, it.participant.publisher));
+        differing.iter().map(|file| format!("{} ({})", file.file, file.participant.publisher));
     let mut warnings = about_absence(missing);
     warnings.extend([
         naming(WarningCode::OverlappingPeriods, &repeats.overlapping, (
@@ -81,12 +81,13 @@ fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
     /// Öre are a hundred times kronor, so this leaves a margin.
     const RATIO_MAX: f64 = 50.0;
     let publishers = |test: &dyn Fn(&IncludedFile) -> bool| -> Vec<&str> {
-        included.iter().filter(|it| test(it)).map(IncludedFile::publisher).collect()
+        included.iter().filter(|file| test(file)).map(IncludedFile::publisher).collect()
     };
-    let warns = |file: &IncludedFile, code| file.report.warnings.iter().any(|it| it.is(code));
+    let warns =
+        |file: &IncludedFile, code| file.report.warnings.iter().any(|warning| warning.is(code));
     let is_contradicted = |file: &IncludedFile| {
         file.profile.assumed_unit.as_ref().is_some_and(|assumed| {
-            mentioned_units(&file.file).union(&file.participant.units).any(|it| it != assumed)
+            mentioned_units(&file.file).union(&file.participant.units).any(|unit| unit != assumed)
         })
     };
     let median = |file: &IncludedFile| file.profile.median.filter(|_| file.has_transactions());
@@ -95,14 +96,14 @@ fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
     // Of two files that differ, either may be the wrong one.
     let usual =
         &medians[medians.len().saturating_sub(1) / 2..medians.len().min(medians.len() / 2 + 1)];
-    let is_far = |own: f64| usual.iter().any(|it| (own / it).max(it / own) > RATIO_MAX);
+    let is_far = |own: f64| usual.iter().any(|other| (own / other).max(other / own) > RATIO_MAX);
     let is_unusual = |file: &IncludedFile| {
         file.profile.assumed_unit.is_some() && median(file).is_some_and(is_far)
     };
     [
         naming(
             WarningCode::OtherUnit,
-            publishers(&|it| warns(it, WarningCode::OtherUnit)),
+            publishers(&|file| warns(file, WarningCode::OtherUnit)),
             (
                 "Tal från {} har en annan enhet och ingår inte i summor.",
                 "Numbers from {} have another unit, and are left out of sums.",
@@ -110,7 +111,7 @@ fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
         ),
         naming(
             WarningCode::UnitDoubtful,
-            publishers(&|it| warns(it, WarningCode::UnitDoubtful) || is_contradicted(it)),
+            publishers(&|file| warns(file, WarningCode::UnitDoubtful) || is_contradicted(file)),
             (
                 "En fil eller beskrivning från {} nämner en annan enhet. Beloppen är inte omräknade.",
                 "A file or description from {} mentions another unit. The amounts are not converted.",
@@ -129,8 +130,9 @@ fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
 
 fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
     let publishers = |is_partial: bool| {
-        let some = missing.iter().filter(move |it| it.reason.makes_partial() == is_partial);
-        some.filter(|it| it.reason != Absence::LinkedOnly).map(|it| &it.participant.publisher)
+        let some = missing.iter().filter(move |absent| absent.reason.makes_partial() == is_partial);
+        some.filter(|absent| absent.reason != Absence::LinkedOnly)
+            .map(|absent| &absent.participant.publisher)
     };
     let partial = naming(
         WarningCode::Partial,
@@ -148,10 +150,10 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
             "Datasets from {} share no public table, so they are not included.",
         ),
     );
-    let linked = missing.iter().filter(|it| it.reason == Absence::LinkedOnly);
+    let linked = missing.iter().filter(|absent| absent.reason == Absence::LinkedOnly);
     let linked = naming(
         WarningCode::LinkedOnly,
-        linked.map(|it| &it.participant.publisher),
+        linked.map(|absent| &absent.participant.publisher),
         (
             "Vissa tabeller från {} är bara länkade, så rader kan saknas.",
             "Some tables from {} are only linked, so rows may be missing.",
@@ -175,7 +177,8 @@ fn about_files(included: &[IncludedFile]) -> Option<Warning> {
 
 fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
     let participants = || included.iter().map(|one| &one.participant);
-    let licences: BTreeSet<&String> = participants().flat_map(|it| &it.licences).collect();
+    let licences: BTreeSet<&String> =
+        participants().flat_map(|participant| &participant.licences).collect();
     let several = naming(
         WarningCode::SeveralLicences,
         licences.iter().filter(|_| licences.len() > 1),
@@ -184,7 +187,9 @@ fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
             "The rows have different licences: {}. Each row has the licence of its dataset.",
         ),
     );
-    let unlicensed = participants().filter(|it| it.licences.is_empty()).map(|it| &it.publisher);
+    let unlicensed = participants()
+        .filter(|participant| participant.licences.is_empty())
+        .map(|participant| &participant.publisher);
     let none = naming(
         WarningCode::NoLicence,
         unlicensed,
