@@ -193,6 +193,18 @@ async fn a_token_is_made_on_the_page_shown_once_and_its_session_ends_with_it() {
     assert_eq!(reader.get("/share/sources").await.status, StatusCode::SEE_OTHER);
 }
 
+#[tokio::test]
+async fn a_request_that_panics_is_audited_with_its_status() {
+    let node = node();
+    let token = create_token(&node, "clerk", "publish").await;
+    let planted = || -> std::io::Result<String> { panic!("a planted bug") };
+    let body = Body::from_stream(futures::stream::repeat_with(planted));
+    let response = send(&node.router, request(&token, "POST", "/api/v1/datasets", body)).await;
+    assert_eq!(response.status, 500);
+    let newest = &trace(&node).await.deeds[0];
+    assert_eq!((newest.who.as_str(), newest.status), ("clerk", Some(500)));
+}
+
 /// Returns the sentences of the audit log, newest first.
 async fn sentences(node: &Node) -> Vec<String> {
     let log: serde_json::Value = write(node, "GET", "/api/v1/trace", "text/plain", "").await.json();

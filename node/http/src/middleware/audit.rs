@@ -6,6 +6,7 @@
 use core::fmt::Display;
 use std::sync::Arc;
 
+use axum::http::StatusCode;
 use axum::http::header::LOCATION;
 use axum::response::Response;
 use dela_core::identity::audit_log::{ABOUT_CHARS_MAX, AuditDetails, AuditEntry, AuditLog};
@@ -168,7 +169,11 @@ impl PendingAuditEntry {
 
 impl Drop for PendingAuditEntry {
     fn drop(&mut self) {
-        if let Some(Extended { base, more }) = self.about.entry() {
+        if let Some(Extended { mut base, more }) = self.about.entry() {
+            // An entry without a status means that the client disconnected.
+            if std::thread::panicking() {
+                base.status = Some(StatusCode::INTERNAL_SERVER_ERROR.as_u16());
+            }
             self.log.note_with(base, more);
         }
     }
