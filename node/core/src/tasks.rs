@@ -127,6 +127,14 @@ pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) 
     tokio::spawn(OnPanic::current().scope(work))
 }
 
+/// Spawns a change to state that is kept both in memory and on disk. It finishes even if the caller
+/// stops waiting. A panic ends the process, because only a restart makes the two agree again.
+pub fn spawn_state_change<T: Send + 'static>(
+    change: impl Future<Output = T> + Send + 'static,
+) -> JoinHandle<T> {
+    tokio::spawn(OnPanic::Abort.scope(change))
+}
+
 /// Runs `work` on a blocking thread, with the caller's policy for panics.
 pub fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,

@@ -194,11 +194,11 @@ pub fn router(app: App, web: WebUi) -> Router {
         .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
     let roles: auth::RoleLookup = description::requirement;
     let middleware_stack = ServiceBuilder::new()
+        // This one covers the outer layers. The inner one lets them log and explain other panics.
+        .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), request_log::trace))
         .layer(from_fn_with_state(app.clone(), security_headers::set))
         .layer(from_fn(cors::allow_public_reads))
-        // This one covers the error pages. The inner one lets them explain any other panic.
-        .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), web.error_pages))
         .layer(from_fn(error::explain))
         .layer(from_fn(middleware::panics::recover))

@@ -3,7 +3,7 @@
 //! Invariant: nothing is deleted except the engine's snapshots, which it rebuilds from its log. A
 //! damaged folder is kept under another name, until a removal calls for [`delete_set_aside`].
 //!
-//! In release builds a panic aborts the process, so such failures must be detected at the next
+//! A panic in the store ends the process, so such failures must be detected at the next
 //! start. Marker files make that possible:
 //!
 //! - `opening` counts the attempts to open the store that did not finish.

@@ -17,7 +17,7 @@ use dela_node::node::{Beginning, Node};
 use dela_protocol::api::Problem;
 use rustix::process::Signal;
 
-use super::fixture::empty_node;
+use super::fixture::{self, empty_node};
 use super::get;
 use crate::child;
 
@@ -39,6 +39,18 @@ fn bug() -> Result<(), ApiError> {
     panic!("a planted bug on the thread {}", std::thread::current().name().unwrap());
 }
 
+fn node_with(pages: Router<dela_http::App>) -> fixture::Node {
+    let web = WebUi {
+        pages,
+        slow_pages: Router::new(),
+        not_found: routing::any(async || ()),
+        error_pages: |_, request, next| Box::pin(next.run(request)),
+    };
+    let mut node = empty_node();
+    node.router = dela_http::router(node.app.clone(), web);
+    node
+}
+
 #[track_caller]
 fn assert_aborted(output: &Output, thread: &str) {
     let stderr = String::from_utf8_lossy(&output.stderr);
@@ -54,14 +66,7 @@ fn a_panic_in_a_request_gives_500_and_the_node_keeps_serving() {
             .route("/handler", routing::get(async || bug()))
             .route("/thread", routing::get(async || blocking(bug).await))
             .route("/task", routing::get(async || tasks::spawn(tasks::blocking(bug)).await?));
-        let web = WebUi {
-            pages,
-            slow_pages: Router::new(),
-            not_found: routing::any(async || ()),
-            error_pages: |_, request, next| Box::pin(next.run(request)),
-        };
-        let mut node = empty_node();
-        node.router = dela_http::router(node.app.clone(), web);
+        let node = node_with(pages);
         // So many requests would use up the client's permits, if a panic leaked them.
         for path in ["/handler", "/thread", "/task"].repeat(20) {
             let response = get(&node, path).await;
@@ -82,6 +87,17 @@ fn a_panic_in_a_background_task_ends_the_process() {
         let (done, ended) = tokio::sync::oneshot::channel();
         Tasks::default().spawn("fragile", async { drop(done.send(tasks::blocking(bug).await)) });
         drop(ended.await);
+    }) else {
+        return;
+    };
+    assert_aborted(&output, "tokio");
+}
+
+#[test]
+fn a_panic_in_a_state_change_ends_the_process_even_during_a_request() {
+    let Some(output) = in_child(async |_| {
+        let change = async || tasks::spawn_state_change(tasks::blocking(bug)).await?;
+        get(&node_with(Router::new().route("/change", routing::get(change))), "/change").await;
     }) else {
         return;
     };

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use dela_os::atomic_file::list_folder;
 use dela_os::disk::Disk;
+use dela_os::panics::OnPanic;
 use tokio::time::sleep;
 
 use super::entry::{TableEntry, UpdateGoal};
@@ -92,7 +93,9 @@ impl Services {
     /// Updates a table, or deletes it if there is no goal.
     async fn update(self: Arc<Self>, entry: Arc<TableEntry>, goal: Option<UpdateGoal>) {
         let updated = if let Some(goal) = goal {
-            self.advance(&entry, goal).await.map(drop)
+            // This repeats the work of a request that failed, so a visitor could stop the node if a
+            // panic ended the process here.
+            OnPanic::Unwind.scope(self.advance(&entry, goal)).await.map(drop)
         } else {
             let (mut state, evicted) =
                 (Arc::clone(&entry.state).lock_owned().await, Arc::clone(&entry));

@@ -36,7 +36,7 @@ pub use crate::membership::CardTexts;
 use crate::membership::{CurrentFederation, Founding, Membership, MembershipError, moving};
 use crate::policy::PolicyFileError;
 use crate::query::{Index, IndexError};
-use crate::tasks::{spawn, spawn_blocking};
+use crate::tasks::{spawn_blocking, spawn_state_change};
 use crate::{membership, policy};
 
 mod admissions;
@@ -318,8 +318,7 @@ impl Council {
     pub async fn rotate(&self, new: NewKey, now: Timestamp) -> Result<KeyChange, CouncilError> {
         let recovery = recovery_keys(new)?;
         let council = self.clone();
-        // The task runs to completion even if the client disconnects.
-        spawn(async move { council.rotate_now(recovery, now).await }).await?
+        spawn_state_change(async move { council.rotate_now(recovery, now).await }).await?
     }
 
     async fn rotate_now(
@@ -392,8 +391,7 @@ impl Council {
     /// be saved.
     pub async fn set_policy(&self, new: NodePolicy) -> Result<NodePolicy, CouncilError> {
         let council = self.clone();
-        // The task runs to completion even if the client disconnects.
-        spawn(async move {
+        spawn_state_change(async move {
             let policy = policy::of_replica(&new);
             let _turn = council.changing.lock().await;
             council.request(|reply| Command::Policy { policy, reply }).await??;

@@ -19,7 +19,7 @@ use crate::config::Config;
 use crate::query::Index;
 use crate::site::details::{self, Details, Fault, Field};
 use crate::site::{Logo, Site, profile};
-use crate::tasks::{blocking, spawn};
+use crate::tasks::{blocking, spawn_state_change};
 
 /// The agency's new details, for the driver to present to other nodes.
 #[derive(Debug, Clone)]
@@ -153,8 +153,7 @@ impl OwnDetails {
         now: Timestamp,
     ) -> Result<(), SaveError> {
         let own = self.clone();
-        // The task runs to completion even if the client disconnects.
-        let saving = spawn(async move { own.save_now(&typed, logo, now).await });
+        let saving = spawn_state_change(async move { own.save_now(&typed, logo, now).await });
         saving.await.map_err(io::Error::other)?
     }
 

@@ -7,6 +7,7 @@ use std::io;
 use std::sync::Arc;
 
 use dela_files::{EditionSchema, Files, Instructions, StoredTable};
+use dela_os::panics::OnPanic;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::table_schema::FileSchemas;
@@ -88,6 +89,7 @@ impl TableReader {
             read.map_err(|error| io::Error::other(error.to_string()))?;
             blocking(move || files.replace_tables(&file, &tables, &key, index)).await
         };
+        let work = OnPanic::current().scope(work);
         let (reply, result) = oneshot::channel();
         self.tasks
             .spawn_cancellable("parsing a stored file", async { reply.send(work.await).ok() });

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use dela_catalogue::reading::Reading;
+use dela_os::panics::OnPanic;
 use dela_protocol::api::Extended;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
@@ -106,13 +107,14 @@ impl PublishGuard {
             self.publisher.index.links().refresh();
         }
         if !datasets.is_empty() {
-            self.blocking(move |this| {
+            let update_files = self.blocking(move |this| {
                 for dataset in &datasets {
                     lost.extend(this.own_files.update(dataset, &intent)?);
                 }
                 this.own_files.delete_unused(&lost)
-            })
-            .await?;
+            });
+            // The records are already signed, so the node must not go on with half of this done.
+            OnPanic::Abort.scope(update_files).await?;
         }
         Ok(published)
     }

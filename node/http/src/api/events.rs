@@ -12,6 +12,7 @@ use axum::response::sse::{Event as Message, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::control::status::DriverStatus;
 use dela_core::query::Events;
+use dela_os::panics::OnPanic;
 use dela_protocol::api::{Event, EventDetails, EventList, Extended};
 use futures::stream::{self, Stream};
 use tokio::sync::watch;
@@ -168,7 +169,8 @@ impl Subscription {
                 index.with_details(events).map(|events| (events, through, more))
             });
             let events;
-            (events, self.through, self.more) = read.await.ok()?;
+            // A response's body is read outside the middleware that recovers from panics.
+            (events, self.through, self.more) = OnPanic::Unwind.scope(read).await.ok()?;
             if !events.is_empty() {
                 return Some(events);
             }

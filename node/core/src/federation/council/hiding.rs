@@ -14,7 +14,7 @@ use super::{Council, CouncilError};
 use crate::control::command::Command;
 use crate::query::DatasetName;
 use crate::query::hidden::Hidden;
-use crate::tasks::{spawn, spawn_blocking};
+use crate::tasks::{spawn_blocking, spawn_state_change};
 
 impl Council {
     /// Builds the record for hiding an entry, without hiding it.
@@ -63,8 +63,7 @@ impl Council {
     /// Fails if the limit on hidden entries is reached, or the list cannot be saved.
     pub async fn hide(&self, entry: HiddenEntry) -> Result<HiddenEntry, CouncilError> {
         let council = self.clone();
-        // The task runs to completion even if the client disconnects.
-        spawn(async move {
+        spawn_state_change(async move {
             let _turn = council.changing.lock().await;
             let mut list = council.index.hidden().list();
             list.hidden.retain(|one| one.id != entry.id);
@@ -88,7 +87,7 @@ impl Council {
     pub async fn show_again(&self, name: &DatasetName) -> Result<HiddenEntry, CouncilError> {
         let entry = self.index.hidden_as(name)?;
         let council = self.clone();
-        spawn(async move {
+        spawn_state_change(async move {
             let _turn = council.changing.lock().await;
             let before = council.index.hidden().list();
             let mut list = before.clone();
