@@ -111,6 +111,10 @@ pub struct Arguments {
     /// Run the baseline of the tables benchmark with this Python, which must have `duckdb`
     #[arg(long, value_name = "PROGRAM", default_value = "python3")]
     python: PathBuf,
+    /// Run the nodes with the `delad` in this folder, to compare builds or releases. Benchmarks that
+    /// start no node, such as search, still measure this program
+    #[arg(long, value_name = "DIR")]
+    binaries: Option<PathBuf>,
     /// Also run search with ten times as many records, and newcomer with twenty times as many
     #[arg(long)]
     large: bool,
@@ -192,7 +196,7 @@ struct Settings {
     quick: bool,
     corpus: PathBuf,
     python: PathBuf,
-    /// The path of this program, which also runs the nodes.
+    /// The program that runs the nodes: this one, or a `delad`.
     program: PathBuf,
 }
 
@@ -276,7 +280,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         quick,
         corpus: arguments.corpus.clone(),
         python: arguments.python.clone(),
-        program: std::env::current_exe()?,
+        program: node_program(arguments)?,
     };
     let mut table = Table {
         version: env!("CARGO_PKG_VERSION"),
@@ -288,10 +292,12 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         progress("warning: this build is not optimised, so the results are not meaningful");
     }
     let is_chosen = |measurement: &Measurement| {
-        (arguments.only.is_empty() || arguments.only.contains(measurement))
-            && !arguments.skip.contains(measurement)
-// Both need DuckDB.
-&& !(*measurement == Measurement::Analysis && arguments.skip.contains(&Measurement::Tables))
+        let is_named = arguments.only.is_empty() || arguments.only.contains(measurement);
+        // `--skip tables` leaves out both benchmarks that need DuckDB.
+        let is_skipped = arguments.skip.contains(measurement)
+            || (*measurement == Measurement::Analysis
+                && arguments.skip.contains(&Measurement::Tables));
+        is_named && !is_skipped
     };
     // A missing baseline is reported at once, not after the other benchmarks have run.
     if is_chosen(&Measurement::Tables) || is_chosen(&Measurement::Analysis) {
@@ -308,6 +314,17 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         crate::print(&format!("{} cores\n\n{}", table.cores, table.text()));
     }
     Ok(())
+}
+
+fn node_program(arguments: &Arguments) -> anyhow::Result<PathBuf> {
+    let Some(folder) = &arguments.binaries else { return Ok(std::env::current_exe()?) };
+    let program = folder.join("delad");
+    anyhow::ensure!(
+        program.is_file(),
+        "{} has no delad\nhint: name a folder such as target/release or /usr/bin",
+        folder.display()
+    );
+    Ok(program)
 }
 
 /// Prints a progress message.

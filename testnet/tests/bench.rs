@@ -1,6 +1,8 @@
 //! Smoke test of the benchmarks: each runs on tiny inputs and prints a row for every target. The
 //! measured values are not checked. `scripts/interop` runs the benchmark that needs DuckDB.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use serde_json::Value;
@@ -71,6 +73,30 @@ fn a_missing_duckdb_is_an_error_with_a_hint_before_anything_is_measured() {
     assert!(!output.status.success() && output.stdout.is_empty(), "{talk}");
     assert!(talk.starts_with("error: the tables benchmark could not start DuckDB"), "{talk}");
     assert!(talk.contains("pip install duckdb") && talk.contains("--skip tables"), "{talk}");
+}
+
+#[test]
+fn the_nodes_can_run_an_installed_delad() {
+    let folder = tempfile::tempdir().unwrap();
+    let program = env!("CARGO_BIN_EXE_dela-testnet");
+    let mut bench = Command::new(program);
+    bench.args(["bench", "--quick", "--only=wide-tables", "--binaries"]).arg(folder.path());
+    let refused = bench.output().unwrap();
+    assert!(!refused.status.success());
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("has no delad\nhint: "));
+
+    // Like delad, this takes no subcommand and stops only on a signal: its stdin never ends.
+    let script = format!(
+        "#!/bin/sh\n[ -p \"$0.stdin\" ] || mkfifo \"$0.stdin\"\n\
+         exec '{program}' node -- \"$@\" <>\"$0.stdin\"\n"
+    );
+    let delad = folder.path().join("delad");
+    fs::write(&delad, script).unwrap();
+    fs::set_permissions(&delad, fs::Permissions::from_mode(0o755)).unwrap();
+    let output = bench.output().unwrap();
+    let talk = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && !talk.contains("did not stop"), "{talk}");
+    assert!(delad.with_extension("stdin").exists(), "the given delad did not run");
 }
 
 #[test]

@@ -66,6 +66,8 @@ pub struct Member {
     pub wrapper: Vec<String>,
     http_at: SocketAddr,
     process: Option<Child>,
+    /// Whether the process is a `delad` that has not been asked to stop. It ignores its stdin.
+    needs_stop_signal: bool,
 }
 
 impl Member {
@@ -92,6 +94,7 @@ impl Member {
             wrapper: Vec::new(),
             http_at,
             process: None,
+            needs_stop_signal: false,
         })
     }
 
@@ -104,7 +107,8 @@ impl Member {
         Ok(())
     }
 
-    /// Writes the settings file and starts the node's process on its data folder.
+    /// Writes the settings file and starts the node's process on its data folder. The program is
+    /// `dela-demo`, `dela-testnet` or `delad`.
     pub fn start(&mut self, program: &Path) -> anyhow::Result<()> {
         ensure!(self.process.is_none(), "the node of {} is already running", self.sample.name);
         fs::create_dir_all(&self.data)?;
@@ -124,8 +128,13 @@ impl Member {
                 command.env_remove(name);
             }
         }
+        let is_delad = program.ends_with("delad");
+        if !is_delad {
+            command.args(["node", "--"]);
+        }
+        self.needs_stop_signal = is_delad;
         let process = command
-            .args(["node", "--", "--data"])
+            .arg("--data")
             .arg(&self.data)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
@@ -183,6 +192,9 @@ impl Member {
     /// Shuts the node down gracefully, and waits until it has exited.
     pub fn stop(&mut self) -> anyhow::Result<()> {
         self.close_stdin();
+        if std::mem::take(&mut self.needs_stop_signal) {
+            self.signal("-TERM")?;
+        }
         let Some(mut process) = self.process.take() else { return Ok(()) };
         let begun = Instant::now();
         while begun.elapsed() < STOP_TIMEOUT {
