@@ -16,6 +16,7 @@ def pytest_addoption(parser):
     add("--binaries-0-2-0", help="the folder with delad of release 0.2.0")
     add("--demo-without-sql", help="a dela-demo that was built with --no-default-features")
     add("--full", action="store_true", help="also run the LDES client")
+    add("--no-skips", action="store_true", help="exit with status 2 if a test is skipped")
     add("--seed", type=int, default=1, help="the seed of the random table queries")
     add("--cases", type=int, default=400, help="the number of random table queries")
 
@@ -34,6 +35,12 @@ def pytest_report_header(config):
 
 def pytest_collection_modifyitems(items):
     items.sort(key=lambda item: item.get_closest_marker("changes_federation") is not None)
+
+
+def pytest_sessionfinish(session, exitstatus):
+    results = session.config.pluginmanager.get_plugin("terminalreporter").stats
+    if exitstatus == 0 and session.config.getoption("no_skips") and "skipped" in results:
+        session.exitstatus = 2
 
 
 @pytest.hookimpl(wrapper=True)
