@@ -1,5 +1,21 @@
-//! Data folder layout: the file and folder names that several modules use. Other names are defined
-//! by the module that owns the file. All are listed in docs/reference/configuration.md.
+//! The layout of the data folder: the registry of its names, and constants for those that several
+//! modules use.
+
+use std::path::Path;
+use std::{fs, io};
+
+use crate::atomic_file::unless_missing;
+
+pub mod damage;
+mod declaration;
+mod lookup;
+mod registry;
+pub mod review;
+
+pub use declaration::{Backup, Cells, Declaration, OnDamage};
+pub(crate) use lookup::declared;
+pub use lookup::{declaration_of, is_unfinished};
+pub use registry::REGISTRY;
 
 /// The store.
 pub const STORE: &str = "store";
@@ -81,3 +97,22 @@ pub const EXPECTED_MEMBERS: &str = "expected-members";
 pub const JOBS: &str = "jobs";
 /// The last error output of each command that jobs run.
 pub const COMMAND_ERRORS: &str = "command-errors";
+
+/// Deletes the files that may hold cells of removed files and that no service can clean: those of
+/// [`Cells::Deleted`], and damaged files with cells that were set aside.
+pub fn delete_leftovers(data: &Path) -> io::Result<()> {
+    for entry in REGISTRY.iter().filter(|entry| entry.cells != Cells::None) {
+        for path in entry.paths(data)? {
+            if entry.cells == Cells::Deleted || path.to_string_lossy().ends_with(damage::DAMAGED) {
+                let path = data.join(path);
+                let is_folder = path.is_dir();
+                unless_missing(if is_folder {
+                    fs::remove_dir_all(path)
+                } else {
+                    fs::remove_file(path)
+                })?;
+            }
+        }
+    }
+    Ok(())
+}

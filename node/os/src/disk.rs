@@ -5,7 +5,7 @@
 //! programs can still fill the disk completely, the node also keeps a reserve file, which it
 //! deletes when it needs the space to start.
 //!
-//! Invariant: a running node keeps the reserve for its next start.
+//! Invariant: a running node keeps at least half of the reserve for its next start.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -22,6 +22,9 @@ const PUBLISHING_BYTES: u64 = 5 * 1024 * 1024 * 1024;
 
 /// The size of the reserve file, which covers the writes of opening the store and the search index.
 const RESERVE_BYTES: u64 = 16 * 1024 * 1024;
+
+/// The part of the reserve that one urgent write may use. Such files take a few kilobytes.
+const URGENT_WRITE_BYTES: u64 = 256 * 1024;
 
 /// How long a measurement of the free space is cached. The store writes a few megabytes in that
 /// time.
@@ -116,6 +119,28 @@ impl Disk {
     }
 }
 
+/// Runs a small write that must succeed on a full disk too, such as revoking a token. If there is
+/// no space, it frees a part of the reserve in the data folder `data`, and tries once more.
+pub fn with_reserve<T>(data: &Path, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    write().or_else(|error| {
+        let is_full =
+            matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
+        if is_full && shrink_reserve(data).unwrap_or(false) { write() } else { Err(error) }
+    })
+}
+
+/// Frees room for one urgent write, and returns whether the reserve could spare it.
+fn shrink_reserve(data: &Path) -> io::Result<bool> {
+    let reserve = fs::OpenOptions::new().write(true).open(data.join(RESERVE))?;
+    let rest = reserve.metadata()?.len().saturating_sub(URGENT_WRITE_BYTES);
+    let (_, total) = space(data)?;
+    if rest < reserve_of(total) / 2 {
+        return Ok(false);
+    }
+    reserve.set_len(rest)?;
+    reserve.sync_all().map(|()| true)
+}
+
 /// Returns the size of the reserve on a disk of `total` bytes.
 fn reserve_of(total: u64) -> u64 {
     RESERVE_BYTES.min(total / 20)
@@ -153,6 +178,24 @@ pub fn folder_bytes(folder: &Path) -> io::Result<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn urgent_writes_use_at_most_half_of_the_reserve() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join(RESERVE);
+        let whole = reserve_of(space(folder.path()).unwrap().1);
+        fs::File::create(&path).unwrap().set_len(whole).unwrap();
+        let size = || fs::metadata(&path).unwrap().len();
+        let fail = |kind: io::ErrorKind| with_reserve(folder.path(), || Err::<(), _>(kind.into()));
+        assert!(fail(io::ErrorKind::PermissionDenied).is_err());
+        assert_eq!(size(), whole);
+        let write = || if size() < whole { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) };
+        with_reserve(folder.path(), write).unwrap();
+        for _ in 0..100 {
+            assert!(fail(io::ErrorKind::StorageFull).is_err());
+        }
+        assert!((whole / 2..whole / 2 + URGENT_WRITE_BYTES).contains(&size()));
+    }
 
     #[test]
     fn the_reserve_is_kept_while_there_is_room() {

@@ -5,20 +5,27 @@
 //! source, and they would never be withdrawn. Only the owner can read the files, because URLs in
 //! them may be internal or contain an API key.
 //!
-//! Invariant: reads have a size limit. A damaged file is reported and left in place, never
-//! misinterpreted.
+//! Services use a [`StateFile`], which applies the registry's rule for damage.
+//!
+//! Invariant: reads have a size limit, and a damaged file is never misinterpreted.
 
-use std::fs::{self, File};
-use std::io::{self, Read as _};
 use std::path::Path;
+use std::{fs, io};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::atomic_file;
 
+mod encoding;
+mod typed;
+
+pub use encoding::Encoding;
+pub(crate) use encoding::is_json_line;
+pub use typed::{StateFile, Stored};
+
 /// The size limit of a file. It fits the hexadecimal ids of half a million missing records.
-const BYTES_MAX: u64 = 128 * 1024 * 1024;
+pub const BYTES_MAX: u64 = 128 * 1024 * 1024;
 
 /// A failure to read a state file.
 #[derive(Debug, thiserror::Error)]
@@ -35,6 +42,9 @@ pub enum StateFileError {
     /// The content does not match the hash.
     #[error("it is damaged: its checksum does not match")]
     Damaged,
+    /// The content lacks the structure of its encoding.
+    #[error("it is truncated or damaged")]
+    Malformed,
     /// The content is not the expected JSON.
     #[error("it cannot be parsed: {0}")]
     Content(#[from] serde_json::Error),
@@ -66,17 +76,23 @@ pub fn read_limited<T: DeserializeOwned>(
     form: &str,
     bytes_max: u64,
 ) -> Result<T, StateFileError> {
-    let mut text = String::new();
-    File::open(path)?.take(bytes_max + 1).read_to_string(&mut text)?;
-    if text.len() as u64 > bytes_max {
-        return Err(StateFileError::TooLong(bytes_max));
-    }
-    let (first, rest) = text.split_once('\n').ok_or(StateFileError::OtherForm)?;
-    let hash = first.strip_prefix(form).and_then(|hash| hash.strip_prefix(' '));
-    if hash.ok_or(StateFileError::OtherForm)? != blake3::hash(rest.as_bytes()).to_hex().as_str() {
+    Ok(serde_json::from_slice(unseal(&read_bytes(path, bytes_max)?, form)?)?)
+}
+
+fn read_bytes(path: &Path, bytes_max: u64) -> Result<Vec<u8>, StateFileError> {
+    let bytes = atomic_file::read_prefix(path, bytes_max + 1)?;
+    if bytes.len() as u64 > bytes_max { Err(StateFileError::TooLong(bytes_max)) } else { Ok(bytes) }
+}
+
+/// Verifies the header line, and returns the JSON after it.
+fn unseal<'a>(bytes: &'a [u8], form: &str) -> Result<&'a [u8], StateFileError> {
+    let mut parts = bytes.splitn(2, |byte| *byte == b'\n');
+    let (first, json) = parts.next().zip(parts.next()).ok_or(StateFileError::Malformed)?;
+    let hash = first.strip_prefix(form.as_bytes()).and_then(|hash| hash.strip_prefix(b" "));
+    if hash.ok_or(StateFileError::OtherForm)? != blake3::hash(json).to_hex().as_bytes() {
         return Err(StateFileError::Damaged);
     }
-    Ok(serde_json::from_str(rest)?)
+    Ok(json)
 }
 
 /// Writes a file atomically and durably.

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use dela_os::{data_folder, state_file};
+use dela_os::data_folder::{self, damage};
+use dela_os::state_file::StateFile;
 use dela_p2p::NetworkConfig;
 use dela_protocol::api::FormerFederation;
 use dela_protocol::id::{FederationId, FileId};
@@ -16,7 +17,7 @@ use crate::membership::CurrentFederation;
 /// The file in `elsewhere/<id>` that records the departure.
 pub(super) const FILE_NAME: &str = "departure";
 
-const FORM: &str = "dela departure 1";
+const DEPARTURE: StateFile<Departure> = StateFile::declared("elsewhere/*/departure");
 
 /// Release 0.2.0 wrote none, so every field may be unknown.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -44,7 +45,7 @@ pub(super) fn record(folder: &Path, from: &CurrentFederation) -> io::Result<()> 
         left_at: Some(dela_os::clock::now()),
         delivered: None,
     };
-    state_file::write(&folder.join(FILE_NAME), FORM, &departure)
+    DEPARTURE.write(&folder.join(FILE_NAME), &departure)
 }
 
 impl LeftFederation {
@@ -53,8 +54,13 @@ impl LeftFederation {
         let entries = fs::read_dir(data.join(data_folder::ELSEWHERE)).into_iter().flatten();
         let left = entries.flatten().filter_map(|entry| {
             let (id, folder) = (entry.file_name().to_str()?.parse().ok()?, entry.path());
-            let departure = state_file::read(&folder.join(FILE_NAME), FORM).unwrap_or_default();
-            folder.join(data_folder::STORE).is_dir().then_some(Self { id, folder, departure })
+            let departure = DEPARTURE.load(&folder.join(FILE_NAME));
+            // A restored folder has no store. One that is prepared for a founding has none of these.
+            let was_left = departure.is_some()
+                || damage::is_set_aside(&folder.join(FILE_NAME))
+                || folder.join(data_folder::ADDRESS_BOOK).exists()
+                || folder.join(data_folder::STORE).is_dir();
+            was_left.then(|| Self { id, folder, departure: departure.unwrap_or_default() })
         });
         left.collect()
     }
@@ -83,7 +89,7 @@ impl LeftFederation {
     /// Records that a node there has accepted all removals in `set`.
     pub(crate) fn mark_delivered(mut self, set: &RemovalSet) -> io::Result<()> {
         self.departure.delivered = set.removals().map(|removal| removal.removed_at).max();
-        state_file::write(&self.folder.join(FILE_NAME), FORM, &self.departure)
+        DEPARTURE.write(&self.folder.join(FILE_NAME), &self.departure)
     }
 
     /// Describes the federation, if it may hold one of these removed editions.

@@ -1,0 +1,153 @@
+//! Damaged state: sets it aside, and finds it.
+//!
+//! Invariant: a damaged file that cannot be rebuilt is kept under another name, so that no later
+//! write destroys it. It remains a finding until a person deletes or restores it.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use super::review::WAITING;
+use super::{Declaration, OnDamage, REGISTRY};
+use crate::atomic_file::{self, unless_missing, with_suffix};
+use crate::state_file::{Encoding, StateFileError, is_json_line};
+
+/// The suffix of a file that is set aside.
+pub const DAMAGED: &str = ".damaged";
+
+/// A damaged or unreadable file that the node cannot rebuild.
+#[derive(Debug, Clone)]
+pub struct Damage {
+    /// Its path below the data folder, without the suffix of a file that is set aside.
+    pub path: PathBuf,
+    /// Its entry in the registry.
+    pub declaration: &'static Declaration,
+    /// What is wrong with the file at `path`, or `None` if it has been set aside.
+    pub error: Option<String>,
+}
+
+/// Renames a damaged file. If that fails, the file stays, and [`find`] reports it there.
+pub fn set_aside(path: &Path, error: &dyn std::fmt::Display) {
+    tracing::error!(path = %path.display(), %error, "a file is damaged; see `dela doctor`");
+    if let Err(error) = unless_missing(fs::rename(path, with_suffix(path, DAMAGED))) {
+        tracing::warn!(path = %path.display(), %error, "cannot set the damaged file aside");
+    }
+}
+
+/// Returns whether a damaged version of a file has been set aside.
+pub fn is_set_aside(path: &Path) -> bool {
+    with_suffix(path, DAMAGED).exists()
+}
+
+/// Removes the malformed lines of a log, and sets the original aside. Nothing may append to the log
+/// meanwhile. If the repair fails, [`find`] reports the log.
+pub fn repair_log(path: &Path) {
+    let repair = || -> io::Result<()> {
+        let Some(bytes) = unless_missing(fs::read(path))? else { return Ok(()) };
+        let lines = || bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
+        if lines().all(is_json_line) {
+            return Ok(());
+        }
+        tracing::error!(path = %path.display(), "a log is damaged; see `dela doctor`");
+        let intact = lines().filter(|line| is_json_line(line));
+        let intact: Vec<u8> = intact.flat_map(|line| [line, b"\n"]).flatten().copied().collect();
+        atomic_file::replace_private(&with_suffix(path, DAMAGED), &bytes)?;
+        atomic_file::replace_private(path, &intact)
+    };
+    if let Err(error) = repair() {
+        tracing::warn!(path = %path.display(), %error, "cannot repair a log");
+    }
+}
+
+/// Checks all state that cannot be rebuilt, except the editions that [`editions`] lists. Changes
+/// nothing.
+pub fn find(data: &Path) -> Vec<Damage> {
+    let mut found: Vec<Damage> = Vec::new();
+    for declaration in REGISTRY {
+        if declaration.on_damage == OnDamage::Rebuild || declaration.encoding == Encoding::Hashed {
+            continue;
+        }
+        match declaration.paths(data) {
+            Ok(paths) => {
+                let originals = paths.iter().filter_map(|path| original(path));
+                found.extend(originals.filter_map(|path| examine(data, path, declaration)));
+            }
+            Err(error) => {
+                let path = declaration.pattern.split('/').take(1).collect();
+                found.push(Damage { path, declaration, error: Some(error.to_string()) });
+            }
+        }
+    }
+    found.sort_by(|one, other| one.path.cmp(&other.path));
+    found.dedup_by(|one, other| one.path == other.path);
+    found
+}
+
+/// Lists the files that are named by their hash and that no service verifies. They may be large.
+pub fn editions(data: &Path) -> io::Result<Vec<(PathBuf, &'static Declaration)>> {
+    let mut all = Vec::new();
+    for declaration in REGISTRY.iter().filter(|entry| entry.encoding == Encoding::Hashed) {
+        all.extend(declaration.paths(data)?.into_iter().map(|path| (path, declaration)));
+    }
+    Ok(all)
+}
+
+/// Checks one file, whose `path` is relative to `data`.
+pub fn examine(data: &Path, path: PathBuf, declaration: &'static Declaration) -> Option<Damage> {
+    let file = data.join(&path);
+    let error = match declaration.encoding.verify_file(&file) {
+        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => None,
+        verified => verified.err().map(|error| error.to_string()),
+    };
+    (error.is_some() || is_set_aside(&file)).then_some(Damage { path, declaration, error })
+}
+
+/// Returns the path that a file had before it was set aside, or `None` for a review's marker.
+fn original(path: &Path) -> Option<PathBuf> {
+    let text = path.to_str().filter(|text| !text.ends_with(WAITING))?;
+    Some(text.strip_suffix(DAMAGED).unwrap_or(text).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn findings(data: &Path) -> Vec<(String, bool)> {
+        let describe = |damage: Damage| (damage.path.display().to_string(), damage.error.is_none());
+        find(data).into_iter().map(describe).collect()
+    }
+
+    #[test]
+    fn only_damage_that_cannot_be_rebuilt_is_found() {
+        let data = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| {
+            atomic_file::replace(&data.path().join(name), text.as_bytes()).unwrap();
+        };
+        crate::state_file::write(&data.path().join("jobs/good"), "dela job 1", &1).unwrap();
+        for name in ["jobs/good.waiting", "jobs/next.new", "problems", "jobs/bad", "counts.damaged"]
+        {
+            write(name, "x");
+        }
+        write("policy.json", "{}");
+        write("hidden.json", "{");
+        // The last line may be in the middle of being appended.
+        write("trace", "{}\n{\"a");
+        let expected = [("counts", true), ("hidden.json", false), ("jobs/bad", false)];
+        assert_eq!(findings(data.path()), expected.map(|(path, is_aside)| (path.into(), is_aside)));
+    }
+
+    #[test]
+    fn a_repaired_log_keeps_its_intact_lines_and_its_original() {
+        let data = tempfile::tempdir().unwrap();
+        let log = data.path().join("trace");
+        fs::write(&log, "\n{\"a\":1}\n{\"b\":2}").unwrap();
+        repair_log(&log);
+        assert!(findings(data.path()).is_empty());
+
+        let damaged = b"{\"a\":1}\n\xff\0\n7\n{\"b\":2}\n{\"c";
+        fs::write(&log, damaged).unwrap();
+        repair_log(&log);
+        assert_eq!(fs::read_to_string(&log).unwrap(), "{\"a\":1}\n{\"b\":2}\n");
+        assert_eq!(fs::read(with_suffix(&log, DAMAGED)).unwrap(), damaged);
+        assert_eq!(findings(data.path()), [("trace".to_owned(), true)]);
+    }
+}

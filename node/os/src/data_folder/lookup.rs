@@ -1,0 +1,129 @@
+//! Matches paths with the registry, in both directions.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::damage::DAMAGED;
+use super::review::WAITING;
+use super::{Declaration, ELSEWHERE, REGISTRY};
+use crate::atomic_file::list_folder;
+
+/// The extensions of temporary and unfinished files, which may appear beside any name.
+const UNFINISHED: [&str; 4] = ["new", "draft", "partial", "upload"];
+
+/// Returns whether a path names a temporary or unfinished file.
+pub fn is_unfinished(path: &Path) -> bool {
+    path.extension().is_some_and(|end| UNFINISHED.iter().any(|unfinished| end == *unfinished))
+}
+
+/// Returns the entry that covers a path below the data folder. A file that is set aside, and the
+/// marker of a review, have the entry of their original.
+pub fn declaration_of(relative: &Path) -> Option<&'static Declaration> {
+    let text = relative.to_str()?;
+    let original = text.strip_suffix(DAMAGED).or(text.strip_suffix(WAITING)).unwrap_or(text);
+    let segments: Vec<&str> = original.split('/').collect();
+    let find = |segments: &[&str]| REGISTRY.iter().find(|entry| entry.covers(segments));
+    match segments.as_slice() {
+        [ELSEWHERE, _, archived @ ..] => find(&segments).or_else(|| find(archived)),
+        _ => find(&segments),
+    }
+}
+
+/// Returns the entry with this pattern. In a constant, an undeclared one fails the build.
+pub(crate) const fn declared(pattern: &str) -> &'static Declaration {
+    let mut rest = REGISTRY;
+    while let [entry, others @ ..] = rest {
+        if entry.pattern.eq_ignore_ascii_case(pattern) {
+            return entry;
+        }
+        rest = others;
+    }
+    panic!("the name is not in the registry of the data folder");
+}
+
+impl Declaration {
+    fn covers(&self, segments: &[&str]) -> bool {
+        let mut segments = segments.iter();
+        self.pattern.split('/').all(|part| segments.next().is_some_and(|name| matches(part, name)))
+    }
+
+    /// Returns the existing paths that this entry governs, relative to `data` and sorted. They
+    /// include the files that are set aside and the markers of reviews.
+    pub fn paths(&self, data: &Path) -> io::Result<Vec<PathBuf>> {
+        let mut found = vec![PathBuf::new()];
+        for part in self.pattern.split('/') {
+            let mut below = Vec::new();
+            for folder in found.iter().filter(|folder| data.join(folder).is_dir()) {
+                below.extend(matching(&data.join(folder), part)?.map(|name| folder.join(name)));
+            }
+            found = below;
+        }
+        found.retain(|path| {
+            declaration_of(path).is_some_and(|entry| entry.pattern == self.pattern)
+                && !is_unfinished(path)
+        });
+        found.sort();
+        Ok(found)
+    }
+}
+
+/// Returns the names in a folder that match a segment of a pattern, with or without a suffix.
+fn matching(folder: &Path, part: &str) -> io::Result<impl Iterator<Item = String>> {
+    let paths = list_folder(folder)?.into_iter();
+    let names = paths.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned()));
+    Ok(names.filter(move |name| {
+        matches(part, name.strip_suffix(DAMAGED).or(name.strip_suffix(WAITING)).unwrap_or(name))
+    }))
+}
+
+fn matches(part: &str, name: &str) -> bool {
+    match part.split_once('*') {
+        Some((start, end)) => name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)),
+        None => part == name,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::atomic_file::replace;
+
+    #[test]
+    fn a_path_gets_the_first_entry_that_covers_it() {
+        for (path, pattern) in [
+            ("jobs/0123", Some("jobs/*")),
+            ("jobs/0123.damaged", Some("jobs/*")),
+            ("links/on.waiting", Some("links/on")),
+            ("held/ab/label", Some("held/*/label")),
+            ("held/ab/cd", Some("held/*/*")),
+            ("store/blobs/1", Some("store")),
+            ("store.damaged-17/db", Some("store.damaged-*")),
+            ("elsewhere/ab/address-book", Some("elsewhere/*/address-book")),
+            ("elsewhere/ab/store/db", Some("store")),
+            ("elsewhere/ab", None),
+            ("webhook-secret", None),
+        ] {
+            let found = declaration_of(Path::new(path)).map(|entry| entry.pattern);
+            assert_eq!(found, pattern, "{path}");
+        }
+    }
+
+    #[test]
+    fn no_entry_is_hidden_by_an_earlier_one() {
+        for entry in REGISTRY {
+            let example = entry.pattern.replace('*', "x");
+            assert_eq!(declaration_of(Path::new(&example)).unwrap().pattern, entry.pattern);
+        }
+    }
+
+    #[test]
+    fn an_entry_lists_only_its_own_finished_files() {
+        let data = tempfile::tempdir().unwrap();
+        for name in ["links/on", "links/a", "links/b.damaged", "links/c.new", "jobs/d"] {
+            replace(&data.path().join(name), b"").unwrap();
+        }
+        let paths = declared("links/*").paths(data.path()).unwrap();
+        assert_eq!(paths, ["links/a", "links/b.damaged"].map(PathBuf::from));
+        assert!(declared("held/*/label").paths(data.path()).unwrap().is_empty());
+    }
+}
