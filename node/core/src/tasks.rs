@@ -1,7 +1,10 @@
 //! Background tasks: their owner, periodic loops, and work on blocking threads.
 //!
-//! Invariant: every task that runs for the life of the node is spawned through [`Tasks`], so that
-//! a node that has stopped, as for a move to another federation, leaves none of them running.
+//! Invariants:
+//! - Every task that runs for the life of the node is spawned through [`Tasks`], so that a node that
+//!   has stopped, as for a move to another federation, leaves none of them running.
+//! - A task passes each result to a [`Reporter`], which chooses the backoff. No task decides for
+//!   itself whether anybody hears of its failures.
 
 use std::collections::HashMap;
 use std::future::poll_fn;
@@ -17,6 +20,13 @@ use tokio::task::{Id, JoinError, JoinHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+mod backoff;
+mod monitor;
+
+pub use backoff::Backoff;
+pub(crate) use monitor::Failures;
+pub use monitor::{Reporter, TaskMonitor, Work};
+
 /// How long [`Tasks::shut_down`] waits. That is enough to finish a write on a slow disk. With the
 /// HTTP server's own limit, it stays well within the 30 s that the systemd unit allows for a stop.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,11 +38,12 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct Tasks {
     stop: CancellationToken,
     running: Arc<Mutex<NamedTasks>>,
+    monitor: TaskMonitor,
 }
 
 impl From<CancellationToken> for Tasks {
     fn from(stop: CancellationToken) -> Self {
-        Self { stop, running: Arc::default() }
+        Self { stop, ..Self::default() }
     }
 }
 
@@ -42,10 +53,16 @@ impl Tasks {
         self.stop.clone()
     }
 
+    /// Returns the results of the tasks' work.
+    pub const fn monitor(&self) -> &TaskMonitor {
+        &self.monitor
+    }
+
     /// Spawns a task that watches [`Self::token`] itself, and so can finish a write before it ends.
     /// A panic ends `delad`. In a program without its panic hook, it is logged with `name`.
     pub fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
-        let task = AssertUnwindSafe(task.boxed()).catch_unwind().map(move |outcome| {
+        let task = self.monitor.scope(task.boxed());
+        let task = AssertUnwindSafe(task).catch_unwind().map(move |outcome| {
             if outcome.is_err() {
                 tracing::error!(task = name, "a background task panicked");
             }

@@ -33,6 +33,7 @@ use dela_core::replicas::Replicas;
 use dela_core::reports::health::HealthReporter;
 use dela_core::site::Site;
 use dela_core::tables::Tables;
+use dela_core::tasks::TaskMonitor;
 use dela_core::telemetry::Metrics;
 use dela_core::usage::UsageCounter;
 use dela_p2p::ws_inbound::Call;
@@ -110,6 +111,7 @@ pub struct AppState {
     pub oidc: Option<Arc<Provider>>,
     pub(crate) folder: DataFolder,
     pub problems: ProblemTracker,
+    task_monitor: TaskMonitor,
     pub(crate) inbound_peers: Option<mpsc::Sender<Call>>,
 }
 
@@ -152,6 +154,7 @@ impl App {
             oidc: None,
             folder: DataFolder::default(),
             problems: ProblemTracker::default(),
+            task_monitor: TaskMonitor::default(),
             inbound_peers: None,
         }))
     }
@@ -210,6 +213,13 @@ impl App {
         self.changed(|state| {
             (state.problems, state.folder) = (ProblemTracker::open(&folder), folder);
         })
+    }
+
+    /// Reports background work that keeps failing as a problem.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_task_monitor(self, monitor: TaskMonitor) -> Self {
+        self.changed(|state| state.task_monitor = monitor)
     }
 
     /// Accepts WebSocket connections from peers and passes them to the network.
@@ -304,6 +314,7 @@ impl App {
             publisher: &self.publisher,
             folder: &self.folder,
             tracker: &self.problems,
+            tasks: &self.task_monitor,
             oidc: self.oidc.as_deref(),
             jobs: self.jobs.as_ref(),
             mailer: self.mailer.as_deref(),

@@ -99,7 +99,9 @@ impl Wiring<'_> {
         let inbox = inbox.map_err(system("opening the inbox"))?;
         tasks.spawn("inbox cleanup", inbox.clone().tidy(tasks.token()));
         let app = app.with_inbox(inbox).with_data_folder(DataFolder::new(&config.data));
-        let app = app.with_own_details(details.clone());
+        let app = app.with_own_details(details.clone()).with_task_monitor(tasks.monitor().clone());
+        let damage = app.problems.damage.clone();
+        tasks.spawn("verification", damage.follow(config.data.clone(), tasks.token()));
         tasks.spawn("federation renaming", details.clone().replace_placeholder(now()));
         app.council().iter().for_each(|council| council.start_in(tasks));
         app.combiner().start_in(tasks);
@@ -123,7 +125,7 @@ impl Wiring<'_> {
             let pending = move || app.notifications(language).ok();
             tasks.spawn("webhook", follow_notifications(dispatcher, pending));
         } else {
-            let examine = move || drop(app.waiting(Language::English));
+            let examine = move || app.waiting(Language::English).map(drop);
             tasks.spawn("problem checks", problems::poll(examine, tasks.token()));
         }
         Ok(())

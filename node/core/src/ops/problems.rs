@@ -14,7 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use dela_os::state_file::{self};
+use dela_catalogue::language::words;
+use dela_os::state_file::StateFile;
 use dela_protocol::api::{HealthState, NodeProblem};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
@@ -23,7 +24,8 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use super::health::{DataFolder, Localiser};
-use crate::tasks;
+use crate::query::IndexError;
+use crate::tasks::{Backoff, Work};
 
 pub(crate) mod backup;
 pub(crate) mod checks;
@@ -38,9 +40,11 @@ pub(crate) mod membership;
 pub mod overdue;
 pub(crate) mod sign_in;
 pub(crate) mod sources;
+pub mod state;
+pub(crate) mod tasks;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 14] = [
+pub const KINDS: [&str; 16] = [
     backup::KIND,
     checks::KIND,
     council::KIND,
@@ -55,11 +59,13 @@ pub const KINDS: [&str; 14] = [
     overdue::KIND,
     sign_in::KIND,
     sources::KIND,
+    state::KIND,
+    tasks::KIND,
 ];
 
 /// The file in the data folder with the start times.
 const FILE_NAME: &str = "problems";
-const FORM: &str = "dela problems 1";
+const START_TIMES: StateFile<BTreeMap<String, LedgerEntry>> = StateFile::declared(FILE_NAME);
 
 /// The most problems of one kind that are listed and announced; one more entry counts the rest.
 /// When a server with thousands of links goes down, nobody reads more than this.
@@ -77,6 +83,12 @@ const CHECK_PASSES_FOR: Duration = Duration::from_secs(5 * 60);
 
 /// How often a node without a webhook checks for problems, so that it records when they began.
 const POLL_INTERVAL: Duration = Duration::from_secs(5 * 60);
+
+static CHECKING: Work = Work {
+    id: "problem-checks",
+    what: words("söka efter problem", "check for problems"),
+    backoff: Backoff::new(POLL_INTERVAL, POLL_INTERVAL),
+};
 
 /// A problem as its source reports it, in one language.
 #[derive(Debug, Clone)]
@@ -187,6 +199,8 @@ pub struct ProblemTracker {
     ledger: Arc<Mutex<Ledger>>,
     pub(crate) deadlines: Arc<overdue::DeadlineCache>,
     pub(crate) export: Arc<export::LastCheck>,
+    /// The check for damaged files.
+    pub damage: state::DamageCheck,
 }
 
 #[derive(Debug, Default)]
@@ -209,11 +223,7 @@ impl ProblemTracker {
     /// Loads the start times from a data folder. If they are lost, they start again.
     pub fn open(folder: &DataFolder) -> Self {
         let file = folder.path().map(|folder| folder.join(FILE_NAME));
-        let read = file.as_deref().map(|file| state_file::read_or_default(file, FORM));
-        let entries = read.unwrap_or(Ok(BTreeMap::new())).unwrap_or_else(|error| {
-            tracing::warn!(%error, "could not read the start times of the node's problems");
-            BTreeMap::new()
-        });
+        let entries = file.as_deref().and_then(|file| START_TIMES.load(file)).unwrap_or_default();
         let ledger = Ledger { file, saved: entries.clone(), entries };
         Self { ledger: Arc::new(Mutex::new(ledger)), ..Self::default() }
     }
@@ -309,7 +319,7 @@ impl Ledger {
         let Some(file) = self.file.as_deref().filter(|_| self.entries != self.saved) else {
             return;
         };
-        match state_file::write(file, FORM, &self.entries) {
+        match START_TIMES.write(file, &self.entries) {
             Ok(()) => self.saved.clone_from(&self.entries),
             Err(error) => tracing::warn!(%error, "could not save the start times of problems"),
         }
@@ -317,11 +327,10 @@ impl Ledger {
 }
 
 /// Calls `examine` at intervals until the node stops. A node with a webhook does not need this.
-pub async fn poll(examine: impl Fn() + Send + 'static, stop: CancellationToken) {
+pub async fn poll(
+    examine: impl Fn() -> Result<(), IndexError> + Send + 'static,
+    stop: CancellationToken,
+) {
     stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL)).await;
-    let step = move || {
-        examine();
-        POLL_INTERVAL
-    };
-    tasks::repeat(&stop, step).await;
+    CHECKING.repeat(&stop, move || examine().map(|()| POLL_INTERVAL)).await;
 }

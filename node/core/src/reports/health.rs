@@ -22,6 +22,7 @@ use crate::publish::community::inbox::{Inbox, Received};
 use crate::publish::storage::own_files::Depth;
 use crate::query::{Index, IndexError};
 use crate::replicas::Replicas;
+use crate::tasks::TaskMonitor;
 use crate::telemetry::replicas::ReplicaFigures;
 
 /// The health report with all its checks.
@@ -54,6 +55,8 @@ pub struct HealthReporter<'a> {
     pub folder: &'a DataFolder,
     /// The start times of the problems.
     pub tracker: &'a ProblemTracker,
+    /// The results of background work.
+    pub tasks: &'a TaskMonitor,
     /// The harvest scheduler, if the node has one.
     pub scheduler: Option<&'a Scheduler>,
     /// The council, if the node is part of a federation.
@@ -185,14 +188,18 @@ impl HealthReporter<'_> {
         let at = health.examined_at;
         let mut survey = problems::checks::survey(health.all(), status, self.folder, at, say);
         survey.found.extend(summarised);
-        self.survey(&mut survey, at, say);
+        self.survey(&mut survey, at, depth, say);
         let current = self.tracker.update(survey, at, say);
         health.more.problems.clone_from(&current.list);
         (health, current)
     }
 
     /// Adds the problems of the services. A new source of problems is one more line here.
-    fn survey(&self, survey: &mut Survey, now: Timestamp, say: Localiser) {
+    fn survey(&self, survey: &mut Survey, now: Timestamp, depth: Depth, say: Localiser) {
+        problems::tasks::survey(self.tasks, survey, say);
+        if let Some(data) = self.folder.path() {
+            survey.found.extend(self.tracker.damage.find(data, depth, say));
+        }
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
         survey.found.extend(problems::sources::find(&sources, now, say));

@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_files::Condition;
 use dela_protocol::file_replicas::Offer;
 use dela_protocol::id::{FileId, NodeId};
@@ -19,15 +20,22 @@ use tokio::sync::Mutex;
 use tokio::time::sleep;
 
 use super::own_files::{BadFile, Depth, FileCheck, RecoveryFailure};
+use crate::control::command::PublishRefused;
 use crate::control::status::DriverStatus;
 use crate::files::cache::FileCache;
 use crate::publish::{PublishError, Publisher};
+use crate::query::IndexError;
+use crate::tasks::{Backoff, Work};
 
 /// How often all files are checked. A check hashes those that were not hashed within a day.
 const CHECK_EVERY: Duration = Duration::from_secs(60 * 60);
 
-/// The pause after the first round that leaves files missing. It doubles up to [`CHECK_EVERY`].
-const RETRY_MIN: Duration = Duration::from_secs(5);
+/// Its backoff also applies to rounds that leave files missing, which are a problem of their own.
+static CHECKING: Work = Work {
+    id: "file-check",
+    what: words("kontrollera myndighetens filer", "check the agency's files"),
+    backoff: Backoff::new(Duration::from_secs(5), CHECK_EVERY),
+};
 
 /// The pause between an alarm, or a new source, and the round that it starts. Reports arrive in
 /// bursts, and a new peer must first learn that this node may read.
@@ -78,13 +86,27 @@ impl KnownSources {
     }
 }
 
+impl PublishError {
+    /// Returns whether the node is stopping, or is not ready to publish yet. Its status shows that,
+    /// so background work only waits, and reports no failure.
+    pub(crate) const fn is_not_ready(&self) -> bool {
+        matches!(
+            self,
+            Self::Stopped
+                | Self::Refused(PublishRefused::Recovering { .. })
+                | Self::Index(IndexError::Recovering { .. } | IndexError::Rebuilding { .. })
+        )
+    }
+}
+
 impl Publisher {
     /// Runs rounds until the driver has stopped.
     pub(crate) async fn run_recovery(&self, cache: Option<&FileCache>) {
         let mut live = self.index.live();
         let damage = self.own_files.damage();
         let mut failed = BTreeSet::new();
-        let mut retry = RETRY_MIN;
+        let reporter = CHECKING.reporter();
+        let mut fruitless_rounds = 0_u32;
         let mut has_new_sources = true;
         loop {
             if has_new_sources && cache.is_some() {
@@ -98,15 +120,18 @@ impl Publisher {
             let is_done = outcome.as_ref().is_ok_and(|outcome| outcome.failed.is_empty());
             match outcome {
                 Ok(outcome) => {
+                    reporter.succeeded();
                     if is_done || outcome.recovered > 0 {
-                        retry = RETRY_MIN;
+                        fruitless_rounds = 0;
                     }
                     failed = outcome.failed;
                 }
-                Err(error) => tracing::warn!(%error, "could not check the agency's files"),
+                Err(error) if error.is_not_ready() => {}
+                Err(error) => drop(reporter.failed(&error)),
             }
-            let pause = if is_done { CHECK_EVERY } else { retry };
-            retry = retry.saturating_mul(if is_done { 1 } else { 2 }).min(CHECK_EVERY);
+            fruitless_rounds = fruitless_rounds.saturating_add((!is_done).into());
+            let pause =
+                if is_done { CHECK_EVERY } else { CHECKING.backoff.pause(fruitless_rounds) };
             let rest = REST_PER_FILE.saturating_mul(failed.len().try_into().unwrap_or(u32::MAX));
             // The catalogue may have been replaced by a newer one from peers or a backup.
             let was_whole = sources.is_whole;

@@ -1,0 +1,98 @@
+//! Problems with background work that keeps failing.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use super::{Problem, Survey};
+use crate::ops::health::Localiser;
+use crate::tasks::{Failures, TaskMonitor};
+
+pub(crate) const KIND: &str = "task";
+
+/// Work that has failed for this long will not recover by itself.
+const URGENT_AFTER: Duration = Duration::from_secs(60 * 60);
+
+/// Adds a problem for each kind of work whose failures last.
+pub(crate) fn survey(monitor: &TaskMonitor, survey: &mut Survey, say: Localiser) {
+    for status in monitor.statuses() {
+        let work = status.work;
+        let Some(failures) = status.failures.filter(Failures::are_lasting) else {
+            // A restart does not end a problem; only a success does.
+            survey
+                .unchecked
+                .extend(status.succeeded_at.is_none().then(|| format!("{KIND}-{}", work.id)));
+            continue;
+        };
+        let cause = say.of(
+            format!("Noden kan inte {}.", work.what.swedish),
+            format!("The node cannot {}.", work.what.english),
+        );
+        let remedy = say.of(
+            "Noden försöker igen. Be IT att rätta felet. `dela doctor` och loggen visar det.",
+            "The node keeps trying. Ask the operator to correct the error. `dela doctor` and the \
+             log show it.",
+        );
+        let mut detail = format!("{} ({} failures in a row", failures.last_error, failures.count);
+        if let Some(at) = status.succeeded_at {
+            let _ = write!(detail, "; last success {} minutes ago", at.elapsed().as_secs() / 60);
+        }
+        let problem = Problem::new(KIND, work.id, cause, remedy).with_detail(detail + ")");
+        survey.found.push(problem.urgent_if(failures.since.elapsed() >= URGENT_AFTER));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicBool, Ordering};
+
+    use dela_catalogue::language::{Language, words};
+    use dela_protocol::api::HealthState;
+    use tokio::time::sleep;
+
+    use super::*;
+    use crate::tasks::{Backoff, Tasks, Work};
+
+    const MINUTE: Duration = Duration::from_secs(60);
+
+    static WORK: Work = Work {
+        id: "sweeping",
+        what: words("sopa", "sweep"),
+        backoff: Backoff::new(MINUTE, Duration::from_secs(10 * 60)),
+    };
+
+    #[tokio::test(start_paused = true)]
+    async fn only_lasting_failures_are_a_problem_and_a_success_ends_it() {
+        let tasks = Tasks::default();
+        let is_broken = Arc::new(AtomicBool::new(true));
+        let switch = Arc::clone(&is_broken);
+        let step =
+            move || if switch.load(Ordering::Relaxed) { Err("no broom") } else { Ok(MINUTE) };
+        let stop = tasks.token();
+        tasks.spawn("sweeper", async move { WORK.repeat(&stop, step).await });
+        let examine = || {
+            let mut found = Survey::default();
+            survey(tasks.monitor(), &mut found, Localiser(Language::English));
+            found
+        };
+
+        sleep(4 * MINUTE).await;
+        assert!(examine().found.is_empty());
+        assert_eq!(examine().unchecked, ["task-sweeping"]);
+
+        sleep(2 * MINUTE).await;
+        let problem = examine().found[0].view().clone();
+        assert_eq!(
+            (&*problem.cause, problem.state),
+            ("The node cannot sweep.", HealthState::Warning)
+        );
+        assert_eq!(problem.detail.unwrap(), "no broom (3 failures in a row)");
+
+        sleep(60 * MINUTE).await;
+        assert_eq!(examine().found[0].view().state, HealthState::Bad);
+
+        is_broken.store(false, Ordering::Relaxed);
+        sleep(11 * MINUTE).await;
+        assert!(examine().found.is_empty() && examine().unchecked.is_empty());
+    }
+}
