@@ -14,9 +14,9 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use dela_os::atomic_file::unless_missing;
 use dela_os::clock::now;
-use dela_os::{data_folder, state_file};
+use dela_os::data_folder;
+use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobState, NewJob};
 use dela_protocol::id::EntityId;
 use parking_lot::Mutex;
@@ -51,7 +51,7 @@ const JOBS_MAX: usize = 2_000;
 /// The most first runs that are fetched for review at once.
 const PREVIEWS_MAX: usize = 2;
 
-const FORM: &str = "dela job 1";
+const JOB: StateFile<JobEntry> = StateFile::declared("jobs/*");
 
 /// The agency's jobs. Clones share them.
 #[derive(Debug, Clone)]
@@ -70,7 +70,6 @@ struct Shared {
     running: Mutex<BTreeMap<String, RunHandle>>,
     previews: Semaphore,
     changed: watch::Sender<()>,
-    unreadable: Vec<PathBuf>,
 }
 
 impl Jobs {
@@ -82,19 +81,8 @@ impl Jobs {
         tasks: &Tasks,
     ) -> io::Result<Self> {
         let folder = access.data.join(data_folder::JOBS);
-        let mut entries = BTreeMap::new();
-        let mut unreadable = Vec::new();
-        for found in unless_missing(folder.read_dir())?.into_iter().flatten() {
-            let path = found?.path();
-            // Only an unfinished write has an extension.
-            if path.extension().is_some() {
-                continue;
-            }
-            match state_file::read::<JobEntry>(&path, FORM) {
-                Ok(entry) => drop(entries.insert(entry.id.clone(), entry)),
-                Err(_) => unreadable.push(path),
-            }
-        }
+        let loaded = JOB.load_all(&folder)?.into_iter();
+        let entries = loaded.map(|entry| (entry.id.clone(), entry)).collect();
         let jobs = Self(Arc::new(Shared {
             folder,
             access,
@@ -106,7 +94,6 @@ impl Jobs {
             running: Mutex::default(),
             previews: Semaphore::new(PREVIEWS_MAX),
             changed: watch::Sender::new(()),
-            unreadable,
         }));
         tasks.spawn_cancellable("job scheduler", jobs.clone().schedule());
         Ok(jobs)
@@ -121,11 +108,6 @@ impl Jobs {
         });
         list.sources = self.0.access.names();
         list
-    }
-
-    /// Returns the files of jobs that could not be loaded.
-    pub(crate) fn unreadable(&self) -> impl Iterator<Item = &PathBuf> {
-        self.0.unreadable.iter().filter(|path| path.exists())
     }
 
     /// Returns a job.
@@ -198,8 +180,7 @@ impl Jobs {
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
             entry.known_removal = publisher.last_removal(dataset, &entry.definition.file);
             entry.next_at = if is_published { entry.next_regular(now()) } else { now() };
-            std::fs::create_dir_all(&jobs.0.folder)?;
-            state_file::write(&jobs.0.folder.join(&entry.id), FORM, &entry)?;
+            JOB.write(&jobs.0.folder.join(&entry.id), &entry)?;
             Ok(jobs.insert(entry))
         })
         .await
@@ -221,7 +202,7 @@ impl Jobs {
         let _saving = self.0.saving.lock();
         let mut entry = self.read(id, Clone::clone)?;
         let is_outdated = change(&mut entry)?;
-        state_file::write(&self.0.folder.join(id), FORM, &entry)?;
+        JOB.write(&self.0.folder.join(id), &entry)?;
         let job = self.insert(entry);
         if is_outdated {
             self.cancel(id);

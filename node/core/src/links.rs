@@ -19,8 +19,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use dela_os::atomic_file::unless_missing;
-use dela_os::state_file;
+use dela_os::atomic_file::{list_folder, unless_missing};
+use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{LinkList, LinkState};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
@@ -53,8 +53,8 @@ pub const BYTES_MAX: u64 = 4 * 1024 * 1024 * 1024;
 /// The interval between checks of a link. A node signs at most one edition a day from each.
 const EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// The format name on the first line of a link's file.
-const FORM: &str = "dela link 1";
+const LINK: StateFile<LinkEntry> = StateFile::declared("links/*");
+const TURNED_ON_AT: StateFile<Timestamp> = StateFile::declared("links/on");
 
 /// The marker file that exists while link checking is enabled.
 const ON: &str = "on";
@@ -96,23 +96,16 @@ pub(crate) struct CheckedCounts {
 }
 
 impl Links {
-    /// Loads the state of the links. `bytes_max` is the disk budget for their files. An unreadable
-    /// state file is logged and skipped, so its link is checked again.
+    /// Loads the state of the links. `bytes_max` is the disk budget for their files. A link whose
+    /// state is damaged is checked again.
     pub fn open(folder: &Path, bytes_max: u64) -> io::Result<Self> {
         std::fs::create_dir_all(folder)?;
         let mut state = State::default();
-        for found in std::fs::read_dir(folder)? {
-            let path = found?.path();
-            if path.file_name().is_some_and(|name| name == ON) {
+        for path in list_folder(folder)?.into_iter().filter(|path| path.extension().is_none()) {
+            if path.ends_with(ON) {
                 state.is_on = true;
-            } else if path.extension().is_none() {
-                match state_file::read::<LinkEntry>(&path, FORM) {
-                    Ok(entry) => drop(state.entries.insert(entry.id.clone(), entry)),
-                    Err(error) => tracing::warn!(
-                        file = %path.display(), %error,
-                        "could not read the saved state of a link; the link will be checked again"
-                    ),
-                }
+            } else if let Some(entry) = LINK.load(&path) {
+                state.entries.insert(entry.id.clone(), entry);
             }
         }
         let (folder, state) = (folder.to_owned(), Mutex::new(state));
@@ -141,7 +134,7 @@ impl Links {
         let mut state = self.state();
         let path = self.inner.folder.join(ON);
         if is_on {
-            state_file::write(&path, FORM, &now)?;
+            TURNED_ON_AT.write(&path, &now)?;
         } else {
             state_file::remove(&path)?;
         }
@@ -272,7 +265,7 @@ impl Links {
         state.entries.extend(gone.iter().map(|entry| (entry.id.clone(), entry.clone())));
         for entry in new {
             if entry.former.is_some() {
-                state_file::write(&self.inner.folder.join(&entry.id), FORM, &entry)?;
+                LINK.write(&self.inner.folder.join(&entry.id), &entry)?;
             }
             state.entries.insert(entry.id.clone(), entry);
         }
@@ -312,7 +305,7 @@ impl Links {
         }
         for entry in state.entries.values_mut().filter(|entry| entry.shared_at.is_some()) {
             if entry.former.take_if(|former| retired.contains(former)).is_some() {
-                state_file::write(&self.inner.folder.join(&entry.id), FORM, entry)?;
+                LINK.write(&self.inner.folder.join(&entry.id), entry)?;
             }
         }
         Ok(())
@@ -351,7 +344,7 @@ impl Links {
         let mut state = self.state();
         let Some(entry) = state.entries.get_mut(id) else { return Ok(()) };
         update(entry);
-        state_file::write(&self.inner.folder.join(id), FORM, entry)
+        LINK.write(&self.inner.folder.join(id), entry)
     }
 
     /// Like [`Self::update`], for the link that delivers the file `name` of a dataset.

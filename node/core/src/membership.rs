@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use dela_os::atomic_file::unless_missing;
+use dela_os::state_file::Encoding;
 use dela_p2p::NetworkError;
 use dela_protocol::federation::Federation;
 use dela_protocol::federation::card::CardError;
@@ -208,8 +209,18 @@ impl CurrentFederation {
     }
 
     fn read(path: &Path) -> Result<Option<Self>, MembershipError> {
-        let text = unless_missing(fs::read_to_string(path)).map_err(at(path))?;
-        let Some(text) = text else { return Ok(None) };
+        let Some(bytes) = unless_missing(fs::read(path)).map_err(at(path))? else {
+            return Ok(None);
+        };
+        // A truncated id would pass for the name of an open federation.
+        if let Err(error) = Encoding::Lines.verify(&bytes) {
+            let remedy = "restore it from a backup, or remove it and join the federation again";
+            return Err(at(path)(io::Error::new(
+                io::ErrorKind::InvalidData,
+                format!("{error}; {remedy}"),
+            )));
+        }
+        let text = String::from_utf8_lossy(&bytes);
         let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let federation = Membership::parse(lines.next().unwrap_or_default());
         Ok(Some(Self { federation, peers: lines.map(str::to_owned).collect() }))

@@ -10,12 +10,12 @@
 
 use core::time::Duration;
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
 use dela_catalogue::fetch::{Answer, Fetch, FetchError, Request};
+use dela_os::state_file::StateFile;
 use dela_protocol::api::{DomainAnswer, DomainCheck, DomainOutcome, DomainProof};
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
@@ -30,6 +30,7 @@ pub use dns::{Dns, TxtResolver};
 
 /// The file in the data folder with the last check of each agency.
 const FILE_NAME: &str = "domains";
+const CHECKS: StateFile<BTreeMap<AgencyId, DomainCheck>> = StateFile::declared(FILE_NAME);
 
 /// The size limit of the document, which is enough for a thousand ids.
 const BYTES_MAX: usize = 80 * 1024;
@@ -79,9 +80,7 @@ impl Domains {
         stop: CancellationToken,
     ) -> Self {
         let file = folder.join(FILE_NAME);
-        let read = fs::read(&file).ok();
-        let checks = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
-        let checks = Arc::new(Mutex::new(checks));
+        let checks = Arc::new(Mutex::new(CHECKS.load(&file).unwrap_or_default()));
         Self { file, networks, outbound: Outbound::default(), contact, checks, stop }
     }
 
@@ -134,8 +133,7 @@ impl Domains {
             drop(oldest.and_then(|oldest| checks.remove(&oldest)));
         }
         let file = &self.file;
-        let written = serde_json::to_vec(&*checks).map_err(std::io::Error::from);
-        if let Err(error) = written.and_then(|bytes| dela_os::atomic_file::replace(file, &bytes)) {
+        if let Err(error) = CHECKS.write(file, &checks) {
             tracing::warn!(
                 file = %file.display(), %error,
                 "could not save the result of a domain check"

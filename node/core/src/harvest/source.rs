@@ -19,7 +19,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use dela_os::state_file;
+use dela_os::atomic_file::list_folder;
+use dela_os::data_folder::damage;
+use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{
     Extended, NewSource, Source, SourceChange, SourceFiles, SourceState, SourcesStatus,
 };
@@ -60,8 +62,7 @@ const GRACE_HOURS: u32 = 72;
 /// The longest grace period: three months.
 const GRACE_HOURS_MAX: u32 = 90 * 24;
 
-/// The format name on the first line of a source's file.
-const FORM: &str = "dela source 1";
+const SOURCE: StateFile<SourceEntry> = StateFile::declared("sources/*");
 
 /// The reason that an operation on a source failed.
 #[derive(Debug, thiserror::Error)]
@@ -152,36 +153,24 @@ struct ActiveRun {
 }
 
 impl Sources {
-    /// Loads the sources in a folder, and registers their entries in `shares`. An unreadable source
-    /// is logged and skipped, and its entries stay published.
+    /// Loads the sources in a folder, and registers their entries in `shares`. The entries of a
+    /// damaged source stay published.
     pub fn open(folder: &Path, shares: Shares) -> io::Result<Self> {
         std::fs::create_dir_all(folder)?;
         let mut entries = BTreeMap::new();
-        for found in std::fs::read_dir(folder)? {
-            let path = found?.path();
-            if path.extension().is_some() {
+        for path in list_folder(folder)?.into_iter().filter(|path| path.extension().is_none()) {
+            let Some(entry) = SOURCE.load(&path) else { continue };
+            if path.file_name() != Some(entry.id.as_ref()) {
+                damage::set_aside(&path, &"its name is not the id of its source");
                 continue;
             }
-            match state_file::read::<SourceEntry>(&path, FORM) {
-                Ok(entry) if path.file_name() == Some(entry.id.as_ref()) => {
-                    if entry.unended > 0 {
-                        tracing::warn!(
-                            source = entry.id, again_at = %entry.next_run_at,
-                            "the node stopped while harvesting a source; its next harvest is \
-                             delayed"
-                        );
-                    }
-                    entries.insert(entry.id.clone(), entry);
-                }
-                Ok(_) => tracing::error!(
-                    file = %path.display(),
-                    "skipped a source whose file name does not match its id"
-                ),
-                Err(error) => tracing::error!(
-                    file = %path.display(), %error,
-                    "skipped an unreadable source file; its records stay published"
-                ),
+            if entry.unended > 0 {
+                tracing::warn!(
+                    source = entry.id, again_at = %entry.next_run_at,
+                    "the node stopped while harvesting a source; its next harvest is delayed"
+                );
             }
+            entries.insert(entry.id.clone(), entry);
         }
         let mut oldest: Vec<&SourceEntry> = entries.values().collect();
         oldest.sort_by_key(|entry| (entry.added_at, entry.id.clone()));
@@ -346,7 +335,7 @@ impl Sources {
 
     /// Saves a source to disk, and then updates the state in memory.
     fn save(&self, state: &mut State, entry: SourceEntry) -> Result<Source, SourceFault> {
-        state_file::write(&self.file(&entry.id), FORM, &entry)?;
+        SOURCE.write(&self.file(&entry.id), &entry)?;
         self.inner.shares.set(&entry.id, Arc::new(entry.share.clone()));
         let view = state.view(&entry);
         state.entries.insert(entry.id.clone(), entry);

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dela_os::atomic_file::unless_missing;
-use dela_os::data_folder;
+use dela_os::data_folder::{self, damage};
 use dela_protocol::api::{Deed, Extended, Trace as Answer};
 use dela_protocol::bucket::Bucket;
 use parking_lot::Mutex;
@@ -106,6 +106,8 @@ impl AuditLog {
     /// Fails if its files cannot be read or written.
     pub fn open(data: &Path) -> io::Result<Self> {
         let path = data.join(data_folder::TRACE);
+        damage::repair_log(&path);
+        damage::repair_log(&path.with_extension(OLDER_EXTENSION));
         let segment = LogSegment::open(path)?;
         let last = segment.last()?;
         Ok(Self {
@@ -216,7 +218,8 @@ impl LogSegment {
         // Start with a newline, so that a line truncated by a crash does not corrupt this one.
         let mut line = b"\n".to_vec();
         serde_json::to_writer(&mut line, deed)?;
-        self.file.write_all(&line)?;
+        // A part of a line, as on a full disk, would look like damage.
+        self.file.write_all(&line).inspect_err(|_| drop(self.file.set_len(self.bytes)))?;
         self.bytes = self.bytes.saturating_add(u64::try_from(line.len()).unwrap_or(u64::MAX));
         Ok(())
     }

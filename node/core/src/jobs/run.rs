@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use dela_catalogue::language::Language;
 use dela_os::clock::now;
-use dela_os::state_file;
 use dela_protocol::api::{Job, JobOutcome, JobRun, JobState};
 use tokio::time::timeout;
 
 use super::entry::JobEntry;
-use super::{FORM, JobError, Jobs, RunHandle};
+use super::{JOB, JobError, Jobs, RunHandle};
 use crate::tasks::{blocking, spawn_blocking};
 
 /// The most scheduled runs at once, which leaves CPU time for visitors.
@@ -102,7 +101,7 @@ impl Jobs {
             }
             entry.record(run, error);
             // On a full disk, the failure must still become a problem.
-            if let Err(error) = state_file::write(&self.0.folder.join(&job.id), FORM, &entry) {
+            if let Err(error) = JOB.write(&self.0.folder.join(&job.id), &entry) {
                 tracing::warn!(job = job.id, %error, "could not save the result of a run");
             }
             self.insert(entry);

@@ -6,13 +6,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use dela_os::state_file;
+use dela_os::state_file::{self, StateFile};
 use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 
 /// The file in the data folder, which exists while the client is rejected.
 const FILE_NAME: &str = "oidc-rejected";
-const FORMAT: &str = "dela oidc-rejected 1";
+const REJECTED_AT: StateFile<Timestamp> = StateFile::declared(FILE_NAME);
 
 /// The provider's rejection of the node's client id or secret, if any. Clones share the state.
 #[derive(Debug, Clone)]
@@ -25,7 +25,7 @@ impl ClientRejection {
     /// Reads the state. A damaged file is ignored, because the next rejection replaces it.
     pub(super) fn open(data_folder: &Path) -> Self {
         let file = data_folder.join(FILE_NAME);
-        let since = state_file::read(&file, FORMAT).ok();
+        let since = REJECTED_AT.load(&file);
         Self { file, since: Arc::new(Mutex::new(since)) }
     }
 
@@ -38,7 +38,7 @@ impl ClientRejection {
     pub(super) fn record(&self, is_rejected: bool, now: Timestamp) {
         let mut since = self.since.lock();
         let saved = if is_rejected {
-            state_file::write(&self.file, FORMAT, &*since.get_or_insert(now))
+            REJECTED_AT.write(&self.file, since.get_or_insert(now))
         } else if since.take().is_some() {
             state_file::remove(&self.file)
         } else {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use dela_catalogue::language::Language;
-use dela_os::state_file;
+use dela_os::state_file::StateFile;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, SinglePart};
 use lettre::{Message, SmtpTransport, Transport as _};
@@ -33,7 +33,7 @@ pub(crate) const KIND: &str = "mail";
 
 /// The file with the problems that each recipient knows of.
 const FILE_NAME: &str = "mailed";
-const FORM: &str = "dela mailed 1";
+const MAILED: StateFile<BTreeMap<String, Reported>> = StateFile::declared(FILE_NAME);
 
 /// The state of the digests, by each recipient's address.
 #[derive(Debug, Default)]
@@ -129,7 +129,7 @@ impl Mailer {
 
     fn load_state(&self) -> DigestState {
         // If the file is damaged, the current problems are reported again.
-        let reported = state_file::read(&self.file, FORM).unwrap_or_default();
+        let reported = MAILED.load(&self.file).unwrap_or_default();
         DigestState { reported, ..DigestState::default() }
     }
 
@@ -155,7 +155,7 @@ impl Mailer {
             return;
         }
         *reported = digest.reported;
-        if let Err(error) = state_file::write(&self.file, FORM, &state.reported) {
+        if let Err(error) = MAILED.write(&self.file, &state.reported) {
             tracing::warn!(%error, "could not record an e-mail; a restart repeats it");
         }
     }

@@ -22,7 +22,8 @@ use data_encoding::BASE64;
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::language::{Language, Words, words};
 use dela_os::clock::now;
-use dela_os::{atomic_file, data_folder};
+use dela_os::data_folder;
+use dela_os::state_file::StateFile;
 use dela_protocol::bucket::Bucket;
 use dela_protocol::time::Timestamp;
 use hmac::{Hmac, KeyInit as _, Mac as _};
@@ -43,6 +44,9 @@ pub(crate) const HEALTH: &str = "health";
 pub(crate) const PROBLEM: &str = "problem";
 /// The type of a message about the end of a problem.
 const RESOLVED: &str = "resolved";
+
+const DELIVERIES: StateFile<BTreeMap<String, DeliveryState>> =
+    StateFile::declared(data_folder::TOLD);
 
 const IS_OVER: Words = words("Inte längre ett problem", "No longer a problem");
 
@@ -302,8 +306,7 @@ impl Dispatcher {
     /// sent again.
     pub fn open(webhook: Webhook, data: &Path, stop: CancellationToken) -> Self {
         let file = data.join(data_folder::TOLD);
-        let read = std::fs::read(&file).ok();
-        let known = read.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        let known = DELIVERIES.load(&file).unwrap_or_default();
         let budget =
             Bucket::new(MESSAGES_PER_HOUR, MESSAGES_PER_HOUR, Duration::from_secs(60 * 60));
         Self { webhook, file, known, budget, failures: 0, next_try: Timestamp::default(), stop }
@@ -393,7 +396,7 @@ impl Dispatcher {
     }
 
     fn save(&self) -> io::Result<()> {
-        atomic_file::replace_private(&self.file, &serde_json::to_vec(&self.known)?)
+        DELIVERIES.write(&self.file, &self.known)
     }
 }
 

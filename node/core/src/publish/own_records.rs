@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 
 use dela_os::atomic_file::unless_missing;
 use dela_os::clock::now;
+use dela_os::data_folder::damage;
 use dela_os::{data_folder, state_file};
 use dela_protocol::agency::Agency;
 use dela_protocol::catalogue::Catalogue;
@@ -253,6 +254,9 @@ impl Restored {
 
     /// Removes the file, once its records are in the store.
     pub(crate) fn done(self) {
+        if self.backup.is_damaged {
+            return damage::set_aside(&self.path, &"some of its records are damaged");
+        }
         // If the file stays, the next start compares it again and finds nothing to do.
         if let Err(error) = state_file::remove(&self.path) {
             tracing::warn!(path = %self.path.display(), %error, "could not remove the file");

@@ -9,7 +9,9 @@ use std::io;
 use std::path::Path;
 
 use dela_catalogue::vocabulary::{self, names};
-use dela_os::{atomic_file, data_folder, state_file};
+use dela_os::atomic_file;
+use dela_os::data_folder::{self, damage};
+use dela_os::state_file::{self, StateFile};
 use dela_protocol::federation::card;
 use dela_protocol::limits::CARD_TEXT_BYTES_MAX;
 use serde::{Deserialize, Serialize};
@@ -20,7 +22,11 @@ use super::{
 };
 use crate::membership::CardTexts;
 
-const FORMAT: &str = "dela agency details 1";
+const DETAILS: StateFile<Details> = StateFile::declared(data_folder::AGENCY_DETAILS);
+
+/// A truncated image still looks like one. Releases up to 0.3.0 saved no hash.
+const LOGO_HASH_NAME: &str = "agency-logo-hash";
+const LOGO_HASH: StateFile<String> = StateFile::declared(LOGO_HASH_NAME);
 
 /// One of the agency's details.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -129,21 +135,14 @@ pub enum Fault {
 pub struct Details(BTreeMap<String, String>);
 
 impl Details {
-    /// Reads the details that are saved in a data folder. A damaged file is logged and ignored.
+    /// Reads the details that are saved in a data folder. A damaged file counts as empty.
     pub fn load(folder: &Path) -> Self {
-        let path = folder.join(data_folder::AGENCY_DETAILS);
-        state_file::read_or_default(&path, FORMAT).unwrap_or_else(|error| {
-            tracing::error!(
-                file = %path.display(), %error,
-                "ignoring the agency's saved details; enter them again at /share/setup"
-            );
-            Self::default()
-        })
+        DETAILS.load(&folder.join(data_folder::AGENCY_DETAILS)).unwrap_or_default()
     }
 
     /// Saves the details in a data folder.
     pub fn save(&self, folder: &Path) -> io::Result<()> {
-        state_file::write(&folder.join(data_folder::AGENCY_DETAILS), FORMAT, self)
+        DETAILS.write(&folder.join(data_folder::AGENCY_DETAILS), self)
     }
 
     /// Returns the value of a field.
@@ -202,22 +201,30 @@ impl Logo {
     }
 }
 
-/// Reads the uploaded logo in a data folder. A damaged file is logged and ignored.
+/// Reads the uploaded logo in a data folder. A damaged file is set aside.
 pub(crate) fn load_logo(folder: &Path) -> Option<Logo> {
     let path = Some(folder.join(data_folder::AGENCY_LOGO)).filter(|path| path.exists())?;
-    let ignore = |error: &super::SiteError| {
-        tracing::error!(%error, "ignoring the uploaded logo; upload it again at /share/setup");
-    };
-    read_logo(&path).inspect_err(ignore).ok()
+    let logo = read_logo(&path).inspect_err(|error| damage::set_aside(&path, error)).ok()?;
+    if LOGO_HASH.load(&folder.join(LOGO_HASH_NAME)).is_some_and(|hash| hash != hash_of(&logo)) {
+        damage::set_aside(&path, &"its checksum does not match");
+        return None;
+    }
+    Some(logo)
+}
+
+fn hash_of(logo: &Logo) -> String {
+    blake3::hash(&logo.bytes).to_string()
 }
 
 /// Replaces or removes the uploaded logo in a data folder.
 pub(crate) fn save_logo(folder: &Path, logo: Option<&Logo>) -> io::Result<()> {
     let path = folder.join(data_folder::AGENCY_LOGO);
-    match logo {
-        Some(logo) => atomic_file::replace(&path, &logo.bytes),
-        None => state_file::remove(&path),
-    }
+    let hash_path = folder.join(LOGO_HASH_NAME);
+    // After a crash, no hash is better than that of the previous logo.
+    state_file::remove(&hash_path)?;
+    let Some(logo) = logo else { return state_file::remove(&path) };
+    atomic_file::replace(&path, &logo.bytes)?;
+    LOGO_HASH.write(&hash_path, &hash_of(logo))
 }
 
 fn organisation_number(text: &str) -> Result<String, Fault> {

@@ -12,15 +12,16 @@ use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use dela_os::atomic_file::unless_missing;
-use dela_os::state_file;
+use dela_os::data_folder;
+use dela_os::state_file::StateFile;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_search::{FileValues, Search};
 use dela_tables::searchable::ColumnValues;
 
 use crate::files::cache::DatasetRef;
 
-/// The format of the stored values. A change of it, or of which values are taken, needs a new one.
-const FORM: &str = "dela values 1";
+/// A change of the stored values, or of which are taken, needs a new format name in the registry.
+const VALUES: StateFile<Vec<ColumnValues>> = StateFile::declared(data_folder::VALUES);
 
 /// The budget of one file: the 6,000 suppliers of a large ledger, and its other columns.
 const FILE_BYTES_MAX: u64 = 384 * 1024;
@@ -214,8 +215,7 @@ impl Ledger {
 
     /// Returns the stored values of a file, unless they are damaged or no longer fit the budgets.
     pub(super) fn stored(&self, source: &Source) -> Option<Vec<ColumnValues>> {
-        let columns: Vec<ColumnValues> =
-            state_file::read(&self.folder.join(source.file_name()), FORM).ok()?;
+        let columns = VALUES.load(&self.folder.join(source.file_name()))?;
         let (of_agency, of_total) = self.rest_bytes(&source.named.agency);
         (cost_bytes(&columns) <= of_agency.min(of_total)).then_some(columns)
     }
@@ -226,7 +226,7 @@ impl Ledger {
         let cost_bytes = cost_bytes(columns);
         *state = State::Indexed { cost_bytes };
         self.accounts.entry(source.named.agency).or_default().cost_bytes += cost_bytes;
-        let store = |path: PathBuf| state_file::write(&path, FORM, &columns);
+        let store = |path: PathBuf| VALUES.write(&path, &columns.to_vec());
         if !is_stored && let Err(error) = self.scratch_path(&source.file_name()).and_then(store) {
             tracing::warn!(%error, "cannot store a file's searchable values");
         }

@@ -12,7 +12,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use dela_os::clock::now;
-use dela_os::{data_folder, state_file};
+use dela_os::data_folder;
+use dela_os::state_file::StateFile;
 use dela_protocol::api::{DomainCheck, DomainOutcome, ExpectedMember, ExpectedMembers};
 use dela_protocol::federation::Federation;
 use dela_protocol::federation::card::{Card, organisation_number};
@@ -28,7 +29,7 @@ use crate::federation::domain;
 use crate::membership::MembershipError;
 use crate::tasks::spawn_blocking;
 
-const FORM: &str = "dela expected members 1";
+const EXPECTED: StateFile<ExpectedMembers> = StateFile::declared(data_folder::EXPECTED_MEMBERS);
 
 /// The first wait before a domain is checked again. It grows with the applicant's wait.
 const RETRY_MIN: Duration = Duration::from_secs(15);
@@ -89,12 +90,13 @@ impl Council {
     /// Returns the list of expected members. Reads the disk.
     #[doc(hidden)]
     pub fn expected(&self) -> Result<ExpectedMembers, CouncilError> {
-        let read = state_file::read_or_default(&self.expected_file(), FORM);
-        read.map_err(|error| self.file_error(io::Error::other(error)))
+        let stored =
+            EXPECTED.read(&self.expected_file()).map_err(|error| self.file_error(error))?;
+        Ok(stored.present().unwrap_or_default())
     }
 
     fn save_expected(&self, list: &ExpectedMembers) -> Result<(), CouncilError> {
-        state_file::write(&self.expected_file(), FORM, list).map_err(|error| self.file_error(error))
+        EXPECTED.write(&self.expected_file(), list).map_err(|error| self.file_error(error))
     }
 
     /// Replaces the list of expected members. Entries that have been used stay used.
@@ -108,8 +110,7 @@ impl Council {
             charter_with_seat(&self.index.live_federation(), &self.council_key())?;
         }
         let _turn = self.acting.lock().await;
-        // A damaged list can be replaced.
-        let before = self.expected().unwrap_or_default().members;
+        let before = self.expected()?.members;
         for entry in &mut list.members {
             entry.used_for =
                 before.iter().find(|it| it.domain == entry.domain).and_then(|it| it.used_for);

@@ -28,17 +28,5 @@ pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
         let problem = problem.urgent_if(reason != Reason::Removed).with_detail(detail);
         Some(problem.about(job.definition.dataset.parse().ok()?))
     });
-    let unreadable = jobs.unreadable().map(|path| {
-        let name = quoted(&path.file_name().unwrap_or_default().to_string_lossy());
-        let cause = say.of(
-            "Ett jobb körs inte, eftersom dess fil är skadad.",
-            "A job is not running, because its file is damaged.",
-        );
-        let remedy = say.of(
-            format!("Lägg till jobbet igen. Ta sedan bort `jobs/{name}` i datamappen."),
-            format!("Add the job again. Then delete `jobs/{name}` in the data folder."),
-        );
-        Problem::new(KIND, &name, cause, remedy).urgent()
-    });
-    failing.chain(unreadable).collect()
+    failing.collect()
 }

@@ -3,17 +3,16 @@
 //! Invariant: the state has hashes and row counts only, so a removed file leaves no cell here.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::PathBuf;
-use std::{fs, io};
 
-use dela_os::state_file;
+use dela_os::data_folder::damage;
+use dela_os::state_file::{self, StateFile, Stored};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::storage::dataset_state;
-
-const FORM: &str = "dela guard 1";
+const GUARD: StateFile<Guard> = StateFile::declared("guards/*");
 
 /// How the node treats a sharp change in the files of a dataset.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,14 +56,13 @@ pub(crate) struct Guards(pub(crate) PathBuf);
 
 impl Guards {
     pub(crate) fn read(&self, dataset: &EntityId) -> io::Result<Guard> {
-        let path = self.0.join(dataset.to_string());
-        dataset_state::read(&path, FORM, |error| {
-            tracing::warn!(
-                path = %path.display(), %error,
-                "a dataset's guard is damaged; uploads with a sharp change will be held"
-            );
-            let settings = GuardSettings { holds_uploads: true, may_shrink: false };
-            Guard { settings, ..Guard::default() }
+        Ok(match GUARD.read(&self.0.join(dataset.to_string()))? {
+            Stored::Present(guard) => guard,
+            Stored::Missing => Guard::default(),
+            Stored::Lost => {
+                let settings = GuardSettings { holds_uploads: true, may_shrink: false };
+                Guard { settings, ..Guard::default() }
+            }
         })
     }
 
@@ -80,11 +78,10 @@ impl Guards {
         change(&mut guard);
         if guard == before {
             Ok(())
-        } else if guard == Guard::default() {
+        } else if guard == Guard::default() && !damage::is_set_aside(&path) {
             state_file::remove(&path)
         } else {
-            fs::create_dir_all(&self.0)?;
-            state_file::write(&path, FORM, &guard)
+            GUARD.write(&path, &guard)
         }
     }
 }

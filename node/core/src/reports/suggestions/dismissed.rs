@@ -2,13 +2,13 @@
 
 use std::io;
 
-use dela_os::state_file::{self, StateFileError};
+use dela_os::state_file::StateFile;
 use parking_lot::Mutex;
 
 use crate::ops::health::DataFolder;
 
 const FILE_NAME: &str = "dismissed-suggestions";
-const FORM: &str = "dela dismissed suggestions 1";
+const DISMISSED: StateFile<Vec<String>> = StateFile::declared(FILE_NAME);
 
 /// The most ids that are kept. The oldest are forgotten.
 const IDS_MAX: usize = 2_000;
@@ -19,14 +19,7 @@ static WRITING: Mutex<()> = Mutex::new(());
 /// Returns the ids, oldest first. A damaged file counts as empty.
 pub(super) fn read(folder: &DataFolder) -> io::Result<Vec<String>> {
     let Some(folder) = folder.path() else { return Ok(Vec::new()) };
-    match state_file::read_or_default(&folder.join(FILE_NAME), FORM) {
-        Ok(ids) => Ok(ids),
-        Err(StateFileError::System(error)) => Err(error),
-        Err(error) => {
-            tracing::warn!(%error, "ignoring the damaged list of dismissed suggestions");
-            Ok(Vec::new())
-        }
-    }
+    Ok(DISMISSED.read(&folder.join(FILE_NAME))?.present().unwrap_or_default())
 }
 
 /// Adds or removes an id.
@@ -37,7 +30,7 @@ pub(super) fn set(folder: &DataFolder, id: &str, is_dismissed: bool) -> io::Resu
     ids.retain(|known| known != id);
     ids.extend(is_dismissed.then(|| id.to_owned()));
     ids.drain(..ids.len().saturating_sub(IDS_MAX));
-    state_file::write(&path.join(FILE_NAME), FORM, &ids)
+    DISMISSED.write(&path.join(FILE_NAME), &ids)
 }
 
 #[cfg(test)]
@@ -54,7 +47,7 @@ mod tests {
         assert_eq!(read(&folder).unwrap(), ["a"]);
 
         let ids: Vec<_> = (0..=IDS_MAX).map(|number| number.to_string()).collect();
-        state_file::write(&file, FORM, &&ids[..IDS_MAX]).unwrap();
+        DISMISSED.write(&file, &ids[..IDS_MAX].to_vec()).unwrap();
         set(&folder, &ids[IDS_MAX], true).unwrap();
         assert_eq!(read(&folder).unwrap(), ids[1..]);
     }

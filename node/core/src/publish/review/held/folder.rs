@@ -6,8 +6,8 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use dela_os::atomic_file::list_folder;
-use dela_os::{atomic_file, state_file};
+use dela_os::atomic_file::{self, list_folder};
+use dela_os::state_file::StateFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_protocol::time::Timestamp;
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::publish::Concern;
 use crate::publish::storage::own_files::create_private;
 
-const FORM: &str = "dela held 1";
+const HELD: StateFile<HeldEdition> = StateFile::declared("held/*/label");
 const LABEL: &str = "label";
 
 /// The length of an id, in hexadecimal digits.
@@ -89,16 +89,22 @@ impl HeldFolder {
         self.folder(&held.dataset, &held.name).join(held.edition.to_string())
     }
 
+    fn load(&self, folder: &Path) -> Option<HeldEdition> {
+        let mut held = HELD.load(&folder.join(LABEL))?;
+        // A backup may have left the bytes out.
+        held.is_stored &= self.path(&held).exists();
+        Some(held)
+    }
+
     /// Returns the held edition of a file.
     pub(crate) fn find(&self, dataset: &EntityId, name: &str) -> Option<HeldEdition> {
-        state_file::read(&self.folder(dataset, name).join(LABEL), FORM).ok()
+        self.load(&self.folder(dataset, name))
     }
 
     /// Returns all held editions, oldest first.
     pub(crate) fn all(&self) -> io::Result<Vec<HeldEdition>> {
-        let labels = list_folder(&self.0)?.into_iter().map(|folder| folder.join(LABEL));
-        let mut all: Vec<HeldEdition> =
-            labels.filter_map(|label| state_file::read(&label, FORM).ok()).collect();
+        let folders = list_folder(&self.0)?;
+        let mut all: Vec<_> = folders.iter().filter_map(|folder| self.load(folder)).collect();
         all.sort_by(|a, b| (a.since, &a.name).cmp(&(b.since, &b.name)));
         Ok(all)
     }
@@ -127,7 +133,7 @@ impl HeldFolder {
             })?;
             fs::rename(&draft, &path)?;
         }
-        state_file::write(&folder.join(LABEL), FORM, &held)?;
+        HELD.write(&folder.join(LABEL), &held)?;
         for entry in fs::read_dir(&folder)? {
             let other = entry?.path();
             if other != path && !other.ends_with(LABEL) {
