@@ -1,8 +1,8 @@
 //! Switching a node from one federation to another.
 //!
-//! All state that belongs to a federation (the store, the high-water mark, the council's acts, the
-//! search index, the address book and the history) is moved to `elsewhere/<id>`, and restored if
-//! the node returns. An agency that lost its high-water mark for a federation would sign two
+//! All state that belongs to a federation by the registry of the data folder, such as the store
+//! and the high-water mark, is moved to `elsewhere/<id>`, and restored if the node returns.
+//! An agency that lost its high-water mark for a federation would sign two
 //! records for the same position there. Keys, sources and settings stay in place. The agency's own
 //! records are signed again in the new federation, where the old signatures are not valid.
 //!
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use dela_os::data_folder;
-use dela_os::data_folder::{ELSEWHERE, HIGH_WATER};
+use dela_os::data_folder::{ELSEWHERE, HIGH_WATER, review};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::file_replicas::Offer;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -36,18 +36,12 @@ pub(crate) mod former;
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
-/// The files and folders that belong to a federation rather than to the agency.
-const FEDERATION_PARTS: [&str; 9] = [
-    data_folder::STORE,
-    data_folder::SEARCH,
-    HIGH_WATER,
-    data_folder::COUNCIL_ACTS,
-    data_folder::ADDRESS_BOOK,
-    data_folder::APPLICATIONS,
-    data_folder::EXPECTED_MEMBERS,
-    data_folder::HISTORY,
-    data_folder::REMOVALS,
-];
+/// Returns the names that belong to a federation rather than to the agency.
+fn federation_parts() -> impl Iterator<Item = String> {
+    let names = data_folder::REGISTRY.iter().filter(|entry| entry.moves).map(|entry| entry.pattern);
+    // The marker of a review goes first, so that its file is never in place without it.
+    names.flat_map(|name| [format!("{name}{}", review::WAITING), name.to_owned()])
+}
 
 /// The most bootstrap peers that a data folder keeps, newest first.
 const PEERS_KEPT_MAX: usize = 8;
@@ -168,8 +162,9 @@ fn move_parts(from: &Path, to: &Path) -> Result<(), MembershipError> {
         return Ok(());
     }
     fs::create_dir_all(to).map_err(at(to))?;
-    for part in FEDERATION_PARTS {
-        let (here, there) = (from.join(part), to.join(part));
+    for part in federation_parts() {
+        let here = from.join(&part);
+        let there = to.join(&part);
         // Locking the store creates its folder, so an empty one may be in the way.
         let is_empty = |path: &Path| path.is_dir() && fs::remove_dir(path).is_ok();
         if here.exists() && (!there.exists() || is_empty(&there)) {
@@ -371,7 +366,7 @@ mod tests {
 
     #[test]
     fn an_interrupted_move_resumes_from_any_step() {
-        for moved in 0..=FEDERATION_PARTS.len() {
+        for moved in 0..=federation_parts().count() {
             let folder = folder();
             let path = folder.path();
             ask(path, None, &open("två")).unwrap();
@@ -379,8 +374,8 @@ mod tests {
             open("ett").write(&path.join(CARRY)).unwrap();
             let there = archive_folder(path, &open("ett").federation);
             fs::create_dir_all(&there).unwrap();
-            for part in FEDERATION_PARTS.iter().take(moved) {
-                drop(fs::rename(path.join(part), there.join(part)));
+            for part in federation_parts().take(moved) {
+                drop(fs::rename(path.join(&part), there.join(&part)));
             }
             carry_out(path).unwrap();
             assert_eq!(content(&folder), "", "{moved}");
