@@ -219,6 +219,7 @@ impl App {
     #[doc(hidden)]
     #[must_use]
     pub fn with_task_monitor(self, monitor: TaskMonitor) -> Self {
+        self.access.audit_log().report_to(monitor.clone());
         self.changed(|state| state.task_monitor = monitor)
     }
 

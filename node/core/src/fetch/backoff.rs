@@ -9,6 +9,8 @@ use core::time::Duration;
 
 use dela_protocol::time::Timestamp;
 
+use crate::tasks::Backoff;
+
 /// The wait after the first transient failure, which is enough for a server to restart. It doubles
 /// with each failure.
 const RETRY_FIRST: Duration = Duration::from_secs(5 * 60);
@@ -41,8 +43,7 @@ pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, jitter: u6
             spread(every, 90, 20, jitter)
         }
         RunResult::Failure { failures, retry_after, .. } => {
-            let doubled = 2_u32.saturating_pow(failures.saturating_sub(1).min(16));
-            let wait = RETRY_FIRST.saturating_mul(doubled).min(every);
+            let wait = Backoff::new(RETRY_FIRST, every).pause(failures);
             let wait = spread(wait, 75, 50, jitter).min(every);
             wait.max(retry_after.unwrap_or_default().min(WAIT_MAX))
         }

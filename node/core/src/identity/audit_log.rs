@@ -14,12 +14,15 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dela_catalogue::language::words;
 use dela_os::atomic_file::unless_missing;
 use dela_os::data_folder::{self, damage};
 use dela_protocol::api::{Deed, Extended, Trace as Answer};
 use dela_protocol::bucket::Bucket;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+
+use crate::tasks::{Backoff, TaskMonitor, Work};
 
 /// The size limit of each of the two files: about 10,000 entries. That is years of manual work, or
 /// a month of a program that publishes every few minutes.
@@ -34,6 +37,12 @@ const OLDER_EXTENSION: &str = "before";
 
 /// The longest recorded name of an action's target, which fits most IRIs.
 pub const ABOUT_CHARS_MAX: usize = 200;
+
+static WRITING: Work = Work {
+    id: "audit-log",
+    what: words("skriva i händelseloggen", "write to the audit log"),
+    backoff: Backoff::NONE,
+};
 
 /// The facts about an action that its route and target do not show. Entries that were written by
 /// release 0.1.0 have none.
@@ -74,6 +83,7 @@ struct LogState {
     last: u64,
     /// Each user's remaining budget for recorded rejections.
     refused: BTreeMap<String, Bucket>,
+    monitor: TaskMonitor,
 }
 
 impl LogState {
@@ -119,6 +129,12 @@ impl AuditLog {
         })
     }
 
+    /// Reports failed writes to the monitor of a node's tasks.
+    #[doc(hidden)]
+    pub fn report_to(&self, monitor: TaskMonitor) {
+        self.state.lock().monitor = monitor;
+    }
+
     /// Records an action. It is also written to the node's log, which can be archived elsewhere.
     pub fn note(&self, deed: Deed) {
         self.note_with(deed, AuditDetails::default());
@@ -135,9 +151,8 @@ impl AuditLog {
         let deed = Deed { number: state.last.saturating_add(1), ..deed };
         state.last = deed.number;
         let Some(segment) = &mut state.open else { return };
-        if let Err(error) = segment.write(&Extended { base: deed, more: details }) {
-            tracing::error!(%error, "could not write to the audit log");
-        }
+        let written = segment.write(&Extended { base: deed, more: details });
+        state.monitor.reporter(&WRITING).record(written);
     }
 
     /// Returns up to `limit` entries, newest first. With `before`, only those with lower numbers.

@@ -4,14 +4,14 @@
 
 use std::time::Duration;
 
-use dela_catalogue::language::Language;
+use dela_catalogue::language::{Language, words};
 use dela_os::clock::now;
 use dela_protocol::api::{Job, JobOutcome, JobRun, JobState};
 use tokio::time::timeout;
 
 use super::entry::JobEntry;
 use super::{JOB, JobError, Jobs, RunHandle};
-use crate::tasks::{blocking, spawn_blocking};
+use crate::tasks::{Backoff, Work, blocking, spawn_blocking};
 
 /// The most scheduled runs at once, which leaves CPU time for visitors.
 const SCHEDULED_MAX: usize = 2;
@@ -21,6 +21,13 @@ const RUNS_MAX: usize = 4;
 
 /// How often the clock is compared with the schedule.
 const TICK: Duration = Duration::from_secs(5);
+
+/// The next run saves the job again, so there is no retry.
+static SAVING: Work = Work {
+    id: "job-results",
+    what: words("spara resultaten av sina jobb", "save the results of its jobs"), // typos: svenska
+    backoff: Backoff::NONE,
+};
 
 impl Jobs {
     /// Requests a run, and waits for its end for at most `wait`.
@@ -101,9 +108,8 @@ impl Jobs {
             }
             entry.record(run, error);
             // On a full disk, the failure must still become a problem.
-            if let Err(error) = JOB.write(&self.0.folder.join(&job.id), &entry) {
-                tracing::warn!(job = job.id, %error, "could not save the result of a run");
-            }
+            let saved = JOB.write(&self.0.folder.join(&job.id), &entry);
+            self.0.tasks.monitor().reporter(&SAVING).record(saved);
             self.insert(entry);
         }
         self.0.running.lock().remove(&job.id);

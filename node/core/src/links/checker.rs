@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use dela_catalogue::access::{Hold, Marks};
 use dela_catalogue::fetch::{FetchError, Validators};
+use dela_catalogue::language::words;
 use dela_catalogue::links::{LeadsTo, links};
 use dela_catalogue::vocabulary::web_address;
 use dela_os::clock::now;
@@ -29,7 +30,7 @@ use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry};
 use crate::links::paging::{is_paged, joinable};
 use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
 use crate::query::Index;
-use crate::tasks::Tasks;
+use crate::tasks::{Backoff, Tasks, Work};
 
 mod fetch;
 mod share;
@@ -55,6 +56,20 @@ const TABLE_CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// How long conditional requests are used for a file. It is then downloaded anyway, in case the
 /// server's validators are wrong.
 const FILE_CACHED_FOR: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+static LISTING: Work = Work {
+    id: "link-listing",
+    what: words("lista datamängdernas länkar", "list the links in the agency's datasets"),
+    backoff: Backoff::new(SLEEP_MAX, SLEEP_MAX),
+};
+
+/// It fails for reasons on this node, which do not count against a link. Each link keeps its own
+/// schedule.
+static CHECKING: Work = Work {
+    id: "link-checks",
+    what: words("kontrollera länkar", "check links"),
+    backoff: Backoff::NONE,
+};
 
 /// The network settings for fetching links.
 #[derive(Debug, Clone)]
@@ -90,6 +105,19 @@ pub struct LinkChecker {
     robots: RobotsCache,
     followed: Arc<Mutex<Option<LastLookup>>>,
     stop: CancellationToken,
+}
+
+/// A check that failed on this node's side.
+struct LocalFailure {
+    /// The pause for the link's host.
+    pause: Duration,
+    error: String,
+}
+
+impl LocalFailure {
+    fn new(error: impl std::fmt::Display) -> Self {
+        Self { pause: Duration::ZERO, error: error.to_string() }
+    }
 }
 
 /// The state at the last listing of the links.
@@ -158,9 +186,10 @@ impl LinkChecker {
         if self.publisher.refuse_while_recovering().is_err() {
             return Some(SLEEP_MAX);
         }
-        if let Err(error) = self.list_links(now).await {
-            tracing::warn!(%error, "could not list the links in the agency's datasets");
-            return Some(SLEEP_MAX);
+        match self.list_links(now).await {
+            Ok(()) => LISTING.reporter().succeeded(),
+            Err(error) if error.is_not_ready() => return Some(SLEEP_MAX),
+            Err(error) => return Some(LISTING.reporter().failed(&error)),
         }
         match self.links.due(now) {
             Err(wait) => Some(wait),
@@ -208,11 +237,15 @@ impl LinkChecker {
     /// Checks a link, pauses its host and saves the result.
     async fn visit(&self, entry: LinkEntry, now: Timestamp) {
         let begun = Instant::now();
-        let outcome = self.check(&entry, now).await;
+        let checked = self.check(&entry, now).await;
         if self.stop.is_cancelled() {
             // A check that shutdown interrupted must not count against the link.
             return;
         }
+        let (outcome, failure) = match checked {
+            Ok(outcome) => (outcome, None),
+            Err(LocalFailure { pause, error }) => (CheckOutcome::NotNow(pause), Some(error)),
+        };
         let rest = match &outcome {
             // A pause after each of thousands of tables would delay their successors for weeks. The
             // cache of `robots.txt` limits the requests to the unreachable host instead.
@@ -237,19 +270,18 @@ impl LinkChecker {
             let noted = links.update(&entry.id, |entry| entry.record_check(outcome, now, chance));
             noted.map_err(PublishError::Disk)
         });
-        if let Err(error) = noted.await {
-            tracing::warn!(%error, "could not save the result of a link check");
-        }
+        let saved = noted.await.map_err(|error| error.to_string());
+        CHECKING.reporter().record(failure.map_or(saved, Err));
     }
 
-    async fn check(&self, entry: &LinkEntry, now: Timestamp) -> CheckOutcome {
+    async fn check(&self, entry: &LinkEntry, now: Timestamp) -> Result<CheckOutcome, LocalFailure> {
         if entry.file_names().any(|name| self.publisher.is_link_paused(entry.wanted.dataset, name))
         {
-            return CheckOutcome::NotNow(Duration::ZERO);
+            return Ok(CheckOutcome::NotNow(Duration::ZERO));
         }
         let room = self.links.room();
         let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
-        match self.fetch(entry, bytes_max, now).await {
+        Ok(match self.fetch(entry, bytes_max, now).await {
             Ok(Ok(LinkContent::Same)) => CheckOutcome::Unchanged(None),
             Ok(Ok(LinkContent::NoFile(validators))) => {
                 CheckOutcome::Other(LinkState::Page, None, validators)
@@ -262,7 +294,7 @@ impl LinkChecker {
             Ok(Ok(LinkContent::File(file))) => {
                 let validators = file.validators.clone();
                 let shared = Box::pin(share(&self.publisher, &self.links, entry, *file, now)).await;
-                shared.unwrap_or_else(|error| not_shared(error, validators))
+                shared.or_else(|error| not_shared(error, validators)).map_err(LocalFailure::new)?
             }
             Ok(Err(FetchError::TooLong { .. })) => {
                 let is_full = room < SHARED_FILE_BYTES_MAX;
@@ -278,18 +310,11 @@ impl LinkChecker {
                 CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_PAUSE, Duration::from_secs))
             }
             Ok(Err(error)) if is_proxy_down(&error) => {
-                tracing::warn!(%error, "could not check a link; will retry");
-                CheckOutcome::NotNow(UNREACHABLE_PAUSE)
+                return Err(LocalFailure { pause: UNREACHABLE_PAUSE, error: error.to_string() });
             }
             Ok(Err(error)) => CheckOutcome::Failed(error),
-            Err(error) => {
-                tracing::warn!(
-                    %error,
-                    "could not check a link because of a local error; will retry"
-                );
-                CheckOutcome::NotNow(Duration::ZERO)
-            }
-        }
+            Err(error) => return Err(LocalFailure::new(error)),
+        })
     }
 
     /// Fetches a link, with a conditional request if possible. The outer error is a local failure.

@@ -36,7 +36,7 @@ use zeroize::Zeroizing;
 use crate::fetch::{Limits, Networks, Outbound, ParseNetworkError, Web, check_address};
 use crate::identity::key_file;
 use crate::identity::key_file::KeyFileError;
-use crate::tasks;
+use crate::tasks::{Backoff, Reporter, Work};
 
 /// The type of a message about a failing health check.
 pub(crate) const HEALTH: &str = "health";
@@ -53,8 +53,19 @@ const IS_OVER: Words = words("Inte längre ett problem", "No longer a problem");
 /// How often the node checks for new notices. Votes take days, so a minute is soon enough.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The longest backoff after failed deliveries. It starts at [`POLL_INTERVAL`] and doubles.
-const BACKOFF_MAX: Duration = Duration::from_secs(4 * 60 * 60);
+const BACKOFF: Backoff = Backoff::new(POLL_INTERVAL, Duration::from_secs(4 * 60 * 60));
+
+static DELIVERY: Work = Work {
+    id: "webhook-delivery",
+    what: words("skicka meddelanden till sin webhook", "deliver messages to its webhook"), // typos: svenska
+    backoff: BACKOFF,
+};
+
+static SAVING: Work = Work {
+    id: "webhook-state",
+    what: words("spara vad som skickats till sin webhook", "save the webhook's delivery state"), // typos: svenska
+    backoff: BACKOFF,
+};
 
 /// How long a notice must be gone before its return counts as new. A disk that fills up every few
 /// minutes is one problem.
@@ -296,7 +307,7 @@ pub struct Dispatcher {
     file: PathBuf,
     known: BTreeMap<String, DeliveryState>,
     budget: Bucket,
-    failures: u32,
+    deliveries: Reporter,
     next_try: Timestamp,
     stop: CancellationToken,
 }
@@ -309,7 +320,8 @@ impl Dispatcher {
         let known = DELIVERIES.load(&file).unwrap_or_default();
         let budget =
             Bucket::new(MESSAGES_PER_HOUR, MESSAGES_PER_HOUR, Duration::from_secs(60 * 60));
-        Self { webhook, file, known, budget, failures: 0, next_try: Timestamp::default(), stop }
+        let deliveries = DELIVERY.reporter();
+        Self { webhook, file, known, budget, deliveries, next_try: Timestamp::default(), stop }
     }
 
     /// Sends the notices that are not delivered yet. Blocks during delivery.
@@ -354,21 +366,16 @@ impl Dispatcher {
 
     /// Sends a message unless the backoff or the rate limit forbids it. Returns whether it arrived.
     fn deliver(&mut self, notice: &Notice, first_seen: Timestamp, now: Timestamp) -> bool {
-        if now < self.next_try || !self.budget.take(1, now) {
+        // A later time was set while the clock was ahead.
+        let is_paused = now < self.next_try && self.next_try.since(now) <= BACKOFF.pause(u32::MAX);
+        if is_paused || !self.budget.take(1, now) {
             return false;
         }
         let id = format!("{}-{}", notice.id, first_seen.as_millis());
-        let Err(error) = self.webhook.send(&id, notice, now, &self.stop) else {
-            self.failures = 0;
-            return true;
-        };
-        self.failures = self.failures.saturating_add(1);
-        let doubled = 2_u32.saturating_pow(self.failures.min(16) - 1);
-        let pause = POLL_INTERVAL.saturating_mul(doubled).min(BACKOFF_MAX);
-        self.next_try = now.after(pause);
-        let (seconds, reason) = (pause.as_secs(), failure_reason(&error));
-        tracing::warn!(reason, seconds, "webhook delivery failed; will retry");
-        false
+        let sent = self.webhook.send(&id, notice, now, &self.stop);
+        let pause = self.deliveries.record(sent.map_err(|error| failure_reason(&error)));
+        self.next_try = pause.map(|pause| now.after(pause)).unwrap_or_default();
+        pause.is_none()
     }
 
     /// Records which notices are pending and which are gone. Returns whether anything changed.
@@ -428,16 +435,13 @@ pub async fn follow_notifications(
     pending_notices: impl Fn() -> Option<Notifications> + Send + 'static,
 ) {
     let stop = dispatcher.stop.clone();
+    // It was opened outside this task.
+    dispatcher.deliveries = DELIVERY.reporter();
     let step = move || {
-        let Some(pending) = pending_notices() else { return POLL_INTERVAL };
-        let Err(error) = dispatcher.dispatch(&pending, now()) else { return POLL_INTERVAL };
-        tracing::error!(
-            %error,
-            "could not save the webhook's delivery state; deliveries are suspended"
-        );
-        BACKOFF_MAX
+        let Some(pending) = pending_notices() else { return Ok(POLL_INTERVAL) };
+        dispatcher.dispatch(&pending, now()).map(|()| POLL_INTERVAL)
     };
-    tasks::repeat(&stop, step).await;
+    SAVING.repeat(&stop, step).await;
 }
 
 #[cfg(test)]

@@ -10,6 +10,9 @@ pub struct Backoff {
 }
 
 impl Backoff {
+    /// For work that has a schedule of its own, or is done on request.
+    pub const NONE: Self = Self::new(Duration::ZERO, Duration::ZERO);
+
     /// Returns a backoff whose pauses grow from `first` to `max`.
     pub const fn new(first: Duration, max: Duration) -> Self {
         Self { first, max }

@@ -10,6 +10,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::table_schema::FileSchemas;
@@ -20,12 +21,19 @@ use crate::files::availability::servable_editions;
 use crate::files::cache::{DatasetRef, Revision};
 use crate::files::tables::instructions;
 use crate::query::{Index, IndexError};
+use crate::tasks::{Backoff, Work};
 
 /// How long changes gather after a pass. They come by the thousand when a catalogue arrives.
 const BURST: Duration = Duration::from_millis(250);
 
 /// The pause before datasets whose files are unknown are looked at again.
 const RETRY: Duration = Duration::from_secs(2);
+
+static LISTING: Work = Work {
+    id: "searchable-values",
+    what: words("göra tabellernas värden sökbara", "make the values in tables searchable"),
+    backoff: Backoff::new(RETRY, Duration::from_secs(60)),
+};
 
 /// The most changes that are read from the log. After more, every known dataset is looked at.
 const CHANGES_MAX: usize = 20_000;
@@ -45,6 +53,7 @@ struct Follower {
 
 pub(super) async fn run(shared: &Arc<Shared>) {
     let (mut live, mut follower) = (shared.index.live(), Follower::default());
+    let reporter = LISTING.reporter();
     loop {
         let pass = shared.blocking(move |shared| {
             let is_current = follower.pass(shared).map_err(io::Error::other)?;
@@ -54,10 +63,12 @@ pub(super) async fn run(shared: &Arc<Shared>) {
         tokio::time::sleep(BURST).await;
         let is_current;
         (follower, is_current) = match pass {
-            Ok(done) => done,
+            Ok(done) => {
+                reporter.succeeded();
+                done
+            }
             Err(error) => {
-                tracing::warn!(%error, "cannot list the files whose values are searchable");
-                tokio::time::sleep(RETRY).await;
+                tokio::time::sleep(reporter.failed(&error)).await;
                 (Follower::default(), false)
             }
         };

@@ -19,6 +19,7 @@ use dela_search::{FileValues, Search};
 use dela_tables::searchable::ColumnValues;
 
 use crate::files::cache::DatasetRef;
+use crate::tasks::Backoff;
 
 /// A change of the stored values, or of which are taken, needs a new format name in the registry.
 const VALUES: StateFile<Vec<ColumnValues>> = StateFile::declared(data_folder::VALUES);
@@ -239,9 +240,9 @@ impl Ledger {
     pub(super) fn finish(&mut self, source: &Source, began: Instant, now: Instant) {
         self.accounts.entry(source.named.agency).or_default().busy += now.duration_since(began);
         if let Some(State::Waiting { failures, due, is_stored, .. }) = self.state_mut(source) {
-            let pause = RETRY_FIRST.saturating_mul(2_u32.saturating_pow(*failures));
-            (*due, *is_stored) = (now + pause.min(RETRY_MAX), false);
             *failures = failures.saturating_add(1);
+            *due = now + Backoff::new(RETRY_FIRST, RETRY_MAX).pause(*failures);
+            *is_stored = false;
         }
     }
 

@@ -11,6 +11,7 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_os::clock::now;
 use dela_os::data_folder;
 use dela_os::state_file::StateFile;
@@ -27,7 +28,7 @@ use super::voting::refused;
 use super::{Council, CouncilError, charter_with_seat};
 use crate::federation::domain;
 use crate::membership::MembershipError;
-use crate::tasks::spawn_blocking;
+use crate::tasks::{Backoff, Work, spawn_blocking};
 
 const EXPECTED: StateFile<ExpectedMembers> = StateFile::declared(data_folder::EXPECTED_MEMBERS);
 
@@ -36,6 +37,12 @@ const RETRY_MIN: Duration = Duration::from_secs(15);
 
 /// The longest such wait.
 const RETRY_MAX: Duration = Duration::from_secs(15 * 60);
+
+static VOTING: Work = Work {
+    id: "expected-members",
+    what: words("rösta på väntade medlemmar", "vote for the expected members"),
+    backoff: Backoff::new(RETRY_MIN, RETRY_MAX),
+};
 
 /// The public reason of the motions. It has both languages, because it is signed once.
 const REASON: &str = "Väntad medlem, bekräftad domän / Expected member, verified domain"; // typos: svenska
@@ -150,15 +157,16 @@ impl Council {
     pub(super) async fn follow_expected(self) {
         let mut live = self.index.live();
         let mut tried = BTreeMap::new();
+        let reporter = VOTING.reporter();
         let domains = self.domains.clone();
         let check_domain =
             move |card: &Card| domains.check(card.id(), &card.statement().domain, now()).ok();
         while live.wait_for(|it| it.recovery.is_none()).await.is_ok() {
             let seen = self.index.applications();
-            match self.admit_expected(&mut tried, check_domain.clone()).await {
-                Ok(true) => continue,
-                Ok(false) => {}
-                Err(error) => tracing::warn!(%error, "cannot vote for the expected members"),
+            let checked = self.admit_expected(&mut tried, check_domain.clone()).await;
+            let pause = reporter.record(checked.as_ref()).unwrap_or(RETRY_MIN);
+            if matches!(checked, Ok(true)) {
+                continue;
             }
             tokio::select! {
                 () = self.expecting.notified() => tried.clear(),
@@ -166,17 +174,17 @@ impl Council {
                     // Applications come in bursts.
                     sleep(Duration::from_secs(1)).await;
                 }
-                () = sleep(RETRY_MIN) => {}
+                () = sleep(pause) => {}
             }
         }
     }
 
     /// Checks the next applicants that are due, and returns whether there were any. `tried` has the
-    /// time of each applicant's next check, and its backoff. `check_domain` may block.
+    /// time of each applicant's next check, and the number of its checks. `check_domain` may block.
     #[doc(hidden)]
     pub async fn admit_expected(
         &self,
-        tried: &mut BTreeMap<AgencyId, (Instant, Duration)>,
+        tried: &mut BTreeMap<AgencyId, (Instant, u32)>,
         check_domain: impl Fn(&Card) -> Option<DomainCheck> + Clone + Send + 'static,
     ) -> Result<bool, CouncilError> {
         let mut due = self.eligible(&self.index.live_federation(), &self.expected()?);
@@ -188,8 +196,8 @@ impl Council {
             return Ok(false);
         }
         let checks = due.into_iter().map(|card| {
-            let wait = tried.get(&card.id()).map_or(RETRY_MIN, |(_, it)| RETRY_MAX.min(*it * 2));
-            tried.insert(card.id(), (Instant::now() + wait, wait));
+            let count = tried.get(&card.id()).map_or(1, |(_, count)| count.saturating_add(1));
+            tried.insert(card.id(), (Instant::now() + VOTING.backoff.pause(count), count));
             let check_domain = check_domain.clone();
             spawn_blocking(move || {
                 let check = check_domain(&card)?;

@@ -2,13 +2,22 @@
 //!
 //! Invariant: none of them is a new opinion. Each completes something that a person has decided.
 
+use std::time::Duration;
+
+use dela_catalogue::language::words;
 use dela_os::clock::now;
 use dela_protocol::federation::decision::{Motion, Vote};
 use dela_protocol::federation::{Act, Federation, Outcome};
 
 use super::Council;
 use super::voting::{open_motions, proposed, same_admission};
-use crate::tasks::Tasks;
+use crate::tasks::{Backoff, Tasks, Work};
+
+static ROUTINE_ACTS: Work = Work {
+    id: "council-acts",
+    what: words("lämna sina rutinmässiga röster i rådet", "submit its seat's routine acts"),
+    backoff: Backoff::new(Duration::from_secs(10), Duration::from_secs(60 * 60)),
+};
 
 impl Council {
     /// Starts the tasks that sign routine acts and vote for expected members.
@@ -20,19 +29,23 @@ impl Council {
 
     async fn follow_acts(self) {
         let (mut live, mut seen) = (self.index.live(), None);
+        let reporter = ROUTINE_ACTS.reporter();
         while live
             .wait_for(|it| it.recovery.is_none() && Some(it.council.digest()) != seen)
             .await
             .is_ok()
         {
-            let _turn = self.acting.lock().await;
+            let turn = self.acting.lock().await;
             let federation = self.index.live_federation();
             seen = Some(federation.digest());
             let acts = self.due_acts(&federation);
-            if !acts.is_empty()
-                && let Err(error) = self.submit(acts).await
-            {
-                tracing::warn!(%error, "cannot submit the routine acts of this seat");
+            let submitted =
+                if acts.is_empty() { Ok(()) } else { self.submit(acts).await.map(drop) };
+            drop(turn);
+            if let Some(pause) = reporter.record(submitted) {
+                let changed = live.wait_for(|live| Some(live.council.digest()) != seen);
+                tokio::time::timeout(pause, changed).await.ok();
+                seen = None;
             }
         }
     }

@@ -12,6 +12,7 @@ use std::time::Instant;
 
 use dela_catalogue::check::CheckOptions;
 use dela_catalogue::fetch::FetchError;
+use dela_catalogue::language::words;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 use dela_os::clock::now;
 use dela_protocol::api::{SourceKind, SourceReport};
@@ -26,7 +27,7 @@ use super::{SourceFault, Sources};
 use crate::fetch::{Limits, Networks, Outbound, Web};
 use crate::publish::{Publisher, UploadPolicy};
 use crate::sandbox::{ReadError, Sandbox};
-use crate::tasks::{Tasks, blocking};
+use crate::tasks::{Backoff, Tasks, Work, blocking};
 
 /// The maximum number of concurrent harvests. Each may hold a catalogue of 64 MiB in memory, and a
 /// graph of ten times that size.
@@ -51,9 +52,13 @@ const SLEEP_MIN: Duration = Duration::from_millis(100);
 /// seconds.
 const RECOVERY_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The delay for a source whose state cannot be saved. The disk is probably full, and someone must
-/// free up space.
-const SAVE_FAILURE_PAUSE: Duration = Duration::from_secs(5 * 60);
+/// It fails if a source cannot be saved, or its parser cannot start. The disk is probably full, and
+/// someone must free up space.
+static HARVESTING: Work = Work {
+    id: "harvests",
+    what: words("läsa in sina källor", "harvest its sources"),
+    backoff: Backoff::new(Duration::from_secs(5 * 60), Duration::from_secs(30 * 60)),
+};
 
 /// The network settings for fetching sources.
 #[derive(Debug, Clone, Default)]
@@ -185,17 +190,14 @@ impl Scheduler {
     /// Runs a scheduled harvest.
     async fn run_scheduled(&self, id: &str, slot: OwnedSemaphorePermit) {
         match self.run_in(id, false, false, UploadPolicy::Keep, slot).await {
-            // The result has been saved and logged, another run started first, or the source was
-            // removed.
-            Ok(_)
-            | Err(SourceFault::Busy { .. } | SourceFault::NotFound(_) | SourceFault::Stopped) => {}
+            // The source has its own result.
+            Ok(_) => HARVESTING.reporter().succeeded(),
+            // Another run started first, or the source was removed.
+            Err(SourceFault::Busy { .. } | SourceFault::NotFound(_) | SourceFault::Stopped) => {}
             Err(fault) => {
-                tracing::error!(
-                    source = id, error = %fault,
-                    "could not save the result of a harvest"
-                );
+                let pause = HARVESTING.reporter().failed(&format_args!("source {id}: {fault}"));
                 // Otherwise it would stay due, and be harvested in a loop while the disk is full.
-                self.sources.postpone(id, now().after(SAVE_FAILURE_PAUSE));
+                self.sources.postpone(id, now().after(pause));
             }
         }
     }

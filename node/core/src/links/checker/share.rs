@@ -95,9 +95,12 @@ pub(super) async fn share(
     Ok(CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators }))
 }
 
-/// Returns the outcome for a fetched file that was not shared.
-pub(super) fn not_shared(error: CommitError, validators: Validators) -> CheckOutcome {
-    match error {
+/// Returns the outcome for a fetched file that was not shared, or the error if it is this node's.
+pub(super) fn not_shared(
+    error: CommitError,
+    validators: Validators,
+) -> Result<CheckOutcome, CommitError> {
+    Ok(match error {
         CommitError::Held { findings, .. } => {
             let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
             CheckOutcome::Other(LinkState::Sensitive, Some(reasons.join(" ")), validators)
@@ -112,9 +115,7 @@ pub(super) fn not_shared(error: CommitError, validators: Validators) -> CheckOut
         CommitError::Publish(error @ PublishError::TooManyFiles) => {
             CheckOutcome::Other(LinkState::Refused, Some(error.to_string()), validators)
         }
-        error => {
-            tracing::warn!(%error, "could not share the file fetched from a link; will retry");
-            CheckOutcome::NotNow(Duration::ZERO)
-        }
-    }
+        CommitError::Publish(error) if error.is_not_ready() => CheckOutcome::NotNow(Duration::ZERO),
+        error => return Err(error),
+    })
 }
