@@ -317,7 +317,7 @@ pub fn check_full(config: &FullConfig) -> Result<(), StartError> {
     config.replicas()?;
     config.site()?;
     config.oidc()?;
-    config.job_access()?;
+    config.check_job_secrets()?;
     config.mailer(config.base.http)?;
     check(&config.base)
 }

@@ -134,6 +134,12 @@ impl FullConfig {
         access.validated().map_err(|error| invalid(format!("`jobs`: {error}")))
     }
 
+    /// Like [`Self::job_access`], and also checks that the jobs' secrets can be read.
+    #[doc(hidden)]
+    pub fn check_job_secrets(&self) -> Result<(), ConfigError> {
+        self.job_access()?.check_secrets().map_err(|error| invalid(format!("`jobs`: {error}")))
+    }
+
     /// Validates the `mail` settings. Without a public URL, links lead to the address `http`.
     #[doc(hidden)]
     pub fn mailer(&self, http: SocketAddr) -> Result<Option<Mailer>, ConfigError> {

@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dela_catalogue::fetch::FetchError;
-use dela_outbound::{ConnectError, Credential, NoProxy, Policy, Proxy, Roots, without_password};
+use dela_outbound::{
+    ConnectError, Credential, CredentialError, NoProxy, Policy, Proxy, Roots, without_password,
+};
 use serde::{Deserialize, Serialize, Serializer};
 use zeroize::Zeroizing;
 
@@ -52,6 +54,29 @@ pub struct CredentialSettings {
     pub header: Option<String>,
     /// The authentication scheme, such as `Bearer` or `Basic`.
     pub scheme: Option<String>,
+}
+
+impl CredentialSettings {
+    /// Returns the credential with a stand-in for its secret.
+    fn without_secret(&self) -> Result<Credential, CredentialError> {
+        Credential::new(&self.url, self.header.as_deref(), self.scheme.as_deref(), "user:secret")
+    }
+
+    /// Validates everything but the secret.
+    pub(crate) fn check(&self, data: &Path) -> Result<(), String> {
+        let file = data.join(&self.file);
+        let describe = |error| format!("the entry with the file {}: {error}", file.display());
+        self.without_secret().map(drop).map_err(describe)
+    }
+
+    /// Returns whether a request for `url` would carry it.
+    pub(crate) fn covers(&self, url: &str) -> bool {
+        self.without_secret().is_ok_and(|one| Credential::header_for(&[one], url, url).is_some())
+    }
+
+    pub(crate) fn is_readable(&self, data: &Path) -> bool {
+        read_credential(self, data).is_ok()
+    }
 }
 
 /// The URL of a proxy. It is printed and serialised without its credentials.

@@ -13,7 +13,6 @@ use tokio::io::AsyncReadExt as _;
 
 use super::settings::Command;
 use super::{JobAccess, JobError, Reason};
-use crate::fetch::read_secret;
 use crate::fetch::spool::Spool;
 use crate::sandbox::said;
 
@@ -31,7 +30,7 @@ pub(super) async fn run(
     process.env("PATH", "/usr/local/bin:/usr/bin:/bin").env("LANG", "C.UTF-8");
     process.env("HOME", home.path()).env("TMPDIR", home.path()).envs(&command.env);
     for (variable, file) in &command.secret_files {
-        process.env(variable, &*read_secret(&access.data.join(file)).map_err(io::Error::other)?);
+        process.env(variable, &*access.secret(file)?);
     }
     process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = process.process_group(0).spawn()?;

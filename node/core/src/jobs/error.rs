@@ -34,6 +34,7 @@ pub enum Reason {
     Schedule,
     Query,
     Forbidden,
+    Secret,
     Address,
     Unreachable,
     Incomplete,
@@ -62,8 +63,8 @@ impl Reason {
 
     /// Returns whether the failure may end without a change to the job.
     pub(super) const fn is_transient(self) -> bool {
-        use Reason::{Command, Database, Folder, Incomplete, Node, Unreachable};
-        matches!(self, Unreachable | Incomplete | Database | Folder | Command | Node)
+        use Reason::{Command, Database, Folder, Incomplete, Node, Secret, Unreachable};
+        matches!(self, Unreachable | Incomplete | Database | Folder | Command | Secret | Node)
     }
 
     /// Returns what to do. Commands come last, between backticks.
@@ -105,6 +106,11 @@ impl Reason {
                 "Noden får inte läsa källan. Be IT att ge den tillgång.",
                 "The node may not read the source. Ask the operator to give it access. See \
                  `how-to/schedule-a-job.md`.",
+            ),
+            Self::Secret => words(
+                "Källans lösenord eller nyckel saknas på servern. Be IT att lägga tillbaka filen.",
+                "The source's password or key is missing on the server. Ask the operator to put \
+                 its file back.",
             ),
             Self::Address => words(
                 "Kontrollera adressen i en webbläsare, och rätta den.",

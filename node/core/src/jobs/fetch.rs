@@ -141,7 +141,7 @@ impl Jobs {
             run.stop.clone(),
             contact,
         );
-        let web = web.with_outbound(&access.outbound).for_source();
+        let web = web.with_outbound(&access.outbound_for(&job.from)?).for_source();
         let collect = |task: &Task, mut spool: Spool| {
             let mut table = publisher.readers().collect(task, &web, Duration::ZERO, &mut spool)?;
             table.or_columns(&previous.columns);

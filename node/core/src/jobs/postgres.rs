@@ -20,7 +20,6 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::settings::Database;
 use super::{JobAccess, JobError, Reason};
-use crate::fetch::read_secret;
 use crate::fetch::spool::Spool;
 
 /// The size limit of a row, which is in the node's memory. A detailed coastline has a few megabytes.
@@ -112,7 +111,7 @@ pub(super) async fn connect(
         })?);
     }
     if let Some(file) = &database.password_file {
-        config.password(&*read_secret(&access.data.join(file)).map_err(std::io::Error::other)?);
+        config.password(&*access.secret(file)?);
     }
     if !database.url.0.contains("sslmode=") {
         let remote =

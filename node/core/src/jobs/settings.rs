@@ -1,12 +1,14 @@
 //! The `[jobs]` settings: the databases, folders, commands and credentials that jobs may use.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use dela_os::subprocess::Program;
 use serde::{Deserialize, Serialize};
+use zeroize::Zeroizing;
 
 use super::postgres::DatabaseUrl;
+use super::{JobError, Reason};
 use crate::fetch::{CredentialSettings, Networks, Outbound, read_secret};
 
 /// The settings of jobs.
@@ -54,6 +56,15 @@ impl Default for JobSettings {
     }
 }
 
+impl JobSettings {
+    fn secret_files(&self) -> impl Iterator<Item = &PathBuf> {
+        let passwords = self.databases.values().flat_map(|database| &database.password_file);
+        let credentials = self.credentials.iter().map(|credential| &credential.file);
+        let variables = self.commands.values().flat_map(|command| command.secret_files.values());
+        passwords.chain(credentials).chain(variables)
+    }
+}
+
 /// Everything that jobs may reach.
 #[derive(Debug)]
 pub struct JobAccess {
@@ -69,7 +80,7 @@ pub struct JobAccess {
 }
 
 impl JobAccess {
-    /// Validates the settings, and adds their credentials and secrets.
+    /// Validates the settings, and adds the files of their secrets.
     pub(crate) fn validated(mut self) -> Result<Self, String> {
         let JobSettings { databases, folders, commands, credentials, .. } = &self.settings;
         let is_plain = |name: &str| {
@@ -91,18 +102,34 @@ impl JobAccess {
                 "the command {name} needs `run`, a list of the program and its arguments"
             ));
         }
-        let passwords = databases
-            .values()
-            .flat_map(|database| &database.password_file)
-            .chain(credentials.iter().map(|credential| &credential.file));
-        for file in
-            passwords.chain(commands.values().flat_map(|command| command.secret_files.values()))
-        {
-            read_secret(&self.data.join(file))?;
-            self.secrets.push(self.data.join(file));
+        for credential in credentials {
+            credential.check(&self.data)?;
         }
-        self.outbound = self.outbound.with_credentials(credentials, &self.data)?;
+        self.secrets.extend(self.settings.secret_files().map(|file| self.data.join(file)));
         Ok(self)
+    }
+
+    /// Checks that the jobs' secrets can be read. The node starts without them, because a missing
+    /// one must stop only the jobs that need it.
+    pub(crate) fn check_secrets(&self) -> Result<(), String> {
+        self.settings
+            .secret_files()
+            .try_for_each(|file| read_secret(&self.data.join(file)).map(drop))?;
+        self.outbound.with_credentials(&self.settings.credentials, &self.data).map(drop)
+    }
+
+    /// Reads a secret for a run.
+    pub(super) fn secret(&self, file: &Path) -> Result<Zeroizing<String>, JobError> {
+        read_secret(&self.data.join(file)).map_err(|error| Reason::Secret.because(error))
+    }
+
+    /// Returns the outbound policy for a run that fetches `url`, with the current credentials.
+    pub(super) fn outbound_for(&self, url: &str) -> Result<Outbound, JobError> {
+        let mut credentials = self.settings.credentials.clone();
+        credentials
+            .retain(|credential| credential.covers(url) || credential.is_readable(&self.data));
+        let outbound = self.outbound.with_credentials(&credentials, &self.data);
+        outbound.map_err(|error| Reason::Secret.because(error))
     }
 
     /// Returns the canonical paths of the data folder and the secrets.
