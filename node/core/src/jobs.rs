@@ -8,6 +8,7 @@
 //! - A run that fails or has a finding leaves the previous edition public.
 //! - Staff choose a database, folder or command by name, and never see its definition.
 //! - A removal of the file stops its job until a person resumes it, also after a restore.
+//! - A restored job fetches nothing until a person resumes it, because its definition may be outdated.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,7 +16,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_os::clock::now;
-use dela_os::data_folder;
+use dela_os::data_folder::{self, review};
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobState, NewJob};
 use dela_protocol::id::EntityId;
@@ -81,8 +82,14 @@ impl Jobs {
         tasks: &Tasks,
     ) -> io::Result<Self> {
         let folder = access.data.join(data_folder::JOBS);
-        let loaded = JOB.load_all(&folder)?.into_iter();
-        let entries = loaded.map(|entry| (entry.id.clone(), entry)).collect();
+        let mut entries = BTreeMap::new();
+        for mut entry in JOB.load_all(&folder)? {
+            if review::is_required(&folder.join(&entry.id)) {
+                entry.is_restored = true;
+                entry.requests = 0;
+            }
+            entries.insert(entry.id.clone(), entry);
+        }
         let jobs = Self(Arc::new(Shared {
             folder,
             access,
@@ -108,6 +115,11 @@ impl Jobs {
         });
         list.sources = self.0.access.names();
         list
+    }
+
+    /// Returns whether a job waits for a person after a restore. One that is paused anyway does not.
+    pub(crate) fn awaits_review(&self, id: &str) -> bool {
+        self.read(id, |entry| entry.is_restored && !entry.is_paused).unwrap_or(false)
     }
 
     /// Returns a job.
@@ -202,7 +214,11 @@ impl Jobs {
         let _saving = self.0.saving.lock();
         let mut entry = self.read(id, Clone::clone)?;
         let is_outdated = change(&mut entry)?;
-        JOB.write(&self.0.folder.join(id), &entry)?;
+        let path = self.0.folder.join(id);
+        JOB.write(&path, &entry)?;
+        if !entry.is_restored {
+            review::end(&path)?;
+        }
         let job = self.insert(entry);
         if is_outdated {
             self.cancel(id);
@@ -231,6 +247,7 @@ impl Jobs {
         let _saving = self.0.saving.lock();
         let job = self.get(id)?;
         state_file::remove(&self.0.folder.join(id))?;
+        review::end(&self.0.folder.join(id))?;
         self.0.entries.lock().remove(id);
         self.cancel(id);
         Ok(job)

@@ -11,6 +11,7 @@
 //!   has delivered. It then moves to the trash.
 //! - A file uploaded manually under the same name is kept, and a file removed manually is not
 //!   shared again automatically.
+//! - After a restore, only requested links are fetched until a person turns checking on again.
 //! - A link is reported as broken or working only if it has been checked.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dela_os::atomic_file::{list_folder, unless_missing};
+use dela_os::data_folder::review;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{LinkList, LinkState};
 use dela_protocol::id::{EntityId, FileId};
@@ -77,6 +79,8 @@ pub(crate) struct Inner {
 #[derive(Debug, Default)]
 struct State {
     is_on: bool,
+    /// Whether `is_on` comes from a backup, and no person has confirmed it.
+    is_restored: bool,
     /// Incremented whenever the links must be listed again at once.
     revision: u64,
     entries: BTreeMap<String, LinkEntry>,
@@ -104,6 +108,7 @@ impl Links {
         for path in list_folder(folder)?.into_iter().filter(|path| path.extension().is_none()) {
             if path.ends_with(ON) {
                 state.is_on = true;
+                state.is_restored = review::is_required(&path);
             } else if let Some(entry) = LINK.load(&path) {
                 state.entries.insert(entry.id.clone(), entry);
             }
@@ -122,6 +127,11 @@ impl Links {
         self.state().is_on
     }
 
+    /// Returns whether link checking waits for a person after a restore.
+    pub(crate) fn awaits_review(&self) -> bool {
+        self.state().is_restored
+    }
+
     /// Returns whether link checking is enabled, and the current revision.
     pub(crate) fn revision(&self) -> (bool, u64) {
         let state = self.state();
@@ -138,7 +148,9 @@ impl Links {
         } else {
             state_file::remove(&path)?;
         }
+        review::end(&path)?;
         state.is_on = is_on;
+        state.is_restored = false;
         state.revision += 1;
         state.resting.clear();
         state.servers.clear();
@@ -314,10 +326,11 @@ impl Links {
     /// Returns the next link to check, or else the time until one is due.
     pub(crate) fn due(&self, now: Timestamp) -> Result<LinkEntry, Duration> {
         let mut state = self.state();
-        let State { is_on, entries, resting, .. } = &mut *state;
+        let State { is_on, is_restored, entries, resting, .. } = &mut *state;
         resting.retain(|_, until| *until > now);
         let mut next: Option<(Timestamp, &LinkEntry)> = None;
-        for entry in entries.values().filter(|entry| *is_on && entry.is_checked()) {
+        let checked = entries.values().filter(|entry| *is_on && entry.is_checked());
+        for entry in checked.filter(|entry| !*is_restored || entry.is_requested) {
             let at = if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
             let at = resting.get(entry.host()).map_or(at, |until| at.max(*until));
             let order = |one: &LinkEntry| one.next_at;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use dela_catalogue::language::Language;
 use dela_core::jobs::Jobs;
 use dela_core::tasks::Tasks;
 use dela_node::FullConfig;
@@ -83,6 +84,18 @@ impl Steward {
 
     fn change(&self, change: Value) -> Job {
         self.jobs.change(&self.id, from_value(change).unwrap()).unwrap()
+    }
+
+    /// Returns the remedies of the problems with jobs.
+    fn problems(&self) -> Vec<String> {
+        let app = self.node.app.clone().with_jobs(self.jobs.clone());
+        let problems = app.reporter().problems(Language::English).unwrap().list.into_iter();
+        problems.filter(|problem| problem.kind == "job").map(|problem| problem.remedy).collect()
+    }
+
+    fn only_problem(&self) -> String {
+        let [remedy] = self.problems().try_into().unwrap();
+        remedy
     }
 
     /// Restarts the service with the job overdue, as after a long stop.
@@ -176,6 +189,26 @@ async fn a_correction_outlasts_the_schedule_but_not_a_request() {
     assert_eq!(steward.public().await, table(20, 1));
     assert_eq!(steward.run().await.state, "published");
     assert_eq!(steward.public().await, table(20, 0));
+}
+
+#[tokio::test]
+async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
+    let mut steward = Steward::new().await;
+    steward.site.serve("/export", "text/csv", table(21, 0));
+    dela_os::data_folder::review::require(steward.node.dir.path()).unwrap();
+    for _ in 0..2 {
+        steward.restart_overdue().await;
+        let job = steward.jobs.get(&steward.id).unwrap();
+        assert_eq!((job.state.as_str(), job.next_at), ("paused", None));
+        assert_eq!(steward.failure().await, "restored", "a script must not run it either");
+        assert_eq!(steward.public().await, table(20, 0));
+        assert!(steward.only_problem().contains("comes from a backup"));
+    }
+    steward.change(json!({ "is_paused": false }));
+    poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "published").await;
+    assert_eq!(steward.public().await, table(21, 0));
+    steward.restart_overdue().await;
+    assert_eq!(steward.scheduled_run().await, "unchanged");
 }
 
 #[tokio::test]

@@ -10,6 +10,7 @@
 //!   block the next run.
 //! - A response with validation errors is imported like any other, unless the source is strict. It
 //!   is then rejected before planning.
+//! - A restored source is not scheduled until a person resumes it. It may have been removed since.
 //! - The reported status of a source is the result of its last run.
 //! - The entries that a source will manage are saved before they are published, so every harvested
 //!   entry has a source that can withdraw it.
@@ -20,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dela_os::atomic_file::list_folder;
-use dela_os::data_folder::damage;
+use dela_os::data_folder::{damage, review};
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{
     Extended, NewSource, Source, SourceChange, SourceFiles, SourceState, SourcesStatus,
@@ -159,10 +160,15 @@ impl Sources {
         std::fs::create_dir_all(folder)?;
         let mut entries = BTreeMap::new();
         for path in list_folder(folder)?.into_iter().filter(|path| path.extension().is_none()) {
-            let Some(entry) = SOURCE.load(&path) else { continue };
+            let Some(mut entry) = SOURCE.load(&path) else { continue };
             if path.file_name() != Some(entry.id.as_ref()) {
                 damage::set_aside(&path, &"its name is not the id of its source");
                 continue;
+            }
+            if review::is_required(&path) {
+                entry.is_restored = true;
+                // The catalogue may have changed since this response was published.
+                entry.validators = None;
             }
             if entry.unended > 0 {
                 tracing::warn!(
@@ -197,6 +203,13 @@ impl Sources {
             state.entries.values().map(|entry| state.view(entry)).collect();
         sources.sort_by_key(|source| (source.added_at, source.id.clone()));
         sources
+    }
+
+    /// Returns the sources that wait for a person after a restore, unless they are paused anyway.
+    pub(crate) fn awaiting_review(&self) -> Vec<Source> {
+        let state = self.state();
+        let waiting = state.entries.values().filter(|entry| entry.is_restored && !entry.paused);
+        waiting.map(|entry| state.view(entry)).collect()
     }
 
     /// Returns one source by its id or URL.
@@ -274,7 +287,10 @@ impl Sources {
         if let Some(hours) = change.grace_hours {
             entry.grace_hours = grace(hours)?;
         }
-        entry.paused = change.paused.unwrap_or(entry.paused);
+        if let Some(paused) = change.paused {
+            entry.paused = paused;
+            entry.is_restored = false;
+        }
         self.save(&mut state, entry)
     }
 
@@ -315,6 +331,7 @@ impl Sources {
         let mut state = self.state();
         let entry = state.find(name)?.clone();
         state_file::remove(&self.file(&entry.id))?;
+        review::end(&self.file(&entry.id))?;
         if let Some(running) = state.running.get(&entry.id) {
             running.stop.cancel();
         }
@@ -336,6 +353,9 @@ impl Sources {
     /// Saves a source to disk, and then updates the state in memory.
     fn save(&self, state: &mut State, entry: SourceEntry) -> Result<Source, SourceFault> {
         SOURCE.write(&self.file(&entry.id), &entry)?;
+        if !entry.is_restored {
+            review::end(&self.file(&entry.id))?;
+        }
         self.inner.shares.set(&entry.id, Arc::new(entry.share.clone()));
         let view = state.view(&entry);
         state.entries.insert(entry.id.clone(), entry);
@@ -425,7 +445,9 @@ impl Sources {
 impl State {
     /// Returns the sources that are neither paused nor running.
     fn scheduled(&self) -> impl Iterator<Item = &SourceEntry> {
-        self.entries.values().filter(|it| !it.paused && !self.running.contains_key(&it.id))
+        self.entries
+            .values()
+            .filter(|entry| entry.is_scheduled() && !self.running.contains_key(&entry.id))
     }
 
     fn find(&self, name: &str) -> Result<&SourceEntry, SourceFault> {

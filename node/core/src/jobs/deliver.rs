@@ -20,6 +20,9 @@ impl Jobs {
         run: &mut JobRun,
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
+        if job.is_restored {
+            return Err(Reason::Restored.because("the job was restored from a backup"));
+        }
         let public = self.public_edition(job).await?;
         let previous = Previous {
             validators: self.baseline(job, public.as_ref()).validators(now()).cloned(),

@@ -25,6 +25,9 @@ pub(super) struct JobEntry {
     pub(super) dataset: EntityId,
     pub(super) title: String,
     pub(super) is_paused: bool,
+    /// Whether it was restored from a backup, and no person has resumed it since.
+    #[serde(skip)]
+    pub(super) is_restored: bool,
     /// The file's last removal when a person added or resumed the job.
     pub(super) known_removal: Option<Timestamp>,
     /// It changes only when a run ends, so an interrupted run is repeated after a restart.
@@ -83,6 +86,7 @@ impl JobEntry {
             dataset,
             title,
             is_paused: false,
+            is_restored: false,
             known_removal: None,
             next_at: Timestamp::default(),
             requests: 0,
@@ -115,8 +119,12 @@ impl JobEntry {
         }
     }
 
+    const fn is_scheduled(&self) -> bool {
+        !self.is_paused && !self.is_restored
+    }
+
     pub(super) fn is_due(&self, now: Timestamp) -> bool {
-        !self.is_paused && backoff::is_due(now, self.next_at, self.every())
+        self.is_scheduled() && backoff::is_due(now, self.next_at, self.every())
     }
 
     /// Applies a change, and returns whether a current run is no longer wanted.
@@ -133,6 +141,7 @@ impl JobEntry {
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
+            self.is_restored = false;
             self.delivered = None;
             self.next_at = now;
         } else if self.definition != before {
@@ -168,6 +177,8 @@ impl JobEntry {
             JobState::Paused
         } else if is_removed {
             JobState::Removed
+        } else if self.is_restored {
+            JobState::Paused
         } else {
             self.runs.first().and_then(JobRun::known_outcome).map_or(JobState::New, JobState::Idle)
         }
@@ -180,7 +191,7 @@ impl JobEntry {
         job.definition = self.definition.clone();
         job.definition.from = masked(&self.definition.from);
         job.state = self.state(progress.is_some(), is_removed).as_str().into();
-        job.next_at = (!self.is_paused && !is_removed).then_some(self.next_at);
+        job.next_at = (self.is_scheduled() && !is_removed).then_some(self.next_at);
         job.progress = progress;
         job.last_run = self.runs.first().cloned();
         job

@@ -43,6 +43,7 @@ pub enum Reason {
     Command,
     TooLarge,
     Removed,
+    Restored,
     Dataset,
     Node,
 }
@@ -147,6 +148,12 @@ impl Reason {
                 "Filen har tagits bort. Rätta källan och återuppta jobbet, eller ta bort det.",
                 "The file was removed. Correct the source and resume the job, or remove it. The \
                  command is `dela job set ID --resume`.",
+            ),
+            Self::Restored => words(
+                "Jobbet kommer från en säkerhetskopia och kan ha ändrats sedan dess. Kontrollera \
+                 källan och återuppta jobbet, eller ta bort det.",
+                "The job comes from a backup, and may have been changed since. Check its source and \
+                 resume it, or remove it. The command is `dela job set ID --resume`.",
             ),
             Self::Dataset => words(
                 "Kontrollera att datamängden är publicerad och offentlig, eller ta bort jobbet.",

@@ -97,7 +97,7 @@ pub(crate) struct LinkEntry {
     pub(crate) former: Option<FormerFile>,
     /// Whether a person has asked for the next check, which may share a second edition in a day.
     #[serde(skip)]
-    is_requested: bool,
+    pub(super) is_requested: bool,
 }
 
 /// The outcome of a link check.

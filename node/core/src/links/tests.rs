@@ -56,6 +56,23 @@ fn shared(is_new: bool) -> CheckOutcome {
 }
 
 #[test]
+fn after_a_restore_only_requested_links_are_due_until_checking_is_turned_on() {
+    let data = tempfile::tempdir().unwrap();
+    let folder = data.path().join("links");
+    see(&open(&folder, &["https://a.example/a.csv"]), shared(true), NOW);
+    review::require(data.path()).unwrap();
+    let later = NOW.after(48 * HOUR);
+    let links = Links::open(&folder, 1_000).unwrap();
+    assert!(links.is_on() && links.awaits_review() && links.due(later).is_err());
+    links.fetch_now(|_, _| true);
+    assert!(links.due(later).is_ok());
+
+    links.turn(true, later).unwrap();
+    let links = Links::open(&folder, 1_000).unwrap();
+    assert!(!links.awaits_review() && links.due(later).is_ok());
+}
+
+#[test]
 fn link_state_survives_a_restart_and_a_damaged_file_is_skipped() {
     let folder = tempfile::tempdir().unwrap();
     let links = open(folder.path(), &["https://a.example/a.csv"]);

@@ -203,6 +203,10 @@ impl HealthReporter<'_> {
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();
         survey.found.extend(problems::sources::find(&sources, now, say));
+        let restored = self.scheduler.iter().flat_map(|one| one.sources().awaiting_review());
+        survey.found.extend(restored.map(|source| problems::sources::restored(&source, say)));
+        let has_restored_list = self.council.is_some_and(Council::expected_awaits_review);
+        survey.found.extend(has_restored_list.then(|| problems::council::restored_list(say)));
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
         survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));

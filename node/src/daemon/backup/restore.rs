@@ -12,7 +12,8 @@ use dela_core::config::Config;
 use dela_core::identity;
 use dela_core::identity::Identity;
 use dela_core::publish::own_records::BackupRecords;
-use dela_os::{atomic_file, data_folder};
+use dela_os::atomic_file;
+use dela_os::data_folder::{self, Backup, review};
 use dela_protocol::agency::Agency;
 use dela_protocol::record::RecordKind;
 use tar::{Archive, Entry};
@@ -29,11 +30,18 @@ const LABEL_BYTES_MAX: u64 = 64 * 1024;
 ///
 /// Start the node afterwards. A node that had no peers is restored from the backup alone. Any other
 /// node first fetches its catalogue from its peers, and their newer records take precedence.
+///
+/// Jobs, sources, link checks and automatic votes wait until a person resumes them, because they may
+/// have been changed since the backup.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
     /// The archive written by `delad backup`, or `-` for stdin
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
+    /// Let jobs, sources, link checks and automatic votes continue at once; use this only if nothing
+    /// has changed since the backup, as in a planned move to another machine
+    #[arg(long)]
+    pub(super) resume: bool,
 }
 
 /// Restores a backup, and returns the text to print.
@@ -55,8 +63,10 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
         if agency.id() != label.agency {
             return Err("its keys belong to another agency".to_owned());
         }
+        let waiting = if args.resume { Ok(String::new()) } else { require_reviews(&draft) };
+        let waiting = waiting.map_err(|error| error.to_string())?;
         let contents = prepare(&draft, &label, &agency).map_err(|error| error.to_string())?;
-        Ok((label, contents))
+        Ok((label, contents + &waiting))
     });
     let (label, contents) = unpacked.map_err(|why| {
         drop(clear());
@@ -77,6 +87,23 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
 }
 
 const TOKENS: &str = "the node gets a new token; create named tokens again with `dela token add`\n";
+
+/// Makes the node's unattended work wait for a person. Returns a description of what waits.
+fn require_reviews(draft: &Path) -> io::Result<String> {
+    let mut text = String::new();
+    for (entry, count) in review::require(draft)? {
+        let Backup::Reviewed { subject, remedy } = entry.backup else { continue };
+        let count = if entry.pattern.contains('*') { format!(" ({count})") } else { String::new() };
+        let _ = writeln!(text, "  {subject}{count}: {remedy}");
+    }
+    if !text.is_empty() {
+        text.insert_str(
+            0,
+            "these may have been changed since the backup, and wait for a person:\n",
+        );
+    }
+    Ok(text)
+}
 
 /// Readies an unpacked backup for the node's next start. Returns a description of its contents
 /// and of the next step.

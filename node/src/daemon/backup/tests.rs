@@ -41,7 +41,7 @@ impl Machine {
     }
 
     fn restore(&self, data: &str) -> Result<String, BackupError> {
-        restore(&self.config(data), &RestoreArgs { file: self.path("backup.tar") })
+        restore(&self.config(data), &RestoreArgs { file: self.path("backup.tar"), resume: false })
     }
 }
 

@@ -4,6 +4,7 @@
 //! - The applicant's card matches the entry, and the entry's domain confirms it over HTTPS.
 //! - An entry is used for one agency, which is stored before the vote is signed. The council's acts
 //!   are checked too, so a restored or replaced list gives no second vote.
+//! - A restored list gives no vote until a person has given it again.
 //! - Nobody who is or was a member, or who was refused, gets a vote, not even with new keys.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +14,7 @@ use std::time::Duration;
 
 use dela_catalogue::language::words;
 use dela_os::clock::now;
-use dela_os::data_folder;
+use dela_os::data_folder::{self, review};
 use dela_os::state_file::StateFile;
 use dela_protocol::api::{DomainCheck, DomainOutcome, ExpectedMember, ExpectedMembers};
 use dela_protocol::federation::Federation;
@@ -102,6 +103,13 @@ impl Council {
         Ok(stored.present().unwrap_or_default())
     }
 
+    /// Returns whether a restored list with unused entries waits for a person. Reads the disk.
+    pub(crate) fn expected_awaits_review(&self) -> bool {
+        let has_unused =
+            |list: ExpectedMembers| list.members.iter().any(|one| one.used_for.is_none());
+        review::is_required(&self.expected_file()) && self.expected().is_ok_and(has_unused)
+    }
+
     fn save_expected(&self, list: &ExpectedMembers) -> Result<(), CouncilError> {
         EXPECTED.write(&self.expected_file(), list).map_err(|error| self.file_error(error))
     }
@@ -123,6 +131,7 @@ impl Council {
                 before.iter().find(|it| it.domain == entry.domain).and_then(|it| it.used_for);
         }
         self.save_expected(&list)?;
+        review::end(&self.expected_file()).map_err(|error| self.file_error(error))?;
         self.expecting.notify_one();
         Ok(list)
     }
@@ -130,7 +139,8 @@ impl Council {
     /// Returns the applicants that match an entry and may get this seat's vote.
     fn eligible(&self, federation: &Federation, list: &ExpectedMembers) -> Vec<Card> {
         let key = self.council_key();
-        if list.members.is_empty() || charter_with_seat(federation, &key).is_err() {
+        let is_restored = review::is_required(&self.expected_file());
+        if list.members.is_empty() || is_restored || charter_with_seat(federation, &key).is_err() {
             return Vec::new();
         }
         let (applicants, motions) = (self.applicants(federation), federation.motions());

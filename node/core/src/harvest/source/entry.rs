@@ -47,6 +47,9 @@ pub(super) struct SourceEntry {
     #[serde(default)]
     pub(super) incomplete: bool,
     pub(super) paused: bool,
+    /// Whether it was restored from a backup, and no person has resumed or paused it since.
+    #[serde(skip)]
+    pub(super) is_restored: bool,
     pub(super) added_at: Timestamp,
     pub(super) attempted_at: Option<Timestamp>,
     pub(super) succeeded_at: Option<Timestamp>,
@@ -67,6 +70,10 @@ pub(super) struct SourceEntry {
 }
 
 impl SourceEntry {
+    pub(super) const fn is_scheduled(&self) -> bool {
+        !self.paused && !self.is_restored
+    }
+
     pub(super) fn every(&self) -> Duration {
         Duration::from_secs(u64::from(self.every_minutes) * 60)
     }
@@ -114,7 +121,7 @@ impl SourceEntry {
             SourceState::Suspicious
         } else if self.waiting.is_some() {
             SourceState::Waiting
-        } else if self.paused {
+        } else if !self.is_scheduled() {
             SourceState::Paused
         } else if self.attempted_at.is_none() {
             SourceState::New
@@ -133,14 +140,14 @@ impl SourceEntry {
             every_minutes: self.every_minutes,
             grace_hours: self.grace_hours,
             strict: self.strict,
-            paused: self.paused,
+            paused: !self.is_scheduled(),
             added_at: self.added_at,
             state: self.state(error.as_ref()),
             records: self.share.len() as u64,
             running_since,
             attempted_at: self.attempted_at,
             succeeded_at: self.succeeded_at,
-            next_run_at: Some(self.next_run_at).filter(|_| !self.paused),
+            next_run_at: Some(self.next_run_at).filter(|_| self.is_scheduled()),
             error,
             failures: self.failures.saturating_add(self.unended),
             waiting: self.waiting.clone(),

@@ -132,6 +132,23 @@ fn invalid_sources_and_operations_are_rejected() {
 }
 
 #[test]
+fn a_restored_source_waits_across_restarts_until_it_is_resumed() {
+    let data = tempfile::tempdir().unwrap();
+    let reopen = || open(&data.path().join("sources")).0;
+    let id = reopen().add(&new("https://a.example/"), NOW).unwrap().id;
+    review::require(data.path()).unwrap();
+    let slower = SourceChange { every_minutes: Some(600), ..SourceChange::default() };
+    assert!(reopen().change(&id, &slower, NOW).unwrap().paused);
+    assert!(reopen().due(NOW).is_empty());
+    assert_eq!(reopen().awaiting_review().len(), 1);
+
+    let resume = SourceChange { paused: Some(false), ..SourceChange::default() };
+    reopen().change(&id, &resume, NOW).unwrap();
+    assert_eq!(reopen().due(NOW), [id]);
+    assert!(reopen().awaiting_review().is_empty());
+}
+
+#[test]
 fn a_paused_source_is_not_due() {
     let folder = tempfile::tempdir().unwrap();
     let (sources, _) = open(folder.path());

@@ -13,6 +13,7 @@ pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
         let state = job.known_state()?;
         let last = job.last_run.unwrap_or_default();
         let (reason, detail) = match state {
+            _ if jobs.awaits_review(&job.id) => (Reason::Restored, None),
             JobState::Paused => return None,
             JobState::Removed => (Reason::Removed, None),
             JobState::New | JobState::Running | JobState::Idle(_) => {

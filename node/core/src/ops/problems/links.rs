@@ -23,7 +23,22 @@ pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
             Problem::new(KIND, &format!("{} {}", link.dataset, link.address), cause, remedy);
         Some(problem.about(link.dataset).with_detail(link.held?))
     });
-    checked.filter_map(|link| problem(link, say)).chain(marked).collect()
+    let waiting = links.awaits_review().then(|| restored(say));
+    checked.filter_map(|link| problem(link, say)).chain(marked).chain(waiting).collect()
+}
+
+fn restored(say: Localiser) -> Problem {
+    let cause = say.of(
+        "Länkarna hämtas inte, eftersom inställningen kommer från en säkerhetskopia.",
+        "Links are not being fetched, because the setting comes from a backup.",
+    );
+    let remedy = say.of(
+        "Kontrollera länkarna igen om de fortfarande ska hämtas, eller stäng av kontrollen. \
+         Kommandona är `dela links on` och `dela links off`.",
+        "Check the links again if they should still be fetched, or turn checking off. The commands \
+         are `dela links on` and `dela links off`.",
+    );
+    Problem::new(KIND, "restored", cause, remedy).urgent()
 }
 
 fn problem(link: &Link, say: Localiser) -> Option<Problem> {
