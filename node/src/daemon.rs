@@ -249,6 +249,7 @@ pub fn main_until(
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
             let settings = places.ok().map(|(_, file)| file).filter(|file| file.is_file());
+            raise_file_limit();
             print(backup::backup(Some(program), config, settings.as_deref(), &args))
         }
         Some(Command::Restore(args)) => print(backup::restore(config, &args)),

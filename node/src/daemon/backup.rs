@@ -1,14 +1,12 @@
 //! `delad backup`: writes the agency's part of a data folder to one tar archive.
 //!
 //! Invariants: a backup is written completely or not at all; its keys are consistent even during a
-//! key rotation; and it never replaces another agency's backup, or one that contains keys, records
-//! or files which it lacks.
+//! key rotation; its records and its state are from the same moment; and it never replaces another
+//! agency's backup, or one that contains keys, records, files or state which it lacks.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, Write};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -18,32 +16,32 @@ use dela_core::identity::{Identity, IdentityError, key_check, key_file};
 use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_core::publish::own_records::BackupRecords;
 use dela_core::{config, identity};
-use dela_files::has_hash;
 use dela_os::atomic_file::unless_missing;
 use dela_os::clock::now;
 use dela_os::subprocess::Program;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::Agency;
-use dela_protocol::id::{AgencyId, FileId};
+use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
-use tar::{Builder, Header};
 use zeroize::Zeroizing;
 
+mod archive;
+mod contents;
 mod legacy;
 mod overwrite;
 mod records;
 mod restore;
+mod snapshot;
 
-use overwrite::RescuedEdition;
+use contents::BackupContents;
+use records::ExportedCatalogue;
 pub(super) use records::{address_of, connectable};
 pub(super) use restore::{RestoreArgs, restore};
+use snapshot::{Snapshot, is_left_out};
 
 /// The first entry of a backup, with its [`BackupMetadata`].
 const LABEL: &str = "dela-backup.json";
-
-/// The last entry of a backup, which a truncated one lacks.
-const END: &str = "dela-backup.end";
 
 /// The backup format. Release 0.1.0 restores these backups too, without using their records.
 const VERSION: u32 = 1;
@@ -54,34 +52,8 @@ const CATALOGUE: &str = "catalogue.ttl";
 /// The staging folder of a restore.
 const RESTORING: &str = "restoring";
 
-/// Data that peers return, that is rebuilt, or that would be outdated after a restore.
-const LEFT_OUT: [&str; 20] = [
-    data_folder::COMMAND_ERRORS,
-    data_folder::RELOAD_FAILED,
-    data_folder::HTTP_ADDRESS,
-    data_folder::STORE,
-    data_folder::SEARCH,
-    data_folder::VALUES,
-    data_folder::HIGH_WATER,
-    data_folder::COPIES,
-    data_folder::REPLICAS,
-    data_folder::EXPORTS,
-    data_folder::COMBINED,
-    data_folder::ELSEWHERE,
-    data_folder::RESERVE,
-    data_folder::TOKEN,
-    // Restoring these could bring back a revoked token.
-    data_folder::TOKENS,
-    identity::sign_in_links::FOLDER,
-    data_folder::BACKED_UP,
-    receipts::FAILURE,
-    RESTORING,
-    // A copy left by a restore is older than the node's own export.
-    CATALOGUE,
-];
-
-/// The extensions of temporary and unfinished files.
-const UNFINISHED: [&str; 4] = ["new", "draft", "partial", "upload"];
+/// How often a snapshot is taken again if the agency publishes meanwhile. One takes about a second.
+const SNAPSHOTS_MAX: usize = 5;
 
 /// How often the keys are read again if they change during a backup. A rotation takes milliseconds.
 const TRIES_MAX: usize = 100;
@@ -249,16 +221,15 @@ fn make(
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
     }
     let preferred = [data.as_path()].into_iter().chain(target.map(atomic_file::folder_of));
-    let exported =
-        records::export(program, config, agency.id(), &receipts::scratch_folders(preferred));
+    let scratch = receipts::scratch_folders(preferred);
+    let (exported, snapshot) =
+        capture(program, config, &keys, settings.is_some(), &scratch).map_err(at(data))?;
     if let (Err(why), Some(path)) = (&exported.records, earlier) {
         return Err(BackupError::WouldLoseRecords { path: path.to_owned(), why: why.clone() });
     }
     let records = exported.records.as_ref().ok();
     let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
-    let mut lost = unusable_editions(data, &read.map_err(at(data))?.unwrap_or_default());
-    let rescued = earlier.map(|earlier| overwrite::rescue(earlier, &mut lost)).transpose();
-    let rescued = rescued.map_err(at(&args.file))?.unwrap_or_default();
+    let editions = read.map_err(at(data))?.unwrap_or_default().editions();
     let receipt = BackupReceipt::new(data, agency, label.made_at);
     let parts = BackupContents {
         data,
@@ -268,17 +239,19 @@ fn make(
         keys: &keys,
         records,
         catalogue: exported.catalogue.as_ref(),
-        rescued: &rescued,
+        earlier,
+        editions,
+        snapshot,
     };
-    match target {
+    let mut warnings = match target {
         Some(file) => parts.write_file(file)?,
-        None => parts.write(io::stdout().lock()).map(drop).map_err(at(&args.file))?,
-    }
+        None => parts.write(io::stdout().lock()).map_err(at(&args.file))?.1,
+    };
     exported.records.map_err(BackupError::WithoutRecords)?;
     if let Some(why) = &keys.fault {
         return Err(BackupError::WithoutKeys(why.clone()));
     }
-    let mut warnings = file_warnings(&rescued, &lost) + &passphrase_warnings(config, args);
+    warnings += &passphrase_warnings(config, args);
     if let Err(error) = receipt.save(data) {
         let _ = writeln!(
             warnings,
@@ -290,6 +263,36 @@ fn make(
     // If stderr is closed, `dela doctor` still reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
     Ok(target.map(|file| summary(file, &keys)).unwrap_or_default())
+}
+
+/// Exports the records and takes a snapshot of the data folder, with no publication in between. If
+/// the agency never pauses, the state may be a moment newer than the records.
+fn capture(
+    program: Option<Program>,
+    config: &Config,
+    keys: &Keys,
+    has_settings: bool,
+    scratch: &[PathBuf],
+) -> io::Result<(ExportedCatalogue, Snapshot)> {
+    let mut attempts = 1;
+    loop {
+        let exported = records::export(program, config, keys.agency.id(), scratch);
+        let has_other_source = |name: &Path| {
+            let is_top = name.components().count() == 1;
+            keys.contains(name)
+                || is_top && is_identity_file(&name.to_string_lossy())
+                || name == Path::new(receipts::RECEIPT)
+                || has_settings && name == Path::new(config::FILE_NAME)
+                || exported.records.is_ok() && name == Path::new(data_folder::RESTORED_RECORDS)
+        };
+        let snapshot = Snapshot::take(&config.data, &has_other_source)?;
+        let has_published =
+            exported.position.is_some() && exported.position != records::position(config);
+        if !has_published || attempts == SNAPSHOTS_MAX {
+            return Ok((exported, snapshot));
+        }
+        attempts += 1;
+    }
 }
 
 /// Warns of a passphrase that is backed up with the keys. Leaving it out could lose its only copy.
@@ -317,26 +320,6 @@ fn summary(file: &Path, keys: &Keys) -> String {
         );
     }
     text
-}
-
-fn file_warnings(rescued: &[RescuedEdition], lost: &BTreeMap<FileId, String>) -> String {
-    let rescued = rescued.iter().map(|one| (&one.name, "the earlier backup's copy is kept"));
-    let lost = lost.values().map(|name| (name, "the backup has no intact copy"));
-    rescued.chain(lost).fold(String::new(), |mut text, (name, outcome)| {
-        let _ = writeln!(text, "warning: an edition of {name} is missing or damaged; {outcome}");
-        text
-    })
-}
-
-/// Returns the signed editions that a data folder has no intact bytes of, with their file names.
-fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, String> {
-    let trashed = fs::read_dir(data.join(data_folder::TRASH)).into_iter().flatten().flatten();
-    let places: Vec<PathBuf> = core::iter::once(data.join(data_folder::FILES))
-        .chain(trashed.map(|it| it.path()))
-        .collect();
-    let mut editions = records.editions();
-    editions.retain(|hash, _| !places.iter().any(|it| has_hash(&it.join(hash.to_string()), hash)));
-    editions
 }
 
 /// File names with their contents.
@@ -413,7 +396,7 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
     let (mut all, mut files) = (names(data).map_err(at(data))?, Vec::new());
     all.retain(|name| is_identity_file(name));
     let mut copies = key_check::key_files(data)?;
-    copies.retain(|name| !all.contains(name) && !is_left_out(name));
+    copies.retain(|name| !all.contains(name) && !is_left_out(Path::new(name)));
     for name in all.into_iter().chain(copies) {
         let path = data.join(&name);
         // If a rotation has renamed the file, the next attempt finds it.
@@ -429,131 +412,6 @@ fn names(folder: &Path) -> io::Result<Vec<String>> {
     let mut names: Vec<String> = names.filter_map(Result::transpose).collect::<io::Result<_>>()?;
     names.sort();
     Ok(names)
-}
-
-/// The contents of a backup.
-struct BackupContents<'a> {
-    data: &'a Path,
-    settings: Option<&'a Path>,
-    label: &'a BackupMetadata,
-    receipt: &'a BackupReceipt,
-    keys: &'a Keys,
-    records: Option<&'a File>,
-    catalogue: Option<&'a File>,
-    rescued: &'a [RescuedEdition],
-}
-
-impl BackupContents<'_> {
-    /// Writes the backup atomically to a file that only its owner can read.
-    fn write_file(&self, file: &Path) -> Result<(), BackupError> {
-        // Another agency may be writing to the same name, or have a backup called `FILE.new`.
-        let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
-        let mut options = fs::OpenOptions::new();
-        options.write(true).create(true).truncate(true).mode(0o600);
-        let write = || {
-            let written = options.open(&draft).and_then(|out| self.write(out)?.sync_all());
-            written.map_err(at(file))?;
-            // Writing may have taken hours.
-            overwrite::check(file, &self.keys.agency)?;
-            fs::rename(&draft, file).map_err(at(file))?;
-            atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))
-        };
-        // Delete a partial file, which may contain keys.
-        write().inspect_err(|_| drop(fs::remove_file(&draft)))
-    }
-
-    fn write<W: Write>(&self, out: W) -> io::Result<W> {
-        let mut archive = Builder::new(out);
-        let add = |archive: &mut Builder<W>, name: &str, content: &[u8], mode| {
-            let mut header = Header::new_gnu();
-            header.set_size(content.len().try_into().unwrap_or(u64::MAX));
-            header.set_mode(mode);
-            header.set_mtime(self.label.made_at.as_millis() / 1_000);
-            archive.append_data(&mut header, name, content)
-        };
-        add(&mut archive, LABEL, &serde_json::to_vec(self.label)?, 0o644)?;
-        for (name, content) in &self.keys.files {
-            add(&mut archive, name, content, if name.contains(".key") { 0o600 } else { 0o644 })?;
-        }
-        add(&mut archive, receipts::RECEIPT, &serde_json::to_vec(self.receipt)?, 0o644)?;
-        if let Some(settings) = self.settings {
-            // The settings file is restored to the data folder, wherever it was.
-            add(&mut archive, config::FILE_NAME, &fs::read(settings)?, 0o644)?;
-        }
-        for (name, file) in
-            [(data_folder::RESTORED_RECORDS, self.records), (CATALOGUE, self.catalogue)]
-        {
-            if let Some(mut file) = file.map(File::try_clone).transpose()? {
-                file.rewind()?;
-                archive.append_file(name, &mut file)?;
-            }
-        }
-        for name in names(self.data)? {
-            let has_other = name == receipts::RECEIPT
-                || self.settings.is_some() && name == config::FILE_NAME
-                || self.records.is_some() && name == data_folder::RESTORED_RECORDS;
-            // Skip backups that are stored here, or each would contain the last and double every
-            // night.
-            let is_older = is_backup(&self.data.join(&name));
-            if !(is_identity_file(&name) || has_other || is_left_out(&name) || is_older) {
-                append(&mut archive, self.data, self.keys, Path::new(&name))?;
-            }
-        }
-        // These come last, so that they replace damaged files of the same name.
-        for RescuedEdition { hash, bytes, .. } in self.rescued {
-            archive
-                .append_path_with_name(bytes.path(), format!("{}/{hash}", data_folder::FILES))?;
-        }
-        add(&mut archive, END, b"", 0o644)?;
-        archive.into_inner()
-    }
-}
-
-/// Returns whether something in the data folder is not backed up.
-fn is_left_out(name: &str) -> bool {
-    let is_set_aside = name.starts_with(&format!("{}.", data_folder::STORE));
-    is_set_aside
-        || key_file::is_replaced_key(name)
-        || LEFT_OUT.contains(&name)
-        || is_unfinished(Path::new(name))
-}
-
-fn is_unfinished(path: &Path) -> bool {
-    path.extension().is_some_and(|end| UNFINISHED.iter().any(|unfinished| end == *unfinished))
-}
-
-/// Adds a file, or a folder with all that is in it, except the keys that were added already.
-fn append<W: Write>(
-    archive: &mut Builder<W>,
-    data: &Path,
-    keys: &Keys,
-    name: &Path,
-) -> io::Result<()> {
-    if keys.contains(name) {
-        return Ok(());
-    }
-    let path = data.join(name);
-    // The folders at the top may be links to another disk. Deeper links are not followed.
-    let is_top = name.components().count() == 1;
-    let found = if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) };
-    // It may have been deleted after the folder was listed.
-    let Some(found) = unless_missing(found)? else { return Ok(()) };
-    if found.is_dir() {
-        archive.append_dir(name, &path)?;
-        for inside in names(&path)? {
-            if !is_unfinished(Path::new(&inside)) {
-                append(archive, data, keys, &name.join(inside))?;
-            }
-        }
-    } else if found.is_file() {
-        let Some(file) = unless_missing(File::open(&path))? else { return Ok(()) };
-        let found = file.metadata()?;
-        let mut header = Header::new_gnu();
-        header.set_metadata(&found);
-        // Anything appended meanwhile is left for the next backup.
-        archive.append_data(&mut header, name, file.take(found.len()))?;
-    }
-    Ok(())
 }
 
 /// Returns whether a file is a backup, judging by its first bytes.

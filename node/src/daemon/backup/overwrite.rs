@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use dela_core::identity;
 use dela_files::has_hash;
-use dela_os::atomic_file;
+use dela_os::data_folder::declaration_of;
+use dela_os::{atomic_file, state_file};
 use dela_protocol::agency::Agency;
 use dela_protocol::id::{AgencyId, FileId};
 use serde::Deserialize;
@@ -103,6 +104,34 @@ pub(super) fn rescue(
                 return Err(error);
             }
             _ => {}
+        }
+    }
+    Ok(rescued)
+}
+
+/// Takes the intact copies of the `damaged` state files out of an earlier backup.
+pub(super) fn rescue_state(
+    earlier: &Path,
+    damaged: &[PathBuf],
+) -> io::Result<BTreeMap<PathBuf, Vec<u8>>> {
+    let mut rescued = BTreeMap::new();
+    if damaged.is_empty() {
+        return Ok(rescued);
+    }
+    let mut archive = Archive::new(File::open(earlier)?);
+    for entry in archive.entries_with_seek()?.map_while(Result::ok) {
+        let Some(name) = damaged.iter().find(|name| entry.path().is_ok_and(|path| path == **name))
+        else {
+            continue;
+        };
+        let encoding = declaration_of(name).map(|declaration| declaration.encoding);
+        let Some(encoding) = encoding.filter(|encoding| encoding.is_verified_in_memory()) else {
+            continue;
+        };
+        let mut bytes = Vec::new();
+        let read = entry.take(state_file::BYTES_MAX).read_to_end(&mut bytes);
+        if read.is_ok() && encoding.verify(&bytes).is_ok() {
+            rescued.insert(name.clone(), bytes);
         }
     }
     Ok(rescued)

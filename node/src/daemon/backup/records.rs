@@ -17,6 +17,7 @@ use dela_core::publish::own_records;
 use dela_os::disk::folder_bytes;
 use dela_os::subprocess::Program;
 use dela_os::{data_folder, disk};
+use dela_protocol::api::Status;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::limits::BYTES_PER_AGENCY_MAX;
 use dela_protocol::record::Position;
@@ -27,12 +28,17 @@ type Failure = Box<dyn Error>;
 /// The space that opening a store takes beyond its size: as much as a node reserves for its start.
 const OPENING_BYTES: u64 = 16 * 1024 * 1024;
 
+/// The size limit of the node's status, which takes a few kilobytes.
+const STATUS_BYTES_MAX: u64 = 1024 * 1024;
+
 /// The agency's catalogue, in temporary files.
 pub(super) struct ExportedCatalogue {
     /// The signed records, or why they are unavailable.
     pub(super) records: Result<File, String>,
     /// The descriptions as Turtle, if the node runs.
     pub(super) catalogue: Option<File>,
+    /// The catalogue's position before the export, if the node runs.
+    pub(super) position: Option<Position>,
 }
 
 /// Exports the agency's catalogue, to the first of the `scratch` folders that has room.
@@ -43,9 +49,11 @@ pub(super) fn export(
     scratch: &[PathBuf],
 ) -> ExportedCatalogue {
     let data = &config.data;
+    let mut before = None;
     let (records, catalogue) = match dela_store::hold(&data.join(data_folder::STORE)) {
         Ok(hold) => (from_store(program, data, agency, hold, scratch), None),
         Err(StoreError::InUse { .. }) => {
+            before = position(config);
             let address = address_of(config);
             let turtle = format!("/api/v1/agencies/{agency}/catalogue?format=turtle");
             (from_node(data, address, scratch), download(scratch, address, &turtle, None).ok())
@@ -57,7 +65,14 @@ pub(super) fn export(
     ExportedCatalogue {
         records: restored.or(records).map_err(|error| error.to_string()),
         catalogue,
+        position: before,
     }
+}
+
+/// Returns the position of the agency's catalogue, if the node runs and responds.
+pub(super) fn position(config: &Config) -> Option<Position> {
+    let response = ask_own(address_of(config), "/api/v1/status", None, STATUS_BYTES_MAX).ok()?;
+    serde_json::from_reader::<_, Status>(response).ok()?.position
 }
 
 /// Returns the address at which the running node can be reached from this machine.

@@ -2,6 +2,7 @@
 //!
 //! Invariant: an existing agency is never overwritten, and a truncated backup restores nothing.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -12,15 +13,18 @@ use dela_core::config::Config;
 use dela_core::identity;
 use dela_core::identity::Identity;
 use dela_core::publish::own_records::BackupRecords;
+use dela_files::has_hash;
 use dela_os::atomic_file;
-use dela_os::data_folder::{self, Backup, review};
+use dela_os::data_folder::{self, Backup, damage, review};
 use dela_protocol::agency::Agency;
+use dela_protocol::id::FileId;
 use dela_protocol::record::RecordKind;
 use tar::{Archive, Entry};
 
+use super::archive::{END, Hashes, read_hashes};
 use super::{
-    BackupError, BackupMetadata, CATALOGUE, END, LABEL, RESTORING, VERSION, at, is_identity_file,
-    legacy, names, unusable_editions,
+    BackupError, BackupMetadata, CATALOGUE, LABEL, RESTORING, VERSION, at, is_identity_file,
+    legacy, names,
 };
 
 /// The longest label that is read.
@@ -58,15 +62,16 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
     let draft = data.join(RESTORING);
     let clear = || atomic_file::unless_missing(fs::remove_dir_all(&draft)).map(drop);
     clear().and_then(|()| fs::create_dir_all(&draft)).map_err(at(&draft))?;
-    let unpacked = unpack(input, &draft).and_then(|label| {
+    let unpacked = unpack(input, &draft).and_then(|(label, hashes)| {
         let agency = identity::stated(&draft).map_err(|error| error.to_string())?;
         if agency.id() != label.agency {
             return Err("its keys belong to another agency".to_owned());
         }
+        let warnings = damage_warnings(&draft, hashes);
         let waiting = if args.resume { Ok(String::new()) } else { require_reviews(&draft) };
         let waiting = waiting.map_err(|error| error.to_string())?;
         let contents = prepare(&draft, &label, &agency).map_err(|error| error.to_string())?;
-        Ok((label, contents + &waiting))
+        Ok((label, warnings + &contents + &waiting))
     });
     let (label, contents) = unpacked.map_err(|why| {
         drop(clear());
@@ -87,6 +92,31 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
 }
 
 const TOKENS: &str = "the node gets a new token; create named tokens again with `dela token add`\n";
+
+/// Names the unpacked files that differ from their hashes, or that were damaged when they were
+/// backed up. The rest of such a backup is still worth restoring.
+fn damage_warnings(draft: &Path, hashes: Option<Hashes>) -> String {
+    let mut text = String::new();
+    if hashes.is_none() {
+        text.push_str("warning: the backup's list of checksums is damaged\n");
+    }
+    let mut changed = hashes.unwrap_or_default();
+    // The label is not unpacked.
+    changed.retain(|name, hash| {
+        name != Path::new(LABEL) && !(is_inside(name) && has_hash(&draft.join(name), hash))
+    });
+    let malformed = damage::find(draft).into_iter().filter(|damage| damage.error.is_some());
+    let names: BTreeSet<_> =
+        changed.into_keys().chain(malformed.map(|damage| damage.path)).collect();
+    for name in names {
+        let _ = writeln!(text, "warning: {} is damaged in the backup", name.display());
+    }
+    text
+}
+
+fn is_inside(path: &Path) -> bool {
+    path.components().all(|part| matches!(part, Component::Normal(_)))
+}
 
 /// Makes the node's unattended work wait for a person. Returns a description of what waits.
 fn require_reviews(draft: &Path) -> io::Result<String> {
@@ -147,8 +177,8 @@ fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<
     Ok(text)
 }
 
-/// Unpacks a backup into a folder. The error is the reason why it is not a valid backup.
-fn unpack(input: impl Read, draft: &Path) -> Result<BackupMetadata, String> {
+/// Unpacks a backup into a folder, and returns its label and the hashes of its files. The error is the reason why it is not a valid backup.
+fn unpack(input: impl Read, draft: &Path) -> Result<(BackupMetadata, Option<Hashes>), String> {
     let mut archive = Archive::new(input);
     let mut entries = archive.entries().map_err(|error| error.to_string())?;
     let first = entries.next().ok_or("it is empty")?.map_err(|error| error.to_string())?;
@@ -157,11 +187,11 @@ fn unpack(input: impl Read, draft: &Path) -> Result<BackupMetadata, String> {
         let mut entry = entry.map_err(|error| error.to_string())?;
         let path = entry.path().map_err(|error| error.to_string())?.into_owned();
         if path == Path::new(END) {
-            return atomic_file::sync_all(draft).map(|()| label).map_err(|error| error.to_string());
+            let hashes = atomic_file::sync_all(draft).and_then(|()| read_hashes(entry));
+            return Ok((label, hashes.map_err(|error| error.to_string())?));
         }
         let kind = entry.header().entry_type();
-        let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
-        if !is_inside || !(kind.is_file() || kind.is_dir()) {
+        if !is_inside(&path) || !(kind.is_file() || kind.is_dir()) {
             return Err(format!(
                 "it contains an entry that is not a regular file or folder within the data \
                  folder: {}",
@@ -228,4 +258,15 @@ fn merge(folder: &Path, target: &Path) -> io::Result<bool> {
     }
     atomic_file::sync_folder(target)?;
     Ok(fs::remove_dir(folder).is_ok())
+}
+
+/// Returns the signed editions that a data folder has no intact bytes of, with their file names.
+fn unusable_editions(data: &Path, records: &BackupRecords) -> BTreeMap<FileId, String> {
+    let trashed = fs::read_dir(data.join(data_folder::TRASH)).into_iter().flatten().flatten();
+    let places: Vec<PathBuf> = core::iter::once(data.join(data_folder::FILES))
+        .chain(trashed.map(|it| it.path()))
+        .collect();
+    let mut editions = records.editions();
+    editions.retain(|hash, _| !places.iter().any(|it| has_hash(&it.join(hash.to_string()), hash)));
+    editions
 }

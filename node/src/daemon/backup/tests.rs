@@ -1,6 +1,16 @@
 //! Tests that back up a data folder and restore it.
 
+use dela_os::data_folder::{Backup, REGISTRY};
+use dela_os::state_file;
+use tar::{Builder, Header};
+
 use super::*;
+
+/// Returns an example of every name that the registry leaves out.
+fn left_out() -> impl Iterator<Item = String> {
+    let entries = REGISTRY.iter().filter(|entry| entry.backup == Backup::LeftOut);
+    entries.map(|entry| entry.pattern.replace('*', "example"))
+}
 
 /// A machine with a data folder, and room for a backup beside it.
 struct Machine(tempfile::TempDir);
@@ -17,9 +27,9 @@ impl Machine {
             fs::write(path, text).unwrap();
         }
         // A store and a high-water mark that cannot be read would leave the records out.
-        let is_read = |name: &&str| [data_folder::STORE, data_folder::HIGH_WATER].contains(name);
+        let is_read = |name: &str| [data_folder::STORE, data_folder::HIGH_WATER].contains(&name);
         dela_store::SledStore::begin(&machine.path("data/high-water"), false).unwrap();
-        for left_out in LEFT_OUT.into_iter().filter(|name| !is_read(name)) {
+        for left_out in left_out().filter(|name| !is_read(name)) {
             fs::write(machine.path("data").join(left_out), "left out").unwrap();
         }
         machine
@@ -59,8 +69,8 @@ fn a_restore_has_the_backed_up_files_and_no_others() {
     assert_eq!(fs::read_to_string(new.join("files/one")).unwrap(), "1;2");
     assert!(!new.join("files/two.draft").exists());
     assert_ne!(fs::read_to_string(new.join(data_folder::BACKED_UP)).unwrap(), "left out");
-    for left_out in LEFT_OUT.into_iter().filter(|name| *name != data_folder::BACKED_UP) {
-        assert!(!new.join(left_out).exists(), "{left_out}");
+    for left_out in left_out().filter(|name| name != data_folder::BACKED_UP) {
+        assert!(!new.join(&left_out).exists(), "{left_out}");
     }
     let after = Identity::open(&new, false, None, now()).unwrap();
     assert_eq!(after.agency, before.agency);
@@ -93,6 +103,78 @@ fn replicas_are_left_out_but_their_rules_the_removals_and_the_details_are_kept()
     for name in kept {
         assert_eq!(fs::read_to_string(new.join(name)).unwrap(), name);
     }
+}
+
+#[test]
+fn a_damaged_state_file_does_not_replace_its_good_copy() {
+    let machine = Machine::new();
+    let job = machine.path("data/jobs/0123");
+    state_file::write(&job, "dela job 1", &"nightly").unwrap();
+    let good = fs::read(&job).unwrap();
+    machine.back_up(None).unwrap();
+    fs::write(&job, &good[..20]).unwrap();
+    machine.back_up(None).unwrap();
+    // The node's next start sets it aside.
+    fs::rename(&job, job.with_extension("damaged")).unwrap();
+    machine.back_up(None).unwrap();
+    let told = machine.restore("new").unwrap();
+    assert_eq!(fs::read(machine.path("new/jobs/0123")).unwrap(), good);
+    assert!(told.contains("wait for a person") && told.contains("jobs (1)"), "{told}");
+    assert!(data_folder::review::is_required(&machine.path("new/jobs/0123")));
+
+    let args = RestoreArgs { file: machine.path("backup.tar"), resume: true };
+    assert!(!restore(&machine.config("moved"), &args).unwrap().contains("wait for a person"));
+    assert!(!data_folder::review::is_required(&machine.path("moved/jobs/0123")));
+}
+
+#[test]
+fn a_changed_byte_in_the_archive_is_detected() {
+    let machine = Machine::new();
+    fs::write(machine.path("data/hidden.json"), r#"{"reason": "beslut 17"}"#).unwrap();
+    machine.back_up(None).unwrap();
+    assert!(!machine.restore("intact").unwrap().contains("hidden.json"));
+    let mut bytes = fs::read(machine.path("backup.tar")).unwrap();
+    let at = bytes.windows(9).position(|text| text == b"beslut 17").unwrap();
+    bytes[at + 8] = b'8';
+    fs::write(machine.path("backup.tar"), bytes).unwrap();
+    assert!(archive::verify(&machine.path("backup.tar")).is_err());
+    let told = machine.restore("new").unwrap();
+    assert!(told.contains("warning: hidden.json is damaged in the backup"), "{told}");
+}
+
+#[test]
+fn a_former_federation_is_backed_up_without_its_store() {
+    let machine = Machine::new();
+    let names =
+        [("departure", true), ("address-book", true), ("store/db", false), ("high-water", false)];
+    for (name, _) in names {
+        atomic_file::replace(&machine.path("data/elsewhere/ab").join(name), b"x").unwrap();
+    }
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    for (name, is_included) in names {
+        assert_eq!(machine.path("new/elsewhere/ab").join(name).exists(), is_included, "{name}");
+    }
+}
+
+#[test]
+fn a_snapshot_is_not_affected_by_later_changes() {
+    let machine = Machine::new();
+    let snapshot = Snapshot::take(&machine.path("data"), &|_| false).unwrap();
+    fs::remove_file(machine.path("data/files/one")).unwrap();
+    fs::write(machine.path("data/sources/list"), "later").unwrap();
+    let content = |name: &str| match &snapshot
+        .items
+        .iter()
+        .find(|item| item.name == Path::new(name))
+        .unwrap()
+        .content
+    {
+        snapshot::Content::Read(bytes) => String::from_utf8(bytes.clone()).unwrap(),
+        snapshot::Content::Open(file) => io::read_to_string(file).unwrap(),
+        snapshot::Content::Folder | snapshot::Content::Closed => panic!("{name} is not held"),
+    };
+    assert_eq!([content("files/one"), content("sources/list")], ["1;2", "källor"]);
 }
 
 #[test]

@@ -357,7 +357,9 @@ pub(crate) type Tables = (Vec<TableOutline>, Vec<TableSchema>);
 
 fn not_stored(name: &str) -> PublishError {
     refused(
-        format!("the held edition of \"{name}\" is damaged, or there was no room for it"),
+        format!(
+            "the held edition of \"{name}\" is damaged, had no room, or was left out of a backup"
+        ),
         "discard it; then upload the file again, run its job, or check the links again",
     )
 }

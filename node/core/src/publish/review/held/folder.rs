@@ -14,8 +14,8 @@ use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::Concern;
 use crate::publish::storage::own_files::create_private;
+use crate::publish::{Concern, ConcernKind};
 
 const HELD: StateFile<HeldEdition> = StateFile::declared("held/*/label");
 const LABEL: &str = "label";
@@ -68,6 +68,15 @@ impl HeldEdition {
     /// Returns its id, which depends on its bytes.
     pub fn id(&self) -> String {
         id_of(&self.dataset, &self.name, &self.edition)
+    }
+
+    /// Returns whether a file in the folder of held editions may leave this machine in a backup:
+    /// only if its label shows that the privacy check has passed exactly these bytes.
+    pub fn may_back_up(bytes: &Path) -> bool {
+        HELD.peek(&bytes.with_file_name(LABEL)).is_ok_and(|held| {
+            bytes.ends_with(held.edition.to_string())
+                && held.concerns.iter().all(|concern| concern.kind != ConcernKind::Privacy)
+        })
     }
 }
 

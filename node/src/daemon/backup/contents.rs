@@ -1,0 +1,162 @@
+//! Writes the parts of a backup, and replaces damaged ones from the earlier backup.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::fs::{self, File};
+use std::io::{self, Seek as _, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+use dela_core::config;
+use dela_core::ops::backup::{self as receipts, BackupReceipt};
+use dela_os::atomic_file::{self, unless_missing};
+use dela_os::data_folder;
+use dela_protocol::id::FileId;
+
+use super::archive::{self, ArchiveWriter};
+use super::overwrite::{self, RescuedEdition};
+use super::snapshot::{Content, Item, Snapshot};
+use super::{BackupError, BackupMetadata, CATALOGUE, Keys, LABEL, at};
+
+/// The contents of a backup.
+pub(super) struct BackupContents<'a> {
+    pub(super) data: &'a Path,
+    pub(super) settings: Option<&'a Path>,
+    /// The backup that this one replaces.
+    pub(super) earlier: Option<&'a Path>,
+    pub(super) label: &'a BackupMetadata,
+    pub(super) receipt: &'a BackupReceipt,
+    pub(super) keys: &'a Keys,
+    pub(super) records: Option<&'a File>,
+    pub(super) catalogue: Option<&'a File>,
+    /// The editions that the records name, with the names of their files.
+    pub(super) editions: BTreeMap<FileId, String>,
+    pub(super) snapshot: Snapshot,
+}
+
+impl BackupContents<'_> {
+    /// Writes the backup atomically to a file that only its owner can read. Returns the warnings.
+    pub(super) fn write_file(&self, file: &Path) -> Result<String, BackupError> {
+        // Another agency may be writing to the same name, or have a backup called `FILE.new`.
+        let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
+        let mut options = fs::OpenOptions::new();
+        options.write(true).create(true).truncate(true).mode(0o600);
+        let write = || {
+            let (out, warnings) =
+                options.open(&draft).and_then(|out| self.write(out)).map_err(at(file))?;
+            out.sync_all().and_then(|()| archive::verify(&draft)).map_err(at(file))?;
+            // Writing may have taken hours.
+            overwrite::check(file, &self.keys.agency)?;
+            fs::rename(&draft, file).map_err(at(file))?;
+            atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))?;
+            Ok(warnings)
+        };
+        // Delete a partial file, which may contain keys.
+        write().inspect_err(|_| drop(fs::remove_file(&draft)))
+    }
+
+    /// Writes the backup. Returns the output and the warnings.
+    pub(super) fn write<W: Write>(&self, out: W) -> io::Result<(W, String)> {
+        let mut archive = ArchiveWriter::new(out, self.label.made_at);
+        archive.add(LABEL, &serde_json::to_vec(self.label)?, 0o644)?;
+        for (name, content) in &self.keys.files {
+            archive.add(name, content, if name.contains(".key") { 0o600 } else { 0o644 })?;
+        }
+        archive.add(receipts::RECEIPT, &serde_json::to_vec(self.receipt)?, 0o644)?;
+        if let Some(settings) = self.settings {
+            // The settings file is restored to the data folder, wherever it was.
+            archive.add(config::FILE_NAME, &fs::read(settings)?, 0o644)?;
+        }
+        for (name, file) in
+            [(data_folder::RESTORED_RECORDS, self.records), (CATALOGUE, self.catalogue)]
+        {
+            if let Some(mut file) = file {
+                file.rewind()?;
+                archive.add_file(name, file)?;
+            }
+        }
+        for item in &self.snapshot.items {
+            self.write_item(&mut archive, item)?;
+        }
+        // These come last, so that they replace damaged files of the same name.
+        let mut warnings = self.rescue_editions(&mut archive)?;
+        warnings += &self.rescue_state(&mut archive)?;
+        if self.snapshot.private_editions > 0 {
+            let _ = writeln!(
+                warnings,
+                "note: held editions that may contain personal data are left out: {}; `dela held` \
+                 lists them",
+                self.snapshot.private_editions
+            );
+        }
+        Ok((archive.finish()?, warnings))
+    }
+
+    fn write_item<W: Write>(&self, archive: &mut ArchiveWriter<W>, item: &Item) -> io::Result<()> {
+        let Item { name, metadata, content } = item;
+        match content {
+            Content::Folder => archive.add_folder(name, metadata),
+            Content::Read(bytes) => {
+                archive.add_copy(name, metadata, bytes.as_slice(), bytes.len() as u64)
+            }
+            Content::Open(file) => archive.add_file(name, file),
+            Content::Closed => match unless_missing(File::open(self.data.join(name)))? {
+                Some(file) => archive.add_file(name, &file),
+                None => Ok(()),
+            },
+        }
+    }
+
+    /// Adds the earlier backup's copies of the editions that the archive has no intact bytes of.
+    fn rescue_editions<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
+        let mut intact = BTreeSet::new();
+        let mut warnings = String::new();
+        for (name, hash) in &archive.hashes {
+            let named = name.file_name().and_then(|name| name.to_str()?.parse::<FileId>().ok());
+            let is_in_trash = name.starts_with(data_folder::TRASH);
+            if named == Some(*hash) && (is_in_trash || name.starts_with(data_folder::FILES)) {
+                intact.insert(*hash);
+            } else if named.is_some() && is_in_trash {
+                let _ = writeln!(warnings, "warning: {} is damaged", name.display());
+            }
+        }
+        let mut lost = self.editions.clone();
+        lost.retain(|hash, _| !intact.contains(hash));
+        let rescued = self.earlier.map(|earlier| overwrite::rescue(earlier, &mut lost));
+        for RescuedEdition { hash, name, bytes } in rescued.transpose()?.unwrap_or_default() {
+            archive.add_file(format!("{}/{hash}", data_folder::FILES), &bytes.reopen()?)?;
+            let _ =
+                writeln!(warnings, "warning: an edition of {name} is missing or damaged; {KEPT}");
+        }
+        for name in lost.values() {
+            let _ =
+                writeln!(warnings, "warning: an edition of {name} is missing or damaged; {LOST}");
+        }
+        Ok(warnings)
+    }
+
+    /// Adds the earlier backup's copies of the damaged state files.
+    fn rescue_state<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
+        let damaged = &self.snapshot.damaged;
+        let rescued = self.earlier.map(|earlier| overwrite::rescue_state(earlier, damaged));
+        let rescued = rescued.transpose()?.unwrap_or_default();
+        let mut warnings = String::new();
+        for name in damaged {
+            let copy = rescued.get(name);
+            copy.map(|bytes| archive.add(name, bytes, 0o600)).transpose()?;
+            let outcome = if copy.is_some() { KEPT } else { LOST };
+            let _ = writeln!(warnings, "warning: {} is damaged; {outcome}", name.display());
+        }
+        for name in &self.snapshot.restarted {
+            let name = name.display();
+            let _ = writeln!(
+                warnings,
+                "warning: {name} was damaged, and may be incomplete; see `dela doctor`"
+            );
+        }
+        Ok(warnings)
+    }
+}
+
+const KEPT: &str = "the earlier backup's copy is kept";
+const LOST: &str = "the backup has no intact copy";
