@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use dela_os::clock::now;
 use dela_os::data_folder::{self, review};
+use dela_os::disk;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobState, NewJob};
 use dela_protocol::id::EntityId;
@@ -215,7 +216,11 @@ impl Jobs {
         let mut entry = self.read(id, Clone::clone)?;
         let is_outdated = change(&mut entry)?;
         let path = self.0.folder.join(id);
-        JOB.write(&path, &entry)?;
+        if entry.is_paused {
+            disk::with_reserve(&self.0.access.data, || JOB.write(&path, &entry))?;
+        } else {
+            JOB.write(&path, &entry)?;
+        }
         if !entry.is_restored {
             review::end(&path)?;
         }

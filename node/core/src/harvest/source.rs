@@ -20,8 +20,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use dela_os::atomic_file::list_folder;
+use dela_os::atomic_file::{folder_of, list_folder};
 use dela_os::data_folder::{damage, review};
+use dela_os::disk;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{
     Extended, NewSource, Source, SourceChange, SourceFiles, SourceState, SourcesStatus,
@@ -352,7 +353,12 @@ impl Sources {
 
     /// Saves a source to disk, and then updates the state in memory.
     fn save(&self, state: &mut State, entry: SourceEntry) -> Result<Source, SourceFault> {
-        SOURCE.write(&self.file(&entry.id), &entry)?;
+        let write = || SOURCE.write(&self.file(&entry.id), &entry);
+        if entry.paused {
+            disk::with_reserve(folder_of(&self.inner.folder), write)
+        } else {
+            write()
+        }?;
         if !entry.is_restored {
             review::end(&self.file(&entry.id))?;
         }

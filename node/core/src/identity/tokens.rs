@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use dela_catalogue::calendar::Day;
-use dela_os::{atomic_file, data_folder};
+use dela_os::{atomic_file, data_folder, disk};
 use dela_protocol::api::{MadeToken, NamedToken, NewToken, Role, TokenList};
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, RwLock};
@@ -275,7 +275,10 @@ impl Tokens {
         let changed = change(&mut stored)?;
         if let Some(file) = &self.inner.file {
             let text = serde_json::to_vec_pretty(&stored).map_err(io::Error::from)?;
-            atomic_file::replace_private(file, &text)?;
+            // A token must be revocable on a full disk.
+            disk::with_reserve(atomic_file::folder_of(file), || {
+                atomic_file::replace_private(file, &text)
+            })?;
         }
         *self.inner.stored.write() = stored;
         Ok(changed)
