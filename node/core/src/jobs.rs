@@ -83,6 +83,10 @@ impl Jobs {
         tasks: &Tasks,
     ) -> io::Result<Self> {
         let folder = access.data.join(data_folder::JOBS);
+        if let Err(error) = command::delete_leftovers(&access) {
+            // Anyone can create such a name in the shared folder, so this must not stop the node.
+            tracing::warn!(%error, "cannot delete the temporary files of an interrupted command");
+        }
         let mut entries = BTreeMap::new();
         for mut entry in JOB.load_all(&folder)? {
             if review::is_required(&folder.join(&entry.id)) {

@@ -16,6 +16,26 @@ use super::{JobAccess, JobError, Reason};
 use crate::fetch::spool::Spool;
 use crate::sandbox::said;
 
+/// Returns the start of the names of this node's temporary folders for commands.
+fn home_prefix(access: &JobAccess) -> String {
+    let data = std::path::absolute(&access.data).unwrap_or_else(|_| access.data.clone());
+    format!("dela-job-{:.16}-", blake3::hash(data.as_os_str().as_encoded_bytes()).to_hex().as_str())
+}
+
+/// Deletes the temporary folders that commands had when the node was killed. They may hold exports.
+pub(super) fn delete_leftovers(access: &JobAccess) -> io::Result<()> {
+    if access.settings.commands.is_empty() {
+        return Ok(());
+    }
+    let prefix = home_prefix(access);
+    for path in atomic_file::list_folder(&std::env::temp_dir())? {
+        if path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix)) {
+            std::fs::remove_dir_all(path)?;
+        }
+    }
+    Ok(())
+}
+
 pub(super) async fn run(
     name: &str,
     command: &Command,
@@ -24,7 +44,7 @@ pub(super) async fn run(
 ) -> Result<Received, JobError> {
     let program =
         access.program.ok_or_else(|| io::Error::other("this program cannot run commands"))?;
-    let home = tempfile::tempdir()?;
+    let home = tempfile::Builder::new().prefix(&home_prefix(access)).tempdir()?;
     let mut process = tokio::process::Command::from(program.command(Role::Command)?);
     process.args(access.hidden()?).arg("--").args(&command.run).current_dir(&home);
     process.env("PATH", "/usr/local/bin:/usr/bin:/bin").env("LANG", "C.UTF-8");

@@ -18,6 +18,9 @@ pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let hidden: Vec<PathBuf> =
         arguments.by_ref().take_while(|it| it != "--").map(PathBuf::from).collect();
     rustix::process::nice(10).ok();
+    // A node that is killed cannot end the command itself.
+    #[cfg(target_os = "linux")]
+    rustix::process::set_parent_process_death_signal(Some(Signal::KILL)).ok();
     let error = match hide(&hidden) {
         Ok(()) => Command::new(arguments.next().unwrap_or_default()).args(arguments).exec(),
         Err(error) => io::Error::other(format!("commands need Linux with Landlock: {error}")),
