@@ -45,7 +45,7 @@ mod source;
 pub use error::{JobError, Reason};
 pub use fetch::{Fetched, RunHandle};
 pub use settings::{JobAccess, JobSettings};
-pub use source::suggested_name;
+pub use source::{suggested_name, without_parameters};
 
 /// The most jobs. At a minute each, two at a time, they finish within a day.
 const JOBS_MAX: usize = 2_000;
@@ -125,6 +125,22 @@ impl Jobs {
     /// Returns whether a job waits for a person after a restore. One that is paused anyway does not.
     pub(crate) fn awaits_review(&self, id: &str) -> bool {
         self.read(id, |entry| entry.is_restored && !entry.is_paused).unwrap_or(false)
+    }
+
+    /// Returns whether the file that a job last fetched was held and then discarded, so that the
+    /// public one is outdated. Reads the disk.
+    pub(crate) fn has_discarded_file(&self, id: &str) -> bool {
+        let Ok(job) = self.read(id, Clone::clone) else { return false };
+        let name = &job.definition.file;
+        if job.held.is_none() || self.0.publisher.has_held_edition(&job.dataset, name) {
+            return false;
+        }
+        let Ok(files) = self.0.index.public_files(&self.0.index.own(), &job.dataset) else {
+            return false;
+        };
+        let public = files.iter().find(|file| file.name == *name).and_then(|file| file.newest());
+        // Any other edition was accepted or uploaded by a person.
+        public.is_none_or(|edition| job.delivered.is_some_and(|last| last.file == edition.file))
     }
 
     /// Returns a job.

@@ -212,6 +212,55 @@ async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
 }
 
 #[tokio::test]
+async fn a_discarded_file_is_a_problem_until_the_next_run_and_an_accepted_one_is_not() {
+    let steward = Steward::new().await;
+    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    assert!(steward.problems().is_empty(), "the held edition is the problem");
+    let (held, _) = only_waiting(&steward.node).await;
+    assert_eq!(call(&steward.node, "DELETE", &held).await.status, 200);
+    assert!(steward.only_problem().contains("was discarded"));
+
+    assert_eq!(steward.export(&table(3, 0)).await, "held");
+    let (held, _) = only_waiting(&steward.node).await;
+    assert_eq!(call(&steward.node, "POST", &format!("{held}/accept")).await.status, 200);
+    assert!(steward.problems().is_empty());
+}
+
+#[test]
+fn a_reader_sees_the_names_of_parameters_and_no_values() {
+    use dela_core::jobs::without_parameters as hide;
+    assert_eq!(
+        hide("https://a.example/x?code=hemlig&year=2026&b4re"),
+        "https://a.example/x?code=…&year=…&…"
+    );
+    assert_eq!(hide("folder:ut/faktura-??.csv"), "folder:ut/faktura-??.csv");
+}
+
+#[tokio::test]
+async fn a_missing_secret_stops_only_its_job_and_only_while_it_is_missing() {
+    let mut steward = Steward::new().await;
+    steward.tasks.shut_down().await;
+    let mut config = FullConfig::default();
+    config.base.data = steward.node.dir.path().into();
+    config.base.link_networks = vec!["127.0.0.1".to_owned()];
+    let credential = json!({ "url": steward.site.address("/locked"), "file": "key" });
+    config.jobs = from_value(json!({ "credentials": [credential] })).unwrap();
+    assert!(config.check_job_secrets().is_err());
+    let Node { index, publisher, .. } = &steward.node;
+    steward.tasks = Tasks::default();
+    let access = config.job_access().unwrap();
+    steward.jobs = Jobs::start(access, index.clone(), publisher.clone(), &steward.tasks).unwrap();
+    assert_eq!(steward.export(&table(21, 0)).await, "published");
+
+    steward.site.serve("/locked", "text/csv", table(22, 0));
+    steward.change(json!({ "from": steward.site.address("/locked") }));
+    assert_eq!(steward.failure().await, "secret");
+    dela_os::atomic_file::replace_private(&config.base.data.join("key"), b"hemlig").unwrap();
+    steward.run().await;
+    assert_eq!(steward.public().await, table(22, 0));
+}
+
+#[tokio::test]
 async fn a_request_brings_back_a_file_that_the_disk_has_lost() {
     let steward = Steward::new().await;
     let hash = dela_protocol::id::FileId::from_bytes(blake3::hash(table(20, 0).as_bytes()).into());

@@ -44,6 +44,7 @@ pub enum Reason {
     TooLarge,
     Removed,
     Restored,
+    Discarded,
     Dataset,
     Node,
 }
@@ -154,6 +155,11 @@ impl Reason {
                  källan och återuppta jobbet, eller ta bort det.",
                 "The job comes from a backup, and may have been changed since. Check its source and \
                  resume it, or remove it. The command is `dela job set ID --resume`.",
+            ),
+            Self::Discarded => words(
+                "Jobbets senaste fil har kastats. Rätta källan och kör jobbet igen.",
+                "The job's latest file was discarded. Correct the source and run the job again. The \
+                 command is `dela job run ID`.",
             ),
             Self::Dataset => words(
                 "Kontrollera att datamängden är publicerad och offentlig, eller ta bort jobbet.",

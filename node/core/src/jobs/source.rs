@@ -141,6 +141,17 @@ pub(super) fn masked(from: &str) -> String {
     format!("{place}?{}", pairs.collect::<Vec<_>>().join("&"))
 }
 
+/// Hides the values of all parameters in a source's URL, because any of them may be a key.
+pub fn without_parameters(from: &str) -> String {
+    let Some((place, query)) = from.split_once('?').filter(|(place, _)| place.contains("://"))
+    else {
+        return from.to_owned();
+    };
+    let hide =
+        |pair: &str| pair.split_once('=').map_or("…".to_owned(), |(name, _)| format!("{name}=…"));
+    format!("{place}?{}", query.split('&').map(hide).collect::<Vec<_>>().join("&"))
+}
+
 /// Suggests a file name: that of the source's file, or of the table in the query.
 pub fn suggested_name(job: &NewJob) -> String {
     let mut words = job

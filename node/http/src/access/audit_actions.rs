@@ -242,7 +242,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "hämtade|hämta data till ett nytt jobb",
         "fetched|fetch data for a new job",
     ),
-    (&["POST /api/v1/jobs"], "lade|lägga till ett jobb", "added|add a job"),
+    (&["POST /api/v1/jobs"], "lade|lägga till ett jobb för {file}", "added|add a job for {file}"),
     (
         &["POST /share/jobs/change", "PATCH /api/v1/jobs/{id}"],
         "ändrade|ändra ett jobb",

@@ -2,14 +2,16 @@
 
 use core::time::Duration;
 
-use axum::Json;
-use axum::http::StatusCode;
-use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob};
+use axum::http::{HeaderMap, StatusCode};
+use axum::{Extension, Json};
+use dela_core::jobs::without_parameters;
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob, Role};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::error::ApiResult;
+use crate::middleware::auth::About;
 use crate::request::{JsonBody, NoParameters, Segment, blocking};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -28,8 +30,25 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     security(("token" = ["read"])),
     responses((status = 200, body = JobList, description = "The jobs"))
 )]
-async fn list_jobs(app: App, _: NoParameters) -> ApiResult<Json<JobList>> {
-    Ok(Json(app.jobs()?.list()))
+async fn list_jobs(app: App, headers: HeaderMap, _: NoParameters) -> ApiResult<Json<JobList>> {
+    let mut list = app.jobs()?.list();
+    list.jobs = list.jobs.into_iter().map(|job| for_caller(&app, &headers, job)).collect();
+    Ok(Json(list))
+}
+
+/// Hides the parameters of a job's URL from a caller who may not change the job.
+fn for_caller(app: &App, headers: &HeaderMap, mut job: Job) -> Job {
+    if app.access.authorise(headers, Role::Publish).is_err() {
+        job.definition.from = without_parameters(&job.definition.from);
+    }
+    job
+}
+
+/// Names the job's file and source in the audit log.
+fn audited(about: &About, job: Job) -> Json<Job> {
+    about.file(&job.definition.file);
+    about.set_target(&job.definition.from);
+    Json(job)
 }
 
 /// Add a job
@@ -45,11 +64,12 @@ async fn list_jobs(app: App, _: NoParameters) -> ApiResult<Json<JobList>> {
 )]
 async fn add_job(
     app: App,
+    Extension(about): Extension<About>,
     _: NoParameters,
     JsonBody(new): JsonBody<NewJob>,
 ) -> ApiResult<(StatusCode, Json<Job>)> {
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
-    Ok((StatusCode::CREATED, Json(app.jobs()?.add(new, dataset, false).await?)))
+    Ok((StatusCode::CREATED, audited(&about, app.jobs()?.add(new, dataset, false).await?)))
 }
 
 /// Get a job
@@ -61,8 +81,13 @@ async fn add_job(
     params(("id" = String, Path, description = "The job's id")),
     responses((status = 200, body = Job, description = "The job"))
 )]
-async fn get_job(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Json<Job>> {
-    Ok(Json(app.jobs()?.get(&id)?))
+async fn get_job(
+    app: App,
+    headers: HeaderMap,
+    Segment(id): Segment,
+    _: NoParameters,
+) -> ApiResult<Json<Job>> {
+    Ok(Json(for_caller(&app, &headers, app.jobs()?.get(&id)?)))
 }
 
 /// Change, pause or resume a job
@@ -77,12 +102,13 @@ async fn get_job(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<J
 )]
 async fn change_job(
     app: App,
+    Extension(about): Extension<About>,
     Segment(id): Segment,
     _: NoParameters,
     JsonBody(change): JsonBody<JobChange>,
 ) -> ApiResult<Json<Job>> {
     let jobs = app.jobs()?;
-    blocking(move || jobs.change(&id, change)).await.map(Json)
+    blocking(move || jobs.change(&id, change)).await.map(|job| audited(&about, job))
 }
 
 /// Remove a job
@@ -96,9 +122,14 @@ async fn change_job(
     params(("id" = String, Path, description = "The job's id")),
     responses((status = 200, body = Job, description = "The job"))
 )]
-async fn remove_job(app: App, Segment(id): Segment, _: NoParameters) -> ApiResult<Json<Job>> {
+async fn remove_job(
+    app: App,
+    Extension(about): Extension<About>,
+    Segment(id): Segment,
+    _: NoParameters,
+) -> ApiResult<Json<Job>> {
     let jobs = app.jobs()?;
-    blocking(move || jobs.remove(&id)).await.map(Json)
+    blocking(move || jobs.remove(&id)).await.map(|job| audited(&about, job))
 }
 
 /// Run a job now

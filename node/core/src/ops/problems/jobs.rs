@@ -1,6 +1,6 @@
 //! Problems with jobs. A held file is reported as an edition instead.
 
-use dela_protocol::api::JobState;
+use dela_protocol::api::{JobOutcome, JobState};
 
 use super::{Problem, quoted};
 use crate::jobs::{Jobs, Reason};
@@ -16,6 +16,9 @@ pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
             _ if jobs.awaits_review(&job.id) => (Reason::Restored, None),
             JobState::Paused => return None,
             JobState::Removed => (Reason::Removed, None),
+            JobState::Idle(JobOutcome::Held) if jobs.has_discarded_file(&job.id) => {
+                (Reason::Discarded, None)
+            }
             JobState::New | JobState::Running | JobState::Idle(_) => {
                 (Reason::from_code(&last.reason?)?, last.message)
             }
@@ -26,7 +29,9 @@ pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
             format!("{name} in \"{title}\" is not being updated by its job."),
         );
         let problem = Problem::new(KIND, &job.id, cause, reason.remedy().text(say.0).to_owned());
-        let problem = problem.urgent_if(reason != Reason::Removed).with_detail(detail);
+        let problem = problem
+            .urgent_if(!matches!(reason, Reason::Removed | Reason::Discarded))
+            .with_detail(detail);
         Some(problem.about(job.definition.dataset.parse().ok()?))
     });
     failing.collect()

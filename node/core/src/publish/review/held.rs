@@ -305,6 +305,11 @@ impl Publisher {
         self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
     }
 
+    /// Returns whether a file has a held edition. Reads the disk.
+    pub(crate) fn has_held_edition(&self, dataset: &EntityId, name: &str) -> bool {
+        self.held.find(dataset, name).is_some()
+    }
+
     /// Deletes the held editions that `is_obsolete` selects.
     pub(crate) async fn drop_held(
         &self,
