@@ -13,6 +13,8 @@ use dela_protocol::dcat::Text;
 use dela_testnet::cluster::Cluster;
 use dela_testnet::{sample, up};
 
+mod damage;
+
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 const FIRST: &str = "Plats;Halt\nÅviken;1\n";
 const SECOND: &str = "Plats;Halt\nÅviken;2\n";

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
+mod data_folder;
 mod delad;
 mod errors;
 mod metrics;
