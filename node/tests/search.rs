@@ -476,6 +476,34 @@ impl Source for Log {
 }
 
 #[test]
+fn the_changes_of_a_failed_commit_are_indexed_when_the_disk_works_again() {
+    let dir = tempfile::tempdir().unwrap();
+    let (folder, away) = (dir.path().join("search"), dir.path().join("away"));
+    let search = Search::open(&folder).unwrap();
+    let log = Log::default();
+    let mut follower = Follower::new(log.clone(), &search).unwrap();
+    log.put(document(0, "Luft", "x"));
+    log.put(document(1, "Jord", "x"));
+    assert_eq!(follower.step(Instant::now()).unwrap(), Step::Idle);
+
+    // Without its folder, the engine can create no file, as on a full disk.
+    let later = Instant::now() + COMMIT_INTERVAL_MAX;
+    fs::rename(&folder, &away).unwrap();
+    log.remove(&document(0, "", "").id);
+    log.put(document(2, "Vatten", "x"));
+    for _ in 0..2 {
+        assert!(follower.step(later).is_err());
+        assert_eq!(follower.indexed(), 2);
+    }
+
+    fs::rename(&away, &folder).unwrap();
+    assert_eq!(follower.step(later).unwrap(), Step::Idle);
+    let found =
+        ["luft", "jord", "vatten"].map(|word| search.query(&words_query(word)).unwrap().total);
+    assert_eq!((found, follower.indexed()), ([0, 1, 1], 4));
+}
+
+#[test]
 fn the_first_change_after_a_pause_is_committed_at_once_and_a_burst_is_batched() {
     let dir = tempfile::tempdir().unwrap();
     let search = Search::open(dir.path()).unwrap();

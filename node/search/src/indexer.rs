@@ -173,8 +173,12 @@ impl<S: Source> Follower<S> {
     }
 
     /// Reads one batch of changes, and commits if that is due. `now` must come from a monotonic
-    /// clock.
+    /// clock. After a failed write, it reads the changes since the last commit again.
     pub fn step(&mut self, now: Instant) -> Result<Step, IndexerError> {
+        if self.writer.has_failed() {
+            self.writer.reopen()?;
+            self.read = self.writer.follow(self.source.origin())?;
+        }
         let last = self.source.last_change().map_err(IndexerError::Source)?;
         let first = self.source.first_change().map_err(IndexerError::Source)?;
         // Rebuild if changes were pruned unread, or if the log ends before the cursor and so must

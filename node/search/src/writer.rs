@@ -1,13 +1,16 @@
 //! The search index writer.
 //!
-//! Invariant: a commit stores the documents together with the position reached in the change log,
-//! so indexing resumes from exactly that position after a crash.
+//! Invariants:
+//! - A commit stores the documents together with the position reached in the change log, so
+//!   indexing resumes from exactly that position after a crash.
+//! - A failed write ends the writer. The engine has lost the pending changes by then, but would
+//!   accept another commit, whose position would skip them for good.
 
 use core::fmt;
 
 use dela_protocol::id::EntityId;
 use tantivy::indexer::LogMergePolicy;
-use tantivy::{IndexWriter, Searcher, SegmentMeta, Term};
+use tantivy::{IndexWriter, Searcher, SegmentMeta, TantivyError, Term};
 
 use crate::facts::Derived;
 use crate::schema::DocumentBuilder;
@@ -29,7 +32,8 @@ const SMALL_SEGMENT_MAX: u32 = 1_000;
 /// The index writer. Only one can exist at a time.
 pub struct Writer {
     search: Search,
-    engine: IndexWriter,
+    /// `None` after a failed write.
+    engine: Option<IndexWriter>,
     builder: DocumentBuilder,
     seen: IdBloomFilter,
     is_behind: bool,
@@ -108,7 +112,7 @@ impl Writer {
     pub(crate) fn new(search: Search) -> Result<Self, SearchError> {
         let inner = &search.inner;
         let engine = inner.index.writer_with_num_threads(1, MEMORY_BYTES);
-        let engine = inner.check_damage(engine)?;
+        let engine = Some(inner.check_damage(engine)?);
         let payload = inner.check_damage(inner.index.load_metas())?.payload;
         let progress = payload.as_deref().and_then(Progress::read).unwrap_or_default();
         let builder = DocumentBuilder::new(inner.fields);
@@ -117,6 +121,31 @@ impl Writer {
         let mut writer = Self { search, engine, builder, seen, is_behind: false, progress };
         writer.set_behind(false);
         Ok(writer)
+    }
+
+    /// Returns whether a write has failed. All further writes then fail until [`Self::reopen`].
+    pub(crate) const fn has_failed(&self) -> bool {
+        self.engine.is_none()
+    }
+
+    /// Starts again from the last commit. The caller must repeat all changes after it.
+    pub(crate) fn reopen(&mut self) -> Result<(), SearchError> {
+        self.engine = None;
+        *self = Self::new(self.search.clone())?;
+        // The files of the failed commit take space, and have names that the next one needs.
+        self.write(|engine| engine.garbage_collect_files().wait()).map(drop)
+    }
+
+    /// Runs an operation of the engine, and drops the engine if it fails.
+    fn write<T>(
+        &mut self,
+        operation: impl FnOnce(&mut IndexWriter) -> tantivy::Result<T>,
+    ) -> Result<T, SearchError> {
+        let result = self.engine.as_mut().ok_or_else(earlier_failure).and_then(operation);
+        if result.is_err() {
+            self.engine = None;
+        }
+        self.search.inner.check_damage(result)
     }
 
     /// Returns the change log position of the last commit, or 0 if the index is empty or was never
@@ -170,14 +199,14 @@ impl Writer {
             let field = self.search.inner.fields.specification;
             filled.add_bytes(field, &schema::specification_key(key));
         }
-        self.search.inner.check_damage(self.engine.add_document(filled)).map(drop)
+        self.write(|engine| engine.add_document(filled)).map(drop)
     }
 
     /// Removes the document with this id, if there is one.
     pub fn remove(&mut self, id: &EntityId) {
         let field = self.search.inner.fields.id;
-        if self.seen.may_have(id) {
-            self.engine.delete_term(Term::from_field_bytes(field, id.as_bytes()));
+        if let Some(engine) = self.engine.as_ref().filter(|_| self.seen.may_have(id)) {
+            engine.delete_term(Term::from_field_bytes(field, id.as_bytes()));
         }
     }
 
@@ -189,7 +218,9 @@ impl Writer {
         if is_behind {
             policy.set_min_num_segments(SEGMENTS_WHILE_BEHIND);
         }
-        self.engine.set_merge_policy(Box::new(policy));
+        if let Some(engine) = &self.engine {
+            engine.set_merge_policy(Box::new(policy));
+        }
         self.is_behind = is_behind;
     }
 
@@ -212,34 +243,40 @@ impl Writer {
     /// be committed first. Fails if one of the segments is already being merged.
     pub(crate) fn erase_deleted(&mut self) -> tantivy::Result<()> {
         let inner = &self.search.inner;
+        let engine = self.engine.as_mut().ok_or_else(earlier_failure)?;
         let segments = inner.index.searchable_segment_metas()?.into_iter();
         let ids: Vec<_> = segments.filter(SegmentMeta::has_deletes).map(|it| it.id()).collect();
         if !ids.is_empty() {
-            self.engine.merge(&ids).wait()?;
+            engine.merge(&ids).wait()?;
         }
         inner.reader.reload()?;
-        self.engine.garbage_collect_files().wait().map(drop)
+        engine.garbage_collect_files().wait().map(drop)
     }
 
     /// Removes everything.
     pub fn clear(&mut self) -> Result<(), SearchError> {
         self.progress.cursor = 0;
-        self.search.inner.check_damage(self.engine.delete_all_documents()).map(drop)
+        self.write(|engine| engine.delete_all_documents()).map(drop)
     }
 
     /// Commits the pending changes together with the log position `cursor`. They are searchable
     /// when this returns.
     pub fn commit(&mut self, cursor: u64) -> Result<(), SearchError> {
-        let inner = &self.search.inner;
+        let search = self.search.clone();
         let progress = Progress { cursor, ..self.progress };
-        let committed = self.engine.prepare_commit().and_then(|mut prepared| {
+        self.write(|engine| {
+            let mut prepared = engine.prepare_commit()?;
             prepared.set_payload(&progress.payload());
-            prepared.commit()
-        });
-        inner.check_damage(committed)?;
+            prepared.commit()?;
+            search.inner.reader.reload()
+        })?;
         self.progress = progress;
-        inner.check_damage(inner.reader.reload())
+        Ok(())
     }
+}
+
+fn earlier_failure() -> TantivyError {
+    TantivyError::SystemError("an earlier write failed, so a new writer is needed".to_owned())
 }
 
 #[cfg(test)]
@@ -254,7 +291,7 @@ mod tests {
         let mut writer = search.writer().unwrap();
         writer.set_behind(true);
         for cursor in 1..=10 {
-            writer.engine.add_document(tantivy::TantivyDocument::new()).unwrap();
+            writer.write(|engine| engine.add_document(tantivy::TantivyDocument::new())).unwrap();
             writer.commit(cursor).unwrap();
         }
         assert_eq!(segments(), 10);
@@ -262,7 +299,7 @@ mod tests {
         // Waiting for merges consumes the engine's writer, so swap in a dummy.
         let other = tantivy::Index::create_in_ram(search.inner.index.schema());
         let other = other.writer_with_num_threads(1, MEMORY_BYTES).unwrap();
-        core::mem::replace(&mut writer.engine, other).wait_merging_threads().unwrap();
+        writer.engine.replace(other).unwrap().wait_merging_threads().unwrap();
         writer.settle().unwrap();
         assert_eq!((segments(), search.len(), writer.cursor()), (1, 10, 10));
     }
