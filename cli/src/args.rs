@@ -11,7 +11,7 @@ use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Parser, ValueEnum};
 use dela_outbound::{CaFileError, Roots};
 
-use crate::client::{Client, NodeAddress, TokenSource, UnknownValueLog, Waiting};
+use crate::client::{Client, GapLog, NodeAddress, TokenSource, UnknownValueLog, Waiting};
 use crate::commands::Command;
 
 /// Search, publish and follow open data in a federated catalogue
@@ -73,6 +73,9 @@ pub(crate) struct Global {
     /// Shared by the clients that decode responses and the output that shows them.
     #[arg(skip)]
     pub(crate) unknown: UnknownValueLog,
+    /// Shared in the same way.
+    #[arg(skip)]
+    pub(crate) gaps: GapLog,
 }
 
 /// Reads a CA file. An empty variable means that there is none.
@@ -138,6 +141,7 @@ impl Global {
     pub(crate) fn client(&self) -> Client {
         Client::with_roots(self.node.clone(), self.ca_file.clone().unwrap_or_default())
             .with_unknown_value_log(self.unknown.clone())
+            .with_gap_log(self.gaps.clone())
             .with_waiting(if self.quiet { Waiting::Silently } else { Waiting::WithMessage })
     }
 

@@ -12,6 +12,7 @@ mod error;
 mod events;
 mod federation;
 mod files;
+mod gaps;
 mod held;
 mod jobs;
 mod links;
@@ -44,6 +45,7 @@ use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};
 use dela_protocol::api::Problem;
 pub use error::ClientError;
 pub use events::{Events, ServerEvent};
+pub(crate) use gaps::GapLog;
 pub(crate) use held::{GuardChange, WaitingEdition, WaitingEditions};
 pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
 pub use replicas::RuleSubject;
@@ -117,6 +119,7 @@ pub struct Client {
     agent: Agent,
     token: TokenSource,
     unknown: Option<UnknownValueLog>,
+    gaps: GapLog,
     waiting: Waiting,
 }
 
@@ -205,12 +208,25 @@ impl Client {
         policy.proxy = proxy_for(&node).unwrap_or_default();
         policy.roots = roots;
         let agent = policy.agent(config, node.is_encrypted());
-        Self { node, agent, token: TokenSource::default(), unknown: None, waiting: Waiting::Never }
+        Self {
+            node,
+            agent,
+            token: TokenSource::default(),
+            unknown: None,
+            gaps: GapLog::default(),
+            waiting: Waiting::Never,
+        }
     }
 
     /// Records the unknown enum values of all responses in `log`.
     pub(crate) fn with_unknown_value_log(mut self, log: UnknownValueLog) -> Self {
         self.unknown = Some(log);
+        self
+    }
+
+    /// Records in `log` which records the node lacks.
+    pub(crate) fn with_gap_log(mut self, log: GapLog) -> Self {
+        self.gaps = log;
         self
     }
 
@@ -370,6 +386,7 @@ impl Client {
             configured = configured.timeout_per_read(Some(READ_TIMEOUT));
         }
         let response = configured.run().map_err(|error| self.failure(&error))?;
+        self.gaps.record(response.headers());
         match ConnectError::of_response(response.status(), response.headers()) {
             Some(error) => Err(self.failure(&error.into())),
             None => Ok(response),

@@ -50,8 +50,12 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     if let Err(error) = client::proxy_for(&cli.global.node) {
         output.warning(&format!("ignoring the proxy in the environment: {error}"));
     }
+    let gaps = cli.global.gaps.clone();
     let done = commands::run(*cli, &mut output).and_then(|()| output.finish().map_err(Error::from));
     output.warn_of_unknown_values();
+    if let Some(warning) = gaps.take_warning() {
+        output.warning(&warning);
+    }
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

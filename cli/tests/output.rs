@@ -19,6 +19,21 @@ fn json_output_keeps_fields_from_later_versions() {
 }
 
 #[test]
+fn a_result_from_a_node_that_lacks_records_has_a_warning_on_stderr() {
+    let node = FakeNode::answering(|request| {
+        let missing = format!("{}=suspended, *=catching-up", "ab".repeat(32));
+        crate::node::answer(request).with("x-records-missing", &missing)
+    });
+    let result = node.dela(&["search", "luft", "--json"]);
+    assert_eq!(
+        result.stderr,
+        "warning: the result may be incomplete, because the node lacks records from abababab \
+         (suspended), some agencies (catching-up)\n"
+    );
+    assert_eq!(result.done(), FakeNode::start().dela(&["search", "luft", "--json"]).done());
+}
+
+#[test]
 fn piped_json_escapes_terminal_control_characters() {
     let name = "Å\u{9b}31m\u{202e}\u{7f}";
     let node = FakeNode::answering(move |request| {

@@ -7,7 +7,8 @@
 //! Invariants:
 //! - A table is current as of the call that returns it. It never has rows that were withdrawn,
 //!   hidden or restricted before that call.
-//! - Rows that are shared but not included are listed, and make the table partial.
+//! - Rows that are shared but not included are listed, and make the table partial. So do records
+//!   that the node lacks, because any of them may add or change rows.
 //! - An unchanged file is not fetched or read again while its part is on the disk.
 
 use std::collections::BTreeMap;
@@ -138,6 +139,8 @@ struct Services {
     wake: Notify,
     /// Changes when a peer connects.
     new_peers: watch::Sender<()>,
+    /// The free bytes on the disk, as the background task last measured them.
+    free_bytes: watch::Sender<u64>,
     reads: Semaphore,
     fetches: Semaphore,
     fetches_of_agency: KeyedLimit<AgencyId>,
@@ -170,6 +173,7 @@ impl Combiner {
             entries: Mutex::default(),
             wake: Notify::new(),
             new_peers: watch::Sender::new(()),
+            free_bytes: watch::Sender::new(0),
             reads: Semaphore::new(READS_AT_ONCE),
             fetches: Semaphore::new(FETCHES_AT_ONCE),
             fetches_of_agency: KeyedLimit::new(FETCHES_OF_AGENCY),
@@ -192,6 +196,7 @@ impl Combiner {
     pub fn start_in(&self, tasks: &Tasks) {
         if self.0.tasks.set(tasks.clone()).is_ok() {
             tasks.spawn_cancellable("combined table upkeep", Arc::clone(&self.0).follow());
+            tasks.spawn_cancellable("records in flight", self.0.index.clone().time_arrivals());
         }
     }
 

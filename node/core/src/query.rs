@@ -44,6 +44,7 @@ mod entries;
 mod events;
 mod federation;
 mod feed;
+pub mod gaps;
 pub mod hidden;
 mod listing;
 mod names;
@@ -76,6 +77,9 @@ pub use start_page::{AgencyNews, News, StartPage};
 pub use statistics::usage::UsageTotals;
 pub(crate) use versioned_cache::{VersionedCache, get_or_try_insert};
 pub use visible::VisibleReader;
+
+/// How long an answer waits for the search index, which usually follows within half a second.
+const SEARCH_WAIT: Duration = Duration::from_secs(3);
 
 /// The components of an [`Index`].
 #[derive(Debug)]
@@ -116,6 +120,7 @@ pub struct Index {
 struct Caches {
     topology: OnceLock<watch::Receiver<Arc<dela_p2p::Topology>>>,
     progress: Mutex<IndexingProgress>,
+    arrivals: Mutex<gaps::Arrivals>,
     latest_changes: Mutex<feed::LatestChanges>,
     news: VersionedCache<State, Day, Arc<News>>,
     profiles: agencies::Profiles,
@@ -336,6 +341,12 @@ impl Index {
     pub fn wait_for_search(&self, within: Duration) -> Result<bool, IndexError> {
         let last = self.parts.reader.last_change()?;
         Ok(self.parts.indexer.wait_for(last, within))
+    }
+
+    /// Waits briefly for the search index, unless it is failing. Returns whether it has all changes.
+    pub(crate) fn await_search(&self) -> Result<bool, IndexError> {
+        let is_failing = self.parts.indexer.indexed().failure.is_some();
+        self.wait_for_search(if is_failing { Duration::ZERO } else { SEARCH_WAIT })
     }
 
     /// Returns whether the search index has caught up with the store as it was at startup. Lag

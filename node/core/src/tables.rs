@@ -70,7 +70,7 @@ pub enum TableError {
         specification: EntityId,
         /// The warning about the missing rows.
         message: String,
-        /// Whether a publisher is unreachable, so that a retry may succeed.
+        /// Whether the node lacks files or records that it may get later.
         is_temporary: bool,
     },
 }

@@ -3,6 +3,7 @@
 pub mod audit;
 pub mod auth;
 pub(crate) mod cors;
+pub(crate) mod gaps;
 pub(crate) mod panics;
 pub mod request_context;
 pub(crate) mod request_log;

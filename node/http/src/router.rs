@@ -206,6 +206,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state(app.clone(), request_context::limit_per_client))
         .layer(from_fn_with_state((app.clone(), roles), auth::authorise))
         .layer(from_fn_with_state(app.clone(), middleware::usage::count))
+        .layer(from_fn_with_state(app.clone(), middleware::gaps::mark))
         .layer(from_fn_with_state(app.clone(), websocket::accept_peers));
     let others = ckan::routes()
         .merge(atom::routes())

@@ -23,6 +23,7 @@ use super::fixture::{Node, empty_node};
 use super::requests::ok;
 use super::{Answer, get, send, write};
 
+mod gaps;
 mod responses;
 mod sums;
 

@@ -264,6 +264,29 @@ impl World {
         self.live.send_modify(|live| live.arrival = arrival);
     }
 
+    /// Changes the driver's status.
+    pub(crate) fn change_status(&self, change: impl FnOnce(&mut Live)) {
+        self.live.send_modify(change);
+    }
+
+    /// Erases a record of the other agency without a replacement, as a removal does.
+    pub(crate) fn erase(&mut self, iri: &str) {
+        let id = self.other.id();
+        let position = self.store.position(&id, &EntityId::of(&id, iri)).unwrap().unwrap();
+        self.other.catalogue.remove(&self.store.record(&id, position).unwrap().unwrap());
+        let batch = Batch::of(self.other.catalogue.clone(), then());
+        self.store.commit(Batch { remove: vec![position], ..batch }).unwrap();
+        self.notify_indexer();
+    }
+
+    /// Publishes the entities in a Turtle document as the own agency, without waiting for search.
+    pub(crate) fn publish_unindexed(&mut self, turtle: &str) {
+        let was_stalled = core::mem::replace(&mut self.stalled, true);
+        self.publish(true, &statements(turtle, &self.own.id()));
+        self.stalled = was_stalled;
+        self.indexer.notifier().notify();
+    }
+
     /// Sets the active alerts.
     pub(crate) fn alert(&self, troubles: Vec<dela_protocol::api::Trouble>) {
         self.live.send_modify(|live| live.troubles = troubles);

@@ -142,6 +142,18 @@ async fn current_figures_match_the_statistics_and_link_to_their_entries() {
 }
 
 #[tokio::test]
+async fn the_report_counts_a_dataset_that_was_published_a_moment_ago() {
+    let node = empty_node();
+    publish(&node, "first", "dct:issued \"2026\"").await;
+    assert_eq!(figure(&report(&node, "").await, "datasets").value, Some(1));
+    // The search index pauses between two commits.
+    for (name, expected) in [("second", 2), ("third", 3)] {
+        node.world.lock().unwrap().publish_unindexed(&turtle(name, "dct:issued \"2026\""));
+        assert_eq!(figure(&report(&node, "").await, "datasets").value, Some(expected));
+    }
+}
+
+#[tokio::test]
 async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     let node = empty_node();
     add(&node).await;

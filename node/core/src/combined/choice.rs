@@ -11,13 +11,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use blake3::Hash;
-use dela_tables::WarningCode;
 use dela_tables::combine::EqualRows;
+use dela_tables::{Sentence, WarningCode};
 
 use super::folder::SealedFile;
 use super::parts::{Outcome, Part, PartTable};
 use super::plan::{Content, Plan, PlannedFile};
 use super::table::{Absence, IncludedFile, MissingData, SkippedFile};
+use crate::query::gaps::Gap;
 use crate::query::specifications::{Participant, Specification};
 
 /// The extensions of formats that are always meant as tables, the preferred one first.
@@ -51,6 +52,8 @@ pub(super) struct Choice {
     pub(super) skipped: Vec<SkippedFile>,
     /// The skipped files whose cells differ from those of the file that is taken in their place.
     pub(super) differing: Vec<SkippedFile>,
+    pub(super) gaps: Vec<Gap>,
+    pub(super) gap_message: Option<Sentence>,
 }
 
 /// A conformed table of one dataset.
@@ -80,6 +83,8 @@ pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
         missing: Vec::new(),
         skipped: Vec::new(),
         differing: Vec::new(),
+        gaps: plan.gaps.clone(),
+        gap_message: plan.gap_message.clone(),
     };
     for (participant, files) in &plan.datasets {
         match &**files {

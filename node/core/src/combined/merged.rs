@@ -118,7 +118,15 @@ impl Merged {
 
     /// Returns the table with its sources. `choice` must have the table's key.
     pub(super) fn describe(&self, choice: Choice) -> CombinedTable {
-        let Choice { specification, included: chosen, mut missing, skipped, differing } = choice;
+        let Choice {
+            specification,
+            included: chosen,
+            mut missing,
+            skipped,
+            differing,
+            gaps,
+            gap_message,
+        } = choice;
         let mut included = Vec::new();
         for (mut one, duplicates) in chosen.into_iter().zip(&self.duplicates) {
             if let Some(duplicates) = duplicates {
@@ -137,13 +145,18 @@ impl Merged {
         version.truncate(VERSION_DIGITS);
         let sources: Vec<_> = included.into_iter().map(|one| one.source).collect();
         let repeats = Repeats::of(&sources);
-        let warnings = warnings::about(&sources, &repeats, &missing, &differing);
+        let mut warnings = warnings::about(&sources, &repeats, &missing, &differing);
+        if let Some(message) = &gap_message {
+            warnings::add_to_partial(&mut warnings, message);
+        }
         CombinedTable {
             specification,
             table: self.table.clone(),
             version,
             sources,
             missing,
+            gaps,
+            gap_message,
             skipped,
             warnings,
             repeats,

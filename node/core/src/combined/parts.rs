@@ -17,7 +17,7 @@ use dela_files::{Contents, Files, Instructions};
 use dela_tables::combine::Profile;
 use dela_tables::specification::{Definition, Report};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::DropGuard;
 
 use super::entry::TableEntry;
@@ -38,6 +38,10 @@ const RETRY_FIRST: Duration = Duration::from_secs(2);
 
 /// The longest such pause, and the pause after any other failure, which costs a whole reading.
 const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// How much space must be freed before a file that failed on a full disk is tried again early. Less
+/// than this comes and goes with logs and temporary files.
+const FREED_BYTES_MIN: u64 = 4 * 1024 * 1024;
 
 /// The most bytes of reports of one table, which stay in memory: 8 KiB for each of its parts.
 const REPORT_BYTES_MAX: u64 = 64 * 1024 * 1024;
@@ -238,6 +242,19 @@ enum Attempt {
     NeedsRequest,
 }
 
+/// Waits for a new measurement with clearly more than `before` bytes, or for ever if there was no
+/// shortage.
+async fn space_freed(mut free_bytes: watch::Receiver<u64>, before: Option<u64>) {
+    if let Some(before) = before {
+        while free_bytes.changed().await.is_ok() {
+            if free_bytes.borrow().saturating_sub(before) >= FREED_BYTES_MIN {
+                return;
+            }
+        }
+    }
+    std::future::pending::<()>().await;
+}
+
 impl PartJob {
     async fn run(self: Arc<Self>) {
         let (mut peers, mut pause) = (self.services.new_peers.subscribe(), RETRY_FIRST);
@@ -259,13 +276,21 @@ impl PartJob {
                 }
                 Err(reason) => reason,
             };
+            // A full disk fails any step, also in a worker, whose error does not name the cause.
+            let free = self.services.free_bytes_if_short(self.file.bytes);
+            let reason =
+                if free.is_some() && !reason.is_temporary() { Absence::LowDisk } else { reason };
             self.entry.parts.record(&self.file.key, Err(reason));
             self.services.wake.notify_one();
             if reason != Absence::Pending {
                 self.services.failures.fetch_add(1, Ordering::Relaxed);
             }
-            if matches!(reason, Absence::Unreachable | Absence::Pending) {
-                timeout(pause, peers.changed()).await.ok();
+            if reason.is_temporary() {
+                tokio::select! {
+                    () = sleep(pause) => {}
+                    Ok(()) = peers.changed() => {}
+                    () = space_freed(self.services.free_bytes.subscribe(), free) => {}
+                }
                 pause = RETRY_MAX.min(pause * 2);
             } else {
                 sleep(RETRY_MAX).await;
@@ -406,5 +431,26 @@ impl PartJob {
     ) -> Result<T, Absence> {
         let job = Arc::clone(self);
         spawn_blocking(move || work(&job)).await.unwrap_or(Err(Absence::Unreadable))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_file_that_failed_on_a_full_disk_is_retried_when_space_is_freed() {
+        // The last measurement is from before the disk was full.
+        let free_bytes = watch::Sender::new(u64::MAX);
+        let mut after_shortage = Box::pin(space_freed(free_bytes.subscribe(), Some(100)));
+        let mut after_other_failure = Box::pin(space_freed(free_bytes.subscribe(), None));
+        assert_eq!(after_shortage.as_mut().now_or_never(), None);
+        free_bytes.send_replace(FREED_BYTES_MIN);
+        assert_eq!(after_shortage.as_mut().now_or_never(), None);
+        free_bytes.send_replace(FREED_BYTES_MIN + 100);
+        assert_eq!(after_shortage.as_mut().now_or_never(), Some(()));
+        assert_eq!(after_other_failure.as_mut().now_or_never(), None);
     }
 }

@@ -18,11 +18,13 @@ use dela_protocol::replica::Policy;
 use dela_protocol::table_schema::FileSchemas;
 use dela_protocol::time::Timestamp;
 use dela_store::Change;
+use dela_tables::Sentence;
 
 use super::table::Absence;
 use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::instructions;
+use crate::query::gaps::{Gap, GapReason};
 use crate::query::specifications::{Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
 
@@ -37,9 +39,6 @@ const TABLE_BYTES_MIN: u64 = 1024 * 1024;
 /// The most changes that are examined one by one. After more, all datasets are read again.
 const CHANGES_MAX: usize = 2_000;
 
-/// How long a plan waits for the search index, which usually follows within half a second.
-const SEARCH_WAIT: Duration = Duration::from_secs(3);
-
 /// How long a plan is used that was made while the search index or a catalogue was incomplete.
 const PROVISIONAL_FOR: Duration = Duration::from_secs(2);
 
@@ -49,6 +48,8 @@ pub(super) struct Revision {
     last_change: u64,
     council: Arc<Federation>,
     policy: Arc<Policy>,
+    /// The missing records that may concern a combined table.
+    gaps: Vec<Gap>,
     /// Set if the plan is provisional.
     expires_at: Option<Instant>,
 }
@@ -56,7 +57,13 @@ pub(super) struct Revision {
 impl Revision {
     fn now(index: &Index) -> Result<Self, IndexError> {
         let (council, policy) = (index.live_federation(), index.policy());
-        Ok(Self { last_change: index.last_change()?, council, policy, expires_at: None })
+        let mut gaps = index.gaps();
+        // A missing file list concerns only its own dataset, which `files_of` reports.
+        gaps.retain(|gap| {
+            gap.reason != GapReason::FileLists
+                && gap.agency.is_none_or(|agency| is_served(index, &agency))
+        });
+        Ok(Self { last_change: index.last_change()?, council, policy, gaps, expires_at: None })
     }
 
     fn has_same_rules(&self, other: &Self) -> bool {
@@ -69,7 +76,11 @@ impl Revision {
 
     /// Returns whether nothing has changed since. Does not read the disk.
     pub(super) fn is_current(&self, index: &Index) -> bool {
-        let is_same = |now: Self| now.last_change == self.last_change && self.has_same_rules(&now);
+        let is_same = |now: Self| {
+            now.last_change == self.last_change
+                && now.gaps == self.gaps
+                && self.has_same_rules(&now)
+        };
         !self.has_expired() && Self::now(index).is_ok_and(is_same)
     }
 
@@ -117,6 +128,9 @@ pub(super) type PlannedFiles = Arc<Result<Vec<PlannedFile>, Absence>>;
 pub(super) struct Plan {
     pub(super) specification: Arc<Specification>,
     pub(super) datasets: Vec<(Participant, PlannedFiles)>,
+    /// The records that the node lacks, and a sentence about them.
+    pub(super) gaps: Vec<Gap>,
+    pub(super) gap_message: Option<Sentence>,
     /// The keys of the files that are conformed: those that have tables and fit the limit.
     pub(super) wanted: HashSet<Hash>,
     /// The dataset that each editions or schema record belongs to.
@@ -158,7 +172,7 @@ impl Plan {
             && let Some(changes) = then.changes(index)?
         {
             let mut outdated = plan.outdated_by(index, &changes)?;
-            outdated.participants |= then.has_expired();
+            outdated.participants |= then.has_expired() || then.gaps != now.gaps;
             now.expires_at = then.expires_at.filter(|_| !outdated.participants);
             if outdated.datasets.is_empty() && !outdated.participants {
                 return Ok(Some((Arc::clone(plan), now)));
@@ -166,7 +180,9 @@ impl Plan {
             reused = Some((plan.as_ref(), outdated));
         }
         let reused = reused.as_ref().map(|(plan, outdated)| (*plan, outdated));
-        let (plan, is_provisional) = Self::make(index, specification, reused)?;
+        let (mut plan, is_provisional) = Self::make(index, specification, reused)?;
+        plan.gaps.clone_from(&now.gaps);
+        plan.gap_message = index.gap_message(&now.gaps)?;
         if is_provisional {
             now.expires_at = Some(Instant::now() + PROVISIONAL_FOR);
         }
@@ -207,16 +223,16 @@ impl Plan {
             }
             _ => {
                 let waits = old.is_none_or(|(_, outdated)| outdated.needs_search);
-                let wait = if waits { SEARCH_WAIT } else { Duration::ZERO };
-                is_provisional = !index.wait_for_search(wait)?;
+                is_provisional =
+                    if waits { !index.await_search()? } else { index.search_behind()? > 0 };
                 index.participants(&specification)?
             }
         };
         if let Some((plan, outdated)) = old {
             let all = plan.datasets.iter().map(|(one, files)| (one.named.dataset, files));
-            known.extend(all.filter(|(id, files)| {
-                !outdated.datasets.contains(id) && !matches!(***files, Err(Absence::Pending))
-            }));
+            known.extend(
+                all.filter(|(id, files)| !outdated.datasets.contains(id) && !is_awaited(files)),
+            );
         }
         let mut datasets = Vec::new();
         for participant in participants {
@@ -225,7 +241,7 @@ impl Plan {
                 Some(files) => Arc::clone(files),
                 None => Arc::new(files_of(index, &specification, DatasetRef { agency, dataset })?),
             };
-            is_provisional |= matches!(*files, Err(Absence::Pending));
+            is_provisional |= is_awaited(&files);
             datasets.push((participant, files));
         }
         Ok((Self::of(specification, datasets), is_provisional))
@@ -243,7 +259,15 @@ impl Plan {
             file_records.extend(iris.map(|iri| (EntityId::of(&agency, &iri), dataset)));
         }
         let wanted = within_limit(datasets.iter().flat_map(|(_, files)| files.iter().flatten()));
-        Self { specification, datasets, wanted, file_records, descriptions }
+        Self {
+            specification,
+            datasets,
+            gaps: Vec::new(),
+            gap_message: None,
+            wanted,
+            file_records,
+            descriptions,
+        }
     }
 
     /// Returns the files that are conformed.
@@ -251,6 +275,11 @@ impl Plan {
         let all = self.datasets.iter().flat_map(|(_, files)| files.iter().flatten());
         all.filter(|file| self.wanted.contains(&file.key))
     }
+}
+
+/// Returns whether a dataset's list of files has yet to arrive.
+fn is_awaited(files: &PlannedFiles) -> bool {
+    matches!(**files, Err(Absence::Pending | Absence::NoFileList))
 }
 
 /// Returns the keys of the files that fit [`SOURCE_BYTES_MAX`]. The agencies that share the most
@@ -295,7 +324,24 @@ fn files_of(
     let described = index.described(&DatasetName::Id(named.dataset));
     let is_public = described.is_ok_and(|it| !vocabulary::is_restricted(&it.description));
     let is_public = is_public && is_served(index, &named.agency);
-    Ok(Err(if is_public { Absence::NoFile } else { Absence::NotPublic }))
+    if !is_public {
+        return Ok(Err(Absence::NotPublic));
+    }
+    Ok(Err(if lacks_file_list(index, named)? { Absence::NoFileList } else { Absence::NoFile }))
+}
+
+/// Returns whether a removal has erased a dataset's list of files, and no new one has arrived.
+fn lacks_file_list(index: &Index, named: DatasetRef) -> Result<bool, IndexError> {
+    let (reader, DatasetRef { agency, dataset }) = (index.reader(), named);
+    let removals = reader.removals().of(&agency);
+    if !removals.is_some_and(|set| set.removals().any(|removal| removal.dataset == dataset)) {
+        return Ok(false);
+    }
+    let is_whole = reader
+        .catalogue(&agency)
+        .is_some_and(|held| held.head.as_ref().is_some_and(|head| held.fulfils(head)));
+    let list = EntityId::of(&agency, &Editions::iri(&dataset));
+    Ok(!is_whole && reader.newest_of(&agency, &list)?.is_none())
 }
 
 fn planned_file(

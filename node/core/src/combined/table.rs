@@ -1,7 +1,7 @@
 //! A combined table, with its sources and everything that it lacks.
 //!
-//! Invariant: nothing in it depends on the node or on the time, apart from the files that the node
-//! could not get.
+//! Invariant: nothing in it depends on the node or on the time, apart from the files and records
+//! that the node could not get.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -20,6 +20,7 @@ use dela_tables::{PARTIAL_TABLE, Request, Sentence, TableFile, Warning};
 use super::folder::SealedFile;
 use super::repeats::Repeats;
 use super::warnings::sentence;
+use crate::query::gaps::Gap;
 use crate::query::specifications::{Participant, Specification};
 
 /// The rows of all datasets that follow a specification.
@@ -36,6 +37,10 @@ pub struct CombinedTable {
     pub sources: Vec<IncludedFile>,
     /// The datasets and files whose rows are not included.
     pub missing: Vec<MissingData>,
+    /// The records that the node lacks. They may add datasets or replace editions.
+    pub gaps: Vec<Gap>,
+    /// A sentence about them, which is also in the warning that the table is partial.
+    pub gap_message: Option<Sentence>,
     /// The files and tables that are left out without loss.
     pub skipped: Vec<SkippedFile>,
     /// The warnings about the whole table. [`Self::warnings_for`] adds those about a query.
@@ -116,6 +121,10 @@ pub enum Absence {
     PartialTable,
     /// The dataset shares some files, but only links to this one.
     LinkedOnly,
+    /// A removal has erased the dataset's list of files, and the new one has not arrived.
+    NoFileList,
+    /// The node's disk is too full to fetch or read the file.
+    LowDisk,
 }
 
 impl Absence {
@@ -131,12 +140,19 @@ impl Absence {
             Self::TooLarge => "too-large",
             Self::PartialTable => PARTIAL_TABLE,
             Self::LinkedOnly => "linked-only",
+            Self::NoFileList => "no-file-list",
+            Self::LowDisk => "low-disk",
         }
     }
 
     /// Returns whether it makes a table partial: rows are publicly shared, but not included.
     pub const fn makes_partial(self) -> bool {
         !matches!(self, Self::NoFile | Self::NotPublic | Self::LinkedOnly)
+    }
+
+    /// Returns whether it ends without any change to the file.
+    pub const fn is_temporary(self) -> bool {
+        matches!(self, Self::Pending | Self::Unreachable | Self::NoFileList | Self::LowDisk)
     }
 
     /// Returns the reason as a sentence for display.
@@ -149,6 +165,14 @@ impl Absence {
             Self::LinkedOnly => (
                 "Datamängden har minst en tabell som bara är länkad.",
                 "The dataset has at least one table that is only linked.",
+            ),
+            Self::NoFileList => (
+                "Datamängdens filer har ändrats, och den nya listan över dem har inte kommit hit.",
+                "The dataset's files have changed, and the new list of them has not arrived here.",
+            ),
+            Self::LowDisk => (
+                "Webbplatsen har för lite lagringsutrymme för filen just nu.",
+                "This site has too little disk space for the file at the moment.",
             ),
             Self::NotPublic => ("Datamängden är inte offentlig.", "The dataset is not public."),
             Self::Unreachable => {
@@ -218,9 +242,9 @@ impl MissingData {
 }
 
 impl CombinedTable {
-    /// Returns whether rows that are publicly shared are not included.
+    /// Returns whether rows that are publicly shared are not included, or may not be.
     pub fn is_partial(&self) -> bool {
-        self.missing.iter().any(|missing| missing.reason.makes_partial())
+        !self.gaps.is_empty() || self.missing.iter().any(|missing| missing.reason.makes_partial())
     }
 
     /// Returns whether something is missing for this reason.

@@ -3,12 +3,13 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use dela_os::atomic_file::list_folder;
-use dela_os::disk::Disk;
+use dela_os::disk::{self, Disk, DiskSpace};
 use dela_os::panics::OnPanic;
 use tokio::time::sleep;
 
@@ -60,6 +61,9 @@ impl Services {
                 self.new_peers.send_replace(());
             }
             peers = now;
+            if let Some(free) = self.measure_disk() {
+                self.free_bytes.send_replace(free);
+            }
             self.update_all();
             sleep(BURST).await;
             tokio::select! {
@@ -68,6 +72,21 @@ impl Services {
                 changed = live.changed() => if changed.is_err() { return },
             }
         }
+    }
+
+    fn data_folder(&self) -> &Path {
+        self.root.parent().unwrap_or(&self.root)
+    }
+
+    fn measure_disk(&self) -> Option<u64> {
+        disk::space(self.data_folder()).ok().map(|(free, _)| free)
+    }
+
+    /// Returns the free bytes, if the disk is low or may have been too full for a file of `bytes`.
+    pub(super) fn free_bytes_if_short(&self, bytes: u64) -> Option<u64> {
+        let mut disk = Disk::of(self.data_folder());
+        let is_short = disk.room() != DiskSpace::Ample || !disk.takes(bytes.saturating_mul(2));
+        self.measure_disk().filter(|_| is_short)
     }
 
     /// Returns the tables, the most recently used first.
@@ -132,7 +151,7 @@ impl Services {
     /// Evicts other tables, the least recently used first, until there is room for `bytes` more.
     pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
         let _turn = self.evicting.lock();
-        let disk = Disk::of(self.root.parent().unwrap_or(&self.root));
+        let disk = Disk::of(self.data_folder());
         let fits = || self.bytes().saturating_add(bytes) <= self.room_bytes && disk.takes(bytes);
         let (mut others, mut shortage) = (self.by_last_use(), Shortage::Lasting);
         while !fits() {

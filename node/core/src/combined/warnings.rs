@@ -76,6 +76,20 @@ pub(super) fn about(
     warnings
 }
 
+/// Adds a sentence to the warning that the table is partial, which is created if there is none.
+pub(super) fn add_to_partial(warnings: &mut Vec<Warning>, more: &Sentence) {
+    let place = warnings.iter().position(|warning| warning.is(WarningCode::Partial));
+    let first = place.map_or_else(
+        || sentence("Tabellen är ofullständig.", "The table is partial."),
+        |place| warnings.remove(place).message,
+    );
+    let message = sentence(
+        format!("{} {}", first.swedish, more.swedish),
+        format!("{} {}", first.english, more.english),
+    );
+    warnings.insert(0, Warning::from_code(WarningCode::Partial, message));
+}
+
 /// Returns the warnings about amounts that have another unit, or may have one.
 fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
     /// Öre are a hundred times kronor, so this leaves a margin.

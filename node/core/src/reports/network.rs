@@ -34,6 +34,10 @@ pub fn report(
     agency: Option<&AgencyId>,
     language: Language,
 ) -> Result<NetworkReport, IndexError> {
+    // The figures are counted in the search index, which lacks what was published a moment ago.
+    index.demand_ready()?;
+    let is_indexed = index.await_search()?;
+    let gaps = index.gaps_among(agency.map_or(&[], core::slice::from_ref));
     let sources = Sources::read(index, agency, period.today)?;
     let before = sources.at(period.first.before(1));
     let after = sources.at(period.last);
@@ -48,7 +52,15 @@ pub fn report(
     let comparison = Comparison { sources, before, after, period, agency, language };
     report.compared = comparison.pairs().count() as u64;
     report.sections = comparison.sections(index)?;
-    report.notes = comparison.notes();
+    let say = Localiser(language);
+    let lacking = index.gap_message(&gaps)?.map(|message| say.of(message.swedish, message.english));
+    let lagging = (!is_indexed).then(|| {
+        say.of(
+            "De senaste ändringarna är inte räknade än.",
+            "The latest changes are not counted yet.",
+        )
+    });
+    report.notes = lacking.into_iter().chain(lagging).chain(comparison.notes()).collect();
     report.maturity = maturity::evidence(&report.sections, language);
     report.previous = comparison.before.overview;
     Ok(report)
@@ -66,6 +78,7 @@ pub fn entries(
         return Ok(None);
     };
     let today = Period::current(dela_os::clock::now()).today;
+    index.await_search()?;
     Ok(Some((figure.label(language), index.counted_by(figure, agency, today)?)))
 }
 

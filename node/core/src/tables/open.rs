@@ -11,6 +11,7 @@ use dela_tables::{
 use super::TableError;
 use crate::combined::{Absence, CombinedTable};
 use crate::publish::storage::edition_files::SharedEdition;
+use crate::query::gaps::GapReason;
 
 /// The maximum length of a title in the name of a download.
 const TITLE_CHARS_MAX: usize = 60;
@@ -173,7 +174,8 @@ impl Conditions {
         if other.is_none() && !(self.is_complete && combined.is_partial()) {
             return Ok(());
         }
-        if combined.lacks(Absence::Pending) {
+        let is_catching_up = combined.gaps.iter().any(|gap| gap.reason == GapReason::CatchingUp);
+        if is_catching_up || combined.lacks(Absence::Pending) {
             return Err(TableError::Pending);
         }
         if let Some(requested) = other {
@@ -183,7 +185,8 @@ impl Conditions {
         Err(TableError::Partial {
             specification: combined.specification.id,
             message: warning.map(|warning| warning.message.english.clone()).unwrap_or_default(),
-            is_temporary: combined.lacks(Absence::Unreachable),
+            is_temporary: !combined.gaps.is_empty()
+                || combined.missing.iter().any(|missing| missing.reason.is_temporary()),
         })
     }
 }

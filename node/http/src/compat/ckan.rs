@@ -22,6 +22,7 @@ use dela_core::query::IndexError;
 use dela_search::LIMIT_MAX;
 
 use crate::app::App;
+use crate::middleware::gaps::is_ckan_listing;
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking, blocking_large, blocking_query, shown};
 
@@ -88,7 +89,7 @@ async fn act(
     let help = help(&address, &name);
     match answer(app, address, &name, &parts, body).await {
         Err(failure) => failure.respond(&help),
-        Ok((result, callback)) => succeed(&help, &result, callback.as_deref()),
+        Ok(success) => succeed(&help, &success),
     }
 }
 
@@ -99,14 +100,24 @@ fn help(address: &PublicAddress, name: &str) -> String {
     address.of(&format!("/api/3/action/help_show?{}", query.finish()))
 }
 
-/// Runs an action. Returns its result as JSON, and the JSONP callback if there is one.
+/// The outcome of an action that succeeded.
+struct Success {
+    /// The result, as JSON.
+    result: Vec<u8>,
+    /// A sentence about the records that the node lacks.
+    warning: Option<String>,
+    /// The JSONP callback.
+    callback: Option<String>,
+}
+
+/// Runs an action.
 async fn answer(
     app: App,
     address: PublicAddress,
     name: &str,
     parts: &Parts,
     body: Body,
-) -> Result<(Vec<u8>, Option<String>), Failure> {
+) -> Result<Success, Failure> {
     // An unread body closes the connection, on which the client may already send its next request.
     let body = axum::body::to_bytes(body, ARGUMENTS_BYTES_MAX).await;
     let action = Action::named(name)?;
@@ -133,9 +144,11 @@ async fn answer(
         }
         _ => None,
     };
+    let gaps = if is_ckan_listing(name) { app.index.gaps() } else { Vec::new() };
     let answer = move || {
+        let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
         let context = Context { index: &app.index, address: &address, table: table.as_deref() };
-        Ok::<_, IndexError>(context.answer(action, &arguments))
+        Ok::<_, IndexError>((context.answer(action, &arguments), warning))
     };
     let done = if is_large {
         blocking_large(answer).await
@@ -144,7 +157,8 @@ async fn answer(
     } else {
         blocking(answer).await
     };
-    Ok((done??, callback))
+    let (result, warning) = done?;
+    Ok(Success { result: result?, warning, callback })
 }
 
 /// Returns whether a request is costly enough to run under the limit for large responses.
@@ -181,12 +195,16 @@ pub(crate) fn jsonp_response(callback: &str, mut json: Vec<u8>) -> Response {
 }
 
 /// Wraps a result in CKAN's success envelope.
-fn succeed(help: &str, result: &[u8], callback: Option<&str>) -> Response {
+fn succeed(help: &str, Success { result, warning, callback }: &Success) -> Response {
     let mut body = Vec::with_capacity(result.len() + help.len() + 100);
     body.extend_from_slice(b"{\"help\": ");
     body.extend_from_slice(serde_json::json!(help).to_string().as_bytes());
     body.extend_from_slice(b", \"success\": true, \"result\": ");
     body.extend_from_slice(result);
+    if let Some(warning) = warning {
+        body.extend_from_slice(b", \"warning\": ");
+        body.extend_from_slice(serde_json::json!(warning).to_string().as_bytes());
+    }
     body.push(b'}');
     match callback {
         Some(callback) => jsonp_response(callback, body),

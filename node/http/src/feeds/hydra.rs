@@ -7,7 +7,9 @@
 //! Invariants:
 //! - A harvester that follows `next` sees each entry that exists throughout the harvest exactly
 //!   once, because a page starts after an id rather than at an offset.
-//! - A page is either complete or an error, because harvesters delete the entries they do not see.
+//! - A page has all that the node holds or is an error, because harvesters delete the entries they
+//!   do not see. A new or restored node therefore refuses until it has caught up. Records that may
+//!   stay missing for long are named in a comment on the catalogue.
 
 use axum::response::Response;
 use dela_catalogue::export::{Document, Profile};
@@ -19,9 +21,11 @@ use dela_protocol::api::DatasetKind;
 use dela_protocol::dcat::term;
 use dela_protocol::description::Object;
 use dela_protocol::id::EntityId;
+use dela_search::Term;
 
 use crate::app::App;
 use crate::error::ApiResult;
+use crate::middleware::gaps;
 use crate::public_url::PublicAddress;
 use crate::rdf;
 use crate::rdf::distributions::add_files;
@@ -37,6 +41,8 @@ const LIMIT: usize = 100;
 
 /// The maximum number of entries on a page: half a megabyte of typical descriptions.
 const LIMIT_MAX: usize = 500;
+
+const RDFS_COMMENT: &str = "http://www.w3.org/2000/01/rdf-schema#comment";
 
 /// The file extensions that select a format in the path.
 pub(crate) const EXTENSIONS: [&str; 9] =
@@ -90,17 +96,27 @@ pub(crate) async fn pages(
     parameters.finish()?;
     blocking_large(move || {
         app.index.demand_ready()?;
-        let version = Version::of("harvest")
+        let gaps = app.index.gaps_among(&gaps::ids(page.request.search.filters.of(Term::Agency)));
+        app.index.demand_first_sync(&gaps)?;
+        let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
+        let mut version = Version::of("harvest")
             .with(here.of(&request.path))
             .with(&request.query)
             .with(format.name())
             .with_index_state(&app.index)?;
+        if let Some(warning) = &warning {
+            version = version.with(warning).modified_at(None);
+        }
         version.answer(&request, rdf::media_type(format), || {
             let mut listing = app.index.list(&page.request)?;
             for entry in &mut listing.entries {
                 add_files(&app.index, &here, &entry.agency, &mut entry.description)?;
             }
-            let document = page.document(&app, &here, &request, &listing)?;
+            let mut document = page.document(&app, &here, &request, &listing)?;
+            if let Some(warning) = warning {
+                let comment = Object::in_language(warning, "en");
+                document.say(&here.of("/catalog"), RDFS_COMMENT, comment);
+            }
             Ok(document.with_blanks_of(&request.query).write(format))
         })
     })

@@ -77,13 +77,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         "page_url": server.here.of("/"),
         "api_url": server.here.of("/api/v1/federation"),
     });
-    let is_incomplete = report.states.catching_up + report.states.withheld > 0;
-    Ok(Reply::new(page.total, data)
-        .note_if(
-            is_incomplete,
-            "This node lacks some agencies' datasets, so counts may be too low.",
-        )
-        .with_next(list.next.map(|after| json!({ "after": after }))))
+    Ok(Reply::new(page.total, data).with_next(list.next.map(|after| json!({ "after": after }))))
 }
 
 fn values(facets: &[Facet], filter: Filter) -> &[FacetValue] {

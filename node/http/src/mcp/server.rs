@@ -96,7 +96,10 @@ impl Server {
     }
 
     async fn run(&self, tool: &Tool, given: JsonObject) -> Result<Reply, ToolError> {
-        match &*tool.name {
+        let is_listing =
+            matches!(&*tool.name, overview::NAME | search::NAME | specification::SEARCH);
+        let has_gaps = is_listing && !self.app.index.gaps().is_empty();
+        let reply = match &*tool.name {
             overview::NAME => Box::pin(overview::run(self, parse(tool, given)?)).await,
             search::NAME => Box::pin(search::run(self, parse(tool, given)?)).await,
             dataset::NAME => Box::pin(dataset::run(self, parse(tool, given)?)).await,
@@ -107,7 +110,11 @@ impl Server {
             specification::QUERY => Box::pin(specification::query(self, parse(tool, given)?)).await,
             sql::NAME => Box::pin(sql::run(self, parse(tool, given)?)).await,
             _ => Box::pin(rows::run(self, parse(tool, given)?)).await,
-        }
+        };
+        Ok(reply?.note_if(
+            has_gaps,
+            "This node lacks some agencies' datasets, so lists and counts may be incomplete. Say so.",
+        ))
     }
 
     async fn run_within_limits(&self, tool: &Tool, given: JsonObject) -> Result<Reply, ToolError> {

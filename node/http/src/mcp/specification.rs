@@ -215,7 +215,12 @@ fn annotate(reply: Reply, found: &CombinedTable) -> Reply {
     let lacks_licence = found.sources.iter().any(|it| it.participant.licences.is_empty());
     reply
         .note_if(
-            found.is_partial(),
+            !found.gaps.is_empty(),
+            "The table is partial: this node lacks some agencies' records, so counts and sums may \
+             be wrong. Say so, and name the agencies in the warnings.",
+        )
+        .note_if(
+            found.missing.iter().any(|missing| missing.reason.makes_partial()),
             "The table is partial: shared rows are missing, so counts and sums may be too low. Say \
              so, and name the publishers in source.missing.",
         )

@@ -15,12 +15,14 @@ use dela_http::url;
 use dela_protocol::api::SourcesStatus;
 use dela_protocol::dcat::Text;
 use dela_protocol::id::EntityId;
+use dela_tables::Sentence;
 use maud::{DOCTYPE, Markup, Render, html};
 
 use crate::components::text::{capitalised, shorten_trimmed};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{about, admin, federation, general, insight, notes, specification, start};
 use crate::page::PageRequest;
+use crate::public::dataset::reading;
 use crate::public::sources;
 
 /// The id of the search results. A page that contains it gets a second skip link.
@@ -75,6 +77,8 @@ pub(crate) struct Frame {
     pub(crate) language: Language,
     masthead: Masthead,
     overview: Overview,
+    /// A sentence about the records that the node lacks.
+    gap_message: Option<Sentence>,
     sources: SourcesStatus,
     preview: LinkPreview,
     /// The settings of SQL, on the pages that can link to it.
@@ -92,6 +96,7 @@ impl Frame {
             language,
             masthead,
             overview,
+            gap_message: index.gap_message(&index.gaps())?,
             sources: SourcesStatus::default(),
             preview: LinkPreview::default(),
             sql: None,
@@ -185,9 +190,7 @@ impl Frame {
         let language = self.language;
         let state = html! {
             @if self.overview.recovering { p.warning { (general::RECOVERING.text(language)) } }
-            @if self.overview.behind > 0 {
-                p.warning { (language.number(self.overview.behind)) " " (general::CATCHING_UP.text(language)) }
-            }
+            @if let Some(message) = &self.gap_message { p.warning { (reading::message(self, message)) } }
             (sources::footer(self, self.sources))
         };
         self.masthead.document(&PageParts {

@@ -116,8 +116,6 @@ pub(crate) const NAME: Words = words("Namn", "Name");
 pub(crate) const RECORDS: Words = words("Poster", "Records");
 pub(crate) const AGENCY_ID: Words = words("Id", "ID");
 pub(crate) const DIGEST: Words = words("Kontrollsumma", "Digest");
-pub(crate) const CATCHING_UP: Words =
-    words("av katalogerna hämtas fortfarande", "of the catalogues still being fetched");
 pub(crate) const RECOVERING: Words =
     words("Webbplatsen återställer sin egen katalog", "This site is restoring its own catalogue");
 

@@ -155,17 +155,20 @@ fn incomplete(source: &CombinedTable) -> [BTreeSet<&str>; 3] {
     [lost, lacking, absent]
 }
 
+/// Names the publishers whose rows are missing, and the agencies whose records are.
+fn why_partial(frame: &Frame, source: &CombinedTable, lost: &BTreeSet<&str>) -> String {
+    let rows = (!lost.is_empty())
+        .then(|| format!("{} {}.", frame.text(msg::PARTIAL_FROM), names(frame, lost)));
+    let records = source.gap_message.as_ref().map(|message| reading::message(frame, message));
+    records.into_iter().chain(rows).collect::<Vec<_>>().join(" ")
+}
+
 /// Returns the warnings of [`lead`] as text, for a figure that is shown away from its page.
 pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
     let [lost, lacking, _] = incomplete(source);
-    let partial = source.is_partial().then(|| {
-        format!(
-            "{} {} {}.",
-            frame.text(msg::PARTIAL),
-            frame.text(msg::PARTIAL_FROM),
-            names(frame, &lost)
-        )
-    });
+    let partial = source
+        .is_partial()
+        .then(|| format!("{} {}", frame.text(msg::PARTIAL), why_partial(frame, source, &lost)));
     partial
         .into_iter()
         .chain(
@@ -206,10 +209,12 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Markup {
         @if source.is_partial() {
             p.warning.doubts #partial role="note" {
                 strong { span aria-hidden="true" { "⚠ " } (frame.text(msg::PARTIAL)) } " "
-                (frame.text(msg::PARTIAL_FROM)) " " (names(frame, &lost)) ". "
-                (frame.text(msg::PARTIAL_EFFECT)) " "
-                @if source.lacks(Absence::Pending) { (frame.text(msg::RELOAD)) " " }
-                a href=(why) { (frame.text(msg::SEE_WHY)) }
+                (why_partial(frame, source, &lost))
+                @if !lost.is_empty() {
+                    " " (frame.text(msg::PARTIAL_EFFECT)) " "
+                    @if source.lacks(Absence::Pending) { (frame.text(msg::RELOAD)) " " }
+                    a href=(why) { (frame.text(msg::SEE_WHY)) }
+                }
             }
         }
     }

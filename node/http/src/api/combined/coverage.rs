@@ -4,7 +4,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_core::combined::{CombinedTable, MissingData, origin};
 use dela_protocol::api::{CombinedEdition, DataOrigin, MissingRows};
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_tables::Warning;
 use dela_tables::specification::Report;
 use serde::Serialize;
@@ -38,6 +38,9 @@ pub(crate) struct Coverage {
     editions: Vec<CoveredEdition>,
     /// The datasets and files that follow the specification, but are not included.
     missing: Vec<MissingRows>,
+    /// The records that this node lacks. They may add or change rows, so the table is partial.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    missing_records: Vec<MissingRecords>,
     /// The files and tables that repeat included rows, or are of another kind.
     skipped: Vec<SkippedTable>,
     /// The warnings about the table, each with `code` and `message`.
@@ -76,6 +79,16 @@ pub(crate) struct SkippedTable {
     same_as: Option<String>,
 }
 
+/// Records that this node lacks.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct MissingRecords {
+    /// The id of their agency, unless they may be any agency's.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agency: Option<AgencyId>,
+    /// The reason, such as `suspended`, `low-disk` or `catching-up`. Later versions may add reasons.
+    reason: &'static str,
+}
+
 /// A municipality that has no rows in a combined table.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct AbsentMunicipality {
@@ -102,6 +115,10 @@ impl Coverage {
             let names = all.into_iter().map(|one| (one.code.to_owned(), one.name.to_owned()));
             names.map(|(code, name)| AbsentMunicipality { code, name }).collect()
         });
+        let missing_records = combined
+            .gaps
+            .iter()
+            .map(|gap| MissingRecords { agency: gap.agency, reason: gap.reason.code() });
         Self {
             specification: combined.specification.id,
             title: combined.specification.title.clone(),
@@ -112,6 +129,7 @@ impl Coverage {
             licences: combined.licences(),
             editions: editions.collect(),
             missing: combined.missing.iter().map(MissingData::view).collect(),
+            missing_records: missing_records.collect(),
             skipped: skipped.collect(),
             warnings: combined.warnings.clone(),
             absent_municipalities,

@@ -404,7 +404,11 @@ impl View<'_> {
             notes.push(period.unwrap_or_else(|| frame.text(msg::NO_PERIOD).to_owned()));
         }
         let lost = source.missing.iter().filter(|it| it.reason.makes_partial());
-        if lost.map(|it| &it.participant).any(|it| it.publisher == bar.publisher) {
+        let outdated = source.sources.iter().map(|file| &file.participant).filter(|participant| {
+            source.gaps.iter().any(|gap| gap.agency == Some(participant.named.agency))
+        });
+        let mut incomplete = lost.map(|missing| &missing.participant).chain(outdated);
+        if incomplete.any(|participant| participant.publisher == bar.publisher) {
             notes.push(format!("⚠ {}", frame.text(msg::INCOMPLETE)));
         }
         // Any agency can name any publisher.

@@ -1,0 +1,363 @@
+//! The records that this node knows it lacks. Every answer that covers several agencies takes its
+//! warning from [`Index::gaps`].
+//!
+//! Invariants:
+//! - A gap is reported whatever its cause, and ends by itself when the records arrive.
+//! - Records that are on their way to a node that has caught up are no gap until [`IN_FLIGHT_MAX`]
+//!   has passed, so an ordinary publication marks no answer.
+//! - An agency that the operator blocks, or whose records the council deleted, is no gap.
+
+use core::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_protocol::catalogue::Catalogue;
+use dela_protocol::federation::{Admittance, Standing};
+use dela_protocol::head::Head;
+use dela_protocol::id::AgencyId;
+use dela_protocol::record::Position;
+use dela_protocol::replica::Quota;
+use dela_tables::Sentence;
+use tokio::time::{Instant, sleep};
+
+use super::{Index, IndexError, printable};
+use crate::control::status::DriverStatus;
+
+/// How long announced records may take to arrive. They normally take less than a second.
+const IN_FLIGHT_MAX: Duration = Duration::from_secs(10);
+
+/// How often the records in flight are timed.
+const TIMED_EVERY: Duration = Duration::from_millis(500);
+
+/// How many agencies a message names.
+const NAMED_MAX: usize = 5;
+
+/// The longest name in a message. Any member can choose its name.
+const NAME_CHARS_MAX: usize = 100;
+
+/// The reason why this node lacks records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum GapReason {
+    /// They are being fetched or verified.
+    CatchingUp,
+    /// The agency is a member, but the node has not yet compared catalogues with a peer.
+    NotReceived,
+    /// The agency is suspended, and nothing is accepted from it.
+    Suspended,
+    /// The node accepts no records while its disk is nearly full.
+    LowDisk,
+    /// The agency exceeds a quota.
+    OverQuota,
+    /// No peer delivers them.
+    Withheld,
+    /// A removal has erased lists of files, and their replacements have not arrived.
+    FileLists,
+    /// The clock is so wrong that the node rejects new records.
+    Clock,
+    /// The node has them, but cannot write its search index.
+    NotIndexed,
+}
+
+impl GapReason {
+    /// Returns its name in the API.
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::CatchingUp => "catching-up",
+            Self::NotReceived => "not-received",
+            Self::Suspended => "suspended",
+            Self::LowDisk => "low-disk",
+            Self::OverQuota => "over-quota",
+            Self::Withheld => "withheld",
+            Self::FileLists => "file-lists",
+            Self::Clock => "clock",
+            Self::NotIndexed => "not-indexed",
+        }
+    }
+
+    /// Returns a few words in Swedish and in English.
+    const fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::CatchingUp => ("hämtas just nu", "still being fetched"),
+            Self::NotReceived => ("ännu inte mottagna", "not received yet"),
+            Self::Suspended => ("avstängd medlem", "suspended member"),
+            Self::LowDisk => ("ont om lagringsutrymme här", "low disk space here"),
+            Self::OverQuota => ("över sin kvot", "over its quota"),
+            Self::Withheld => ("går inte att hämta", "cannot be fetched"),
+            Self::FileLists => ("listor över filer saknas", "lists of files are missing"),
+            Self::Clock => ("klockan går fel här", "wrong clock here"),
+            Self::NotIndexed => ("sökningen kan inte uppdateras", "search cannot be updated"),
+        }
+    }
+}
+
+/// Records that this node lacks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Gap {
+    /// Their agency, or `None` if they may be any agency's.
+    pub agency: Option<AgencyId>,
+    /// The reason.
+    pub reason: GapReason,
+}
+
+/// The times for which records have been in flight.
+#[derive(Debug, Default)]
+pub(super) struct Arrivals {
+    /// For each agency that is being fetched, the position of its last complete catalogue, and the
+    /// time since which the node has waited for a newer one.
+    waiting: BTreeMap<Option<AgencyId>, (Option<Position>, Instant)>,
+    /// The time of the first comparison with a peer.
+    compared_at: Option<Instant>,
+    /// Whether the node has had all that its peers announce, at some time since its start.
+    has_caught_up: bool,
+}
+
+/// The result of comparing catalogues with the connected peers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Comparison {
+    NotMade,
+    Different,
+    Same,
+}
+
+impl Arrivals {
+    /// Takes the gaps that exist at `now`, each with the position of the catalogue that the node
+    /// has. Returns those to report.
+    fn update(
+        &mut self,
+        found: &[(Gap, Option<Position>)],
+        comparison: Comparison,
+        now: Instant,
+    ) -> Vec<Gap> {
+        let before = core::mem::take(&mut self.waiting);
+        for (gap, held) in found.iter().filter(|(gap, _)| gap.reason == GapReason::CatchingUp) {
+            let unchanged = before.get(&gap.agency).filter(|(position, _)| position == held);
+            self.waiting.insert(gap.agency, unchanged.copied().unwrap_or((*held, now)));
+        }
+        if comparison != Comparison::NotMade {
+            // After a difference, the peer's heads take a moment to arrive.
+            let has_heads = now - *self.compared_at.get_or_insert(now) >= IN_FLIGHT_MAX;
+            let is_level = has_heads || comparison == Comparison::Same;
+            self.has_caught_up |= is_level && self.waiting.is_empty();
+        }
+        let is_late = |gap: &Gap| {
+            self.waiting.get(&gap.agency).is_some_and(|(_, since)| now - *since >= IN_FLIGHT_MAX)
+        };
+        let is_reported = |gap: &Gap| match gap.reason {
+            GapReason::CatchingUp => !self.has_caught_up || is_late(gap),
+            // If the peers announce nothing for a member, it has published nothing.
+            GapReason::NotReceived => !self.has_caught_up,
+            _ => true,
+        };
+        found.iter().map(|(gap, _)| *gap).filter(is_reported).collect()
+    }
+}
+
+impl Index {
+    /// Returns the records that this node knows it lacks. Does not read the disk.
+    pub fn gaps(&self) -> Vec<Gap> {
+        let indexed = self.parts.indexer.indexed();
+        let catalogues = self.catalogues();
+        let live = self.driver_status();
+        let mut found = self.gaps_of_agencies(&live, &catalogues);
+        let claimed = catalogues.iter().filter(|held| held.claimed.is_some()).map(|held| held.id());
+        let mut named: BTreeSet<AgencyId> = claimed.chain(live.throttled.keys().copied()).collect();
+        named.retain(|agency| !live.withheld.contains(agency));
+        let general = [
+            // The store learns of a head only with its first records, so only the driver counts these.
+            (live.behind > named.len() as u64, GapReason::CatchingUp),
+            (live.is_out_of_step, GapReason::Clock),
+            (indexed.failure.is_some() && indexed.change < live.last_change, GapReason::NotIndexed),
+        ];
+        let general = general.into_iter().filter(|(applies, _)| *applies);
+        found.extend(general.map(|(_, reason)| (Gap { agency: None, reason }, None)));
+        let comparison = match live.peers.iter().filter_map(|peer| peer.same_root).max() {
+            None => Comparison::NotMade,
+            Some(false) => Comparison::Different,
+            Some(true) => Comparison::Same,
+        };
+        drop(live);
+        self.caches.arrivals.lock().update(&found, comparison, Instant::now())
+    }
+
+    /// Returns the gaps that may concern some agencies, or all gaps if `agencies` is empty.
+    pub fn gaps_among(&self, agencies: &[AgencyId]) -> Vec<Gap> {
+        let has_others = agencies.iter().any(|agency| *agency != self.own());
+        let mut gaps = self.gaps();
+        gaps.retain(|gap| match gap.agency {
+            _ if agencies.is_empty() => true,
+            Some(agency) => agencies.contains(&agency),
+            None => has_others || gap.reason == GapReason::NotIndexed,
+        });
+        gaps
+    }
+
+    /// Fails while a new or restored node lacks whole catalogues that it expects soon. A harvester
+    /// would take their datasets for deleted.
+    pub fn demand_first_sync(&self, gaps: &[Gap]) -> Result<(), IndexError> {
+        if self.caches.arrivals.lock().has_caught_up {
+            return Ok(());
+        }
+        let expected = gaps
+            .iter()
+            .filter(|gap| matches!(gap.reason, GapReason::CatchingUp | GapReason::NotReceived));
+        let is_absent = |agency: &AgencyId| {
+            let catalogue = self.reader().catalogue(agency);
+            catalogue.is_none_or(|held| held.head.is_none() || !held.is_checked())
+        };
+        let absent = expected.filter_map(|gap| gap.agency).find(is_absent);
+        absent.map_or(Ok(()), |agency| Err(IndexError::Incomplete(agency)))
+    }
+
+    /// Times the records in flight for as long as it is polled. Without it, their time would begin
+    /// with the first request.
+    pub(crate) async fn time_arrivals(self) {
+        loop {
+            self.gaps();
+            sleep(TIMED_EVERY).await;
+        }
+    }
+
+    fn gaps_of_agencies(
+        &self,
+        live: &DriverStatus,
+        catalogues: &[Arc<Catalogue>],
+    ) -> Vec<(Gap, Option<Position>)> {
+        let mut agencies: BTreeMap<AgencyId, Option<&Catalogue>> = BTreeMap::new();
+        let members = live.council.members().map(|(agency, _)| agency);
+        let known = members.chain(live.throttled.keys()).chain(&live.withheld);
+        agencies.extend(known.map(|agency| (*agency, None)));
+        agencies.extend(catalogues.iter().map(|held| (held.id(), Some(&**held))));
+        let gaps = agencies.into_iter().filter_map(|(agency, held)| {
+            let reason = if agency == self.own() {
+                live.is_recovering().then_some(GapReason::CatchingUp)
+            } else {
+                reason(live, &agency, held)
+            };
+            let position = held.and_then(|held| held.head.as_ref()).map(Head::position);
+            Some((Gap { agency: Some(agency), reason: reason? }, position))
+        });
+        gaps.collect()
+    }
+
+    /// Returns a sentence that names the agencies and the reasons, unless `gaps` is empty.
+    pub fn gap_message(&self, gaps: &[Gap]) -> Result<Option<Sentence>, IndexError> {
+        if gaps.is_empty() {
+            return Ok(None);
+        }
+        let mut named = BTreeSet::new();
+        for gap in gaps.iter().take(NAMED_MAX) {
+            let name = gap.agency.map(|agency| self.name_or_card(&agency)).transpose()?;
+            named.insert((name, gap.reason));
+        }
+        let (mut swedish, mut english) = (Vec::new(), Vec::new());
+        for (name, reason) in &named {
+            let (in_swedish, in_english) = reason.words();
+            let name = name.as_deref();
+            swedish.push(format!("{} ({in_swedish})", name.unwrap_or("vissa organisationer")));
+            english.push(format!("{} ({in_english})", name.unwrap_or("some agencies")));
+        }
+        if let more @ 1.. = gaps.len().saturating_sub(NAMED_MAX) {
+            swedish.push(format!("och {more} till"));
+            english.push(format!("and {more} more"));
+        }
+        Ok(Some(Sentence {
+            swedish: format!(
+                "Webbplatsen saknar uppgifter från {}, så listor och summor kan vara ofullständiga \
+                 eller inaktuella.",
+                swedish.join(", ")
+            ),
+            english: format!(
+                "This site lacks records from {}, so lists and sums may be incomplete or out of \
+                 date.",
+                english.join(", ")
+            ),
+        }))
+    }
+
+    /// Returns an agency's name. The profile may be among the missing records, so the card that the
+    /// council admitted takes its place.
+    fn name_or_card(&self, agency: &AgencyId) -> Result<String, IndexError> {
+        let profile = self.profile(agency)?;
+        let council = self.live_federation();
+        let member = council.member(agency).filter(|_| profile.names.is_empty());
+        let name = member.map_or(&profile.name, |member| &member.card.statement().name);
+        Ok(printable(name, NAME_CHARS_MAX))
+    }
+}
+
+/// Returns the reason why the node lacks records of another agency, if it does.
+fn reason(live: &DriverStatus, agency: &AgencyId, held: Option<&Catalogue>) -> Option<GapReason> {
+    let admittance = live.council.admittance(agency);
+    if live.policy.blocks(agency) || matches!(admittance, Admittance::Hidden | Admittance::None) {
+        return None;
+    }
+    let is_complete = held.is_some_and(Catalogue::is_complete);
+    if admittance == Admittance::Frozen && !is_complete {
+        // An agency that was revoked without a head had no records to keep.
+        let member = live.council.member(agency)?;
+        return (member.standing == Standing::Suspended).then_some(GapReason::Suspended);
+    }
+    if let Some(throttled) = live.throttled.get(agency) {
+        let soon = dela_os::clock::now().after(IN_FLIGHT_MAX);
+        return Some(match throttled.until {
+            Some(until) if until <= soon => GapReason::CatchingUp,
+            _ if throttled.reason == Quota::Disk.to_string() => GapReason::LowDisk,
+            _ => GapReason::OverQuota,
+        });
+    }
+    if live.withheld.contains(agency) {
+        return Some(GapReason::Withheld);
+    }
+    let Some(held) = held.filter(|held| held.head.is_some() || held.claimed.is_some()) else {
+        return Some(GapReason::NotReceived);
+    };
+    if !is_complete || !held.is_checked() {
+        return Some(GapReason::CatchingUp);
+    }
+    // Counting is cheaper than comparing digests, and an erasure only takes records away.
+    let signed = held.head.as_ref()?.commitment().live_count;
+    (held.live_count < signed).then_some(GapReason::FileLists)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn gap(reason: GapReason, seq: u64) -> (Gap, Option<Position>) {
+        let agency = Some(AgencyId::from_bytes([1; 32]));
+        (Gap { agency, reason }, Some(Position { epoch: 0, seq }))
+    }
+
+    #[test]
+    fn records_in_flight_are_a_gap_only_when_they_are_late() {
+        let (mut arrivals, start) = (Arrivals::default(), Instant::now());
+        let mut reported = |found: &[_], seconds| {
+            let now = start + Duration::from_secs(seconds);
+            arrivals.update(found, Comparison::Same, now).len()
+        };
+        assert_eq!(reported(&[], 0), 0);
+        let waiting = [gap(GapReason::CatchingUp, 1)];
+        assert_eq!([1, 10, 11].map(|seconds| reported(&waiting, seconds)), [0, 0, 1]);
+        // An agency that publishes without a pause is not late while its catalogues arrive.
+        for step in 2..10 {
+            assert_eq!(reported(&[gap(GapReason::CatchingUp, step)], step * 9), 0);
+        }
+        assert_eq!(reported(&[gap(GapReason::LowDisk, 10)], 90), 1);
+    }
+
+    #[test]
+    fn a_node_that_has_not_caught_up_reports_every_gap_at_once() {
+        let (mut arrivals, start) = (Arrivals::default(), Instant::now());
+        let mut reported = |reason, comparison, seconds| {
+            let now = start + Duration::from_secs(seconds);
+            arrivals.update(&[gap(reason, 1)], comparison, now).len()
+        };
+        assert_eq!(reported(GapReason::NotReceived, Comparison::NotMade, 60), 1);
+        assert_eq!(reported(GapReason::NotReceived, Comparison::Different, 61), 1);
+        assert_eq!(reported(GapReason::CatchingUp, Comparison::Same, 62), 1);
+        assert_eq!(reported(GapReason::NotReceived, Comparison::Different, 71), 0);
+        assert_eq!(reported(GapReason::NotReceived, Comparison::NotMade, 72), 0);
+    }
+}

@@ -1,0 +1,179 @@
+//! Answers from a node that knows it lacks records.
+
+use axum::http::StatusCode;
+use dela_node::belonging::card_to_text;
+use dela_node::live::Live;
+use dela_protocol::api::{AgencyThrottled, DatasetView, Trouble, TroubleKind};
+use dela_protocol::edition::Editions;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::Statement;
+use dela_protocol::removal::Removal;
+use dela_protocol::replica::Quota;
+use dela_protocol::time::Timestamp;
+use serde_json::json;
+
+use super::{JOINS, Ledgers, each, turtle};
+use crate::http::council::{card, found, post};
+use crate::http::fixture::{agency_of, council_key, profile};
+use crate::http::get;
+use crate::http::mcp::{call, has_note};
+use crate::http::requests::{assert_has, ok};
+
+const HEADER: &str = "x-records-missing";
+
+impl Ledgers {
+    fn change_status(&self, change: impl FnOnce(&mut Live)) {
+        self.node.world.lock().unwrap().change_status(change);
+    }
+
+    /// Lets the node find that it has the same catalogues as its peer.
+    fn catch_up(&self) {
+        self.change_status(|live| live.peers[0].same_root = Some(true));
+        self.node.index.gaps();
+    }
+
+    async fn decide(&self, motion: serde_json::Value) {
+        let (status, answer) =
+            post(&self.node, "/api/v1/federation/motions", &motion.to_string()).await;
+        assert_eq!(status, StatusCode::CREATED, "{}", answer.text());
+    }
+
+    /// Starts in a federation with the member Deby, whose catalogue has not arrived.
+    async fn with_absent_member() -> (Self, AgencyId) {
+        let Self { node, id } = Self::with_files().await;
+        let (node, federation) = found(node, "Provet");
+        let ledgers = Self { node, id };
+        let card = card_to_text(&card(5, "Deby kommun", federation, &council_key()));
+        ledgers.decide(json!({ "kind": "admit", "card": card })).await;
+        (ledgers, agency_of(5).0.id())
+    }
+
+    async fn assert_whole(&self) {
+        let sum = ok(&self.get("rows?belopp__sum&_complete=true").await);
+        assert_eq!(sum["partial"], false);
+        let export = get(&self.node, "/catalog.ttl").await;
+        assert_eq!((export.status, export.header(HEADER)), (StatusCode::OK, ""));
+        assert!(!get(&self.node, "/api/v1/report").await.text().contains("lacks records"));
+    }
+}
+
+#[tokio::test]
+async fn a_suspended_member_that_never_arrived_is_named_in_every_interface() {
+    const NAMED: &str = "lacks records from Deby kommun (suspended member)";
+    let (ledgers, deby) = Ledgers::with_absent_member().await;
+    let (node, id) = (&ledgers.node, &ledgers.id);
+    ledgers.catch_up();
+    ledgers.assert_whole().await;
+    let tag = get(node, "/catalog.ttl").await.header("etag").to_owned();
+    ledgers.decide(json!({ "kind": "suspend", "agency": deby })).await;
+
+    let sum = ledgers.get("rows?belopp__sum").await;
+    assert_eq!((&ok(&sum)["partial"], sum.header("x-table-partial")), (&json!(true), "true"));
+    for condition in ["_complete", "_strict"] {
+        let refused = ledgers.get(&format!("rows?belopp__sum&{condition}=true")).await;
+        assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);
+        assert_has(&refused.text(), &[NAMED]);
+    }
+    let coverage = ok(&ledgers.get("coverage").await);
+    assert_eq!(coverage["missing_records"], json!([{ "agency": deby, "reason": "suspended" }]));
+    assert_has(&sum.text(), &[NAMED]);
+    assert_has(&String::from_utf8_lossy(&ledgers.get("rows.parquet").await.body), &[NAMED]);
+
+    for path in
+        ["/api/v1/report", "/api/v1/report.csv", "/catalog.ttl", "/api/3/action/package_search"]
+    {
+        let answer = get(node, path).await;
+        assert_eq!(answer.header(HEADER), format!("{deby}=suspended"), "{path}");
+        assert_has(&answer.text(), &[NAMED]);
+    }
+    for path in ["/api/v1/datasets", "/api/v1/datasets.csv", "/api/v1/insight", "/feed"] {
+        assert_eq!(get(node, path).await.header(HEADER), format!("{deby}=suspended"), "{path}");
+    }
+    assert_ne!(get(node, "/catalog.ttl").await.header("etag"), tag);
+    for path in ["/datasets/dcat", &format!("/catalog.ttl?agency={}", node.own)] {
+        let own = get(node, path).await;
+        assert_eq!((own.status, own.header(HEADER)), (StatusCode::OK, ""), "{path}");
+    }
+
+    let page = get(node, &format!("/specification/{id}?lang=en")).await.text();
+    assert_has(&page, &[&format!("This table is incomplete.</strong> This site {NAMED}")]);
+    assert_has(&get(node, "/insight?lang=en").await.text(), &[NAMED]);
+    let rows = call(node, "query_combined_table", json!({ "specification": id })).await;
+    assert!(has_note(&rows, "lacks some agencies") && rows.to_string().contains(NAMED), "{rows}");
+    assert!(has_note(&call(node, "get_overview", json!({})).await, "lacks some agencies"));
+}
+
+#[tokio::test]
+async fn a_restored_node_refuses_harvesters_until_it_has_met_a_peer() {
+    let (ledgers, deby) = Ledgers::with_absent_member().await;
+    assert_eq!(get(&ledgers.node, "/catalog.ttl").await.status, StatusCode::SERVICE_UNAVAILABLE);
+    let search = get(&ledgers.node, "/api/v1/datasets").await;
+    assert_eq!(search.header(HEADER), format!("{deby}=not-received"));
+    assert_eq!(ok(&ledgers.get("rows").await)["partial"], true);
+    ledgers.catch_up();
+    ledgers.assert_whole().await;
+}
+
+#[tokio::test]
+async fn a_table_is_partial_exactly_while_records_are_held_up() {
+    let ledgers = Ledgers::with_files().await;
+    let other = ledgers.node.other;
+    ledgers.node.world.lock().unwrap().publish(false, &[profile(&other, "Bortby")]);
+    ledgers.catch_up();
+    let since = Timestamp::default();
+    let throttled = |quota: Quota| {
+        [(other, AgencyThrottled { reason: quota.to_string(), since, until: None })].into()
+    };
+    let disk =
+        Trouble { kind: TroubleKind::Disk, message: String::new(), hint: String::new(), since };
+    let whole = ledgers.node.index.live().borrow().clone();
+    for (status, reason) in [
+        (Live { throttled: throttled(Quota::Disk), ..whole.clone() }, "low-disk"),
+        (Live { throttled: throttled(Quota::Bytes(1)), ..whole.clone() }, "over-quota"),
+        (Live { withheld: vec![other], ..whole.clone() }, "withheld"),
+        (Live { is_out_of_step: true, ..whole.clone() }, "clock"),
+    ] {
+        ledgers.change_status(|live| *live = status);
+        let coverage = ok(&ledgers.get("coverage").await);
+        assert_eq!(each(&coverage["missing_records"], "reason"), [reason]);
+        assert_eq!(coverage["partial"], true);
+        ledgers.change_status(|live| *live = whole.clone());
+        ledgers.assert_whole().await;
+    }
+    assert_eq!(ledgers.work(), (3, 1), "a gap rebuilds nothing");
+
+    // A low disk that has held nothing up, and a publication in flight.
+    ledgers.change_status(|live| live.troubles = vec![disk]);
+    ledgers.assert_whole().await;
+    ledgers.change_status(|live| live.behind = 1);
+    assert_eq!(ledgers.node.index.gaps(), []);
+}
+
+#[tokio::test]
+async fn a_table_is_partial_while_a_removal_has_erased_a_list_of_files() {
+    let ledgers = Ledgers::with_files().await;
+    let node = &ledgers.node;
+    let path = format!("/api/v1/datasets/{}", ledgers.dataset("north"));
+    let files = get(node, &path).await.json::<DatasetView>().files;
+    let dataset = EntityId::of(&node.other, "https://data.example/far");
+    let removal = Removal::new(dataset, "bilaga.bin", &files[0].editions[0], Timestamp::default());
+    {
+        let mut world = node.world.lock().unwrap();
+        world.other_publishes(
+            &[turtle("far", "Bortby", JOINS), turtle("link", "Länkby", JOINS)].join("\n"),
+        );
+        world.publish(false, &[Editions { dataset, files }.statement()]);
+        node.index.reader().removals().change(&agency_of(3).0, |set| set.add_own(removal));
+        world.erase(&Editions::iri(&dataset));
+    }
+    let page = ok(&ledgers.get("rows").await);
+    assert_eq!(each(&page["missing"], "reason"), ["no-file-list", "no-file"]);
+    assert_eq!(page["partial"], true);
+    assert_eq!(ledgers.get("rows?_complete=true").await.status, StatusCode::SERVICE_UNAVAILABLE);
+    let export = get(node, "/catalog.ttl").await;
+    assert_eq!(export.header(HEADER), format!("{}=file-lists", node.other));
+
+    let withdrawal = Statement::withdraw(&Editions::iri(&dataset), "no files are left");
+    node.world.lock().unwrap().publish(false, &[withdrawal]);
+    ledgers.assert_whole().await;
+}
