@@ -12,6 +12,7 @@ use core::time::Duration;
 use std::sync::{Arc, OnceLock};
 
 use dela_catalogue::calendar::Day;
+use dela_os::clock::SteadyClock;
 use dela_protocol::CodecError;
 use dela_protocol::api::{
     HiddenEntry, KnownNode, NodeList, NodeState, PeerList, RecoveryStatus, Sought, SourcesStatus,
@@ -113,6 +114,7 @@ pub struct IndexParts {
 pub struct Index {
     parts: Erased<IndexParts>,
     caches: Erased<Caches>,
+    clock: SteadyClock,
 }
 
 /// The state that an [`Index`] derives from its parts, and keeps between queries.
@@ -262,7 +264,16 @@ fn reason_after(reason: &str) -> String {
 impl Index {
     /// Creates an index with empty caches.
     pub fn new(parts: IndexParts) -> Self {
-        Self { parts: Erased::new(parts), caches: Erased::default() }
+        // The agency signs a head every day, so that is about when the node last ran.
+        let head = parts.reader.catalogue(&parts.own).and_then(|own| own.head.clone());
+        let last_known = head.map(|head| head.commitment().issued_at);
+        let clock = SteadyClock::open(parts.reader.removals().data_folder(), last_known);
+        Self { parts: Erased::new(parts), caches: Erased::default(), clock }
+    }
+
+    /// Returns the clock for work that cannot be undone.
+    pub(crate) const fn clock(&self) -> &SteadyClock {
+        &self.clock
     }
 
     /// Returns the agency that this node publishes for.

@@ -10,6 +10,7 @@
 //!   one day (`visitors`).
 //! - A repeated request from a visitor counts once a day, so that one person cannot make a dataset
 //!   look popular.
+//! - While the clock leaves the month in doubt, nothing is counted and that month is not signed.
 //! - If the node is killed, it loses the counts of the last `PERIOD`.
 
 use core::net::IpAddr;
@@ -19,7 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
-use dela_os::clock::now;
+use dela_os::clock::{SteadyClock, now};
 use dela_os::{atomic_file, data_folder, state_file};
 use dela_protocol::api::DayUses;
 use dela_protocol::counts::{Counts, DatasetCounts, Uses};
@@ -32,7 +33,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
 use crate::publish::Publisher;
-use crate::query::statistics::months::month_of;
+use crate::query::statistics::months::{Month, month_of};
 use crate::tasks::{Tasks, spawn_blocking};
 
 mod failed_searches;
@@ -106,6 +107,8 @@ pub struct UsageCounter {
 struct Inner {
     /// The state file, or `None` to keep the counts in memory only.
     file: Option<PathBuf>,
+    /// The clock of the file's data folder.
+    clock: Option<SteadyClock>,
     state: Mutex<State>,
     /// Held while the file is written, so that `state` stays free for counting.
     writing: Mutex<()>,
@@ -152,7 +155,10 @@ impl UsageCounter {
             StoredUsage::default()
         });
         let state = Mutex::new(State { stored, ..State::default() });
-        Self { inner: Arc::new(Inner { file: Some(file), state, writing: Mutex::default() }) }
+        let clock = Some(SteadyClock::of(atomic_file::folder_of(&file)));
+        Self {
+            inner: Arc::new(Inner { file: Some(file), clock, state, writing: Mutex::default() }),
+        }
     }
 
     /// Opens the counts and spawns [`Self::follow`]. Returns `None` if `count_uses` is off.
@@ -169,9 +175,18 @@ impl UsageCounter {
         Some(counting)
     }
 
+    /// Returns whether the clock has jumped to another month so recently that it may be wrong.
+    fn is_month_in_doubt(&self, now: Timestamp) -> bool {
+        let time = self.inner.clock.as_ref().map(|clock| clock.bounds(now));
+        time.is_some_and(|time| Month::of(time.earliest) != Month::of(time.latest))
+    }
+
     /// Counts a use, unless it is a repeat or the visitor has reached the daily limit. Returns
     /// whether it was counted.
     pub fn used(&self, dataset: EntityId, way: UsageKind, visitor: IpAddr, now: Timestamp) -> bool {
+        if self.is_month_in_doubt(now) {
+            return false;
+        }
         let mut state = self.inner.state.lock();
         let Some(today) = state.today(now) else { return false };
         let (day, subject) = (today.day, [dataset.as_bytes(), way.name().as_bytes()].concat());
@@ -193,6 +208,9 @@ impl UsageCounter {
     /// Counts a search that had no results. Its terms are stored only once several people have used
     /// them.
     pub fn searched_in_vain(&self, words: &str, visitor: IpAddr, now: Timestamp) {
+        if self.is_month_in_doubt(now) {
+            return;
+        }
         let Some(words) = failed_searches::normalise_query(words) else { return };
         let mut state = self.inner.state.lock();
         let Some(today) = state.today(now) else { return };
@@ -212,7 +230,8 @@ impl UsageCounter {
 
     /// Returns the counts of finished months that are not signed yet, oldest first.
     pub fn due(&self, now: Timestamp) -> Vec<Counts> {
-        let this = month_of(Day::of(now));
+        let earliest = self.inner.clock.as_ref().map_or(now, |clock| clock.bounds(now).earliest);
+        let this = month_of(Day::of(earliest));
         let mut state = self.inner.state.lock();
         let State { stored, is_changed, .. } = &mut *state;
         let over = stored.months.range_mut(..this);
@@ -396,6 +415,21 @@ mod tests {
         assert!(!text.contains("elpriser") && !text.contains("192.0.2"), "{text}");
         std::fs::write(&file, text.replace("2026", "2025")).unwrap();
         assert!(UsageCounter::open(file).days().is_empty());
+    }
+
+    #[test]
+    fn a_clock_that_has_jumped_neither_ends_a_month_nor_adds_to_another() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("counts");
+        let before = UsageCounter::open(file.clone());
+        assert!(before.used(dataset(1), UsageKind::Table, visitor(1), at("2020-06-15")));
+        before.keep();
+        drop(before);
+        let _clock = SteadyClock::open(folder.path(), Some(at("2020-06-15")));
+        let counting = UsageCounter::open(file);
+        assert!(!counting.used(dataset(1), UsageKind::Table, visitor(2), now()));
+        counting.searched_in_vain("elpriser", visitor(2), now());
+        assert_eq!((counting.due(now()), counting.days().len()), (Vec::new(), 1));
     }
 
     #[test]

@@ -64,7 +64,7 @@ const STALL: Duration = Duration::from_secs(60 * 60);
 /// The total size limit for files fetched from links, which is more than any test reaches.
 const LINKED_BYTES_MAX: u64 = 1 << 30;
 
-/// Returns the timestamp of every signature in the tests.
+/// Returns the usual timestamp of signatures in the tests.
 fn then() -> Timestamp {
     Timestamp::parse_rfc3339("2026-01-01T08:00:00Z").unwrap()
 }
@@ -85,6 +85,8 @@ pub(crate) struct World {
     live: watch::Sender<Live>,
     stalled: bool,
     pub(crate) commands: u64,
+    /// The time with which records are signed.
+    pub(crate) now: Timestamp,
 }
 
 /// A node without a network.
@@ -206,12 +208,13 @@ impl TestAgency {
 impl World {
     /// Signs and stores one agency's statements, as the real driver does.
     pub(crate) fn publish(&mut self, of_own: bool, statements: &[Statement]) -> Position {
+        let now = self.now;
         let agency = if of_own { &mut self.own } else { &mut self.other };
         let id = agency.id();
-        let mut batch = Batch::of(agency.catalogue.clone(), then());
+        let mut batch = Batch::of(agency.catalogue.clone(), now);
         for statement in statements {
             let position = batch.catalogue.cursor.next();
-            let record = Record::sign(&agency.signer, &federation(), position, statement, then());
+            let record = Record::sign(&agency.signer, &federation(), position, statement, now);
             if let Some(old) = self.store.position(&id, &record.entity()).unwrap() {
                 batch.catalogue.remove(&self.store.record(&id, old).unwrap().unwrap());
                 batch.remove.push(old);
@@ -230,7 +233,7 @@ impl World {
             bytes: catalogue.bytes,
             digest: catalogue.set.digest(),
             previous: catalogue.head.as_ref().map_or(HeadId::NONE, Head::id),
-            issued_at: then(),
+            issued_at: now,
             heartbeat_by: agency.confirm_by,
         };
         catalogue.head = Some(Head::sign(&agency.signer, &federation(), &commitment));
@@ -614,8 +617,8 @@ fn start_at(
         started_at: then(),
     });
     let keys = council_keys(&own, dir.path());
-    let world =
-        Arc::new(Mutex::new(World { store, indexer, own, other, live, stalled, commands: 0 }));
+    let world = World { store, indexer, own, other, live, stalled, commands: 0, now: then() };
+    let world = Arc::new(Mutex::new(world));
     let (commands, received) = mpsc::channel(8);
     tokio::spawn(drive(world.clone(), received));
     let access = access(dir.path(), config.base.public_url.clone());

@@ -1,6 +1,7 @@
 //! Campaigns, monthly summaries and the network's report. The agencies exist since January 2026.
 
 use axum::http::StatusCode;
+use dela_os::clock::{SteadyClock, now};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{CampaignProgress, NetworkReport, ReportFigure};
 use dela_protocol::campaign::CampaignBody;
@@ -11,7 +12,7 @@ use dela_protocol::time::Timestamp;
 use serde_json::json;
 
 use super::file_distributions::{publish, turtle};
-use super::fixture::{Node, empty_node, node, profile};
+use super::fixture::{Node, empty_node, node, node_with, profile};
 use super::notes::{note, sign};
 use super::requests::{assert_has, between, ok, request_with};
 use super::share::Browser;
@@ -78,6 +79,77 @@ async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
     assert_eq!((datasets.value, datasets.change, &datasets.page), (Some(2), Some(1), &None));
     assert_has(&february.notes[0], &["signed monthly summaries, for 1 of 2"]);
     assert_eq!((january.new_members.len(), february.new_members.len()), (2, 0));
+}
+
+/// Publishes a dataset while the clock shows a day.
+async fn publish_on(node: &Node, day: &str, name: &str) {
+    node.world.lock().unwrap().now = Timestamp::parse_rfc3339(&format!("{day}T12:00:00Z")).unwrap();
+    publish(node, name, "dct:issued \"2026\"").await;
+}
+
+async fn datasets_in(node: &Node, month: &str) -> Option<u64> {
+    figure(&report(node, month).await, "datasets").value
+}
+
+#[tokio::test]
+async fn a_premature_summary_is_withdrawn_or_replaced() {
+    for runs_meanwhile in [true, false] {
+        let node = empty_node();
+        publish_on(&node, "2026-01-20", "a").await;
+        sign_summary(&node, "2026-04-10").await;
+        publish_on(&node, "2026-01-21", "b").await;
+        if runs_meanwhile {
+            sign_summary(&node, "2026-01-22").await;
+            assert_eq!(datasets_in(&node, "2026-03").await, None);
+        }
+        sign_summary(&node, "2026-04-01").await;
+        assert_eq!(datasets_in(&node, "2026-03").await, Some(2));
+    }
+}
+
+#[tokio::test]
+async fn a_change_with_a_wrong_date_neither_blocks_nor_undoes_a_summary() {
+    let node = empty_node();
+    publish_on(&node, "2026-01-20", "a").await;
+    publish_on(&node, "2027-03-01", "fast").await;
+    publish_on(&node, "2026-01-21", "b").await;
+    sign_summary(&node, "2026-02-01").await;
+    publish_on(&node, "2020-01-01", "slow").await;
+    for day in ["2020-01-01", "2026-02-02"] {
+        sign_summary(&node, day).await;
+        assert_eq!(datasets_in(&node, "2026-01").await, Some(3));
+    }
+}
+
+#[tokio::test]
+async fn a_summary_that_is_dated_in_the_future_is_ignored() {
+    let node = empty_node();
+    node.world.lock().unwrap().now = Timestamp::parse_rfc3339("2099-01-01T00:00:00Z").unwrap();
+    other_signs(&node, &[summary("2026-01", 7, 1)]);
+    assert_eq!(datasets_in(&node, "2026-01").await, None);
+}
+
+#[tokio::test]
+async fn nothing_is_signed_or_recorded_just_after_the_clock_has_jumped() {
+    let last_run = Timestamp::parse_rfc3339("2026-01-20T00:00:00Z").unwrap();
+    for (trusted, is_steady) in [(last_run, false), (now(), true)] {
+        let node = node_with(|config| {
+            SteadyClock::open(&config.base.data, Some(trusted)).save().unwrap();
+        });
+        publish(&node, "a", "dct:issued \"2026\"").await;
+        let position = node.index.own_position().unwrap();
+        node.publisher.sign_summary(now()).await.unwrap();
+        assert_eq!(node.index.own_position().unwrap() != position, is_steady);
+        // A node that stops records its last changes.
+        node.stop.cancel();
+        dela_node::index::daily::follow(
+            node.index.clone(),
+            node.history.clone(),
+            node.stop.clone(),
+        )
+        .await;
+        assert_eq!(node.history.of(None).len(), usize::from(is_steady));
+    }
 }
 
 #[tokio::test]

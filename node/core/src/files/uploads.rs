@@ -21,7 +21,8 @@ use std::time::Duration;
 
 use data_encoding::HEXLOWER;
 use dela_files::{Draft, Files, Received};
-use dela_os::atomic_file::unless_missing;
+use dela_os::atomic_file::{folder_of, unless_missing};
+use dela_os::clock::{SteadyClock, now};
 use dela_protocol::id::FileId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use parking_lot::Mutex;
@@ -139,13 +140,14 @@ impl UploadId {
 #[derive(Debug, Clone)]
 pub struct Uploads {
     files: Files,
+    clock: SteadyClock,
     beginning: Arc<Mutex<()>>,
 }
 
 impl Uploads {
     /// Stores uploads in the folder of the agency's files.
     pub fn among(files: Files) -> Self {
-        Self { files, beginning: Arc::default() }
+        Self { clock: SteadyClock::of(folder_of(files.folder())), files, beginning: Arc::default() }
     }
 
     /// Starts an upload of `bytes` bytes, or returns the existing upload with the same hash and
@@ -252,6 +254,8 @@ impl Uploads {
     /// Deletes the uploads that have been idle for longer than `idle_max`. Returns the others, each
     /// with its number of bytes received.
     fn retain(&self, idle_max: Duration) -> io::Result<Vec<(UploadId, u64)>> {
+        let system = now();
+        let doubted = system.since(self.clock.bounds(system).earliest);
         let mut kept = Vec::new();
         for entry in fs::read_dir(self.files.folder())? {
             let entry = entry?;
@@ -266,8 +270,8 @@ impl Uploads {
             let id = name.to_string_lossy().strip_suffix(UPLOAD).and_then(|id| id.parse().ok());
             let Some(id): Option<UploadId> = id else { continue };
             let is = entry.metadata()?;
-            // A clock that was set back removes nothing.
-            if is.modified()?.elapsed().unwrap_or_default() > idle_max {
+            // A clock that was set back, or has just jumped ahead, removes nothing.
+            if is.modified()?.elapsed().unwrap_or_default().saturating_sub(doubted) > idle_max {
                 fs::remove_file(entry.path())?;
                 fs::remove_file(self.metadata_path(&id)).ok();
             } else {

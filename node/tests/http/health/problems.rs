@@ -234,16 +234,18 @@ async fn a_suspension_is_an_urgent_problem() {
 }
 
 #[tokio::test]
-async fn a_backup_is_missing_then_stale_and_then_good() {
+async fn a_backup_is_missing_stale_dated_in_the_future_or_good() {
     let mut node = empty_node();
     node.make_keys();
     node.reopen_data_folder();
     let ids =
         async || problems(&node, "backup").await.into_iter().map(|it| it.id).collect::<Vec<_>>();
     assert_eq!(ids().await, ["backup-missing"]);
-    for (made_at, expected) in
-        [("2026-01-02T00:00:00Z".to_owned(), &["backup-stale"][..]), (now().to_string(), &[])]
-    {
+    for (made_at, expected) in [
+        ("2026-01-02T00:00:00Z".to_owned(), &["backup-stale"][..]),
+        (now().after(Duration::from_secs(400 * 86_400)).to_string(), &["backup-future"]),
+        (now().to_string(), &[]),
+    ] {
         std::fs::write(node.dir.path().join("backed-up"), made_at).unwrap();
         assert_eq!(ids().await, expected);
     }

@@ -3,6 +3,7 @@
 use core::time::Duration;
 use std::path::Path;
 
+use dela_os::clock::SteadyClock;
 use dela_protocol::agency::Agency;
 use dela_protocol::time::Timestamp;
 
@@ -54,7 +55,21 @@ pub(crate) fn find(
     let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
     found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
     found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
-    if now.since(made_at) > AGE_MAX {
+    if SteadyClock::of(folder).bounds(now).is_future(made_at) {
+        let cause = say.of(
+            format!(
+                "Den senaste säkerhetskopian är daterad i framtiden ({}), så det är okänt hur \
+                 gammal den är. Klockan gick fel när den gjordes, eller går fel nu.",
+                day(made_at)
+            ),
+            format!(
+                "The latest backup is dated in the future ({}), so its age is unknown. The clock \
+                 was wrong when it was made, or is wrong now.",
+                day(made_at)
+            ),
+        );
+        found.push(Problem::new(KIND, "future", cause, remedy(say)));
+    } else if now.since(made_at) > AGE_MAX {
         let ago = say.ago(now.since(made_at));
         let cause = say.of(
             format!("Den senaste säkerhetskopian gjordes för {ago} sedan."),

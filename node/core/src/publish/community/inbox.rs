@@ -9,6 +9,7 @@
 //!   last.
 //! - The only data stored about a sender are the submission and a keyed hash of their network,
 //!   which only this node can compute. Both are deleted once the submission has been handled.
+//! - A clock that is briefly wrong deletes no submission, neither then nor later.
 //! - Only the sender knows the URL of the reply.
 
 use core::net::IpAddr;
@@ -20,7 +21,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::{fs, io};
 
 use data_encoding::HEXLOWER;
-use dela_os::{atomic_file, clock};
+use dela_os::atomic_file;
+use dela_os::clock::{self, SteadyClock};
 use dela_protocol::id::EntityId;
 use dela_protocol::note::NoteKind;
 use dela_protocol::time::Timestamp;
@@ -45,6 +47,10 @@ const PENDING_KEPT_FOR: Duration = Duration::from_secs(90 * DAY);
 const HANDLED_KEPT_FOR: Duration = Duration::from_secs(365 * DAY);
 
 const DAY: u64 = 24 * 60 * 60;
+
+/// How often expired submissions are deleted. A node that is off every night doubts its clock at
+/// each start, so once a day would not be enough.
+const TIDIED_EVERY: Duration = Duration::from_secs(10 * 60);
 
 /// A form that is submitted sooner than this was probably not filled in by a person.
 const FILL_TIME_MIN: Duration = Duration::from_secs(4);
@@ -151,6 +157,7 @@ pub struct Inbox {
 #[derive(Debug)]
 struct Inner {
     folder: PathBuf,
+    clock: SteadyClock,
     key: [u8; 32],
     /// The number of form tokens issued since startup.
     forms_shown: AtomicU64,
@@ -187,7 +194,8 @@ impl Inbox {
         }
         let forms_shown = AtomicU64::new(0);
         let letters = Mutex::new(letters);
-        Ok(Self { inner: Arc::new(Inner { folder, key, forms_shown, letters }) })
+        let clock = SteadyClock::of(atomic_file::folder_of(&folder));
+        Ok(Self { inner: Arc::new(Inner { folder, clock, key, forms_shown, letters }) })
     }
 
     /// Returns a unique token for a form. It proves that this node served the form, to which
@@ -231,7 +239,8 @@ impl Inbox {
             return Err(InboxError::TooMany);
         }
         let id = HEXLOWER.encode(&random_bytes::<16>()?);
-        let received = Received { id: id.clone(), at: now, letter, outcome: None, from };
+        let at = self.inner.clock.bounds(now).latest;
+        let received = Received { id: id.clone(), at, letter, outcome: None, from };
         let evicted = if letters.values().filter(waits).count() < WAITING_MAX {
             None
         } else {
@@ -268,7 +277,7 @@ impl Inbox {
         let (text, creator, page) = Default::default();
         let settled = Received {
             id: id.to_owned(),
-            at: now,
+            at: self.inner.clock.bounds(now).latest,
             letter: Submission { kind, title, language, text, creator, page, about: Vec::new() },
             outcome: Some(outcome),
             from: Origin::default(),
@@ -283,11 +292,11 @@ impl Inbox {
         self.remove(&mut self.letters(), id);
     }
 
-    /// Deletes expired submissions once a day, until `stop` is cancelled.
+    /// Deletes expired submissions periodically, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
         let step = move || {
             self.delete_expired(&mut self.letters(), clock::now());
-            Duration::from_secs(DAY)
+            TIDIED_EVERY
         };
         tasks::repeat(&stop, step).await;
     }
@@ -315,9 +324,10 @@ impl Inbox {
     /// Deletes the submissions that have expired, and the oldest handled ones in excess of
     /// [`HANDLED_MAX`].
     fn delete_expired(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
+        let time = self.inner.clock.bounds(now);
         let is_old = |one: &&Received| {
             let kept = if one.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
-            now.since(one.at) > kept
+            time.earliest.since(one.at) > kept
         };
         let mut old: BTreeSet<_> =
             letters.values().filter(is_old).map(|one| one.id.clone()).collect();
@@ -524,6 +534,27 @@ mod tests {
         // The third is the first spam submission, which had no sign of spam yet.
         let first: Vec<_> = waiting.iter().take(3).map(|one| &one.id).collect();
         assert!(first.contains(&&early) && first.contains(&&late), "{waiting:?}");
+    }
+
+    #[test]
+    fn a_wrong_clock_deletes_no_submission() {
+        let (system, from) = (clock::now(), IpAddr::from([192, 0, 2, 1]));
+        let days = Duration::from_secs(400 * DAY);
+        let long_ago = Timestamp::from_millis(system.as_millis() - 400 * DAY * 1_000);
+        let receive = |inbox: &Inbox, title, now| {
+            inbox.receive(letter(title), &inbox.form(from, now), from, now).unwrap()
+        };
+        // The system clock is 400 days ahead of the real time, and then as far behind it.
+        for real in [long_ago, system.after(days)] {
+            let folder = tempfile::tempdir().unwrap();
+            let open = || Inbox::open(folder.path().join("inbox")).unwrap();
+            receive(&open(), "Före", real);
+            let wrong = SteadyClock::open(folder.path(), Some(real));
+            receive(&open(), "Under", system);
+            drop(wrong);
+            receive(&open(), "Efter", real);
+            assert_eq!(open().waiting().len(), 3);
+        }
     }
 
     #[test]

@@ -5,8 +5,8 @@
 //!
 //! Invariants:
 //! - A pending withdrawal is saved to disk before it is reported as pending.
-//! - The user always gets the full undo period. After a restart, pending withdrawals are stopped
-//!   and must be confirmed again, as must any that could not be signed.
+//! - The user always gets the full undo period, also if the clock jumps. After a restart, pending
+//!   withdrawals are stopped and must be confirmed again, as must any that could not be signed.
 //! - A withdrawal that is being signed cannot be undone, and is never reported as undone.
 
 use core::time::Duration;
@@ -18,9 +18,10 @@ use std::sync::Arc;
 use dela_catalogue::language::Language;
 use dela_os::atomic_file;
 use dela_os::atomic_file::unless_missing;
+use dela_os::clock::{JumpDetector, now};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 use tokio::time::timeout;
@@ -97,6 +98,7 @@ struct Inner {
     file: PathBuf,
     publisher: Publisher,
     waiting: Mutex<Vec<Postponed>>,
+    jumps: Mutex<JumpDetector>,
     pub(crate) changed: Notify,
 }
 
@@ -117,13 +119,21 @@ impl Withdrawals {
             }
         }
         let waiting = Mutex::new(waiting);
-        let inner = Inner { file, publisher, waiting, changed: Notify::new() };
+        let jumps = Mutex::new(JumpDetector::new(now()));
+        let inner = Inner { file, publisher, waiting, jumps, changed: Notify::new() };
         Self { inner: Arc::new(inner) }
     }
 
     /// Returns the pending withdrawals, in the order of their requests.
     pub fn list(&self) -> Vec<Postponed> {
-        self.inner.waiting.lock().clone()
+        self.waiting().clone()
+    }
+
+    /// Locks the list, with its deadlines by the system clock as it is now.
+    fn waiting(&self) -> MutexGuard<'_, Vec<Postponed>> {
+        let mut waiting = self.inner.waiting.lock();
+        follow_jump(&mut waiting, &mut self.inner.jumps.lock());
+        waiting
     }
 
     /// Schedules the withdrawal of an entry for the end of the undo period. Writes to the disk.
@@ -199,7 +209,7 @@ impl Withdrawals {
 
     fn take_due(&self, now: Timestamp) -> Vec<Postponed> {
         let mut due = Vec::new();
-        for one in self.inner.waiting.lock().iter_mut() {
+        for one in self.waiting().iter_mut() {
             if matches!(one.state, PostponedState::Due(at) if at <= now) {
                 one.state = PostponedState::Signing;
                 due.push(one.clone());
@@ -253,7 +263,7 @@ impl Withdrawals {
         &self,
         change: impl FnOnce(&mut Vec<Postponed>) -> Result<T, PostponeError>,
     ) -> Result<T, PostponeError> {
-        let mut waiting = self.inner.waiting.lock();
+        let mut waiting = self.waiting();
         let mut changed = waiting.clone();
         let result = change(&mut changed)?;
         write(&self.inner.file, &changed)?;
@@ -262,6 +272,14 @@ impl Withdrawals {
         self.inner.changed.notify_one();
         Ok(result)
     }
+}
+
+/// Keeps the remaining undo periods as they were before a jump of the system clock.
+fn follow_jump(waiting: &mut [Postponed], jumps: &mut JumpDetector) {
+    jumps.adjust(waiting.iter_mut().filter_map(|one| match &mut one.state {
+        PostponedState::Due(at) => Some(at),
+        _ => None,
+    }));
 }
 
 fn read(file: &Path) -> io::Result<Vec<Postponed>> {
@@ -275,4 +293,27 @@ fn read(file: &Path) -> io::Result<Vec<Postponed>> {
 
 fn write(file: &Path, waiting: &[Postponed]) -> io::Result<()> {
     atomic_file::replace_private(file, &serde_json::to_vec(waiting)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_jump_of_the_clock_neither_shortens_nor_prolongs_the_undo_period() {
+        for before in [Timestamp::from_millis(1_000), now().after(Duration::from_secs(86_400))] {
+            let start = now();
+            let mut waiting = [Postponed {
+                id: EntityId::from_bytes([1; 16]),
+                title: String::new(),
+                reason: String::new(),
+                asked_at: before,
+                state: PostponedState::Due(before.after(UNDO_WITHIN)),
+            }];
+            follow_jump(&mut waiting, &mut JumpDetector::new(before));
+            let expected =
+                start.after(UNDO_WITHIN)..=now().after(UNDO_WITHIN + Duration::from_secs(1));
+            assert!(matches!(waiting[0].state, PostponedState::Due(at) if expected.contains(&at)));
+        }
+    }
 }

@@ -1,15 +1,18 @@
 //! Signs the agency's monthly summary.
 //!
-//! Invariant: a month is signed once, and only while the catalogue still stands for its end.
+//! Invariants:
+//! - A month is signed after it has certainly ended, and only while the catalogue still stands for
+//!   its end.
+//! - It is signed once, unless the summary proves premature. That one is withdrawn, or replaced.
 
 use core::cmp::Reverse;
 use core::time::Duration;
 
-use dela_os::clock::now;
+use dela_os::clock::{TimeBounds, now};
 use dela_protocol::counts::Counts;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::SUMMARY_SPECIFICATIONS_MAX;
-use dela_protocol::record::RecordKind;
+use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::summary::MonthlySummary;
 use dela_protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -30,51 +33,154 @@ impl Publisher {
     pub async fn follow_months(self, stop: CancellationToken) {
         let mut done = None;
         while stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_some() {
-            let now = now();
-            if done != Some(Month::of(now)) {
-                match self.sign_summary(now).await {
-                    Ok(()) => done = Some(Month::of(now)),
-                    Err(error) => tracing::debug!(%error, "could not sign the summary; will retry"),
-                }
+            match self.update_summaries(now(), done).await {
+                Ok(month) => done = month.or(done),
+                Err(error) => tracing::debug!(%error, "could not sign the summary; will retry"),
             }
         }
     }
 
-    /// Signs the summary of the month before `now`, if one is due.
+    /// Signs the summary of the month before `now`, if one is due, and withdraws premature ones.
     #[doc(hidden)]
     pub async fn sign_summary(&self, now: Timestamp) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
-        if let Some(summary) = self.blocking(move |this| Ok(due(&this.index, now)?)).await? {
-            turn.send(vec![summary.statement()]).await?;
+        self.update_summaries(now, None).await.map(drop)
+    }
+
+    /// Returns the month that is done, or `None` while the clock leaves the month in doubt.
+    async fn update_summaries(
+        &self,
+        now: Timestamp,
+        done: Option<Month>,
+    ) -> Result<Option<Month>, PublishError> {
+        let time = self.index.clock().bounds(now);
+        let current = Month::of(time.earliest);
+        if current != Month::of(time.latest) {
+            return Ok(None);
         }
-        Ok(())
+        let previous = current.before(1);
+        let mut unended = self.blocking(|this| Ok(this.index.own_summary_months()?)).await?;
+        unended.retain(|month| *month >= current);
+        if done == Some(previous) && unended.is_empty() {
+            return Ok(done);
+        }
+        let turn = self.turn().await?;
+        let statements = self.blocking(move |this| {
+            let history = OwnHistory::read(&this.index)?;
+            let mut statements = Vec::new();
+            for month in unended {
+                if history.standing(&this.index, month)? == SummaryStanding::Premature {
+                    let iri = MonthlySummary::iri(&month.to_string());
+                    statements.push(Statement::withdraw(&iri, "signed while the clock was wrong"));
+                }
+            }
+            if done != Some(previous) && is_due(&this.index, &history, previous, time)? {
+                // A count in an index that lags would be signed for good.
+                if !this.index.await_search()? {
+                    let behind = this.index.search_behind()?;
+                    return Err(IndexError::Rebuilding { behind }.into());
+                }
+                statements.push(summary(&this.index, previous)?.statement());
+            }
+            Ok(statements)
+        });
+        let statements = statements.await?;
+        if !statements.is_empty() {
+            turn.send(statements).await?;
+        }
+        Ok(Some(previous))
     }
 }
 
-fn due(index: &Index, now: Timestamp) -> Result<Option<MonthlySummary>, IndexError> {
-    let own = index.own();
-    let month = Month::of(now).before(1);
-    let entity = EntityId::of(&own, &MonthlySummary::iri(&month.to_string()));
-    let was_member =
-        index.members(now)?.iter().any(|member| member.id == own && member.joined <= month);
-    if !was_member || index.reader().newest_of(&own, &entity)?.is_some() {
-        return Ok(None);
-    }
-    let too_late = month.end().after(GRACE);
-    for record in index.reader().records(&own) {
-        let record = record?;
-        let is_counted = match record.kind() {
-            RecordKind::Dataset | RecordKind::Editions | RecordKind::Note => true,
-            // Usage counts expire by themselves.
-            RecordKind::Withdrawal => {
-                !matches!(record.iri(), Ok(Some(iri)) if iri.starts_with(&Counts::iri("")))
-            }
-            _ => false,
-        };
-        if is_counted && record.issued_at() > too_late {
-            return Ok(None);
+/// The state of the agency's summary of a month.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum SummaryStanding {
+    Unsigned,
+    Signed,
+    /// The catalogue changed after it was signed, but before the month had ended.
+    Premature,
+}
+
+/// The position and the date of one of the agency's records.
+#[derive(Debug)]
+struct DatedRecord {
+    position: Position,
+    issued_at: Timestamp,
+    is_counted: bool,
+}
+
+/// The agency's records. Their positions give the order of signing, whatever the clock showed.
+#[derive(Debug)]
+struct OwnHistory(Vec<DatedRecord>);
+
+impl OwnHistory {
+    fn read(index: &Index) -> Result<Self, IndexError> {
+        let mut records = Vec::new();
+        for record in index.reader().records(&index.own()) {
+            let record = record?;
+            records.push(DatedRecord {
+                position: record.position(),
+                issued_at: record.issued_at(),
+                is_counted: is_counted(&record),
+            });
         }
+        Ok(Self(records))
     }
+
+    fn standing(&self, index: &Index, month: Month) -> Result<SummaryStanding, IndexError> {
+        let own = index.own();
+        let entity = EntityId::of(&own, &MonthlySummary::iri(&month.to_string()));
+        let record = index.reader().newest_of(&own, &entity)?;
+        let Some(summary) = record.filter(|record| record.kind() == MonthlySummary::KIND) else {
+            return Ok(SummaryStanding::Unsigned);
+        };
+        let end = month.end();
+        let (earlier, later): (Vec<_>, Vec<_>) = self
+            .0
+            .iter()
+            .filter(|record| record.issued_at < end)
+            .partition(|record| record.position < summary.position());
+        // A later record that is dated before an earlier one comes from a slow clock, and proves
+        // nothing about the summary.
+        let newest = earlier.iter().map(|record| record.issued_at).max();
+        let is_premature =
+            later.iter().any(|record| record.is_counted && Some(record.issued_at) > newest);
+        Ok(if is_premature { SummaryStanding::Premature } else { SummaryStanding::Signed })
+    }
+}
+
+/// Returns whether a record can change the figures of a summary.
+fn is_counted(record: &Record) -> bool {
+    match record.kind() {
+        RecordKind::Dataset | RecordKind::Editions | RecordKind::Note => true,
+        // The node withdraws usage counts and summaries by itself.
+        RecordKind::Withdrawal => !matches!(
+            record.iri(),
+            Ok(Some(iri))
+                if iri.starts_with(&Counts::iri("")) || iri.starts_with(&MonthlySummary::iri(""))
+        ),
+        _ => false,
+    }
+}
+
+fn is_due(
+    index: &Index,
+    history: &OwnHistory,
+    month: Month,
+    time: TimeBounds,
+) -> Result<bool, IndexError> {
+    let members = index.members(time.latest)?;
+    let was_member =
+        members.iter().any(|member| member.id == index.own() && member.joined <= month);
+    let too_late = month.end().after(GRACE);
+    // A change that a fast clock has dated would otherwise block all summaries until that date.
+    let has_changed = history.0.iter().any(|record| {
+        record.is_counted && record.issued_at > too_late && !time.is_future(record.issued_at)
+    });
+    Ok(was_member && !has_changed && history.standing(index, month)? != SummaryStanding::Signed)
+}
+
+fn summary(index: &Index, month: Month) -> Result<MonthlySummary, IndexError> {
+    let own = index.own();
     let totals = index.census(month.end())?.totals.get(&own).cloned().unwrap_or(Totals::ZERO);
     let mut summary =
         MonthlySummary::new(month.to_string(), totals.figures.into_iter().flatten().collect());
@@ -82,5 +188,5 @@ fn due(index: &Index, now: Timestamp) -> Result<Option<MonthlySummary>, IndexErr
     summary.specifications.sort_by_key(|(_, count)| Reverse(*count));
     summary.specifications.truncate(SUMMARY_SPECIFICATIONS_MAX);
     summary.specifications.sort();
-    Ok(Some(summary))
+    Ok(summary)
 }

@@ -8,6 +8,7 @@
 //! Invariants:
 //! - A later line for a day replaces an earlier one, so a crash loses only the line that it
 //!   truncated.
+//! - A day in the future, from a wrong clock, is not shown and does not block the days before it.
 //! - Replaced lines are removed before they outnumber the current ones.
 //! - Lines written by earlier versions, which have fewer fields, can be read.
 
@@ -17,7 +18,8 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use dela_os::atomic_file;
+use dela_catalogue::calendar::Day;
+use dela_os::{atomic_file, clock};
 use dela_protocol::api::HistoryPoint;
 use dela_protocol::id::AgencyId;
 use parking_lot::Mutex;
@@ -146,22 +148,26 @@ impl History {
     /// Returns the days of an agency, or of the federation, the oldest first.
     pub fn of(&self, agency: Option<&AgencyId>) -> Vec<HistoryPoint> {
         let stored = self.inner.stored.lock();
-        stored.days.get(&agency.copied()).cloned().unwrap_or_default()
+        stored
+            .days
+            .get(&agency.copied())
+            .map(|own| through(own, &current_date()).to_vec())
+            .unwrap_or_default()
     }
 
     /// Returns an agency's last day up to and including `date`.
     pub(crate) fn at(&self, agency: AgencyId, date: &str) -> Option<HistoryPoint> {
         let stored = self.inner.stored.lock();
-        let days = stored.days.get(&Some(agency))?;
-        days.get(days.partition_point(|day| *day.date <= *date).checked_sub(1)?).cloned()
+        through(stored.days.get(&Some(agency))?, date).last().cloned()
     }
 
     /// Returns the log position up to which changes were counted, and the number of records that
     /// each complete catalogue had then.
     pub fn counted(&self) -> (Option<LogPosition>, BTreeMap<AgencyId, u64>) {
         let stored = self.inner.stored.lock();
+        let today = current_date();
         let held = stored.days.iter().filter_map(|(agency, own)| {
-            let records = own.last().and_then(|last| last.records);
+            let records = through(own, &today).last().and_then(|last| last.records);
             Some(((*agency)?, records?))
         });
         (stored.counted, held.collect())
@@ -170,8 +176,9 @@ impl History {
     /// Sums the changes on and after `date`, for each agency and for the federation.
     pub fn churn_since(&self, date: &str) -> BTreeMap<Option<AgencyId>, Churn> {
         let stored = self.inner.stored.lock();
+        let today = current_date();
         let sum = |own: &Vec<HistoryPoint>| {
-            let recent = own.iter().rev().take_while(|point| *point.date >= *date);
+            let recent = through(own, &today).iter().rev().take_while(|point| *point.date >= *date);
             recent.fold(Churn::default(), |sum, point| sum.and(churn_of(point)))
         };
         stored.days.iter().map(|(agency, own)| (*agency, sum(own))).collect()
@@ -192,7 +199,7 @@ impl History {
         let Today { counted, points } = today;
         let mut states: Vec<(Option<AgencyId>, HistoryPoint)> = Vec::new();
         for (agency, point) in points {
-            let last = stored.days.get(&agency).and_then(|own| own.last());
+            let last = stored.days.get(&agency).and_then(|own| through(own, &point.date).last());
             let point = match last {
                 Some(last) if last.date == point.date => with_earlier_changes(last, point),
                 _ => point,
@@ -250,13 +257,20 @@ fn with_earlier_changes(last: &HistoryPoint, point: HistoryPoint) -> HistoryPoin
     }
 }
 
-/// Adds a day; the last one is replaced if it is the same day.
+fn current_date() -> String {
+    Day::of(clock::now()).to_string()
+}
+
+/// Returns the days up to and including `date`.
+fn through<'a>(days: &'a [HistoryPoint], date: &str) -> &'a [HistoryPoint] {
+    &days[..days.partition_point(|day| *day.date <= *date)]
+}
+
+/// Adds a day in its place, or replaces it.
 fn put(days: &mut Vec<HistoryPoint>, point: HistoryPoint) {
-    match days.last_mut() {
-        Some(last) if last.date == point.date => *last = point,
-        // The clock was set back. The later day stays last.
-        Some(last) if last.date > point.date => {}
-        _ => days.push(point),
+    match days.binary_search_by(|day| day.date.cmp(&point.date)) {
+        Ok(place) => days[place] = point,
+        Err(place) => days.insert(place, point),
     }
 }
 
@@ -397,6 +411,22 @@ mod tests {
             assert_eq!(history.churn_since("2026-06-01")[&Some(agency())].created, 1);
             assert_eq!(history.counted_since(None).as_deref(), Some("2026-05-30"));
             assert_eq!(history.counted(), (Some(counted(5)), BTreeMap::from([(agency(), 16)])));
+        }
+    }
+
+    #[test]
+    fn a_day_from_a_fast_clock_is_hidden_and_costs_no_other_day() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(HISTORY);
+        let history = History::open(&file);
+        for (date, records) in [("2026-05-30", 1), ("2999-01-01", 2), ("2026-05-31", 3)] {
+            history.record(today(vec![(Some(agency()), created(date, records, 1))])).unwrap();
+        }
+        for history in [history, History::open(&file)] {
+            let expected = [created("2026-05-30", 1, 1), created("2026-05-31", 3, 1)];
+            assert_eq!(history.of(Some(&agency())), expected);
+            assert_eq!(history.counted().1[&agency()], 3);
+            assert_eq!(history.churn_since("2026-05-31")[&Some(agency())].created, 1);
         }
     }
 

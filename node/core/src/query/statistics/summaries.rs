@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use dela_os::clock::now;
 use dela_protocol::counts::{Counts, Uses};
 use dela_protocol::id::AgencyId;
+use dela_protocol::limits::CLOCK_SKEW_MAX;
 use dela_protocol::record::{Record, RecordKind};
 use dela_protocol::summary::MonthlySummary;
+use dela_protocol::time::Timestamp;
 
 use super::figures::{Figure, Totals};
 use super::months::Month;
@@ -18,11 +21,18 @@ const FIGURES_MIN: usize = 20;
 
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
-    summaries: RecordCache<(Month, Arc<Totals>)>,
+    summaries: RecordCache<SignedTotals>,
     uses: RecordCache<(Month, Uses)>,
 }
 
-impl Extract for (Month, Arc<Totals>) {
+#[derive(Debug)]
+struct SignedTotals {
+    month: Month,
+    issued_at: Timestamp,
+    totals: Arc<Totals>,
+}
+
+impl Extract for SignedTotals {
     const KIND: RecordKind = MonthlySummary::KIND;
 
     fn of(record: &Record) -> Option<Self> {
@@ -32,7 +42,8 @@ impl Extract for (Month, Arc<Totals>) {
             figures: core::array::from_fn(|place| summary.figures.get(place).copied()),
             specifications: Some(summary.specifications.into_iter().collect()),
         };
-        Month::parse(&summary.month).zip(totals.is_possible().then(|| Arc::new(totals)))
+        let month = Month::parse(&summary.month).filter(|_| totals.is_possible())?;
+        Some(Self { month, issued_at: record.issued_at(), totals: Arc::new(totals) })
     }
 }
 
@@ -49,14 +60,26 @@ impl Extract for (Month, Uses) {
 }
 
 impl Index {
-    /// Returns the summaries that an agency has signed.
+    /// Returns the summaries that an agency has signed, except those that only a wrong clock can
+    /// have made: for a month that has not ended, or dated in the future.
     pub(crate) fn signed_totals(
         &self,
         agency: &AgencyId,
     ) -> Result<BTreeMap<Month, Arc<Totals>>, IndexError> {
         let summaries = &mut self.caches.summaries.lock().summaries;
         summaries.update(self.reader())?;
-        Ok(summaries.of(agency).cloned().collect())
+        let now = now();
+        let timely = summaries.of(agency).filter(|summary| {
+            summary.month < Month::of(now) && summary.issued_at <= now.after(CLOCK_SKEW_MAX)
+        });
+        Ok(timely.map(|summary| (summary.month, Arc::clone(&summary.totals))).collect())
+    }
+
+    /// Returns all months for which this node's agency has signed a summary.
+    pub(crate) fn own_summary_months(&self) -> Result<Vec<Month>, IndexError> {
+        let summaries = &mut self.caches.summaries.lock().summaries;
+        summaries.update(self.reader())?;
+        Ok(summaries.of(&self.own()).map(|summary| summary.month).collect())
     }
 
     /// Returns the uses that an agency's node has counted, of anyone's data.
