@@ -196,7 +196,7 @@ impl Combiner {
     pub fn start_in(&self, tasks: &Tasks) {
         if self.0.tasks.set(tasks.clone()).is_ok() {
             tasks.spawn_cancellable("combined table upkeep", Arc::clone(&self.0).follow());
-            tasks.spawn_cancellable("records in flight", self.0.index.clone().time_arrivals());
+            tasks.spawn_cancellable("missing records", self.0.index.clone().watch_gaps());
         }
     }
 

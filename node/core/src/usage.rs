@@ -16,12 +16,15 @@
 use core::net::IpAddr;
 use core::time::Duration;
 use std::collections::BTreeMap;
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
+use dela_catalogue::language::words;
 use dela_os::clock::{SteadyClock, now};
-use dela_os::{atomic_file, data_folder, state_file};
+use dela_os::state_file::StateFile;
+use dela_os::{atomic_file, data_folder};
 use dela_protocol::api::DayUses;
 use dela_protocol::counts::{Counts, DatasetCounts, Uses};
 use dela_protocol::id::EntityId;
@@ -32,9 +35,9 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Config;
-use crate::publish::Publisher;
+use crate::publish::{PublishError, Publisher};
 use crate::query::statistics::months::{Month, month_of};
-use crate::tasks::{Tasks, spawn_blocking};
+use crate::tasks::{Backoff, Tasks, Work, blocking};
 
 mod failed_searches;
 mod visitors;
@@ -42,11 +45,22 @@ mod visitors;
 use failed_searches::FailedSearches;
 use visitors::Visitors;
 
-/// The header of the state file.
-const FORM: &str = "dela counts 1";
+const FILE: StateFile<StoredUsage> = StateFile::declared(data_folder::COUNTS);
 
 /// How often the file is written and the counts of finished months are signed.
 const PERIOD: Duration = Duration::from_secs(2 * 60);
+
+static SIGNING: Work = Work {
+    id: "usage-signing",
+    what: words("signera månadens besöksräkning", "sign the month's usage counts"),
+    backoff: Backoff::new(PERIOD, PERIOD),
+};
+
+static SAVING: Work = Work {
+    id: "usage-saving",
+    what: words("spara besöksräkningen", "save the usage counts"),
+    backoff: Backoff::new(PERIOD, PERIOD),
+};
 
 /// The number of daily totals kept: a year, plus a month in which to report on it.
 const DAYS_KEPT: usize = 400;
@@ -148,12 +162,9 @@ struct MonthUsage {
 }
 
 impl UsageCounter {
-    /// Loads the counts from `file`. If it is unreadable, logs a warning and starts from zero.
+    /// Loads the counts from `file`. A damaged one is set aside, and counting starts from zero.
     pub fn open(file: PathBuf) -> Self {
-        let stored = state_file::read_or_default(&file, FORM).unwrap_or_else(|error| {
-            tracing::warn!(%error, file = %file.display(), "could not read the usage counts");
-            StoredUsage::default()
-        });
+        let stored = FILE.load(&file).unwrap_or_default();
         let state = Mutex::new(State { stored, ..State::default() });
         let clock = Some(SteadyClock::of(atomic_file::folder_of(&file)));
         Self {
@@ -250,19 +261,32 @@ impl UsageCounter {
 
     /// Saves the counts if they have changed. Blocks.
     pub fn keep(&self) {
-        let Some(file) = &self.inner.file else { return };
+        if let Err(error) = self.save() {
+            tracing::warn!(%error, "could not save the usage counts");
+        }
+    }
+
+    fn save(&self) -> io::Result<()> {
+        let Some(file) = &self.inner.file else { return Ok(()) };
         let _writing = self.inner.writing.lock();
         let sealed = {
             let mut state = self.inner.state.lock();
             if !core::mem::take(&mut state.is_changed) {
-                return;
+                return Ok(());
             }
-            state_file::seal(FORM, &state.stored)
+            FILE.encode(&state.stored)
         };
-        if let Err(error) = sealed.and_then(|text| atomic_file::replace_private(file, &text)) {
-            tracing::warn!(%error, "could not save the usage counts");
-            self.inner.state.lock().is_changed = true;
+        let saved = sealed.and_then(|text| atomic_file::replace_private(file, &text));
+        saved.inspect_err(|_| self.inner.state.lock().is_changed = true)
+    }
+
+    async fn sign_due(&self, publisher: &Publisher, now: Timestamp) -> Result<(), PublishError> {
+        for counts in self.due(now) {
+            let month = counts.month.clone();
+            publisher.put_counts(counts).await?;
+            self.forget(&month);
         }
+        Ok(())
     }
 
     /// Periodically signs the counts of finished months and saves the rest, until `stop` is
@@ -273,21 +297,14 @@ impl UsageCounter {
         stop: CancellationToken,
         now: fn() -> Timestamp,
     ) {
+        let (signing, saving) = (SIGNING.reporter(), SAVING.reporter());
         loop {
-            for counts in self.due(now()) {
-                let month = counts.month.clone();
-                match publisher.put_counts(counts).await {
-                    Ok(()) => self.forget(&month),
-                    Err(error) => {
-                        // The agency may be recovering its catalogue, or waiting to be admitted.
-                        tracing::debug!(%error, month, "could not sign usage counts; will retry");
-                        break;
-                    }
-                }
+            match self.sign_due(&publisher, now()).await {
+                Err(error) if error.is_not_ready() => {}
+                signed => drop(signing.record(signed)),
             }
             let stored = self.clone();
-            // This fails only if the runtime is shutting down, and `Node::stop` saves once more.
-            drop(spawn_blocking(move || stored.keep()).await);
+            saving.record(blocking(move || stored.save()).await);
             if stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {
                 return;
             }

@@ -18,13 +18,12 @@ use dela_protocol::limits::CLOCK_SET_BACK;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::state_file;
+use crate::state_file::StateFile;
 
 /// The file in the data folder with the last trusted time.
-pub const FILE_NAME: &str = "clock";
+const FILE_NAME: &str = "clock";
 
-/// The header of that file.
-const FORM: &str = "dela clock 1";
+const FILE: StateFile<ClockState> = StateFile::declared(FILE_NAME);
 
 /// A jump is believed after this part of its length: an hour for each day. A night's downtime then
 /// delays little, and the jumps that do the most harm wait the longest.
@@ -139,12 +138,7 @@ impl SteadyClock {
         if let Some(shared) = clocks.get(&file).and_then(Weak::upgrade) {
             return Self(shared);
         }
-        let stored: Option<ClockState> =
-            state_file::read_or_default(&file, FORM).unwrap_or_else(|error| {
-                tracing::warn!(%error, file = %file.display(), "rebuilding the last trusted time");
-                None
-            });
-        let state = stored.unwrap_or_else(|| ClockState {
+        let state = FILE.load(&file).unwrap_or_else(|| ClockState {
             trusted: last_known.unwrap_or_else(now),
             doubted: None,
         });
@@ -163,7 +157,7 @@ impl SteadyClock {
 
     /// Stores the trusted time, against which the next start checks the system clock.
     pub fn save(&self) -> io::Result<()> {
-        state_file::write(&self.0.file, FORM, &self.read().0)
+        FILE.write(&self.0.file, &self.read().0)
     }
 
     fn read(&self) -> (ClockState, Timestamp) {

@@ -31,10 +31,10 @@ use crate::files::cache::CacheError;
 use crate::files::tables::instructions;
 use crate::publish::storage::edition_files::{EditionError, SharedEdition};
 use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
-use crate::tasks::spawn_blocking;
+use crate::tasks::{Backoff, spawn_blocking};
 
-/// The first pause before an unreachable file is tried again. It doubles each time.
-const RETRY_FIRST: Duration = Duration::from_secs(2);
+/// The pauses after temporary failures, such as an unreachable file.
+const RETRY: Backoff = Backoff::new(Duration::from_secs(2), RETRY_MAX);
 
 /// The longest such pause, and the pause after any other failure, which costs a whole reading.
 const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
@@ -257,7 +257,8 @@ async fn space_freed(mut free_bytes: watch::Receiver<u64>, before: Option<u64>) 
 
 impl PartJob {
     async fn run(self: Arc<Self>) {
-        let (mut peers, mut pause) = (self.services.new_peers.subscribe(), RETRY_FIRST);
+        let mut peers = self.services.new_peers.subscribe();
+        let mut failures = 0_u32;
         let (mut retry_turn, mut is_asked) = (None, false);
         loop {
             peers.mark_unchanged();
@@ -286,12 +287,12 @@ impl PartJob {
                 self.services.failures.fetch_add(1, Ordering::Relaxed);
             }
             if reason.is_temporary() {
+                failures = failures.saturating_add(1);
                 tokio::select! {
-                    () = sleep(pause) => {}
+                    () = sleep(RETRY.pause(failures)) => {}
                     Ok(()) = peers.changed() => {}
                     () = space_freed(self.services.free_bytes.subscribe(), free) => {}
                 }
-                pause = RETRY_MAX.min(pause * 2);
             } else {
                 sleep(RETRY_MAX).await;
             }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_os::atomic_file::list_folder;
 use dela_os::disk::{self, Disk, DiskSpace};
 use dela_os::panics::OnPanic;
@@ -15,7 +16,8 @@ use tokio::time::sleep;
 
 use super::entry::{TableEntry, UpdateGoal};
 use super::{CombineError, Services};
-use crate::tasks::blocking;
+use crate::query::IndexError;
+use crate::tasks::{Backoff, Work, blocking};
 
 /// How long after its last request a table is still updated in the background.
 const IN_USE_FOR: Duration = Duration::from_secs(60 * 60);
@@ -32,8 +34,12 @@ const BURST: Duration = Duration::from_millis(250);
 /// How often the tables are checked when nothing changes.
 const CHECKED_EVERY: Duration = Duration::from_secs(5);
 
-/// The pause after a failed update.
-const PAUSE: Duration = Duration::from_secs(10);
+/// Withdrawn rows wait for an update, so its pause does not grow.
+static UPDATING: Work = Work {
+    id: "combined-tables",
+    what: words("uppdatera en gemensam tabell", "update a combined table"),
+    backoff: Backoff::new(Duration::from_secs(10), Duration::from_secs(10)),
+};
 
 /// The reason why there is no room for a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -121,23 +127,23 @@ impl Services {
             let cleared = blocking(move || evicted.clear(&mut state)).await;
             cleared.map_err(CombineError::Disk).and(Err(CombineError::Gone))
         };
+        let reporter = UPDATING.reporter();
         match updated {
-            Ok(()) => {}
+            Ok(()) => reporter.succeeded(),
             Err(CombineError::Gone) => {
+                reporter.succeeded();
                 // Only the list and this task have it, so no request can add files to its folder.
                 let mut entries = self.entries.lock();
                 if Arc::strong_count(&entry) == 2 && entry.used_at().is_none() {
                     entries.remove(&entry.id);
                 }
             }
-            Err(CombineError::Index(error)) => {
-                tracing::debug!(%error, specification = %entry.id, "cannot plan a combined table");
+            Err(CombineError::Index(
+                IndexError::Rebuilding { .. } | IndexError::Recovering { .. },
+            )) => {
                 sleep(BURST).await;
             }
-            Err(error) => {
-                tracing::warn!(%error, specification = %entry.id, "cannot update a combined table");
-                sleep(PAUSE).await;
-            }
+            Err(error) => sleep(reporter.failed(&format!("{}: {error}", entry.id))).await,
         }
         entry.is_updating.store(false, Ordering::Release);
         self.wake.notify_one();

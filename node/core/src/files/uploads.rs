@@ -20,6 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
+use dela_catalogue::language::words;
 use dela_files::{Draft, Files, Received};
 use dela_os::atomic_file::{folder_of, unless_missing};
 use dela_os::clock::{SteadyClock, now};
@@ -29,7 +30,7 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::identity::random_bytes;
-use crate::tasks;
+use crate::tasks::{Backoff, Work};
 
 /// The limit on all pending uploads. It allows several for each of the people who share an agency's
 /// data.
@@ -48,6 +49,12 @@ const KEPT_IF_FULL: Duration = Duration::from_secs(60 * 60);
 
 /// How often expired uploads are deleted.
 const TIDIED_EVERY: Duration = Duration::from_secs(60 * 60);
+
+static TIDYING: Work = Work {
+    id: "upload-cleanup",
+    what: words("radera övergivna uppladdningar", "delete abandoned uploads"),
+    backoff: Backoff::new(Duration::from_secs(60), TIDIED_EVERY),
+};
 
 /// The suffix of an upload's file.
 const UPLOAD: &str = ".upload";
@@ -283,13 +290,8 @@ impl Uploads {
 
     /// Deletes expired uploads periodically, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let step = move || {
-            if let Err(error) = self.retain(KEPT_FOR) {
-                tracing::debug!(%error, "could not remove expired uploads");
-            }
-            TIDIED_EVERY
-        };
-        tasks::repeat(&stop, step).await;
+        let step = move || self.retain(KEPT_FOR).map(|_| TIDIED_EVERY);
+        TIDYING.repeat(&stop, step).await;
     }
 }
 

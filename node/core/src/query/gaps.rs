@@ -11,6 +11,7 @@ use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use dela_catalogue::language::words;
 use dela_protocol::catalogue::Catalogue;
 use dela_protocol::federation::{Admittance, Standing};
 use dela_protocol::head::Head;
@@ -22,6 +23,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{Index, IndexError, printable};
 use crate::control::status::DriverStatus;
+use crate::tasks::{Backoff, Work};
 
 /// How long announced records may take to arrive. They normally take less than a second.
 const IN_FLIGHT_MAX: Duration = Duration::from_secs(10);
@@ -34,6 +36,13 @@ const NAMED_MAX: usize = 5;
 
 /// The longest name in a message. Any member can choose its name.
 const NAME_CHARS_MAX: usize = 100;
+
+/// The indexer retries by itself, so the backoff only spaces the reports.
+static INDEXING: Work = Work {
+    id: "search-index",
+    what: words("uppdatera sökindexet", "update the search index"),
+    backoff: Backoff::new(Duration::from_secs(5), Duration::from_secs(60)),
+};
 
 /// The reason why this node lacks records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -210,11 +219,17 @@ impl Index {
         absent.map_or(Ok(()), |agency| Err(IndexError::Incomplete(agency)))
     }
 
-    /// Times the records in flight for as long as it is polled. Without it, their time would begin
-    /// with the first request.
-    pub(crate) async fn time_arrivals(self) {
+    /// Runs for as long as it is polled. It times the records in flight, whose time would otherwise
+    /// begin with the first request, and reports the failures of the search indexer's thread.
+    pub(crate) async fn watch_gaps(self) {
+        let reporter = INDEXING.reporter();
+        let mut report_at = Instant::now();
         loop {
             self.gaps();
+            if report_at <= Instant::now() {
+                let indexed = self.parts.indexer.indexed().failure.map_or(Ok(()), Err);
+                report_at = Instant::now() + reporter.record(indexed).unwrap_or_default();
+            }
             sleep(TIMED_EVERY).await;
         }
     }

@@ -303,4 +303,7 @@ pub const REGISTRY: &[Name] = &[
     Name::new("reserve", "16 MiB that let the node start on a full disk", REBUILT)
         .rebuilt()
         .left_out(),
+    Name::new("clock", "The last time that the node trusted", REBUILT)
+        .sealed("dela clock 1")
+        .rebuilt(),
 ];

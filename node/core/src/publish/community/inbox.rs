@@ -15,14 +15,16 @@
 use core::net::IpAddr;
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{fs, io};
 
 use data_encoding::HEXLOWER;
+use dela_catalogue::language::words;
 use dela_os::atomic_file;
 use dela_os::clock::{self, SteadyClock};
+use dela_os::state_file::StateFile;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::NoteKind;
 use dela_protocol::time::Timestamp;
@@ -31,7 +33,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::identity::random_bytes;
-use crate::tasks;
+use crate::tasks::{Backoff, Work};
 
 /// The maximum number of pending submissions: more than staff read in a week.
 const WAITING_MAX: usize = 200;
@@ -67,6 +69,14 @@ pub const TEXT_CHARS_MAX: usize = 3_000;
 /// The maximum size of a submission's file. It allows for escaped texts with four bytes per
 /// character.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
+
+const FILE: StateFile<Received> = StateFile::declared("inbox/*.json").limited_to(FILE_BYTES_MAX);
+
+static TIDYING: Work = Work {
+    id: "inbox-cleanup",
+    what: words("radera gamla meddelanden från allmänheten", "delete expired submissions"),
+    backoff: Backoff::new(Duration::from_secs(60), TIDIED_EVERY),
+};
 
 /// The file with the secret key that hashes networks and authenticates forms.
 const KEY: &str = "key";
@@ -165,8 +175,7 @@ struct Inner {
 }
 
 impl Inbox {
-    /// Opens the inbox in a folder, creating it if needed. Unreadable submissions are logged and
-    /// skipped.
+    /// Opens the inbox in a folder, creating it if needed. Damaged submissions are set aside.
     pub fn open(folder: PathBuf) -> io::Result<Self> {
         let key_file = folder.join(KEY);
         let known = fs::read(&key_file).ok().and_then(|key| <[u8; 32]>::try_from(key).ok());
@@ -181,15 +190,7 @@ impl Inbox {
         for entry in fs::read_dir(&folder)? {
             let path = entry?.path();
             if path.extension().is_some_and(|extension| extension == "json") {
-                match read(&path) {
-                    Ok(letter) => drop(letters.insert(letter.id.clone(), letter)),
-                    Err(error) => {
-                        tracing::warn!(
-                            file = %path.display(), %error,
-                            "could not read a submission"
-                        );
-                    }
-                }
+                letters.extend(FILE.load(&path).map(|letter| (letter.id.clone(), letter)));
             }
         }
         let forms_shown = AtomicU64::new(0);
@@ -223,7 +224,8 @@ impl Inbox {
         let form = self.keyed_hash("form", &submitted);
         let (network, region) = prefixes(from);
         let mut letters = self.letters();
-        self.delete_expired(&mut letters, now);
+        // This must not turn the sender away. The periodic cleanup repeats it, and reports a failure.
+        self.delete_expired(&mut letters, now).ok();
         if let Some(sent) = letters.values().find(|one| one.from.form == form) {
             return Ok(sent.id.clone());
         }
@@ -249,8 +251,12 @@ impl Inbox {
         };
         self.write(&received)?;
         letters.insert(id.clone(), received);
-        if let Some(evicted) = evicted {
-            self.remove(&mut letters, &evicted);
+        if let Some(evicted) = evicted
+            && let Err(error) = self.remove(&mut letters, &evicted)
+        {
+            // The inbox must not grow beyond its limit.
+            self.remove(&mut letters, &id)?;
+            return Err(error.into());
         }
         Ok(id)
     }
@@ -287,18 +293,18 @@ impl Inbox {
         Ok(())
     }
 
-    /// Deletes a submission from memory and from the disk.
+    /// Deletes a submission. If its file cannot be deleted, it stays in the inbox.
     pub fn delete(&self, id: &str) {
-        self.remove(&mut self.letters(), id);
+        if let Err(error) = self.remove(&mut self.letters(), id) {
+            tracing::warn!(%error, "could not remove the file of a submission");
+        }
     }
 
     /// Deletes expired submissions periodically, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
-        let step = move || {
-            self.delete_expired(&mut self.letters(), clock::now());
-            TIDIED_EVERY
-        };
-        tasks::repeat(&stop, step).await;
+        let step =
+            move || self.delete_expired(&mut self.letters(), clock::now()).map(|()| TIDIED_EVERY);
+        TIDYING.repeat(&stop, step).await;
     }
 
     fn letters(&self) -> MutexGuard<'_, BTreeMap<LetterId, Received>> {
@@ -310,20 +316,24 @@ impl Inbox {
     }
 
     fn write(&self, received: &Received) -> io::Result<()> {
-        atomic_file::replace_private(&self.path(&received.id), &serde_json::to_vec(received)?)
+        FILE.write(&self.path(&received.id), received)
     }
 
-    fn remove(&self, letters: &mut BTreeMap<LetterId, Received>, id: &str) {
-        if letters.remove(id).is_some()
-            && let Err(error) = fs::remove_file(self.path(id))
-        {
-            tracing::warn!(%error, "could not remove the file of a submission");
+    fn remove(&self, letters: &mut BTreeMap<LetterId, Received>, id: &str) -> io::Result<()> {
+        if letters.contains_key(id) {
+            atomic_file::unless_missing(fs::remove_file(self.path(id)))?;
+            letters.remove(id);
         }
+        Ok(())
     }
 
     /// Deletes the submissions that have expired, and the oldest handled ones in excess of
     /// [`HANDLED_MAX`].
-    fn delete_expired(&self, letters: &mut BTreeMap<LetterId, Received>, now: Timestamp) {
+    fn delete_expired(
+        &self,
+        letters: &mut BTreeMap<LetterId, Received>,
+        now: Timestamp,
+    ) -> io::Result<()> {
         let time = self.inner.clock.bounds(now);
         let is_old = |one: &&Received| {
             let kept = if one.outcome.is_none() { PENDING_KEPT_FOR } else { HANDLED_KEPT_FOR };
@@ -339,9 +349,9 @@ impl Inbox {
         answered.sort_unstable();
         let too_many = answered.len().saturating_sub(HANDLED_MAX);
         old.extend(answered.iter().take(too_many).map(|(_, id)| (*id).clone()));
-        for id in &old {
-            self.remove(letters, id);
-        }
+        // One file that cannot be deleted must not keep the others.
+        let results: Vec<_> = old.iter().map(|id| self.remove(letters, id)).collect();
+        results.into_iter().collect()
     }
 
     /// Returns the age of a form token, or `None` if it is forged, expired or for another network.
@@ -368,13 +378,6 @@ impl Inbox {
         hasher.update(domain.as_bytes()).update(&[0]).update(bytes);
         hasher.finalize().as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
     }
-}
-
-fn read(path: &Path) -> io::Result<Received> {
-    if fs::metadata(path)?.len() > FILE_BYTES_MAX {
-        return Err(io::Error::other("the file exceeds the size limit for a submission"));
-    }
-    Ok(serde_json::from_slice(&fs::read(path)?)?)
 }
 
 /// Returns two prefixes of an IP address: its network (/24 or /48) and its region (/16 or /32).
@@ -534,6 +537,18 @@ mod tests {
         // The third is the first spam submission, which had no sign of spam yet.
         let first: Vec<_> = waiting.iter().take(3).map(|one| &one.id).collect();
         assert!(first.contains(&&early) && first.contains(&&late), "{waiting:?}");
+    }
+
+    #[test]
+    fn a_damaged_submission_is_reported_and_the_others_are_kept() {
+        let data = tempfile::tempdir().unwrap();
+        let inbox = Inbox::open(data.path().join("inbox")).unwrap();
+        let ids =
+            ["Badvatten", "Skolmat"].map(|title| send(&inbox, [192, 0, 2, 1], title, 0).unwrap());
+        fs::write(inbox.path(&ids[0]), "{").unwrap();
+        let again = Inbox::open(data.path().join("inbox")).unwrap();
+        assert_eq!(again.waiting(), [inbox.find(&ids[1]).unwrap()]);
+        assert_eq!(dela_os::data_folder::damage::find(data.path()).len(), 1);
     }
 
     #[test]

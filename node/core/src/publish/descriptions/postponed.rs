@@ -10,15 +10,13 @@
 //! - A withdrawal that is being signed cannot be undone, and is never reported as undone.
 
 use core::time::Duration;
-use std::fs::File;
-use std::io::{self, Read as _};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_catalogue::language::Language;
-use dela_os::atomic_file;
-use dela_os::atomic_file::unless_missing;
 use dela_os::clock::{JumpDetector, now};
+use dela_os::state_file::StateFile;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
@@ -43,6 +41,8 @@ pub const FILE_NAME: &str = "withdrawals";
 
 /// The maximum size of the file: a hundred titles and reasons of a thousand characters.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
+
+const FILE: StateFile<Vec<Postponed>> = StateFile::declared(FILE_NAME).limited_to(FILE_BYTES_MAX);
 
 /// How many characters of a title are stored for display.
 const TITLE_CHARS_MAX: usize = 300;
@@ -104,15 +104,10 @@ struct Inner {
 
 impl Withdrawals {
     /// Loads the withdrawals that were pending when the node stopped. Each must be confirmed again.
-    /// An unreadable file is logged and ignored, so its entries stay published.
+    /// A damaged file is set aside, so its entries stay published.
     pub fn open(file: PathBuf, publisher: Publisher) -> Self {
-        let mut waiting = read(&file).unwrap_or_else(|error| {
-            tracing::error!(
-                file = %file.display(), %error,
-                "could not read the pending withdrawals; their datasets stay published"
-            );
-            Vec::new()
-        });
+        let mut waiting = FILE.load(&file).unwrap_or_default();
+        waiting.truncate(POSTPONED_MAX);
         for one in &mut waiting {
             if !matches!(one.state, PostponedState::Failed(_)) {
                 one.state = PostponedState::Interrupted;
@@ -233,7 +228,7 @@ impl Withdrawals {
                     }
                 }
             }
-            write(&withdrawals.inner.file, &waiting)
+            FILE.write(&withdrawals.inner.file, &waiting)
         });
         if let Ok(Err(error)) = written.await {
             tracing::error!(%error, "could not save the result of a withdrawal");
@@ -266,7 +261,7 @@ impl Withdrawals {
         let mut waiting = self.waiting();
         let mut changed = waiting.clone();
         let result = change(&mut changed)?;
-        write(&self.inner.file, &changed)?;
+        FILE.write(&self.inner.file, &changed)?;
         *waiting = changed;
         drop(waiting);
         self.inner.changed.notify_one();
@@ -280,19 +275,6 @@ fn follow_jump(waiting: &mut [Postponed], jumps: &mut JumpDetector) {
         PostponedState::Due(at) => Some(at),
         _ => None,
     }));
-}
-
-fn read(file: &Path) -> io::Result<Vec<Postponed>> {
-    let Some(opened) = unless_missing(File::open(file))? else { return Ok(Vec::new()) };
-    let mut text = String::new();
-    opened.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
-    let mut waiting: Vec<Postponed> = serde_json::from_str(&text)?;
-    waiting.truncate(POSTPONED_MAX);
-    Ok(waiting)
-}
-
-fn write(file: &Path, waiting: &[Postponed]) -> io::Result<()> {
-    atomic_file::replace_private(file, &serde_json::to_vec(waiting)?)
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@
 use core::cmp::Reverse;
 use core::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_os::clock::{TimeBounds, now};
 use dela_protocol::counts::Counts;
 use dela_protocol::id::EntityId;
@@ -21,21 +22,33 @@ use crate::publish::{PublishError, Publisher};
 use crate::query::statistics::figures::Totals;
 use crate::query::statistics::months::Month;
 use crate::query::{Index, IndexError};
+use crate::tasks::{Backoff, Work};
 
 /// How often the month is checked. The first check waits too, so that the node can catch up.
 const PERIOD: Duration = Duration::from_secs(2 * 60);
 /// Changes this soon after a month's end may be counted in it: a node can be down for a weekend.
 const GRACE: Duration = Duration::from_secs(3 * 24 * 60 * 60);
 
+static SIGNING: Work = Work {
+    id: "monthly-summary",
+    what: words("signera månadssumman", "sign the monthly summary"),
+    backoff: Backoff::new(PERIOD, PERIOD),
+};
+
 impl Publisher {
     /// Signs a summary after each month, until `stop` is cancelled.
     #[doc(hidden)]
     pub async fn follow_months(self, stop: CancellationToken) {
+        let reporter = SIGNING.reporter();
         let mut done = None;
         while stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_some() {
             match self.update_summaries(now(), done).await {
-                Ok(month) => done = month.or(done),
-                Err(error) => tracing::debug!(%error, "could not sign the summary; will retry"),
+                Ok(month) => {
+                    done = month.or(done);
+                    reporter.succeeded();
+                }
+                Err(error) if error.is_not_ready() => {}
+                Err(error) => drop(reporter.failed(&error)),
             }
         }
     }

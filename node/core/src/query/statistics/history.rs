@@ -19,6 +19,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
+use dela_os::data_folder::damage;
 use dela_os::{atomic_file, clock};
 use dela_protocol::api::HistoryPoint;
 use dela_protocol::id::AgencyId;
@@ -118,8 +119,10 @@ struct HistoryLine {
 }
 
 impl History {
-    /// Reads the history from `file`, if it exists. Unreadable lines are logged and skipped.
+    /// Reads the history from `file`, if it exists. Unreadable lines are skipped, and the damaged
+    /// file is set aside.
     pub fn open(file: &Path) -> Self {
+        damage::repair_log(file);
         let bytes = atomic_file::unless_missing(fs::read(file)).unwrap_or_else(|error| {
             tracing::warn!(%error, file = %file.display(), "could not read the history file");
             None
@@ -215,7 +218,10 @@ impl History {
         if let Some(file) = &self.inner.file {
             let points = states.iter().map(|(agency, point)| (*agency, point));
             let lines = text(points, Some(counted))?;
-            OpenOptions::new().create(true).append(true).open(file)?.write_all(&lines)?;
+            let mut log = OpenOptions::new().create(true).append(true).open(file)?;
+            let length = log.metadata()?.len();
+            // Half a line would also spoil the next one.
+            log.write_all(&lines).or_else(|error| log.set_len(length).and(Err(error)))?;
         }
         stored.counted = Some(counted);
         stored.lines += states.len();
