@@ -21,6 +21,7 @@ use dela_catalogue::inventory::has_rows;
 use dela_catalogue::language::Language;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 use dela_files::Files;
+use dela_os::clock::TimeBounds;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{
@@ -31,6 +32,7 @@ use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_protocol::record::{RecordKind, Statement};
+use dela_protocol::time::Timestamp;
 use dela_store::StoreError;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinError;
@@ -277,6 +279,11 @@ impl Publisher {
     ) -> Result<T, PublishError> {
         let this = self.clone();
         tasks::blocking(move || work(&this)).await
+    }
+
+    /// Returns the bounds of the real time, given that the system clock has shown `now`.
+    pub(crate) fn time_bounds(&self, now: Timestamp) -> TimeBounds {
+        self.index.clock().bounds(now)
     }
 
     /// Returns the parser sandbox.

@@ -375,8 +375,10 @@ impl Attempt<'_> {
             .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
         let new_datasets = new.count() as u64;
         let answer = shrink_guard::HarvestedEntries { kept: &kept, entries, new_datasets };
+        let time = self.publisher.time_bounds(self.begun.started_at);
+        let grace = entry.grace();
         let mut verdict =
-            shrink_guard::judge(&answer, &entry.memory, entry.grace(), self.begun.started_at);
+            shrink_guard::judge_between(&answer, &entry.memory, grace, time.earliest, time.latest);
         verdict.withdraw.extend(private);
         verdict
     }

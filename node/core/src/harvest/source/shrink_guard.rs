@@ -92,8 +92,28 @@ pub(super) struct Verdict {
     pub(super) waiting: Option<Waiting>,
 }
 
-/// Decides which of the entries that are missing from a response to withdraw now.
-pub(super) fn judge(
+/// Decides which of the entries that are missing from a response to withdraw. The real time is
+/// between `earliest` and `latest`, so a wrong clock can only lengthen a grace period.
+pub(super) fn judge_between(
+    answer: &HarvestedEntries<'_>,
+    memory: &GuardState,
+    grace: Duration,
+    earliest: Timestamp,
+    latest: Timestamp,
+) -> Verdict {
+    let mut verdict = judge(answer, memory, grace, earliest);
+    let GuardState { missing, suspect } = &mut verdict.memory;
+    for entry in missing.values_mut().filter(|entry| entry.answers == 1) {
+        entry.since = latest;
+    }
+    if let Some(suspect) = suspect.as_mut().filter(|suspect| suspect.answers == 1) {
+        suspect.since = latest;
+    }
+    verdict
+}
+
+/// Decides as if the time were exactly `now`.
+fn judge(
     answer: &HarvestedEntries<'_>,
     memory: &GuardState,
     grace: Duration,
@@ -342,6 +362,27 @@ mod tests {
             let now = Timestamp::from_millis(1);
             let verdict = judge(&answer, &GuardState::default(), Duration::ZERO, now);
             assert_eq!(verdict.withdraw.len(), withdrawn);
+        }
+    }
+
+    #[test]
+    fn a_clock_that_is_wrong_in_either_direction_shortens_no_grace_period() {
+        let day = |number: u64| Timestamp::from_millis(number * 24 * 60 * 60 * 1_000);
+        let datasets = |count: u8| -> BTreeMap<EntityId, RecordKind> {
+            (0..count).map(|byte| (EntityId::from_bytes([byte; 16]), RecordKind::Dataset)).collect()
+        };
+        let kept = datasets(100);
+        let entries = datasets(99);
+        let answer = HarvestedEntries { kept: &kept, entries: &entries, new_datasets: 0 };
+        let mut memory = GuardState::default();
+        // Behind, then right, then ahead, and then right after the grace period.
+        for (earliest, latest, withdrawn) in
+            [(10, 100, 0), (100, 100, 0), (101, 101, 0), (101, 500, 0), (103, 103, 1)]
+        {
+            let grace = day(3).since(day(0));
+            let verdict = judge_between(&answer, &memory, grace, day(earliest), day(latest));
+            assert_eq!(verdict.withdraw.len(), withdrawn, "{earliest} to {latest}");
+            memory = verdict.memory;
         }
     }
 }
