@@ -183,8 +183,15 @@ impl Identity {
 
 /// Returns the agency whose statements are in `folder`.
 pub fn stated(folder: &Path) -> Result<Agency, IdentityError> {
-    let path = folder.join(INCEPTION);
-    Agency::open(statements(folder)?).map_err(|source| IdentityError::Statement { path, source })
+    let statements = statements(folder)?;
+    Agency::open(statements.clone()).map_err(|source| {
+        let is_invalid = |last: &usize| Agency::open(statements[..=*last].to_vec()).is_err();
+        let path = match (0..statements.len()).find(is_invalid) {
+            None | Some(0) => folder.join(INCEPTION),
+            Some(number) => rotation_file(folder, number),
+        };
+        IdentityError::Statement { path, source }
+    })
 }
 
 /// Reads the agency's key statements, in order.

@@ -338,8 +338,14 @@ fn read_text(
         return Err(KeyFileError::Exposed { path: path.to_owned() });
     }
     let mut text = Zeroizing::new(String::new());
-    file.take(FILE_BYTES_MAX).read_to_string(&mut text).map_err(at(path))?;
-    Ok(text)
+    match file.take(FILE_BYTES_MAX).read_to_string(&mut text) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+            let message = "it is not UTF-8 text; restore it from a backup, or remove it \
+                           if it can be created again, as a token can";
+            Err(at(path)(io::Error::new(error.kind(), message)))
+        }
+        read => read.map(|_| text).map_err(at(path)),
+    }
 }
 
 fn is_exposed(metadata: &fs::Metadata) -> bool {
