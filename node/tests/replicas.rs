@@ -9,6 +9,7 @@ use dela_os::data_folder;
 use dela_protocol::file_replicas::wire::{Challenge, Question, Reply};
 use dela_protocol::file_replicas::{FileKey, Role, Scope};
 use dela_protocol::id::NodeId;
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::pieces::PieceQuestion;
 use dela_protocol::record::Position;
 
@@ -217,4 +218,28 @@ fn a_node_without_room_publishes_an_offer_and_confirms_removals() {
     publisher
         .until(|replicas| replicas.removal(&key.file).is_some_and(|it| it.confirmed.len() == 1));
     [publisher, other].into_iter().for_each(Running::stop);
+}
+
+#[test]
+fn an_expiring_edition_is_no_removal_and_requests_no_rewrite() {
+    let table = |amount: usize| format!("plats;antal\nAby;{amount}\nBeby;2\n");
+    let [first, second] = chartered();
+    let publisher = first.start(&[]);
+    let holder = second.start(&[&publisher]);
+    let (dataset, oldest) = publisher.share("a.csv", table(100).as_bytes());
+    holder.until(|replicas| replicas.status(&oldest).is_some());
+    for number in 0..EDITIONS_PER_FILE_MAX {
+        publisher.put(dataset, "a.csv", table(number).as_bytes());
+        publisher.settle();
+    }
+    holder.until(|replicas| replicas.status(&oldest).is_none());
+    assert_eq!(publisher.replicas.removals(), []);
+    for node in [&publisher, &holder] {
+        let removals = node.index.reader().removals();
+        assert!(removals.marked().is_empty() && !removals.is_erasure_requested());
+    }
+
+    publisher.remove_as_personal_data(dataset, "a.csv");
+    publisher.until(|replicas| replicas.removals().len() == EDITIONS_PER_FILE_MAX);
+    [publisher, holder].into_iter().for_each(Running::stop);
 }

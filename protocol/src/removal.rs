@@ -23,8 +23,11 @@ use crate::limits::{REMOVAL_BYTES_MAX, REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_A
 use crate::record::{Record, RecordKind};
 use crate::time::Timestamp;
 
+mod exposure;
 pub mod wire;
 
+#[doc(hidden)]
+pub use exposure::Exposure;
 use wire::Bundle;
 
 const VERSION: u8 = 1;
@@ -184,16 +187,10 @@ impl RemovalSet {
 
     /// Drops the removed editions from a list. Returns the names of the files that had any.
     pub fn strip(&self, editions: &mut Editions) -> Vec<String> {
-        let (dataset, mut names) = (editions.dataset, Vec::new());
-        for file in &mut editions.files {
-            let before = file.editions.len();
-            file.editions.retain(|edition| self.covering(dataset, &file.name, edition).is_none());
-            if file.editions.len() < before {
-                names.push(file.name.clone());
-            }
-        }
-        editions.files.retain(|file| !file.editions.is_empty());
-        names
+        let before = editions.files.clone();
+        self.strip_list(editions);
+        let changed = before.into_iter().filter(|file| !editions.files.contains(file));
+        changed.map(|file| file.name).collect()
     }
 
     /// Returns whether a record may have cells of a removed edition.

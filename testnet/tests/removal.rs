@@ -190,6 +190,23 @@ impl Leak {
         self.scene.wait(1, what, || list().first().is_some_and(&wanted));
     }
 
+    /// Shares a small file beside the table, and waits until the other node serves it.
+    fn share_beside(&mut self, name: &str, content: &str) -> String {
+        let path = self.scene.cluster.folder().join(name);
+        fs::write(&path, content).unwrap();
+        dela(&self.scene.cluster, 1, &["put", path.to_str().unwrap(), "--dataset", &self.dataset]);
+        let http = &self.scene.cluster.members[0].http;
+        let url = format!("{http}/dataset/{}/file/{name}", self.dataset);
+        self.scene.wait(0, name, || download(&url).is_some_and(|body| body == content.as_bytes()));
+        url
+    }
+
+    /// Returns how often a node has rewritten its store.
+    fn rewrites(&self, index: usize) -> usize {
+        let log = fs::read_to_string(self.scene.cluster.members[index].log()).unwrap();
+        log.matches("rewrote the store").count()
+    }
+
     fn wait_until_ready(&mut self, index: usize) {
         let is_ready = |status: &Status| status.state == NodeState::Ready;
         self.scene.cluster.wait_for(index, "the node to be ready", is_ready).unwrap();
@@ -203,9 +220,12 @@ impl Leak {
     }
 }
 
+fn download(url: &str) -> Option<Vec<u8>> {
+    ureq::get(url).call().and_then(|mut response| response.body_mut().read_to_vec()).ok()
+}
+
 fn shows_marker(url: &str) -> bool {
-    let body = ureq::get(url).call().and_then(|mut response| response.body_mut().read_to_vec());
-    body.is_ok_and(|body| has_marker(&body))
+    download(url).is_some_and(|body| has_marker(&body))
 }
 
 #[test]
@@ -314,4 +334,28 @@ fn a_node_that_cannot_publish_stops_serving_and_publishes_the_removal_later() {
     leak.wait_until_erased(1);
     leak.wait_until_erased(0);
     leak.scene.cluster.wait_for_agreement(1).unwrap();
+}
+
+#[test]
+fn ordinary_removals_share_one_rewrite_a_day_and_personal_data_do_not_wait() {
+    let mut leak = Leak::new();
+    let names = ["first.txt", "second.txt", "third.txt"];
+    let urls = names.map(|name| leak.share_beside(name, name));
+    let client = leak.scene.cluster.members[1].client.clone();
+    let unconfirmed = || client.replica_removals(&[("unconfirmed", "true")]).unwrap().value.total;
+    client.take_back(&leak.dataset, names[0]).unwrap();
+    leak.wait_for_removal("the first confirmation", |removal| removal.confirmed.len() == 1);
+
+    client.take_back(&leak.dataset, names[1]).unwrap();
+    leak.scene.cluster.restart(0).unwrap();
+    leak.wait_until_ready(0);
+    client.take_back(&leak.dataset, names[2]).unwrap();
+    leak.scene.wait(0, "the files to stop", || urls.iter().all(|url| download(url).is_none()));
+    leak.scene.wait(1, "two waiting removals", || unconfirmed() == 2);
+
+    leak.remove();
+    leak.wait_for_removal("the personal data", |removal| removal.name == FILE);
+    leak.scene.wait(1, "all confirmations", || unconfirmed() == 0);
+    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
+    assert_eq!(leak.rewrites(0), 2);
 }

@@ -15,6 +15,7 @@ use std::{fs, thread};
 use dela_os::atomic_file::{DRAFT, folder_of, sync_all, sync_folder, unless_missing, with_suffix};
 use dela_os::disk::{folder_bytes, space};
 use dela_os::subprocess::{Program, Role};
+use dela_protocol::time::Timestamp;
 
 use crate::bundle::{Bundle, Bundler};
 use crate::compression::Packer;
@@ -44,6 +45,9 @@ const COMPACTED: &str = "compacted";
 
 /// The marker file that requests a compaction at the next start.
 const GROWN: &str = "grown";
+
+/// The key in the table `meta` of the time of the last routine rewrite.
+const ROUTINE_REWRITE: &str = "routine rewrite";
 
 /// The size of a store before and after compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -115,6 +119,24 @@ impl SledStore {
         *self.files.lock() = EngineFiles::open(dir).map_err(at(dir))?;
         // `new` now holds the old store, or the copy if the swap failed.
         Ok(exchanged.and(fs::remove_dir_all(&new).map_err(at(&new))))
+    }
+
+    /// Returns when the store was last rewritten for removals that could wait.
+    #[doc(hidden)]
+    pub fn last_routine_rewrite(&self) -> Result<Option<Timestamp>, StoreError> {
+        let shared = &self.shared;
+        let stored = shared.read(|| Ok(shared.tables.trees()?.meta.get(ROUTINE_REWRITE)?))?;
+        let millis = stored.and_then(|bytes| bytes.as_ref().try_into().ok());
+        Ok(millis.map(u64::from_be_bytes).map(Timestamp::from_millis))
+    }
+
+    /// Records the time for [`Self::last_routine_rewrite`].
+    #[doc(hidden)]
+    pub fn note_routine_rewrite(&self, at: Timestamp) -> Result<(), StoreError> {
+        let millis = at.as_millis().to_be_bytes();
+        let trees = self.shared.tables.trees();
+        let written = trees.and_then(|trees| Ok(trees.meta.insert(ROUTINE_REWRITE, &millis)?));
+        self.shared.check_damage(written).map(drop)
     }
 
     /// Copies the store. Returns its folder without symbolic links, and that of the copy.

@@ -15,16 +15,21 @@ use std::{fs, io};
 
 use dela_os::atomic_file;
 use dela_protocol::agency::Agency;
-use dela_protocol::edition::Editions;
 use dela_protocol::head::Head;
-use dela_protocol::id::{AgencyId, Digest, EntityId};
+use dela_protocol::id::{AgencyId, Digest, FileId};
 use dela_protocol::limits::{REMOVAL_AGENCIES_MAX, REMOVALS_MAX};
-use dela_protocol::record::{Position, Record, RecordKind};
-use dela_protocol::removal::RemovalSet;
-use dela_protocol::table_schema::FileSchemas;
+use dela_protocol::record::{Position, Record};
+use dela_protocol::removal::{Exposure, RemovalSet};
 use parking_lot::Mutex;
 
 use crate::{Reader, StoreError};
+
+mod covered;
+mod marks;
+
+pub use covered::CoveredRecords;
+pub use marks::Urgency;
+use marks::{Mark, Marks};
 
 /// The folder, beside the high-water mark.
 const FOLDER: &str = "removal-statements";
@@ -46,8 +51,10 @@ struct State {
     /// Counts the changes of the sets, and of the records that they concern.
     revision: u64,
     revisions: BTreeMap<AgencyId, u64>,
-    /// The agencies whose records await erasure, each with the revision of its last change.
-    marked: BTreeMap<AgencyId, u64>,
+    /// The editions that the next erasure will cover.
+    marked: Marks,
+    /// The editions of an erasure that is running or has failed.
+    erasing: Marks,
     /// Whether a peer is waiting for the erasure of records that no signed removal covers.
     is_requested: bool,
     /// The position of each catalogue at the last erasure since the start.
@@ -57,24 +64,15 @@ struct State {
 /// A snapshot of the state at the start of an erasure.
 #[derive(Debug, Clone)]
 pub struct Erasure {
-    marked: BTreeMap<AgencyId, u64>,
+    agencies: Vec<AgencyId>,
     positions: BTreeMap<AgencyId, Position>,
 }
 
 impl Erasure {
     /// Returns the agencies whose signed removals have caused it.
     pub fn agencies(&self) -> impl Iterator<Item = &AgencyId> {
-        self.marked.keys()
+        self.agencies.iter()
     }
-}
-
-/// The live records of one dataset that have cells of removed editions.
-#[derive(Debug, Clone)]
-pub struct CoveredRecords {
-    /// The dataset's editions without the removed ones.
-    pub remaining: Editions,
-    /// The record of the editions, and those of the schemas of the affected files.
-    pub records: Vec<Record>,
 }
 
 impl Removals {
@@ -111,7 +109,7 @@ impl Removals {
         self.state.lock().revision
     }
 
-    /// Returns the revision at which an agency was last marked, or 0.
+    /// Returns the revision of the last change that concerns an agency, or 0.
     pub fn revision_of(&self, agency: &AgencyId) -> u64 {
         self.state.lock().revisions.get(agency).copied().unwrap_or_default()
     }
@@ -137,28 +135,31 @@ impl Removals {
             if set == *held {
                 return result;
             }
-            let (is_new, digest) = (!set.removals().eq(held.removals()), set.digest());
+            let is_new = !set.removals().eq(held.removals());
+            let added = set.added_since(held);
+            let digest = set.digest();
             let mut state = self.state.lock();
             if state.sets.get(&id).map(|(set, _)| set) == before.as_ref() {
                 state.sets.insert(id, (Arc::new(set), digest));
                 state.unsaved.insert(id);
                 state.revision += 1;
                 if is_new {
-                    state.mark(id);
+                    state.note_change(id);
                 }
+                state.mark(id, added);
                 return result;
             }
         }
     }
 
     /// Marks an agency if one of these records, which a commit adds or removes, is covered.
-    pub(crate) fn observe<'a>(
-        &self,
-        agency: &AgencyId,
-        mut records: impl Iterator<Item = &'a Record>,
-    ) {
-        if self.of(agency).is_some_and(|set| records.any(|record| set.concerns(record))) {
-            self.state.lock().mark(*agency);
+    pub(crate) fn observe<'a>(&self, agency: &AgencyId, records: impl Iterator<Item = &'a Record>) {
+        let Some(set) = self.of(agency) else { return };
+        let mut exposure = Exposure::default();
+        records.for_each(|record| exposure.merge(set.exposure(record)));
+        if !exposure.files.is_empty() {
+            self.mark(*agency, exposure);
+            self.state.lock().note_change(*agency);
             // The marker must be on the disk before the commit. A failure is retried later.
             self.save().ok();
         }
@@ -177,15 +178,15 @@ impl Removals {
     /// Writes the changed sets and their markers. Only the store's owner calls this.
     pub fn save(&self) -> io::Result<()> {
         loop {
-            let (id, set, is_marked) = {
+            let (id, set, urgency) = {
                 let mut state = self.state.lock();
                 let Some(id) = state.unsaved.pop_first() else { return Ok(()) };
                 let set = state.sets.get(&id).map(|(set, _)| Arc::clone(set));
-                (id, set, state.marked.contains_key(&id))
+                (id, set, state.urgency(&id))
             };
             let write = || {
-                if is_marked {
-                    atomic_file::replace(&self.marker(&id), &[])?;
+                if let Some(urgency) = urgency {
+                    atomic_file::replace(&self.marker(&id), urgency.marker())?;
                 }
                 let Some(mut bytes) = set.map(|set| set.encode()) else { return Ok(()) };
                 let checksum = blake3::hash(&bytes);
@@ -202,9 +203,32 @@ impl Removals {
         self.folder.join(format!("{agency}{MARKER}"))
     }
 
-    /// Returns the agencies whose records await erasure, each with its [`Self::revision_of`].
-    pub fn marked(&self) -> BTreeMap<AgencyId, u64> {
-        self.state.lock().marked.clone()
+    /// Returns the agencies that have changed since a [`Self::revision`].
+    pub fn changed_since(&self, revision: u64) -> Vec<AgencyId> {
+        let state = self.state.lock();
+        state.revisions.iter().filter(|(_, at)| **at > revision).map(|(id, _)| *id).collect()
+    }
+
+    /// Schedules the erasure of an agency's removed editions.
+    pub fn mark(&self, agency: AgencyId, exposure: Exposure) {
+        self.state.lock().mark(agency, exposure);
+    }
+
+    /// Returns the agencies whose records await erasure.
+    pub fn marked(&self) -> BTreeMap<AgencyId, Urgency> {
+        let state = self.state.lock();
+        let agencies = state.marked.agencies().chain(state.erasing.agencies());
+        agencies.filter_map(|agency| Some((agency, state.urgency(&agency)?))).collect()
+    }
+
+    /// Returns the urgency of the erasure that a removed edition awaits, if it awaits one.
+    pub fn urgency_of(&self, agency: &AgencyId, file: &FileId) -> Option<Urgency> {
+        let state = self.state.lock();
+        let marks = [&state.marked, &state.erasing].into_iter();
+        marks
+            .filter(|marks| marks.contains(agency, file))
+            .filter_map(|marks| marks.urgency(agency))
+            .max()
     }
 
     /// Returns whether a peer is waiting for an erasure.
@@ -226,16 +250,22 @@ impl Removals {
         let catalogues = reader.catalogues();
         let heads = catalogues.iter().map(|it| (it.id(), it.head.as_ref().map(Head::position)));
         let positions = heads.map(|(id, head)| (id, head.unwrap_or(Position::START))).collect();
-        Erasure { marked: self.state.lock().marked.clone(), positions }
+        let state = &mut *self.state.lock();
+        state.erasing.take_from(&mut state.marked);
+        Erasure { agencies: state.erasing.agencies().collect(), positions }
     }
 
     /// Records that an erasure is complete.
     pub fn end_erasure(&self, erasure: Erasure) {
         let mut state = self.state.lock();
-        (state.erased, state.is_requested) = (erasure.positions, false);
-        for (agency, revision) in erasure.marked {
-            if state.marked.get(&agency) == Some(&revision) {
-                state.marked.remove(&agency);
+        state.erased = erasure.positions;
+        state.is_requested = false;
+        state.erasing = Marks::default();
+        for agency in erasure.agencies {
+            if state.urgency(&agency).is_some() {
+                // The marker may be less urgent now.
+                state.unsaved.insert(agency);
+            } else {
                 // If the deletion fails, the marker only causes another erasure at the next start.
                 fs::remove_file(self.marker(&agency)).ok();
             }
@@ -244,11 +274,20 @@ impl Removals {
 }
 
 impl State {
-    fn mark(&mut self, agency: AgencyId) {
+    fn note_change(&mut self, agency: AgencyId) {
         self.revision += 1;
         self.revisions.insert(agency, self.revision);
-        self.marked.insert(agency, self.revision);
-        self.unsaved.insert(agency);
+    }
+
+    fn mark(&mut self, agency: AgencyId, exposure: Exposure) {
+        if !exposure.files.is_empty() {
+            self.marked.add(agency, Mark::from_exposure(exposure));
+            self.unsaved.insert(agency);
+        }
+    }
+
+    fn urgency(&self, agency: &AgencyId) -> Option<Urgency> {
+        self.marked.urgency(agency).max(self.erasing.urgency(agency))
     }
 }
 
@@ -257,7 +296,9 @@ fn read(folder: &Path) -> io::Result<State> {
     for path in atomic_file::list_folder(folder)? {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if let Some(Ok(agency)) = name.strip_suffix(MARKER).map(str::parse) {
-            state.marked.insert(agency, 0);
+            let urgency = Urgency::from_marker(&fs::read(&path)?);
+            state.marked.add(agency, Mark::for_all_files(urgency));
+            state.note_change(agency);
         } else if let Ok(agency) = name.parse::<AgencyId>() {
             if let Some(set) = decode(&fs::read(&path)?) {
                 let digest = set.digest();
@@ -274,46 +315,4 @@ fn read(folder: &Path) -> io::Result<State> {
 fn decode(bytes: &[u8]) -> Option<RemovalSet> {
     let (body, checksum) = bytes.split_last_chunk::<32>()?;
     (blake3::hash(body).as_bytes() == checksum).then(|| RemovalSet::decode(body).ok())?
-}
-
-impl Reader {
-    /// Returns the live records that list editions which `set` removes.
-    #[doc(hidden)]
-    pub fn covered_records(&self, set: &RemovalSet) -> Result<Vec<CoveredRecords>, StoreError> {
-        let datasets: BTreeSet<EntityId> = set.removals().map(|it| it.dataset).collect();
-        let covered = datasets.iter().map(|dataset| self.covered_in(set, dataset));
-        covered.filter_map(Result::transpose).collect()
-    }
-
-    /// Returns whether a live record has cells of a removed edition.
-    #[doc(hidden)]
-    pub fn is_covered(&self, record: &Record) -> Result<bool, StoreError> {
-        let set = self.removals().of(&record.agency()).filter(|set| set.concerns(record));
-        match (set, record.file_schemas()) {
-            // The same bytes may have been shared again, with a new schema.
-            (Some(set), Some(schemas)) => {
-                let covered = self.covered_in(&set, &schemas.dataset)?;
-                Ok(covered.is_some_and(|covered| covered.records.contains(record)))
-            }
-            (set, _) => Ok(set.is_some()),
-        }
-    }
-
-    fn covered_in(
-        &self,
-        set: &RemovalSet,
-        dataset: &EntityId,
-    ) -> Result<Option<CoveredRecords>, StoreError> {
-        let agency = set.agency().id();
-        let newest = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
-        let record = newest(Editions::iri(dataset))?.filter(|it| it.kind() == RecordKind::Editions);
-        let Some(record) = record else { return Ok(None) };
-        let Ok(mut remaining) = Editions::decode(record.body()) else { return Ok(None) };
-        let names = set.strip(&mut remaining);
-        let mut records = vec![record];
-        for name in &names {
-            records.extend(newest(FileSchemas::iri(dataset, name))?.filter(|it| set.concerns(it)));
-        }
-        Ok((!names.is_empty()).then_some(CoveredRecords { remaining, records }))
-    }
 }

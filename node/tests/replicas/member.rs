@@ -17,7 +17,7 @@ use dela_core::files::cache::FileCache;
 use dela_core::identity::Identity;
 use dela_core::links::Links;
 use dela_core::membership::{Founding, Membership};
-use dela_core::publish::{NewEdition, Publisher};
+use dela_core::publish::{NewEdition, Publisher, RemovalRequest};
 use dela_core::query::hidden::Hidden;
 use dela_core::query::statistics::history::History;
 use dela_core::query::{DatasetName, Index, IndexParts, SearchSource, VisibleReader};
@@ -300,6 +300,11 @@ impl Running {
         let published =
             Box::pin(self.publisher.publish(dataset, CheckOptions::default(), false, None));
         let dataset = self.run(published).unwrap().id;
+        (dataset, self.put(dataset, name, content))
+    }
+
+    /// Shares an edition of a file.
+    pub(super) fn put(&self, dataset: EntityId, name: &str, content: &[u8]) -> FileKey {
         let draft = self.publisher.files().draft();
         fs::write(draft.path(), content).unwrap();
         let received = Files::received(draft).unwrap();
@@ -312,12 +317,22 @@ impl Running {
             language: Language::English,
         };
         self.run(Box::pin(self.publisher.put(received, edition))).unwrap();
-        (dataset, key)
+        key
     }
 
     pub(super) fn remove(&self, dataset: EntityId, name: &str) {
         let removed = self.publisher.take_back(DatasetName::Id(dataset), name.to_owned());
         self.run(Box::pin(removed)).unwrap();
+    }
+
+    pub(super) fn remove_as_personal_data(&self, dataset: EntityId, name: &str) {
+        let request = RemovalRequest {
+            dataset: DatasetName::Id(dataset),
+            name: name.to_owned(),
+            edition: None,
+            is_personal_data: true,
+        };
+        self.run(Box::pin(self.publisher.remove(request))).unwrap();
     }
 
     pub(super) fn stop(self) {

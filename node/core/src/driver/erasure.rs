@@ -4,10 +4,11 @@
 //! Signed records have the first rows of a table, and the storage engine keeps replaced records in
 //! its files. Only a rewrite of the store erases them.
 //!
-//! Invariant: an erasure counts as done only when all of that has succeeded. Otherwise it is
-//! repeated, also after a restart.
+//! Invariants:
+//! - An erasure counts as done only when all of that has succeeded. Otherwise it is repeated, also
+//!   after a restart.
+//! - Only personal data cause more than one rewrite a day.
 
-use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
 use dela_protocol::removal::RemovalSet;
 use dela_protocol::store::Store as _;
-use dela_store::{CoveredRecords, Erasure, SledStore, StoreError, delete_set_aside};
+use dela_store::{CoveredRecords, Erasure, SledStore, StoreError, Urgency, delete_set_aside};
 use tokio::time::Instant;
 
 use super::Driver;
@@ -41,8 +42,8 @@ const DERIVED_FILES_WAIT: Duration = Duration::from_secs(1);
 /// driver, and takes longer in a larger store.
 const BYTES_PER_PAUSE_SECOND: u64 = 1024 * 1024;
 
-/// The pause is this many times longer if no signed removal waits. Editions expire every night.
-const UNSIGNED_PAUSE_FACTOR: u64 = 20;
+/// The shortest time between two rewrites for removals without personal data.
+const ROUTINE_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The wait after an erasure has failed, as on a full disk.
 const RETRY: Duration = Duration::from_secs(30);
@@ -59,14 +60,13 @@ pub(super) struct Eraser {
     last: Option<Instant>,
     /// An erasure that waits for the search index.
     running: Option<Erasure>,
-    /// The marks whose datasets are already in the change log.
-    announced: BTreeMap<AgencyId, u64>,
+    /// The revision of the removals whose datasets are already in the change log.
+    announced: u64,
 }
 
 impl Eraser {
     pub(super) fn new() -> Self {
-        let announced = BTreeMap::new();
-        Self { check_at: Instant::now(), due: None, last: None, running: None, announced }
+        Self { check_at: Instant::now(), due: None, last: None, running: None, announced: 0 }
     }
 }
 
@@ -123,23 +123,30 @@ impl Driver {
     pub(super) fn check_removals(&mut self) -> Result<(), StoreError> {
         self.eraser.check_at = Instant::now() + CHECK_EVERY;
         self.void_replaced_keys();
+        self.follow_changes()?;
         self.save_removals()?;
-        let marked = self.reader.removals().marked();
-        let announced = core::mem::replace(&mut self.eraser.announced, marked.clone());
-        for (agency, _) in marked.iter().filter(|&(id, mark)| announced.get(id) != Some(mark)) {
-            let covered = self.covered(agency)?;
-            let datasets: Vec<_> =
-                covered.iter().map(|it| (*agency, it.remaining.dataset)).collect();
-            self.announce(&datasets)?;
-        }
         let is_settled = self.eraser.last.is_some_and(|last| last.elapsed() >= DERIVED_FILES_WAIT);
         let is_done = is_settled && self.search.is_erased();
         if let Some(erasure) = self.eraser.running.take_if(|_| is_done) {
             self.reader.removals().end_erasure(erasure);
-        } else if self.is_erasure_due(!marked.is_empty()) {
-            self.erase()?;
+        } else if let Some(urgency) = self.due_erasure()? {
+            self.erase(urgency)?;
         }
         Ok(())
+    }
+
+    /// Announces the datasets that new removals concern, and schedules the erasure of their records.
+    fn follow_changes(&mut self) -> Result<(), StoreError> {
+        let revision = self.reader.removals().revision();
+        let since = core::mem::replace(&mut self.eraser.announced, revision);
+        let mut datasets = Vec::new();
+        for agency in self.reader.removals().changed_since(since) {
+            for covered in self.covered(&agency)? {
+                datasets.push((agency, covered.remaining.dataset));
+                self.reader.removals().mark(agency, covered.exposure);
+            }
+        }
+        self.announce(&datasets)
     }
 
     /// Drops other agencies' removals whose key is replaced: it may have been stolen. The agency
@@ -160,25 +167,54 @@ impl Driver {
         set.map_or(Ok(Vec::new()), |set| self.reader.covered_records(&set))
     }
 
-    fn is_erasure_due(&mut self, is_signed: bool) -> bool {
-        let is_wanted = is_signed || self.reader.removals().is_erasure_requested();
-        // Until its catalogue is back, a store that was set aside may be the agency's only copy.
-        if !is_wanted || self.eraser.running.is_some() || self.replica.is_recovering() {
-            return false;
+    /// Returns the urgency of the erasure that is needed, unless it has to wait for the next day.
+    fn wanted_erasure(&self) -> Result<Option<Urgency>, StoreError> {
+        let removals = self.reader.removals();
+        let marked = removals.marked();
+        if marked.values().any(|urgency| *urgency == Urgency::Prompt) {
+            return Ok(Some(Urgency::Prompt));
         }
-        let now = Instant::now();
-        let bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
-        let factor = if is_signed { 1 } else { UNSIGNED_PAUSE_FACTOR };
-        let pause = Duration::from_secs(bytes / BYTES_PER_PAUSE_SECOND * factor);
-        *self.eraser.due.get_or_insert(now + GRACE) <= now
-            && self.eraser.last.is_none_or(|last| last + pause <= now)
+        let mut is_wanted = removals.is_erasure_requested();
+        if marked.is_empty() && !is_wanted {
+            return Ok(None);
+        }
+        // A time in the future came from a wrong clock.
+        let now = dela_os::clock::now();
+        let last = self.replica.store().last_routine_rewrite()?;
+        if last.is_some_and(|last| last <= now && now.since(last) < ROUTINE_EVERY) {
+            return Ok(None);
+        }
+        for agency in marked.keys() {
+            // A rewrite would keep the node's own records until the publisher has replaced them.
+            let is_own = self.replica.own_agency() == Some(*agency);
+            is_wanted |= !is_own || self.covered(agency)?.is_empty();
+        }
+        Ok(is_wanted.then_some(Urgency::Routine))
     }
 
-    fn erase(&mut self) -> Result<(), StoreError> {
+    /// Returns the urgency of the erasure that must start now, if there is one.
+    fn due_erasure(&mut self) -> Result<Option<Urgency>, StoreError> {
+        // Until its catalogue is back, a store that was set aside may be the agency's only copy.
+        if self.eraser.running.is_some() || self.replica.is_recovering() {
+            return Ok(None);
+        }
+        let Some(urgency) = self.wanted_erasure()? else {
+            self.eraser.due = None;
+            return Ok(None);
+        };
+        let now = Instant::now();
+        let bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
+        let pause = Duration::from_secs(bytes / BYTES_PER_PAUSE_SECOND);
+        let is_due = *self.eraser.due.get_or_insert(now + GRACE) <= now
+            && self.eraser.last.is_none_or(|last| last + pause <= now);
+        Ok(is_due.then_some(urgency))
+    }
+
+    fn erase(&mut self, urgency: Urgency) -> Result<(), StoreError> {
         let own = self.replica.own_agency();
         // The publisher replaces the node's own records.
         for agency in self.reader.removals().marked().into_keys().filter(|id| Some(*id) != own) {
-            for CoveredRecords { remaining, records } in self.covered(&agency)? {
+            for CoveredRecords { remaining, records, .. } in self.covered(&agency)? {
                 let now = self.now();
                 self.with_reserve(|driver| {
                     let outputs = driver.replica.drop_records(agency, &records, now)?;
@@ -198,6 +234,16 @@ impl Driver {
             return Ok(());
         }
         tracing::info!("rewrote the store to erase the rows of removed files");
+        if urgency == Urgency::Routine {
+            self.replica.store().note_routine_rewrite(dela_os::clock::now())?;
+        }
+        if let Some(own) = own {
+            // These stay in the store until they are replaced, which makes them urgent again.
+            for CoveredRecords { mut exposure, .. } in self.covered(&own)? {
+                exposure.is_personal_data = false;
+                self.reader.removals().mark(own, exposure);
+            }
+        }
         self.search.request_erasure();
         self.eraser.running = Some(erasure);
         Ok(())

@@ -55,6 +55,8 @@ type QuestionResult = (AgencyId, Vec<u64>, Option<Answer>);
 struct Collector {
     shared: Arc<Shared>,
     backoffs: BTreeMap<AgencyId, Backoff>,
+    /// The number of the newest removal when the backoffs began.
+    last_number: u64,
     in_flight: BTreeSet<AgencyId>,
     questions: FuturesUnordered<BoxFuture<'static, QuestionResult>>,
 }
@@ -65,6 +67,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
     let mut collector = Collector {
         shared: Arc::clone(&shared),
         backoffs: BTreeMap::new(),
+        last_number: 0,
         in_flight: BTreeSet::new(),
         questions: FuturesUnordered::new(),
     };
@@ -100,6 +103,10 @@ impl Collector {
     fn send_due_questions(&mut self, has_returned: impl Fn(&NodeId) -> bool) -> Option<Instant> {
         let offers = Arc::clone(&self.shared.state().offers);
         let (ledger, mut next) = (self.shared.ledger(), None::<Instant>);
+        // A new removal may be urgent, while an earlier one waits for the holders' daily rewrite.
+        if core::mem::replace(&mut self.last_number, ledger.last_number()) != self.last_number {
+            self.backoffs.clear();
+        }
         for (agency, offer) in offers.iter() {
             let (has_new, keeps) = ledger.outstanding(agency);
             if has_returned(&offer.node) || !(has_new || keeps) {

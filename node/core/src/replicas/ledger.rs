@@ -1,7 +1,8 @@
 //! The publisher's list of removed files, and of the agencies that have confirmed each removal.
 //!
 //! The list also stores the editions that the agency shares. A removal is a difference between
-//! those and the catalogue, so it is found again if the node crashes before it is stored.
+//! those and the catalogue, so it is found again if the node crashes before it is stored. An edition
+//! that only gives way to newer ones has expired, and is no removal.
 //!
 //! Removals are numbered, and each agency confirms them in order. The list therefore grows with
 //! the number of removals plus the number of agencies, and not with their product.
@@ -16,6 +17,7 @@ use dela_protocol::file_replicas::wire::{Question, Reply};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::limits::CHALLENGES_MAX;
 use dela_protocol::record::Position;
+use dela_protocol::removal::RemovalSet;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -78,6 +80,30 @@ pub(super) struct SharedEdition {
     pub(super) file: FileId,
     pub(super) name: String,
     pub(super) bytes: u64,
+    /// The lists of releases up to 0.3.0 lack it.
+    #[serde(default)]
+    pub(super) issued_at: Timestamp,
+}
+
+impl SharedEdition {
+    /// Returns whether the file of this edition is still shared, perhaps under another name.
+    fn is_continued(&self, before: &[Self], after: &[Self]) -> bool {
+        let is_of_file =
+            |file: &FileId| before.iter().any(|old| old.name == self.name && old.file == *file);
+        let is_new_name = |name: &str| before.iter().all(|old| old.name != name);
+        after
+            .iter()
+            .any(|new| new.name == self.name || (is_new_name(&new.name) && is_of_file(&new.file)))
+    }
+
+    /// Returns whether the agency has signed the removal of this edition.
+    fn is_removed(&self, dataset: EntityId, signed: Option<&RemovalSet>) -> bool {
+        signed.into_iter().flat_map(RemovalSet::removals).any(|removal| {
+            removal.dataset == dataset
+                && removal.file == self.file
+                && self.issued_at <= removal.through
+        })
+    }
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -152,10 +178,12 @@ impl Ledger {
         self.shared.contains_key(dataset)
     }
 
-    /// Records the present editions of some datasets, as of `position`.
+    /// Records the present editions of some datasets, as of `position`. `signed` has the agency's
+    /// signed removals.
     pub(super) fn update(
         &mut self,
         datasets: Vec<(EntityId, Vec<SharedEdition>)>,
+        signed: Option<&RemovalSet>,
         position: Position,
         at: Timestamp,
     ) {
@@ -163,8 +191,12 @@ impl Ledger {
         for (dataset, editions) in datasets {
             let before = self.shared.remove(&dataset).unwrap_or_default();
             self.is_changed |= before != editions;
-            for edition in before {
-                gone.insert(edition.file, RemovedEdition { edition, dataset, at, position });
+            for edition in &before {
+                if !edition.is_continued(&before, &editions) || edition.is_removed(dataset, signed)
+                {
+                    let edition = edition.clone();
+                    gone.insert(edition.file, RemovedEdition { edition, dataset, at, position });
+                }
             }
             present.extend(editions.iter().map(|edition| edition.file));
             if !editions.is_empty() {
@@ -207,6 +239,11 @@ impl Ledger {
             self.agencies.entry(agency).or_default();
         }
         self.is_changed |= before != remaining || remaining != self.agencies.len();
+    }
+
+    /// Returns the number of the newest removal.
+    pub(super) const fn last_number(&self) -> u64 {
+        self.last_number
     }
 
     /// Returns whether an agency has removals to confirm, and whether it keeps a removed file.
@@ -341,10 +378,11 @@ mod tests {
             file: FileId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes()),
             name: format!("{number}.csv"),
             bytes: 1,
+            issued_at: START,
         };
         let editions = files.into_iter().map(edition).collect();
         let datasets = vec![(EntityId::from_bytes([dataset; 16]), editions)];
-        ledger.update(datasets, Position::START, START);
+        ledger.update(datasets, None, Position::START, START);
         ledger.set_agencies([HOLDER].into_iter(), |_| false);
     }
 

@@ -338,13 +338,15 @@ impl Follower {
                         file: edition.file,
                         name: name.clone(),
                         bytes: edition.bytes,
+                        issued_at: edition.issued_at,
                     }));
                 }
             }
             datasets.push((*dataset, editions));
         }
         let position = shared.index.own_position()?.unwrap_or_default();
-        shared.ledger().update(datasets, position, now());
+        let signed = shared.index.reader().removals().of(&shared.own);
+        shared.ledger().update(datasets, signed.as_deref(), position, now());
         self.unrecorded.clear();
         Ok(())
     }

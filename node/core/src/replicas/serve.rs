@@ -21,6 +21,7 @@ use dela_protocol::id::{AgencyId, FileId, NodeId};
 use dela_protocol::pieces::{self, PIECE_BYTES, PieceQuestion};
 use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
+use dela_store::Urgency;
 use parking_lot::Mutex;
 
 use super::{Shared, State, listings};
@@ -258,21 +259,29 @@ impl Shared {
         // A node that blocks the publisher has none of its catalogue, and deletes all its files.
         let is_out = listings::is_out(&self.index, agency);
         let removals = self.index.reader().removals();
-        let (set, is_marked) = (removals.of(agency), removals.marked().contains_key(agency));
+        let set = removals.of(agency);
         let is_erased = |file: &FileId| {
             // A suspended member's signed removal arrives without its records.
             let mut signed = set.iter().flat_map(|set| set.removals());
             let is_signed = signed.any(|removal| removal.file == *file);
             let is_unknown = self.index.reader().catalogue(agency).is_none();
             let position = if is_out { Position::START } else { position };
-            is_signed
-                || (is_out && is_unknown)
-                || ((has_removal || is_out) && removals.require_erased(agency, position))
+            let is_replaced = || {
+                (is_out && is_unknown)
+                    || ((has_removal || is_out) && removals.require_erased(agency, position))
+            };
+            match removals.urgency_of(agency, file) {
+                None => is_signed || is_replaced(),
+                // The day's rewrite may have come between the new record and the signed removal.
+                Some(Urgency::Routine) => is_replaced(),
+                Some(_) => false,
+            }
         };
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
-        let partials = self.storage.partials().ok().filter(|_| !is_marked);
-        let Some(partials) = partials else { return vec![Reply::Unlisted; files.len()] };
+        let Ok(partials) = self.storage.partials() else {
+            return vec![Reply::Unlisted; files.len()];
+        };
         let partials: BTreeSet<FileId> =
             partials.iter().filter(|(.., bytes)| *bytes > 0).map(|(_, key, _)| key.file).collect();
         let reply = |file: &FileId| {

@@ -1,0 +1,73 @@
+//! Finds the live records that have cells of removed editions.
+
+use std::collections::BTreeSet;
+
+use dela_protocol::edition::Editions;
+use dela_protocol::id::EntityId;
+use dela_protocol::record::{Record, RecordKind};
+use dela_protocol::removal::{Exposure, RemovalSet};
+use dela_protocol::table_schema::FileSchemas;
+
+use crate::{Reader, StoreError};
+
+/// The live records of one dataset that have cells of removed editions.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct CoveredRecords {
+    /// The dataset's editions without the removed ones.
+    pub remaining: Editions,
+    /// The record of the editions, and those of the schemas of the affected files.
+    pub records: Vec<Record>,
+    /// The removed editions.
+    pub exposure: Exposure,
+}
+
+impl Reader {
+    /// Returns the live records that list editions which `set` removes.
+    #[doc(hidden)]
+    pub fn covered_records(&self, set: &RemovalSet) -> Result<Vec<CoveredRecords>, StoreError> {
+        let datasets: BTreeSet<EntityId> = set.removals().map(|it| it.dataset).collect();
+        let covered = datasets.iter().map(|dataset| self.covered_in(set, dataset));
+        covered.filter_map(Result::transpose).collect()
+    }
+
+    /// Returns whether a live record has cells of a removed edition.
+    #[doc(hidden)]
+    pub fn is_covered(&self, record: &Record) -> Result<bool, StoreError> {
+        let set = self.removals().of(&record.agency()).filter(|set| set.concerns(record));
+        match (set, record.file_schemas()) {
+            // The same bytes may have been shared again, with a new schema.
+            (Some(set), Some(schemas)) => {
+                let covered = self.covered_in(&set, &schemas.dataset)?;
+                Ok(covered.is_some_and(|covered| covered.records.contains(record)))
+            }
+            (set, _) => Ok(set.is_some()),
+        }
+    }
+
+    fn covered_in(
+        &self,
+        set: &RemovalSet,
+        dataset: &EntityId,
+    ) -> Result<Option<CoveredRecords>, StoreError> {
+        let agency = set.agency().id();
+        let newest = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
+        let record = newest(Editions::iri(dataset))?.filter(|it| it.kind() == RecordKind::Editions);
+        let Some(record) = record else { return Ok(None) };
+        let Ok(mut remaining) = Editions::decode(record.body()) else { return Ok(None) };
+        let before = remaining.files.clone();
+        let exposure = set.strip_list(&mut remaining);
+        if exposure.files.is_empty() {
+            return Ok(None);
+        }
+        let is_exposed = |record: &Record| {
+            let editions = record.file_schemas().into_iter().flat_map(|schemas| schemas.editions);
+            editions.map(|(file, _)| file).any(|file| exposure.files.contains(&file))
+        };
+        let mut records = vec![record];
+        for file in before.iter().filter(|file| !remaining.files.contains(file)) {
+            records.extend(newest(FileSchemas::iri(dataset, &file.name))?.filter(is_exposed));
+        }
+        Ok(Some(CoveredRecords { remaining, records, exposure }))
+    }
+}
