@@ -172,6 +172,28 @@ fn a_compacted_store_is_smaller_and_has_the_same_content() {
     reader.verify().unwrap();
 }
 
+/// A mount point cannot be renamed, and a network file system cannot exchange two folders.
+#[cfg(unix)]
+#[test]
+fn a_rewrite_leaves_the_folder_in_place() {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let dir = tempfile::tempdir().unwrap();
+    let publisher = Publisher::numbered(1);
+    let mut store = open(dir.path());
+    fill(&mut store, &publisher, 60);
+    store.flush().unwrap();
+    let records = held(&store, &publisher);
+    let inode = |name: &str| fs::metadata(dir.path().join(name)).unwrap().ino();
+    let before = [inode("store"), inode("store/db")];
+    store.rewrite().unwrap().unwrap();
+    assert_eq!(inode("store"), before[0]);
+    assert_ne!(inode("store/db"), before[1]);
+    assert_eq!(held(&store, &publisher), records);
+    drop(store);
+    assert_eq!(held(&open(dir.path()), &publisher), records);
+}
+
 #[cfg(unix)]
 #[test]
 fn a_store_on_another_disk_is_compacted_there() {

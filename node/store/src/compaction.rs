@@ -1,18 +1,18 @@
 //! Store compaction: rewrites the store to reclaim the disk space that the engine never releases,
 //! and recompresses the records as tightly as possible.
 //!
-//! Invariant: the store's folder always holds a complete store, either the old or the new one.
-//! Files left over from a crash are deleted when the store is next opened.
+//! Invariant: after a crash, the next open finds a complete store, either the old or the new one.
+//! See [`crate::swap`].
 
 use std::ffi::OsString;
 use std::io::{self, Read as _, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{self, ExitCode, Stdio};
 use std::sync::Arc;
 use std::time::Instant;
 use std::{fs, thread};
 
-use dela_os::atomic_file::{DRAFT, folder_of, sync_all, sync_folder, unless_missing, with_suffix};
+use dela_os::atomic_file::unless_missing;
 use dela_os::disk::{folder_bytes, space};
 use dela_os::subprocess::{Program, Role};
 use dela_protocol::time::Timestamp;
@@ -23,7 +23,7 @@ use crate::error::{StoreError, at};
 use crate::folder::{Condition, Folder};
 use crate::fsync::EngineFiles;
 use crate::tables::{TableError, Trees};
-use crate::{SledStore, UNLOCK_POLL, UNLOCK_TIMEOUT, open_engine, tables};
+use crate::{SledStore, UNLOCK_POLL, UNLOCK_TIMEOUT, open_engine, swap, tables};
 
 /// How many bundles are written at a time: thirty engine pages, or one to two megabytes.
 const BUNDLES_AT_ONCE: usize = 256;
@@ -72,53 +72,62 @@ pub fn compact(dir: &Path) -> Result<Compacted, StoreError> {
     if folder.begin()? == Condition::Damaged {
         return Err(StoreError::damaged(dir, "an earlier read failed"));
     }
-    clear(dir)?;
-    // If `dir` is a symbolic link to another disk, the store must stay on that disk.
-    let dir = &fs::canonicalize(dir).map_err(at(dir))?;
-    let new = with_suffix(dir, DRAFT);
-    fs::create_dir(&new).map_err(at(&new))?;
-    let copied = copy(dir, &new);
+    let before = folder_bytes(dir).map_err(at(dir))?;
+    let copied = write_copy(dir, |new| copy(dir, new));
     folder.end()?;
-    if let Err(error) = copied {
-        drop(fs::remove_dir_all(&new));
-        return Err(error.of(dir));
-    }
-    let (before, now) =
-        (folder_bytes(dir).map_err(at(dir))?, folder_bytes(&new).map_err(at(&new))?);
-    let kept = if now < before { &new } else { dir };
-    // Record the size, so that the next compaction waits until the store has grown.
-    fs::write(kept.join(COMPACTED), format!("{}\n", now.min(before))).map_err(at(kept))?;
-    let exchanged = if now < before { swap_in(dir, &new).map_err(at(dir)) } else { Ok(()) };
-    // `new` now holds the old store, or the copy if that was not swapped in.
-    fs::remove_dir_all(&new).map_err(at(&new))?;
-    exchanged?;
-    Ok(Compacted { before, now: now.min(before) })
+    let now = copied?.min(before);
+    if now < before { swap::commit(dir) } else { swap::abandon(dir) }.map_err(at(dir))?;
+    note_compacted(dir, now).map_err(at(dir))?;
+    Ok(Compacted { before, now })
+}
+
+/// Writes a durable copy of the store in `dir` with `fill`, and returns its size.
+fn write_copy(
+    dir: &Path,
+    fill: impl FnOnce(&Path) -> Result<(), TableError>,
+) -> Result<u64, StoreError> {
+    let new = swap::begin(dir).map_err(at(dir))?;
+    let filled = fill(&new).map_err(|error| error.of(dir));
+    let synced =
+        filled.and_then(|()| swap::sync(dir).and_then(|()| folder_bytes(&new)).map_err(at(&new)));
+    // If this fails too, the next attempt or the next start deletes the copy.
+    synced.inspect_err(|_| drop(swap::abandon(dir)))
+}
+
+/// Records the store's size, so that the next compaction waits until it has grown.
+fn note_compacted(dir: &Path, bytes: u64) -> io::Result<()> {
+    unless_missing(fs::remove_file(dir.join(GROWN)))?;
+    fs::write(dir.join(COMPACTED), format!("{bytes}\n"))
 }
 
 impl SledStore {
     /// Rewrites the open store, so that its files hold no record that was replaced or dropped.
-    /// Readers are blocked only while the two folders are swapped.
+    /// Readers are blocked only while the copy takes its place.
     ///
     /// # Errors
     ///
-    /// The outer error means that the store is unusable. After the inner one it is unchanged.
+    /// The outer error means that the store is unusable until it is opened again. After the inner
+    /// one it has the same content as before.
     #[doc(hidden)]
     pub fn rewrite(&self) -> Result<Result<(), StoreError>, StoreError> {
-        let (shared, dir) = (&self.shared, self.shared.folder.dir());
-        let (real, new) = match self.write_copy() {
-            Ok(folders) => folders,
+        let shared = &self.shared;
+        let dir = shared.folder.dir();
+        let bytes = match self.copy_if_there_is_room() {
+            Ok(bytes) => bytes,
             Err(error) => return Ok(Err(error)),
         };
         let mut engine = shared.tables.engine.write();
         *engine = None;
-        let exchanged = wait_until_closed(&real).map_err(|error| error.of(dir));
-        let exchanged = exchanged.and_then(|()| swap_in(&real, &new).map_err(at(dir)));
+        let closed = wait_until_closed(dir).map_err(|error| error.of(dir));
+        if closed.is_ok() {
+            swap::commit(dir).map_err(at(dir))?;
+        }
         let opened = open_engine(dir, self.cache_bytes).map_err(TableError::from);
         *engine = Some(Arc::new(shared.check_damage(opened.and_then(Trees::open))?));
         drop(engine);
         *self.files.lock() = EngineFiles::open(dir).map_err(at(dir))?;
-        // `new` now holds the old store, or the copy if the swap failed.
-        Ok(exchanged.and(fs::remove_dir_all(&new).map_err(at(&new))))
+        let abandoned = swap::abandon(dir).map_err(at(dir));
+        Ok(closed.and(abandoned).and_then(|()| note_compacted(dir, bytes).map_err(at(dir))))
     }
 
     /// Returns when the store was last rewritten for removals that could wait.
@@ -139,39 +148,15 @@ impl SledStore {
         self.shared.check_damage(written).map(drop)
     }
 
-    /// Copies the store. Returns its folder without symbolic links, and that of the copy.
-    fn write_copy(&self) -> Result<(PathBuf, PathBuf), StoreError> {
+    fn copy_if_there_is_room(&self) -> Result<u64, StoreError> {
         let dir = self.shared.folder.dir();
-        let real = fs::canonicalize(dir).map_err(at(dir))?;
-        clear(dir)?;
-        let needed = folder_bytes(&real).map_err(at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
-        if space(&real).is_ok_and(|(free, _)| free < needed) {
+        swap::abandon(dir).map_err(at(dir))?;
+        let needed = folder_bytes(dir).map_err(at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
+        if space(dir).is_ok_and(|(free, _)| free < needed) {
             return Err(StoreError::DiskFull { dir: dir.to_owned() });
         }
-        let new = with_suffix(&real, DRAFT);
-        fs::create_dir(&new).map_err(at(&new))?;
-        if let Err(error) = self.shared.tables.trees().and_then(|old| copy_trees(&old.db, &new)) {
-            drop(fs::remove_dir_all(&new));
-            return Err(error.of(dir));
-        }
-        Ok((real, new))
+        write_copy(dir, |new| copy_trees(&self.shared.tables.trees()?.db, new))
     }
-}
-
-/// Deletes the copy that an interrupted compaction left. The caller must hold the folder's lock.
-pub(crate) fn clear(dir: &Path) -> Result<(), StoreError> {
-    let left = with_suffix(&fs::canonicalize(dir).map_err(at(dir))?, DRAFT);
-    if left.exists() { fs::remove_dir_all(&left).map_err(at(&left)) } else { Ok(()) }
-}
-
-/// Copies the marker files to the new folder, syncs it, and swaps it with the old one.
-fn swap_in(dir: &Path, new: &Path) -> io::Result<()> {
-    for name in Folder::CARRIED_OVER {
-        unless_missing(fs::copy(dir.join(name), new.join(name)))?;
-    }
-    // The engine never syncs its blobs, and the old store is about to be deleted.
-    sync_all(new)?;
-    exchange(dir, new)
 }
 
 /// Requests a compaction at the next start if the store is much larger than necessary. `held` is
@@ -275,7 +260,7 @@ fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
 }
 
 /// Waits for the engine's background threads to exit. Until then they write to files by path, so
-/// the folders must not be swapped.
+/// its files must not be replaced.
 fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
     let begun = Instant::now();
     while !is_unlocked(dir) {
@@ -333,22 +318,6 @@ fn count_records(table: &sled::Tree) -> Result<usize, TableError> {
 
 fn is_unlocked(dir: &Path) -> bool {
     fs::File::open(dir.join("db")).is_ok_and(|file| file.try_lock().is_ok())
-}
-
-/// Swaps two folders atomically. Fails on systems that cannot, because between two renames there
-/// would be no store.
-fn exchange(one: &Path, other: &Path) -> io::Result<()> {
-    #[cfg(any(target_os = "linux", target_vendor = "apple"))]
-    {
-        use rustix::fs::{CWD, RenameFlags, renameat_with};
-        renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE)?;
-        sync_folder(folder_of(one))
-    }
-    #[cfg(not(any(target_os = "linux", target_vendor = "apple")))]
-    {
-        let _ = (one, other);
-        Err(io::ErrorKind::Unsupported.into())
-    }
 }
 
 #[cfg(test)]

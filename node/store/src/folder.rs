@@ -22,6 +22,7 @@ use dela_os::atomic_file::{unless_missing, with_suffix};
 
 use crate::error::StoreError;
 use crate::error::at;
+use crate::swap;
 
 /// The current format version. Increase it for any change that an older delad would misread.
 const FORMAT: u32 = 2;
@@ -80,7 +81,7 @@ pub(crate) enum Condition {
 }
 
 impl Folder {
-    /// Locks the folder, creating it if necessary.
+    /// Locks the folder, creating it if necessary, and completes an interrupted rewrite.
     pub(crate) fn take(dir: &Path) -> Result<Self, StoreError> {
         if dir.exists() && !dir.is_dir() {
             return Err(StoreError::NotADirectory { dir: dir.to_owned() });
@@ -89,7 +90,10 @@ impl Folder {
         let path = with_suffix(dir, LOCK);
         let lock = File::create(&path).map_err(at(&path))?;
         match lock.try_lock() {
-            Ok(()) => Ok(Self { dir: dir.to_owned(), _lock: lock }),
+            Ok(()) => {
+                swap::recover(dir).map_err(at(dir))?;
+                Ok(Self { dir: dir.to_owned(), _lock: lock })
+            }
             Err(TryLockError::WouldBlock) => Err(StoreError::InUse { dir: dir.to_owned() }),
             Err(TryLockError::Error(error)) => Err(StoreError::io(&path, error)),
         }
@@ -106,9 +110,6 @@ impl Folder {
     pub(crate) fn holds_store(&self) -> bool {
         self.holds("db")
     }
-
-    /// The marker files that are carried over to a compacted copy of the store.
-    pub(crate) const CARRIED_OVER: [&str; 2] = [VERSION, WITNESS];
 
     pub(crate) fn dir(&self) -> &Path {
         &self.dir

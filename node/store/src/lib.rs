@@ -37,6 +37,7 @@ mod latest;
 mod reader;
 mod recent_cache;
 mod removals;
+mod swap;
 mod tables;
 mod versions;
 
@@ -145,7 +146,6 @@ impl SledStore {
     ) -> Result<Opened, StoreError> {
         let mark = high_water::read(high_water)?;
         let folder = Folder::take(dir)?;
-        compaction::clear(dir)?;
         if !folder.holds_store() && mark != HighWater::default() {
             tracing::warn!(
                 dir = %dir.display(),
