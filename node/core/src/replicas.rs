@@ -388,6 +388,10 @@ impl Replicas {
     pub fn removals(&self) -> Vec<RemovalSummary> {
         let Shared { index, own, data, .. } = &*self.shared;
         let mut summaries = self.shared.ledger().summaries();
+        for summary in &mut summaries {
+            summary.is_erasure_pending =
+                index.reader().removals().urgency_of(own, &summary.file).is_some();
+        }
         if let Some(set) = index.reader().removals().of(own) {
             let left = LeftFederation::all(data);
             let undelivered: BTreeSet<FileId> =
@@ -397,6 +401,11 @@ impl Replicas {
             }
         }
         summaries
+    }
+
+    /// Returns why this node keeps failing to store or erase removals, its own or those of others.
+    pub fn erasure_failure(&self) -> Option<String> {
+        self.shared.index.reader().removals().failure()
     }
 
     /// Returns a removed edition with its confirmations. Its name may be sensitive.

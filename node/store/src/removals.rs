@@ -59,6 +59,8 @@ struct State {
     is_requested: bool,
     /// The position of each catalogue at the last erasure since the start.
     erased: BTreeMap<AgencyId, Position>,
+    /// Why removals keep failing to be stored or erased.
+    failure: Option<String>,
 }
 
 /// A snapshot of the state at the start of an erasure.
@@ -229,6 +231,16 @@ impl Removals {
             .filter(|marks| marks.contains(agency, file))
             .filter_map(|marks| marks.urgency(agency))
             .max()
+    }
+
+    /// Returns why removals keep failing to be stored or erased, if they do.
+    pub fn failure(&self) -> Option<String> {
+        self.state.lock().failure.clone()
+    }
+
+    /// Sets the result of [`Self::failure`].
+    pub fn set_failure(&self, failure: Option<String>) {
+        self.state.lock().failure = failure;
     }
 
     /// Returns whether a peer is waiting for an erasure.

@@ -200,6 +200,19 @@ async fn a_removal_waits_until_the_holder_confirms_it() {
 
     confirms.send_replace(true);
     until(&node, "replicas/removals", "/removals/0/confirmed/0/name", json!(OTHER_NAME)).await;
+    let list: Value = call(&node, "GET", &waiting, "").await.json();
+    assert_eq!(list["removals"][0]["is_erasure_pending"], true, "this node still has the rows");
+    let page = browser.get("/share/replicas?lang=en").await.text();
+    assert!(page.contains("has not erased the first rows"), "{page}");
+
+    let removals = node.index.reader().removals();
+    removals.set_failure(Some("the disk is full".to_owned()));
+    let failing = check(&node, "removals").await;
+    assert_eq!(failing["state"], "warning");
+    assert!(failing["message"].as_str().unwrap().ends_with("the disk is full"), "{failing}");
+
+    removals.set_failure(None);
+    removals.end_erasure(removals.begin_erasure(node.index.reader()));
     assert_eq!(call(&node, "GET", &waiting, "").await.json::<Value>()["total"], 0);
     assert_eq!(check(&node, "removals").await["state"], "good");
 }

@@ -361,6 +361,9 @@ pub struct FileRemoval {
     /// The federations that the agency has left since it shared the file.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub former_federations: Vec<super::FormerFederation>,
+    /// Whether this node has yet to erase the edition's first rows from its own store.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    pub is_erasure_pending: bool,
 }
 
 impl FileRemoval {
@@ -377,6 +380,7 @@ impl FileRemoval {
             kept: Vec::new(),
             waiting: Vec::new(),
             former_federations: Vec::new(),
+            is_erasure_pending: false,
         }
     }
 }

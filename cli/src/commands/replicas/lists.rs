@@ -302,10 +302,15 @@ fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error>
     for (label, agencies) in groups {
         output.field(label, &names(agencies))?;
     }
+    if removal.is_erasure_pending {
+        output.field("unfinished", "this node has yet to erase the first rows from its store")?;
+    }
     for former in &removal.former_federations {
         output.field("moved", &crate::commands::removal::former_federation(former))?;
     }
-    if removal.former_federations.is_empty() && groups.iter().all(|(_, it)| it.is_empty()) {
+    let is_alone = removal.former_federations.is_empty()
+        && groups.iter().all(|(_, agencies)| agencies.is_empty());
+    if is_alone && !removal.is_erasure_pending {
         output.field("confirmed", "there is no other agency to ask")?;
     }
     Ok(())

@@ -7,6 +7,7 @@
 //! Invariants:
 //! - An erasure counts as done only when all of that has succeeded. Otherwise it is repeated, also
 //!   after a restart.
+//! - Work that keeps failing is reported to the health check `removals`.
 //! - Only personal data cause more than one rewrite a day.
 
 use std::error::Error;
@@ -45,11 +46,42 @@ const BYTES_PER_PAUSE_SECOND: u64 = 1024 * 1024;
 /// The shortest time between two rewrites for removals without personal data.
 const ROUTINE_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// The wait after an erasure has failed, as on a full disk.
-const RETRY: Duration = Duration::from_secs(30);
+/// The wait after an erasure has failed, as on a full disk. It doubles up to [`RETRY_MAX`].
+const RETRY_MIN: Duration = Duration::from_secs(30);
+
+/// The longest such wait. Each attempt may block the driver for a copy of the whole store.
+const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// The number of consecutive failures at which they are reported.
+const REPORTED_FROM: u32 = 2;
+
+/// How long the search index may take to erase its entries. It needs a minute to be rebuilt.
+const SEARCH_WITHIN: Duration = Duration::from_secs(15 * 60);
 
 /// The wait after removals could not be stored.
 const SAVE_RETRY: Duration = Duration::from_secs(5);
+
+/// The consecutive failures of one kind of work.
+#[derive(Debug, Default)]
+struct Failures {
+    count: u32,
+    last: String,
+}
+
+impl Failures {
+    fn add(&mut self, error: &dyn Error) {
+        self.count = self.count.saturating_add(1);
+        self.last = error.to_string();
+    }
+
+    fn lasting(&self) -> Option<String> {
+        (self.count >= REPORTED_FROM).then(|| self.last.clone())
+    }
+
+    fn backoff(&self) -> Duration {
+        RETRY_MIN.saturating_mul(2_u32.saturating_pow(self.count.saturating_sub(1))).min(RETRY_MAX)
+    }
+}
 
 /// The timing of erasures.
 #[derive(Debug)]
@@ -62,11 +94,29 @@ pub(super) struct Eraser {
     running: Option<Erasure>,
     /// The revision of the removals whose datasets are already in the change log.
     announced: u64,
+    failed_saves: Failures,
+    failed_erasures: Failures,
 }
 
 impl Eraser {
     pub(super) fn new() -> Self {
-        Self { check_at: Instant::now(), due: None, last: None, running: None, announced: 0 }
+        Self {
+            check_at: Instant::now(),
+            due: None,
+            last: None,
+            running: None,
+            announced: 0,
+            failed_saves: Failures::default(),
+            failed_erasures: Failures::default(),
+        }
+    }
+
+    /// Returns why the work keeps failing, if it does.
+    fn failure(&self) -> Option<String> {
+        let is_stuck =
+            self.running.is_some() && self.last.is_some_and(|last| last.elapsed() > SEARCH_WITHIN);
+        let search = is_stuck.then(|| "the search index cannot erase its entries".to_owned());
+        self.failed_saves.lasting().or_else(|| self.failed_erasures.lasting()).or(search)
     }
 }
 
@@ -108,11 +158,13 @@ impl Driver {
             removals.change(&own.agency, |set| self.replica.sign_removals(set));
         }
         if !removals.is_unsaved() {
+            self.eraser.failed_saves = Failures::default();
             return Ok(());
         }
         self.with_reserve(|driver| {
             if let Err(error) = removals.save() {
                 tracing::error!(%error, "cannot store the removals; will retry");
+                driver.eraser.failed_saves.add(&error);
                 driver.eraser.check_at = Instant::now() + SAVE_RETRY;
             }
             Ok(())
@@ -132,6 +184,7 @@ impl Driver {
         } else if let Some(urgency) = self.due_erasure()? {
             self.erase(urgency)?;
         }
+        self.reader.removals().set_failure(self.eraser.failure());
         Ok(())
     }
 
@@ -230,9 +283,11 @@ impl Driver {
         (self.eraser.last, self.eraser.due) = (Some(Instant::now()), None);
         if let Err(error) = erased {
             tracing::warn!(%error, "cannot erase the rows of removed files yet; will retry");
-            self.eraser.due = Some(Instant::now() + RETRY);
+            self.eraser.failed_erasures.add(&*error);
+            self.eraser.due = Some(Instant::now() + self.eraser.failed_erasures.backoff());
             return Ok(());
         }
+        self.eraser.failed_erasures = Failures::default();
         tracing::info!("rewrote the store to erase the rows of removed files");
         if urgency == Urgency::Routine {
             self.replica.store().note_routine_rewrite(dela_os::clock::now())?;
@@ -290,5 +345,23 @@ impl Driver {
         // The index is built again if the node returns.
         unless_missing(fs::remove_dir_all(left.folder.join(data_folder::SEARCH)))?;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_failure_is_reported_and_retried_less_often() {
+        let mut eraser = Eraser::new();
+        let error = std::io::Error::other("the disk is full");
+        let mut fail = || {
+            eraser.failed_erasures.add(&error);
+            (eraser.failure(), eraser.failed_erasures.backoff())
+        };
+        assert_eq!(fail(), (None, RETRY_MIN));
+        assert_eq!(fail(), (Some(error.to_string()), RETRY_MIN * 2));
+        assert_eq!((0..100).map(|_| fail().1).max(), Some(RETRY_MAX));
     }
 }

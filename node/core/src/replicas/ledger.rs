@@ -72,6 +72,15 @@ pub struct RemovalSummary {
     pub removed_at: Timestamp,
     /// Whether some agency has not confirmed yet.
     pub is_waiting: bool,
+    /// Whether this node has yet to erase its rows.
+    pub is_erasure_pending: bool,
+}
+
+impl RemovalSummary {
+    /// Returns whether some node, which may be this one, is not known to have erased the edition.
+    pub const fn is_unconfirmed(&self) -> bool {
+        self.is_waiting || self.is_erasure_pending
+    }
 }
 
 /// An edition of one of the agency's files.
@@ -337,6 +346,7 @@ impl Ledger {
             dataset: removed.dataset,
             removed_at: removed.at,
             is_waiting: answered.is_some_and(|through| through < *number),
+            is_erasure_pending: false,
         });
         summaries.collect()
     }

@@ -246,7 +246,7 @@ impl<'a> ReplicaReporter<'a> {
         let agency = self.index.own();
         removals.retain(|removal| {
             filter.dataset.is_none_or(|dataset| removal.dataset == dataset)
-                && (removal.is_waiting || !filter.is_unconfirmed)
+                && (removal.is_unconfirmed() || !filter.is_unconfirmed)
         });
         let page = request.page(removals, |removal| {
             let key = FileKey { file: removal.file, agency };
@@ -268,6 +268,7 @@ impl<'a> ReplicaReporter<'a> {
         listed.title = self.names.title(removal.dataset)?;
         listed.name.clone_from(&removal.name);
         let removals = self.index.reader().removals();
+        listed.is_erasure_pending = removals.urgency_of(&self.index.own(), &removal.file).is_some();
         if let Some(set) = removals.of(&self.index.own()) {
             let left = LeftFederation::all(removals.data_folder());
             let views = left.iter().filter_map(|departure| departure.view(&set, &[removal.file]));

@@ -39,6 +39,8 @@ pub struct ReplicaFigures {
     pub unconfirmed_removals: u64,
     /// Those of them that should have been confirmed by now.
     pub overdue_removals: u64,
+    /// Why this node keeps failing to store or erase removals, if it does.
+    pub erasure_failure: Option<String>,
     /// The audits that other nodes passed.
     pub audits_passed: u64,
     /// The audits that other nodes failed.

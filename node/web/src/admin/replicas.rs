@@ -170,6 +170,10 @@ const FORMER_WAITING: Words = words(
     "En federation som ni har lämnat har inte gått att nå än, och kan fortfarande visa filen.",
     "A federation that you have left has not been reached yet, and may still show the file.",
 );
+const ERASURE_PENDING: Words = words(
+    "Er egen server har inte raderat filens första rader än.",
+    "Your own server has not erased the first rows of the file yet.",
+);
 
 fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Markup {
     let groups = [
@@ -187,6 +191,7 @@ fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Markup {
             @for (name, agencies) in groups.iter().filter(|(_, agencies)| !agencies.is_empty()) {
                 div { (ui.text(*name)) " (" (agencies.len()) "): " (parties(ui, agencies)) }
             }
+            @if removal.is_erasure_pending { div { (ui.text(ERASURE_PENDING)) } }
             @for former in &removal.former_federations {
                 div { (ui.text(if former.is_delivered { FORMER_REACHED } else { FORMER_WAITING })) }
             }

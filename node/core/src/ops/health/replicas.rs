@@ -204,6 +204,19 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
 
 fn removals(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
     let (unconfirmed, overdue) = (figures.unconfirmed_removals, figures.overdue_removals);
+    if let Some(failure) = &figures.erasure_failure {
+        let text = say.of(
+            format!("Noden kan inte slutföra raderingen av borttagna filer: {failure}"),
+            format!("This node cannot finish erasing removed files: {failure}"),
+        );
+        let hint = say.of(
+            "Kontrollera att datamappen är skrivbar och har plats för en andra kopia av `store`. \
+             Noden försöker igen av sig själv.",
+            "Check that the data folder is writable, and has room for a second copy of `store`. \
+             The node retries automatically.",
+        );
+        return (HealthState::Warning, text, Some(hint));
+    }
     if unconfirmed == 0 {
         return say.good(
             "Ingen borttagen fil väntar på bekräftelse.",

@@ -39,9 +39,10 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
     let unheld = files.iter().filter(|file| file.status.holders.is_empty());
     let reasons = unheld.clone().filter_map(|file| file.status.shortfall);
     let lacks_room = [Shortfall::NoRoom, Shortfall::Declined, Shortfall::TooFewOffers];
-    let unconfirmed = removals.iter().filter(|removal| removal.is_waiting);
+    let unconfirmed = removals.iter().filter(|removal| removal.is_unconfirmed());
+    let waiting = removals.iter().filter(|removal| removal.is_waiting);
     let allowed = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
-    let overdue = unconfirmed.clone().filter(|removal| now.since(removal.removed_at) > allowed);
+    let overdue = waiting.filter(|removal| now.since(removal.removed_at) > allowed);
     ReplicaFigures {
         offers: count(offers.count()),
         own_files: count(files.len()),
@@ -56,6 +57,7 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         is_disk_full: usage.is_disk_full,
         unconfirmed_removals: count(unconfirmed.count()),
         overdue_removals: count(overdue.count()),
+        erasure_failure: replicas.erasure_failure(),
         audits_passed: counters.audits_passed,
         audits_failed: counters.audits_failed,
         stored: counters.stored_files,
