@@ -3,7 +3,7 @@
 use core::time::Duration;
 
 use axum::http::StatusCode;
-use dela_protocol::api::{DatasetView, PausedLinkList, TrashList};
+use dela_protocol::api::{DatasetView, PausedLinkList, Problem, TrashList};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 
@@ -149,4 +149,23 @@ async fn the_link_of_a_removed_file_fetches_nothing_until_it_is_resumed() {
     assert_eq!(resumed.json::<PausedLinkList>(), paused);
     check(2).await;
     assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+}
+
+#[tokio::test]
+async fn a_web_page_is_no_csv_file_even_without_a_predecessor() {
+    const PAGE: &str = "<!DOCTYPE html><html><body><form>Logga in</form></body></html>";
+    const EXPORT: &str = "<html><table><tr><th>Ort</th><th>Antal</th></tr>\
+                          <tr><td>Aby</td><td>1</td></tr><tr><td>Beby</td><td>2</td></tr></table>";
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", RIGHT).await;
+    remove(&node, dataset, "name=x.csv").await;
+
+    let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv");
+    let problem: Problem = write(&node, "POST", &path, "text/csv", PAGE).await.json();
+    assert_eq!((problem.status, &*problem.findings[0].rule), (422, "failed-export"));
+    assert_eq!(editions(&node, dataset).await, []);
+    put(&node, dataset, "x.csv&anyway=true", PAGE).await;
+    put(&node, dataset, "guide.html", PAGE).await;
+    put(&node, dataset, "export.xls", EXPORT).await;
 }

@@ -255,6 +255,7 @@ impl Publisher {
         let signed = signed.into_iter().flatten().find(|signed| signed.name == *name);
         let mut result = Comparison::default();
         let failure = concerns::failure(plan.content).filter(|_| is_unattended);
+        let failure = failure.or_else(|| concerns::misnamed_page(&file.name, &new, plan.content));
         let (Some(dataset), Some(signed), Some(newest)) =
             (dataset, &signed, signed.as_ref().and_then(|signed| signed.newest()))
         else {

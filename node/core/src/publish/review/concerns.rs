@@ -172,6 +172,18 @@ pub(crate) fn failure(content: ContentKind) -> Option<Concern> {
     Some(Concern::new(ConcernKind::FailedExport, swedish, english))
 }
 
+/// Returns a concern if a file is a web page without a table, although its name promises data.
+pub(crate) fn misnamed_page(name: &str, new: &Shape<'_>, content: ContentKind) -> Option<Concern> {
+    const DATA_EXTENSIONS: [&str; 12] = [
+        "csv", "tsv", "json", "jsonl", "geojson", "px", "xls", "xlsx", "ods", "parquet", "gpkg",
+        "zip",
+    ];
+    let (_, extension) = name.rsplit_once('.')?;
+    let promises_data = DATA_EXTENSIONS.contains(&extension.to_lowercase().as_str());
+    let is_page = content == ContentKind::WebPage && new.outlines.is_empty();
+    failure(content).filter(|_| promises_data && is_page)
+}
+
 /// Returns a concern if a file that succeeds a table looks like the result of a failed export.
 /// `is_replacement` is true if the publisher stated that it replaces a file with another name.
 pub(crate) fn failed_export(
