@@ -207,6 +207,17 @@ impl Leak {
         log.matches("rewrote the store").count()
     }
 
+    /// Suspends the publisher, and returns its name.
+    fn suspend(&mut self) -> String {
+        let member = name(&self.scene.cluster, 1);
+        dela(&self.scene.cluster, 0, &["federation", "suspend", &member, "--yes"]);
+        let is_suspended = |report: &CouncilReport| {
+            report.members.iter().any(|member| member.standing == StandingView::Suspended)
+        };
+        self.scene.cluster.wait_for_council(1, "the suspension", is_suspended).unwrap();
+        member
+    }
+
     fn wait_until_ready(&mut self, index: usize) {
         let is_ready = |status: &Status| status.state == NodeState::Ready;
         self.scene.cluster.wait_for(index, "the node to be ready", is_ready).unwrap();
@@ -267,12 +278,7 @@ fn a_confirmed_removal_leaves_no_cell_and_outlives_a_restored_backup() {
 #[test]
 fn a_suspended_member_removes_its_file_and_is_complete_again_when_readmitted() {
     let mut leak = Leak::new();
-    let member = name(&leak.scene.cluster, 1);
-    dela(&leak.scene.cluster, 0, &["federation", "suspend", &member, "--yes"]);
-    let is_suspended = |report: &CouncilReport| {
-        report.members.iter().any(|member| member.standing == StandingView::Suspended)
-    };
-    leak.scene.cluster.wait_for_council(1, "the suspension", is_suspended).unwrap();
+    let member = leak.suspend();
 
     leak.remove();
     leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
@@ -358,4 +364,26 @@ fn ordinary_removals_share_one_rewrite_a_day_and_personal_data_do_not_wait() {
     leak.scene.wait(1, "all confirmations", || unconfirmed() == 0);
     assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
     assert_eq!(leak.rewrites(0), 2);
+}
+
+#[test]
+fn a_removal_whose_record_never_arrives_leaves_the_other_files_alone() {
+    let mut leak = Leak::new();
+    let other = leak.share_beside("other.csv", "place,amount\nAby,5000\nBeby,4000\n");
+    let content = download(&other).unwrap();
+    let replica = leak.data(0).join("replicas").join(blake3::hash(&content).to_string());
+    leak.scene.wait(0, "the replica", || replica.exists());
+    leak.suspend();
+
+    leak.remove();
+    let data = leak.data(0);
+    leak.scene.wait(0, "the erasure", || {
+        assert_eq!(download(&other).as_ref(), Some(&content));
+        holding(&data).is_empty()
+    });
+    leak.scene.cluster.members[1].stop().unwrap();
+    leak.scene.cluster.restart(0).unwrap();
+    leak.scene.wait(0, "the other file after a restart", || download(&other).is_some());
+    assert!(replica.exists());
+    leak.assert_not_served(0);
 }

@@ -53,7 +53,7 @@ pub use folder::delete_set_aside;
 use folder::{Condition, FlushMarker, Folder};
 use fsync::EngineFiles;
 pub use reader::{Change, Reader};
-pub use removals::{CoveredRecords, Erasure, Removals, Urgency};
+pub use removals::{CoveredRecords, Erasure, FileList, Removals, Urgency};
 pub use tables::Verified;
 use tables::{Directory, TableError, Tables};
 pub use versions::Version;

@@ -23,7 +23,7 @@ use crate::{Shared, tables, versions};
 /// A read-only handle to the store, usable from any thread.
 #[derive(Debug, Clone)]
 pub struct Reader {
-    shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
 }
 
 /// An entry of the change log: an entity got a new record, or lost its last one.

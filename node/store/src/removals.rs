@@ -26,10 +26,12 @@ use crate::{Reader, StoreError};
 
 mod covered;
 mod marks;
+mod remainders;
 
 pub use covered::CoveredRecords;
 pub use marks::Urgency;
 use marks::{Mark, Marks};
+pub use remainders::FileList;
 
 /// The folder, beside the high-water mark.
 const FOLDER: &str = "removal-statements";

@@ -4,6 +4,7 @@
 //! | ------------ | ------------------------------------ | --------------------------------------- |
 //! | `meta`       | name                                 | `origin`: 8 random bytes                |
 //! |              |                                      | `routine rewrite`: its time, 8          |
+//! |              |                                      | `remainder/`: see `removals/remainders` |
 //! | `agencies`   | agency id, 32                        | agency number, 4                        |
 //! | `catalogues` | agency number, 4                     | [`Catalogue::encode`]                   |
 //! | `records`    | agency number, 4; epoch, 4; seq, 8   | [records up to there](super::bundle)    |

@@ -94,6 +94,8 @@ pub(super) struct Eraser {
     running: Option<Erasure>,
     /// The revision of the removals whose datasets are already in the change log.
     announced: u64,
+    /// The last change after which outdated remainders were dropped.
+    tidied_through: u64,
     failed_saves: Failures,
     failed_erasures: Failures,
 }
@@ -106,6 +108,7 @@ impl Eraser {
             last: None,
             running: None,
             announced: 0,
+            tidied_through: 0,
             failed_saves: Failures::default(),
             failed_erasures: Failures::default(),
         }
@@ -175,6 +178,7 @@ impl Driver {
     pub(super) fn check_removals(&mut self) -> Result<(), StoreError> {
         self.eraser.check_at = Instant::now() + CHECK_EVERY;
         self.void_replaced_keys();
+        self.drop_outdated_remainders()?;
         self.follow_changes()?;
         self.save_removals()?;
         let is_settled = self.eraser.last.is_some_and(|last| last.elapsed() >= DERIVED_FILES_WAIT);
@@ -186,6 +190,22 @@ impl Driver {
         }
         self.reader.removals().set_failure(self.eraser.failure());
         Ok(())
+    }
+
+    fn drop_outdated_remainders(&mut self) -> Result<(), StoreError> {
+        let last_change = self.reader.last_change()?;
+        if core::mem::replace(&mut self.eraser.tidied_through, last_change) == last_change {
+            return Ok(());
+        }
+        let outdated = self.reader.outdated_remainders()?;
+        if outdated.is_empty() {
+            return Ok(());
+        }
+        self.with_reserve(|driver| {
+            let store = driver.replica.store();
+            outdated.iter().try_for_each(|(agency, dataset)| store.drop_remainder(agency, dataset))
+        })?;
+        self.announce(&outdated)
     }
 
     /// Announces the datasets that new removals concern, and schedules the erasure of their records.
@@ -267,9 +287,10 @@ impl Driver {
         let own = self.replica.own_agency();
         // The publisher replaces the node's own records.
         for agency in self.reader.removals().marked().into_keys().filter(|id| Some(*id) != own) {
-            for CoveredRecords { remaining, records, .. } in self.covered(&agency)? {
+            for CoveredRecords { remaining, signed_at, records, .. } in self.covered(&agency)? {
                 let now = self.now();
                 self.with_reserve(|driver| {
+                    driver.replica.store().keep_remainder(&agency, &remaining, signed_at)?;
                     let outputs = driver.replica.drop_records(agency, &records, now)?;
                     driver.carry_out(outputs);
                     Ok(())
@@ -336,6 +357,11 @@ impl Driver {
                 let statements: Vec<Statement> = superseding(&covered);
                 if replica.own_agency() != Some(agency) || replica.publish(statements, now).is_err()
                 {
+                    replica.store().keep_remainder(
+                        &agency,
+                        &covered.remaining,
+                        covered.signed_at,
+                    )?;
                     replica.drop_records(agency, &covered.records, now)?;
                 }
             }

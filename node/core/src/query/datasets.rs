@@ -22,7 +22,7 @@ use dela_protocol::record::{Record, RecordKind, Withdrawal};
 use dela_search::{
     Filters, Matching, Part, Query, Search, SearchError, Term, ValueMatch, kind_name, publishers_of,
 };
-use dela_store::{Reader, Version};
+use dela_store::{FileList, Reader, Version};
 
 use super::agencies::{description, is_stale};
 use super::{Index, IndexError, decoded, get_or_try_insert, printable};
@@ -519,14 +519,15 @@ fn editions_in(
     agency: &AgencyId,
     dataset: &EntityId,
 ) -> Result<Option<Editions>, IndexError> {
-    let entity = EntityId::of(agency, &Editions::iri(dataset));
-    let record = reader.newest_of(agency, &entity)?;
-    let Some(record) = record.filter(|record| record.kind() == RecordKind::Editions) else {
-        return Ok(None);
+    let mut editions = match reader.file_list(agency, dataset)? {
+        Some(FileList::Signed(record)) if record.kind() == RecordKind::Editions => {
+            decoded(&record, Editions::decode(record.body()))?
+        }
+        Some(FileList::Remainder(editions, _)) => editions,
+        _ => return Ok(None),
     };
-    let mut editions = decoded(&record, Editions::decode(record.body()))?;
     if let Some(removals) = reader.removals().of(agency) {
-        removals.strip(&mut editions);
+        removals.strip_list(&mut editions);
     }
     Ok(Some(editions).filter(|editions| !editions.files.is_empty()))
 }

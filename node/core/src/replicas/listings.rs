@@ -282,7 +282,7 @@ impl Follower {
         let must_scan = before.is_none_or(|it| it.is_served != is_served)
             || (has_gaps && (is_whole || has_arrived));
         let looked_up = match changed.filter(|_| !must_scan) {
-            Some(changed) => changed_datasets(index.reader(), catalogue, changed)?,
+            Some(changed) => changed_datasets(shared, catalogue, changed)?,
             None => None,
         };
         let mut has_gaps = has_gaps && looked_up.is_some();
@@ -408,17 +408,22 @@ pub(super) fn signed_offer(index: &Index, agency: &AgencyId) -> Result<Option<Of
 
 /// Returns the datasets whose files these changes may affect, or `None` if a scan is needed.
 fn changed_datasets(
-    reader: &Reader,
+    shared: &Shared,
     catalogue: &Catalogue,
     changed: &BTreeSet<EntityId>,
 ) -> Result<Option<BTreeSet<EntityId>>, StoreError> {
+    let reader = shared.index.reader();
     let (agency, mut datasets) = (catalogue.id(), BTreeSet::new());
     let cost = u64::try_from(changed.len()).unwrap_or(u64::MAX).saturating_mul(SCAN_SPEEDUP);
     if changed.len() > LOOKUPS_MAX && cost > catalogue.live_count {
         return Ok(None);
     }
+    let has_removals = reader.removals().of(&agency).is_some();
     for entity in changed {
-        if reader.agency_of(&EntityId::of(&agency, &Editions::iri(entity))).is_some() {
+        // A removal may have left only the remainder of the list, and that may be gone by now.
+        if reader.agency_of(&EntityId::of(&agency, &Editions::iri(entity))).is_some()
+            || (has_removals && agency != shared.own)
+        {
             datasets.insert(*entity);
         }
         // A withdrawal names the IRI of the editions. A record that is gone names nothing.
@@ -449,6 +454,8 @@ fn all_datasets(
         for record in shared.index.reader().records_of_kind(agency, RecordKind::Editions) {
             datasets.extend(Editions::decode(record?.body()).ok().map(|it| it.dataset));
         }
+        let remainders = shared.index.reader().remainders()?.into_iter();
+        datasets.extend(remainders.filter(|(of, _)| of == agency).map(|(_, dataset)| dataset));
     }
     Ok(datasets)
 }
@@ -470,12 +477,11 @@ fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
     let removals = index.reader().removals().of(agency);
     delete_unlisted(shared, Some(agency), |key, dataset| {
         let mut signed = removals.iter().flat_map(|set| set.removals());
-        let editions = EntityId::of(agency, &Editions::iri(dataset));
         let is_known = index.hidden().hides(dataset)
             || signed.any(|removal| (removal.dataset, removal.file) == (*dataset, key.file))
             || (is_filled(catalogue)
                 && !is_stale(shared, catalogue)
-                && matches!(index.reader().newest_of(agency, &editions), Ok(Some(_))));
+                && matches!(index.reader().file_list(agency, dataset), Ok(Some(_))));
         is_known
             && index.public_files(agency, dataset).is_ok_and(|it| !hashes(&it).contains(&key.file))
     });

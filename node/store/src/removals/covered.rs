@@ -7,7 +7,9 @@ use dela_protocol::id::EntityId;
 use dela_protocol::record::{Record, RecordKind};
 use dela_protocol::removal::{Exposure, RemovalSet};
 use dela_protocol::table_schema::FileSchemas;
+use dela_protocol::time::Timestamp;
 
+use super::FileList;
 use crate::{Reader, StoreError};
 
 /// The live records of one dataset that have cells of removed editions.
@@ -16,7 +18,10 @@ use crate::{Reader, StoreError};
 pub struct CoveredRecords {
     /// The dataset's editions without the removed ones.
     pub remaining: Editions,
-    /// The record of the editions, and those of the schemas of the affected files.
+    /// When the list of editions was signed.
+    pub signed_at: Timestamp,
+    /// The record of the editions, unless it was dropped before, and those of the schemas of the
+    /// affected files.
     pub records: Vec<Record>,
     /// The removed editions.
     pub exposure: Exposure,
@@ -52,9 +57,17 @@ impl Reader {
     ) -> Result<Option<CoveredRecords>, StoreError> {
         let agency = set.agency().id();
         let newest = |iri: String| self.newest_of(&agency, &EntityId::of(&agency, &iri));
-        let record = newest(Editions::iri(dataset))?.filter(|it| it.kind() == RecordKind::Editions);
-        let Some(record) = record else { return Ok(None) };
-        let Ok(mut remaining) = Editions::decode(record.body()) else { return Ok(None) };
+        let mut records = Vec::new();
+        let (mut remaining, signed_at) = match self.record_or_remainder(&agency, dataset)? {
+            Some(FileList::Signed(record)) if record.kind() == RecordKind::Editions => {
+                let Ok(editions) = Editions::decode(record.body()) else { return Ok(None) };
+                let signed_at = record.issued_at();
+                records.push(record);
+                (editions, signed_at)
+            }
+            Some(FileList::Remainder(editions, signed_at)) => (editions, signed_at),
+            Some(FileList::Signed(_)) | None => return Ok(None),
+        };
         let before = remaining.files.clone();
         let exposure = set.strip_list(&mut remaining);
         if exposure.files.is_empty() {
@@ -64,10 +77,9 @@ impl Reader {
             let editions = record.file_schemas().into_iter().flat_map(|schemas| schemas.editions);
             editions.map(|(file, _)| file).any(|file| exposure.files.contains(&file))
         };
-        let mut records = vec![record];
         for file in before.iter().filter(|file| !remaining.files.contains(file)) {
             records.extend(newest(FileSchemas::iri(dataset, &file.name))?.filter(is_exposed));
         }
-        Ok(Some(CoveredRecords { remaining, records, exposure }))
+        Ok(Some(CoveredRecords { remaining, signed_at, records, exposure }))
     }
 }
