@@ -1,14 +1,16 @@
-//! Signed removals: their encoding, who can sign one, what it covers, and how many are kept.
+//! Signed removals and retractions: their encoding, who can sign one, what it covers, and how many
+//! are kept.
 
 use dela_protocol::agency::{Agency, Keys, Signer};
-use dela_protocol::edition::Edition;
+use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{EntityId, FederationId, FileId, Sha256};
 use dela_protocol::key::SecretKey;
 use dela_protocol::limits::{
     REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_AGENCY_MAX, STATEMENTS_BYTES_MAX,
 };
-use dela_protocol::removal::wire::Message;
+use dela_protocol::removal::retraction::Retraction;
+use dela_protocol::removal::wire::{Kind, Message};
 use dela_protocol::removal::{Removal, RemovalError, RemovalSet};
 use dela_protocol::replica::Replica;
 use dela_protocol::store::MemoryStore;
@@ -133,4 +135,100 @@ fn ordinary_removals_do_not_push_out_one_of_personal_data_and_a_full_set_fits_a_
     assert_eq!(Message::decode(&full).unwrap().encode(), full);
     bundle.removals.push(Vec::new());
     assert!(Message::decode(&encode(bundle)).is_err());
+}
+
+const fn at(millis: u64) -> Timestamp {
+    Timestamp::from_millis(millis)
+}
+
+/// Returns a signed set with one removal, a retracted file, and a dataset retracted at the time 20.
+fn retracted() -> RemovalSet {
+    let mut set = signed(&agency(1), 1);
+    let file = Retraction::of_file(DATASET, "old.csv", at(10), true);
+    set.retract(&[file, Retraction::of_dataset(DATASET, at(20))], at(21));
+    sign(&mut set, &agency(1), 1);
+    set
+}
+
+/// Returns whether a set leaves an edition in a list that was signed at `signed_at`.
+fn leaves(set: &RemovalSet, name: &str, issued_at: u64, signed_at: u64) -> bool {
+    let file = DataFile { name: name.to_owned(), editions: vec![edition(77, issued_at)] };
+    let mut list = Editions { dataset: DATASET, files: vec![file] };
+    set.strip_list(&mut list, at(signed_at)).files.is_empty()
+}
+
+#[test]
+fn a_retraction_covers_unknown_editions_but_no_later_upload_or_list() {
+    let mut held = RemovalSet::new(agency(1));
+    held.merge_kind(Kind::Retractions, &retracted().bundle_of(Kind::Retractions), false).unwrap();
+    assert!(!leaves(&held, "old.csv", 10, 30));
+    assert!(leaves(&held, "old.csv", 11, 30));
+    assert!(!leaves(&held, "other.csv", 5, 20));
+    assert!(leaves(&held, "other.csv", 5, 21), "a restriction can be lifted");
+}
+
+#[test]
+fn retractions_change_nothing_that_release_0_3_0_receives_or_reads() {
+    let (with, without) = (retracted(), signed(&agency(1), 1));
+    assert_eq!(with.bundle(), without.bundle());
+    assert_eq!(with.digest(), without.digest());
+    assert_eq!(with.encode(), without.encode());
+    let mut held = RemovalSet::new(agency(1));
+    assert!(held.merge(&with.bundle_of(Kind::Retractions), false).is_err());
+    assert!(held.merge_kind(Kind::Retractions, &with.bundle(), false).is_err());
+}
+
+#[test]
+fn stored_retractions_keep_their_encoding() {
+    let stored = include_bytes!("removals/retractions-1.cbor");
+    let mut set = retracted();
+    set.note_delivery(FederationId::open("former"), &retracted());
+    assert_eq!(set.encode_retractions(), stored);
+    assert_eq!(RemovalSet::decode_retractions(stored, Some(&signed(&agency(1), 1))), Ok(set));
+}
+
+#[test]
+fn only_the_agencys_newest_key_signs_a_retraction() {
+    let (before, mut after) = (agency(1), agency(1));
+    after.follow(before.sign_rotation(&keys(2), &key(1), &key(2))).unwrap();
+    let mut own = retracted();
+    let mut held = RemovalSet::new(after.clone());
+    let mut merge = |bundle| held.merge_kind(Kind::Retractions, &bundle, false);
+    assert_eq!(merge(own.bundle_of(Kind::Retractions)), Err(RemovalError::ReplacedKey));
+    sign(&mut own, &after, 2);
+    let mut forged = own.bundle_of(Kind::Retractions);
+    *forged.removals[0].last_mut().unwrap() ^= 1;
+    assert!(matches!(merge(forged), Err(RemovalError::Signature(_))));
+    assert_eq!(merge(own.bundle_of(Kind::Retractions)), Ok(()));
+    assert_eq!(held.digest_of(Kind::Retractions), own.digest_of(Kind::Retractions));
+}
+
+#[test]
+fn a_list_that_is_signed_after_the_clock_was_set_back_is_exempt_at_every_node() {
+    let mut own = retracted();
+    own.exempt_list(DATASET, at(15), at(15));
+    sign(&mut own, &agency(1), 1);
+    let mut held = retracted();
+    for sent in [&own, &retracted()] {
+        held.merge_kind(Kind::Retractions, &sent.bundle_of(Kind::Retractions), false).unwrap();
+        assert!(leaves(&held, "other.csv", 5, 15) && !leaves(&held, "other.csv", 5, 14));
+    }
+    assert_eq!(held.narrowed_since(&retracted()), [DATASET]);
+}
+
+#[test]
+fn withdrawals_do_not_push_out_personal_data_and_evicted_ones_are_not_stated_again() {
+    let withdrawals: Vec<Retraction> = (100..)
+        .take(REMOVALS_PER_AGENCY_MAX + 1)
+        .map(|time| {
+            Retraction::of_dataset(EntityId::from_bytes(u128::from(time).to_be_bytes()), at(time))
+        })
+        .collect();
+    let mut set = retracted();
+    set.retract(&withdrawals, at(5_000));
+    assert_eq!(set.retractions().len(), REMOVALS_PER_AGENCY_MAX);
+    assert!(!leaves(&set, "old.csv", 10, 30));
+    let before = set.clone();
+    set.retract(&withdrawals, at(6_000));
+    assert_eq!(set, before);
 }

@@ -38,6 +38,7 @@ pub(crate) enum Domain {
     Certificate,
     Removal,
     Closing,
+    Retraction,
 }
 
 impl Domain {
@@ -55,6 +56,7 @@ impl Domain {
             Self::Certificate => b"dela/certificate/1",
             Self::Removal => b"dela/removal/1",
             Self::Closing => b"dela/closing/1",
+            Self::Retraction => b"dela/retraction/1",
         }
     }
 

@@ -551,7 +551,8 @@ pub const SPECIFICATIONS_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub const REMOVAL_BYTES_MAX: usize = 256;
 
 /// The maximum number of removals that a node keeps of one agency. They must outlast its backups:
-/// this is three years of one removal a night. The oldest are dropped first.
+/// this is three years of one removal a night. The oldest are dropped first. A node keeps as many
+/// retractions.
 pub const REMOVALS_PER_AGENCY_MAX: usize = 1_024;
 
 /// The maximum number of agencies whose removals a node keeps: ten times Sweden's public bodies

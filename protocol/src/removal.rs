@@ -24,11 +24,14 @@ use crate::record::{Record, RecordKind};
 use crate::time::Timestamp;
 
 mod exposure;
+#[doc(hidden)]
+pub mod retraction;
 pub mod wire;
 
 #[doc(hidden)]
 pub use exposure::Exposure;
-use wire::Bundle;
+use retraction::SignedRetraction;
+use wire::{Bundle, Kind};
 
 const VERSION: u8 = 1;
 
@@ -138,10 +141,10 @@ impl Removal {
     }
 }
 
-fn verify(signed: &[u8], agency: &Agency) -> Result<(), RemovalError> {
+fn verify(signed: &[u8], domain: Domain, agency: &Agency) -> Result<(), RemovalError> {
     let (payload, signature) = cose::open_in_place(signed, REMOVAL_BYTES_MAX)?;
     let key = &agency.current().key;
-    Ok(cose::verify(key, Domain::Removal, &FederationId::ANY, payload, &signature)?)
+    Ok(cose::verify(key, domain, &FederationId::ANY, payload, &signature)?)
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -156,17 +159,25 @@ struct SignedRemoval {
 /// The stored form of an [`SignedRemoval`].
 type StoredRemoval = (Key, Timestamp, Timestamp, [u8; 3], ByteBuf);
 
-/// The removals of one agency that a node keeps.
+/// The removals and retractions of one agency that a node keeps.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RemovalSet {
     agency: Agency,
     entries: BTreeMap<Key, SignedRemoval>,
+    retractions: BTreeMap<retraction::Key, SignedRetraction>,
+    /// The newest retraction that each former federation has accepted. This is local to a node.
+    deliveries: BTreeMap<FederationId, Timestamp>,
 }
 
 impl RemovalSet {
     /// Returns an empty set.
     pub const fn new(agency: Agency) -> Self {
-        Self { agency, entries: BTreeMap::new() }
+        Self {
+            agency,
+            entries: BTreeMap::new(),
+            retractions: BTreeMap::new(),
+            deliveries: BTreeMap::new(),
+        }
     }
 
     /// Returns the agency, with the keys by which the set is signed.
@@ -188,7 +199,7 @@ impl RemovalSet {
     /// Drops the removed editions from a list. Returns the names of the files that had any.
     pub fn strip(&self, editions: &mut Editions) -> Vec<String> {
         let before = editions.files.clone();
-        self.strip_list(editions);
+        self.strip_files(editions, false);
         let changed = before.into_iter().filter(|file| !editions.files.contains(file));
         changed.map(|file| file.name).collect()
     }
@@ -242,7 +253,9 @@ impl RemovalSet {
     pub fn needs_signing(&self, agency: &Agency) -> bool {
         match agency.preferred(&self.agency) {
             Ordering::Greater => true,
-            Ordering::Equal => self.entries.values().any(|entry| entry.signed.is_empty()),
+            Ordering::Equal => {
+                Kind::ALL.into_iter().any(|kind| self.signatures(kind).any(Vec::is_empty))
+            }
             Ordering::Less => false,
         }
     }
@@ -254,6 +267,9 @@ impl RemovalSet {
             self.rekey(agency, true);
             for entry in self.entries.values_mut().filter(|entry| entry.signed.is_empty()) {
                 entry.signed = entry.removal.sign(signer);
+            }
+            for entry in self.retractions.values_mut().filter(|entry| entry.signed.is_empty()) {
+                entry.sign(signer);
             }
         }
     }
@@ -267,6 +283,10 @@ impl RemovalSet {
                 entry.signed.clear();
                 is_own
             });
+            self.retractions.retain(|_, entry| {
+                entry.signed.clear();
+                is_own
+            });
         }
     }
 
@@ -276,22 +296,13 @@ impl RemovalSet {
     ///
     /// If any of them is not signed by the agency's newest known key. The set is then unchanged.
     pub fn merge(&mut self, bundle: &Bundle, is_own: bool) -> Result<(), RemovalError> {
-        let agency = if bundle.statements == self.agency.statements() {
-            self.agency.clone()
-        } else {
-            Agency::open(bundle.statements.clone())?
-        };
-        if agency.id() != self.agency.id() {
-            return Err(RemovalError::OtherAgency);
-        } else if agency.preferred(&self.agency).is_lt() {
-            return Err(RemovalError::ReplacedKey);
-        }
+        let agency = self.signer_of(bundle)?;
         let mut verified = Vec::new();
         for signed in &bundle.removals {
             let removal = Removal::decode(signed, &agency)?;
             let held = self.entries.get(&removal.key());
             if agency != self.agency || held.is_none_or(|held| held.signed != *signed) {
-                verify(signed, &agency)?;
+                verify(signed, Domain::Removal, &agency)?;
                 verified.push(SignedRemoval { removal, signed: signed.clone(), is_resumed: false });
             }
         }
@@ -306,6 +317,35 @@ impl RemovalSet {
         }
         self.evict();
         Ok(())
+    }
+
+    /// Like [`Self::merge`], for a bundle of either kind.
+    #[doc(hidden)]
+    pub fn merge_kind(
+        &mut self,
+        kind: Kind,
+        bundle: &Bundle,
+        is_own: bool,
+    ) -> Result<(), RemovalError> {
+        match kind {
+            Kind::Removals => self.merge(bundle, is_own),
+            Kind::Retractions => self.merge_retractions(bundle, is_own),
+        }
+    }
+
+    /// Returns the agency with the keys in a bundle, unless this set knows better ones.
+    fn signer_of(&self, bundle: &Bundle) -> Result<Agency, RemovalError> {
+        let agency = if bundle.statements == self.agency.statements() {
+            self.agency.clone()
+        } else {
+            Agency::open(bundle.statements.clone())?
+        };
+        if agency.id() != self.agency.id() {
+            return Err(RemovalError::OtherAgency);
+        } else if agency.preferred(&self.agency).is_lt() {
+            return Err(RemovalError::ReplacedKey);
+        }
+        Ok(agency)
     }
 
     /// Drops the oldest removals beyond the limit. A nightly script cannot push out those that
@@ -326,14 +366,27 @@ impl RemovalSet {
         }
     }
 
-    fn signed(&self) -> impl Iterator<Item = &Vec<u8>> {
-        self.entries.values().map(|entry| &entry.signed).filter(|signed| !signed.is_empty())
+    /// Returns the signed form of each statement, which is empty for an unsigned one.
+    fn signatures(&self, kind: Kind) -> Box<dyn Iterator<Item = &Vec<u8>> + '_> {
+        match kind {
+            Kind::Removals => Box::new(self.entries.values().map(|entry| &entry.signed)),
+            Kind::Retractions => Box::new(self.retractions.values().map(|entry| &entry.signed)),
+        }
     }
 
-    /// Returns the hash by which nodes compare their sets, unless nothing is signed.
+    /// Returns the hash by which nodes compare their removals, unless nothing is signed.
     pub fn digest(&self) -> Option<Digest> {
-        let mut hasher = blake3::Hasher::new_derive_key("dela 1 removals");
-        for signed in self.signed() {
+        self.digest_of(Kind::Removals)
+    }
+
+    /// Like [`Self::digest`], for either kind.
+    #[doc(hidden)]
+    pub fn digest_of(&self, kind: Kind) -> Option<Digest> {
+        let mut hasher = blake3::Hasher::new_derive_key(match kind {
+            Kind::Removals => "dela 1 removals",
+            Kind::Retractions => "dela 1 retractions",
+        });
+        for signed in self.signatures(kind) {
             hasher.update(signed);
         }
         (hasher.count() > 0).then(|| Digest::from_bytes(*hasher.finalize().as_bytes()))
@@ -341,11 +394,18 @@ impl RemovalSet {
 
     /// Returns the signed removals for a peer.
     pub fn bundle(&self) -> Bundle {
-        let statements = self.agency.statements().to_vec();
-        Bundle { statements, removals: self.signed().cloned().collect() }
+        self.bundle_of(Kind::Removals)
     }
 
-    /// Returns the bytes to store.
+    /// Like [`Self::bundle`], for either kind.
+    #[doc(hidden)]
+    pub fn bundle_of(&self, kind: Kind) -> Bundle {
+        let statements = self.agency.statements().to_vec();
+        let signed = self.signatures(kind).filter(|signed| !signed.is_empty());
+        Bundle { statements, removals: signed.cloned().collect() }
+    }
+
+    /// Returns the bytes to store for the removals.
     pub fn encode(&self) -> Vec<u8> {
         let entries = self.entries.values().map(|SignedRemoval { removal, signed, is_resumed }| {
             let flags = [removal.is_personal_data, removal.is_linked, *is_resumed].map(u8::from);

@@ -11,6 +11,7 @@ use std::process::Command;
 use dela_protocol::api::{CouncilReport, FileRemoval, NodeState, StandingView, Status};
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
+use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use serde_json::{Value, json};
 
 use crate::governing::{dela, name, read};
@@ -201,6 +202,33 @@ impl Leak {
         url
     }
 
+    /// Replaces all editions that the publisher lists with newer ones.
+    fn let_editions_expire(&self) {
+        let path = self.scene.cluster.folder().join(FILE);
+        let table = fs::read_to_string(&path).unwrap();
+        for number in 0..EDITIONS_PER_FILE_MAX {
+            fs::write(&path, format!("{table}Arne,{number}\n")).unwrap();
+            dela(
+                &self.scene.cluster,
+                1,
+                &["put", path.to_str().unwrap(), "--dataset", &self.dataset],
+            );
+        }
+    }
+
+    fn withdraw(&self) {
+        dela(&self.scene.cluster, 1, &["withdraw", &self.dataset, "--reason", "Fel"]);
+    }
+
+    fn file_url(&self, index: usize) -> String {
+        format!("{}/dataset/{}/file/{FILE}", self.scene.cluster.members[index].http, self.dataset)
+    }
+
+    fn move_away(&mut self) {
+        dela(&self.scene.cluster, 1, &["federation", "found", "--name", "Egen", "--yes"]);
+        self.wait_until_ready(1);
+    }
+
     /// Returns how often a node has rewritten its store.
     fn rewrites(&self, index: usize) -> usize {
         let log = fs::read_to_string(self.scene.cluster.members[index].log()).unwrap();
@@ -304,8 +332,7 @@ fn a_suspended_member_removes_its_file_and_is_complete_again_when_readmitted() {
 #[test]
 fn a_removal_after_a_move_reaches_the_former_federation() {
     let mut leak = Leak::new();
-    dela(&leak.scene.cluster, 1, &["federation", "found", "--name", "Egen", "--yes"]);
-    leak.wait_until_ready(1);
+    leak.move_away();
     leak.scene.cluster.members[0].stop().unwrap();
     assert!(!holding(&leak.data(1).join("elsewhere")).is_empty());
 
@@ -386,4 +413,66 @@ fn a_removal_whose_record_never_arrives_leaves_the_other_files_alone() {
     leak.scene.wait(0, "the other file after a restart", || download(&other).is_some());
     assert!(replica.exists());
     leak.assert_not_served(0);
+}
+
+#[test]
+fn a_removal_covers_the_expired_editions_in_a_former_federation() {
+    let mut leak = Leak::new();
+    leak.move_away();
+    leak.let_editions_expire();
+    assert!(shows_marker(&leak.file_url(0)));
+
+    leak.remove();
+    leak.wait_for_removal("the delivery", |removal| {
+        removal.former_federations.first().is_some_and(|former| former.is_delivered)
+    });
+    leak.wait_until_erased(0);
+    leak.wait_until_erased(1);
+}
+
+#[test]
+fn a_removal_covers_the_expired_editions_in_a_restored_backup() {
+    let mut leak = Leak::new();
+    leak.delad("backup");
+    leak.let_editions_expire();
+    leak.remove();
+    leak.wait_until_erased(0);
+
+    leak.scene.cluster.members[1].kill().unwrap();
+    fs::remove_dir_all(leak.data(1)).unwrap();
+    leak.delad("restore");
+    assert!(!holding(&leak.data(1)).is_empty());
+    leak.scene.cluster.launch(1).unwrap();
+    leak.wait_until_ready(1);
+    leak.wait_until_erased(1);
+}
+
+#[test]
+fn a_suspended_member_withdraws_its_files_everywhere_and_can_share_them_again() {
+    let mut leak = Leak::new();
+    let member = leak.suspend();
+    let client = leak.scene.cluster.members[1].client.clone();
+    let files = client.dataset(&leak.dataset).unwrap().value.files;
+
+    leak.withdraw();
+    leak.wait_for_removal("the confirmation", |removal| removal.confirmed.len() == 1);
+    assert_eq!(holding(&leak.data(0)), Vec::<PathBuf>::new());
+    assert_eq!(leak.routes_with_marker(0), Vec::<String>::new());
+    assert_eq!(client.trash().unwrap().value.files.len(), 1);
+
+    dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
+    leak.wait_until_ready(1);
+    dela(&leak.scene.cluster, 1, &["trash", "restore", FILE]);
+    let url = leak.file_url(0);
+    leak.scene.wait(0, "the file to return", || shows_marker(&url));
+    assert_eq!(client.dataset(&leak.dataset).unwrap().value.files, files);
+}
+
+#[test]
+fn a_withdrawal_after_a_move_reaches_the_former_federation() {
+    let mut leak = Leak::new();
+    leak.move_away();
+    leak.withdraw();
+    leak.wait_until_erased(0);
+    assert_eq!(leak.scene.cluster.members[1].client.trash().unwrap().value.files.len(), 1);
 }

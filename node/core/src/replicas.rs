@@ -35,8 +35,8 @@ use tokio_util::sync::CancellationToken;
 use crate::control::command::{Command, request};
 use crate::files::cache::FileCache;
 use crate::identity::random_bytes;
-use crate::membership::moving::former::LeftFederation;
 use crate::publish::Publisher;
+use crate::publish::storage::removal::former::FormerHolder;
 use crate::query::Index;
 use crate::tasks::{Tasks, spawn_blocking};
 
@@ -393,11 +393,15 @@ impl Replicas {
                 index.reader().removals().urgency_of(own, &summary.file).is_some();
         }
         if let Some(set) = index.reader().removals().of(own) {
-            let left = LeftFederation::all(data);
-            let undelivered: BTreeSet<FileId> =
-                left.iter().flat_map(|it| it.undelivered(&set)).map(|it| it.file).collect();
-            for summary in &mut summaries {
-                summary.is_waiting |= undelivered.contains(&summary.file);
+            for former in FormerHolder::all(data, &set) {
+                let undelivered = former.left.undelivered(&set);
+                let files: BTreeSet<FileId> =
+                    undelivered.iter().map(|removal| removal.file).collect();
+                let datasets: BTreeSet<EntityId> = former.waiting_datasets().collect();
+                for summary in &mut summaries {
+                    summary.is_waiting |=
+                        files.contains(&summary.file) || datasets.contains(&summary.dataset);
+                }
             }
         }
         summaries

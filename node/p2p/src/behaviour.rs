@@ -10,7 +10,7 @@ use std::time::Duration;
 use dela_protocol::file_replicas::wire::PROTOCOL as REPLICAS;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{ANNOUNCEMENT_BYTES_MAX, REQUEST_TIMEOUT};
-use dela_protocol::removal::wire::PROTOCOL as REMOVALS;
+use dela_protocol::removal::wire::{PROTOCOL as REMOVALS, RETRACTIONS_PROTOCOL as RETRACTIONS};
 use dela_protocol::wire::{PROTOCOL, TOPIC};
 use dela_protocol::{hubs, node_wire, pieces, presence};
 use libp2p::gossipsub::{self, IdentTopic, MessageId, TopicHash, WhitelistSubscriptionFilter};
@@ -45,6 +45,7 @@ pub(crate) struct Behaviour {
     pub(crate) files: request_response::Behaviour<FilesCodec>,
     pub(crate) replicas: request_response::Behaviour<ReplicasCodec>,
     pub(crate) removals: request_response::Behaviour<RemovalsCodec>,
+    pub(crate) retractions: request_response::Behaviour<RemovalsCodec>,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
 }
 
@@ -107,6 +108,7 @@ impl Behaviour {
             files: requests(federation, pieces::PROTOCOL, files::STREAMS_MAX, REQUEST_TIMEOUT)?,
             replicas: requests(federation, REPLICAS, replicas::STREAMS_MAX, REQUEST_TIMEOUT)?,
             removals: requests(federation, REMOVALS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
+            retractions: requests(federation, RETRACTIONS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
             mdns: mdns(config, key)?.into(),
         })
     }

@@ -7,6 +7,7 @@ use std::io;
 use std::time::Instant;
 
 use dela_protocol::id::NodeId;
+use dela_protocol::removal::wire::Kind;
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::TransportError;
 use libp2p::gossipsub::{self, MessageAcceptance};
@@ -75,7 +76,8 @@ impl Network {
             BehaviourEvent::Roles(event) => self.on_roles(event),
             BehaviourEvent::Files(event) => self.on_files(event),
             BehaviourEvent::Replicas(event) => self.on_replicas(event),
-            BehaviourEvent::Removals(event) => self.on_removals(event),
+            BehaviourEvent::Removals(event) => self.on_removals(Kind::Removals, event),
+            BehaviourEvent::Retractions(event) => self.on_removals(Kind::Retractions, event),
             BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
                 self.on_identified(peer_id, &info);
             }
@@ -327,7 +329,7 @@ impl Network {
         &mut self,
         lane: Lane,
         event: request_response::Event<Q, A>,
-        incoming: fn(Q, ResponseChannel<A>) -> Incoming,
+        incoming: impl FnOnce(Q, ResponseChannel<A>) -> Incoming,
     ) -> Option<(Outgoing, A)> {
         match event {
             request_response::Event::Message { peer, message, .. } => match message {
@@ -335,7 +337,7 @@ impl Network {
                     self.serving.push(peer, incoming(request, channel), Instant::now());
                 }
                 Message::Response { request_id, response } => {
-                    if lane != Lane::Removals {
+                    if !matches!(lane, Lane::Removals(_)) {
                         self.mark_used(&peer);
                     }
                     return Some((self.outbox.answered(lane, request_id)?, response));

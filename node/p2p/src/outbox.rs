@@ -15,7 +15,7 @@ use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::NodeId;
 use dela_protocol::limits::REQUEST_TIMEOUT;
 use dela_protocol::pieces::PieceQuestion;
-use dela_protocol::removal::wire::Message;
+use dela_protocol::removal::wire::{Kind, Message};
 use libp2p::PeerId;
 use libp2p::request_response::{OutboundFailure, OutboundRequestId};
 use tokio::sync::oneshot;
@@ -38,7 +38,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) enum Lane {
     Pieces,
     Replicas,
-    Removals,
+    Removals(Kind),
 }
 
 impl Lane {
@@ -49,7 +49,7 @@ impl Lane {
             Self::Pieces => 6,
             // An audit and a question about removals.
             Self::Replicas => 2,
-            Self::Removals => 1,
+            Self::Removals(_) => 1,
         }
     }
 }
@@ -59,7 +59,7 @@ impl Lane {
 pub(crate) enum Outgoing {
     Piece(PieceQuestion, PieceReply),
     Replicas(Question, oneshot::Sender<Answer>),
-    Removals(Message, oneshot::Sender<Message>),
+    Removals(Kind, Message, oneshot::Sender<Message>),
 }
 
 impl Outgoing {
@@ -67,7 +67,7 @@ impl Outgoing {
         match self {
             Self::Piece(..) => Lane::Pieces,
             Self::Replicas(..) => Lane::Replicas,
-            Self::Removals(..) => Lane::Removals,
+            Self::Removals(kind, ..) => Lane::Removals(*kind),
         }
     }
 
@@ -75,7 +75,7 @@ impl Outgoing {
         match self {
             Self::Piece(_, reply) => reply.is_closed(),
             Self::Replicas(_, reply) => reply.is_closed(),
-            Self::Removals(_, reply) => reply.is_closed(),
+            Self::Removals(.., reply) => reply.is_closed(),
         }
     }
 }
@@ -149,9 +149,9 @@ impl Outbox {
 
     /// Returns whether a response from the peer is outstanding.
     pub(crate) fn awaits(&self, peer: &PeerId) -> bool {
-        [Lane::Pieces, Lane::Replicas, Lane::Removals]
-            .iter()
-            .any(|lane| self.in_flight.contains_key(&(*peer, *lane)))
+        // Pieces are the first lane.
+        let next = self.in_flight.range((*peer, Lane::Pieces)..).next();
+        next.is_some_and(|((found, _), _)| found == peer)
     }
 
     fn has_stream(&self, peer: PeerId, lane: Lane) -> bool {
@@ -202,8 +202,8 @@ impl Network {
             Outgoing::Replicas(question, _) => {
                 behaviour.replicas.send_request(&peer, question.clone())
             }
-            Outgoing::Removals(message, _) => {
-                behaviour.removals.send_request(&peer, message.clone())
+            Outgoing::Removals(kind, message, _) => {
+                behaviour.removals_of(*kind).send_request(&peer, message.clone())
             }
         };
         self.outbox.sent.insert((lane, id), entry);

@@ -1,4 +1,4 @@
-//! The removal protocol. See [`dela_protocol::removal::wire`].
+//! The protocols for removals and retractions. See [`dela_protocol::removal::wire`].
 //!
 //! Invariants: a request that fails never counts against a peer, and a peer that may not read can
 //! still hand over removals.
@@ -7,10 +7,12 @@ use core::fmt::Debug;
 use std::time::Instant;
 
 use dela_protocol::id::NodeId;
-use dela_protocol::removal::wire::Message;
+use dela_protocol::removal::wire::{Kind, Message};
+use libp2p::request_response;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::Network;
+use crate::behaviour::Behaviour;
 use crate::codec::StreamCodec;
 use crate::events::EventOf;
 use crate::outbox::{Lane, Outgoing};
@@ -23,7 +25,7 @@ pub(crate) const STREAMS_MAX: usize = 4;
 /// Responds to peers' messages about removals. It is called on a blocking thread.
 pub trait RemovalService: Debug + Send + Sync + 'static {
     /// Returns the response. `may_read` is whether the peer may read the federation's records.
-    fn respond(&self, from: NodeId, request: &Message, may_read: bool) -> Message;
+    fn respond(&self, from: NodeId, kind: Kind, request: &Message, may_read: bool) -> Message;
 }
 
 /// A message to another node. See [`Network::removal_requests`].
@@ -31,6 +33,8 @@ pub trait RemovalService: Debug + Send + Sync + 'static {
 pub struct RemovalRequest {
     /// The node.
     pub node: NodeId,
+    /// The statements that it is about.
+    pub kind: Kind,
     /// The request.
     pub message: Message,
     /// Receives the response. It is dropped if there is none.
@@ -39,6 +43,16 @@ pub struct RemovalRequest {
 
 /// The codec of the removal protocol.
 pub(crate) type RemovalsCodec = StreamCodec<Message, ServiceResponse<Message>>;
+
+impl Behaviour {
+    /// Returns the protocol for one kind of statements.
+    pub(crate) fn removals_of(
+        &mut self,
+        kind: Kind,
+    ) -> &mut request_response::Behaviour<RemovalsCodec> {
+        if kind == Kind::Removals { &mut self.removals } else { &mut self.retractions }
+    }
+}
 
 impl Network {
     /// Returns the channel for messages about removals. They are sent while [`Network::next`] is
@@ -49,13 +63,14 @@ impl Network {
     }
 
     pub(crate) fn ask_removals(&mut self, request: RemovalRequest) {
-        let RemovalRequest { node, message, reply } = request;
-        self.outbox.push(&node, Outgoing::Removals(message, reply), Instant::now());
+        let RemovalRequest { node, kind, message, reply } = request;
+        self.outbox.push(&node, Outgoing::Removals(kind, message, reply), Instant::now());
     }
 
-    pub(crate) fn on_removals(&mut self, event: EventOf<RemovalsCodec>) {
-        if let Some((Outgoing::Removals(_, reply), ServiceResponse::Ready(response))) =
-            self.on_lane_event(Lane::Removals, event, Incoming::Removals)
+    pub(crate) fn on_removals(&mut self, kind: Kind, event: EventOf<RemovalsCodec>) {
+        let incoming = |message, channel| Incoming::Removals(kind, message, channel);
+        if let Some((Outgoing::Removals(.., reply), ServiceResponse::Ready(response))) =
+            self.on_lane_event(Lane::Removals(kind), event, incoming)
         {
             // The caller may have given up.
             reply.send(response).ok();

@@ -16,7 +16,7 @@ use dela_files::Files;
 use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::pieces::PieceQuestion;
-use dela_protocol::removal::wire::Message;
+use dela_protocol::removal::wire::{Kind, Message};
 use futures::future::BoxFuture;
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
@@ -100,7 +100,7 @@ pub(crate) type MayRead<'a> = dyn Fn(&NodeId) -> bool + 'a;
 pub(crate) enum Incoming {
     Piece(PieceQuestion, ResponseChannel<PieceAnswer>),
     Replicas(Question, ResponseChannel<ServiceResponse<Answer>>),
-    Removals(Message, ResponseChannel<ServiceResponse<Message>>),
+    Removals(Kind, Message, ResponseChannel<ServiceResponse<Message>>),
 }
 
 /// The response to a request about replicas or removals.
@@ -169,7 +169,8 @@ pub(crate) struct Serving {
     pieces: RequestCounts,
     questions: RequestCounts,
     removals: Option<Arc<dyn RemovalService>>,
-    signatures: RequestCounts,
+    /// Each kind has its own limit, so that many withdrawals never delay a removal.
+    signatures: BTreeMap<Kind, RequestCounts>,
     waiting: Vec<(PeerId, Incoming)>,
 }
 
@@ -181,7 +182,7 @@ impl Serving {
             pieces: RequestCounts::default(),
             questions: RequestCounts::default(),
             removals: None,
-            signatures: RequestCounts::default(),
+            signatures: BTreeMap::new(),
             waiting: Vec::new(),
         }
     }
@@ -196,9 +197,10 @@ impl Serving {
         let is_allowed = match &request {
             Incoming::Piece(..) => self.pieces.add(peer, now) <= PIECES_PER_WINDOW_MAX,
             Incoming::Replicas(..) => self.questions.add(peer, now) <= QUESTIONS_PER_WINDOW_MAX,
-            Incoming::Removals(message, _) => {
+            Incoming::Removals(kind, message, _) => {
                 let cost = MESSAGE_COST + message.signatures();
-                self.signatures.charge(peer, cost, now) <= SIGNATURES_PER_WINDOW_MAX
+                self.signatures.entry(*kind).or_default().charge(peer, cost, now)
+                    <= SIGNATURES_PER_WINDOW_MAX
             }
         };
         if is_allowed {
@@ -227,7 +229,7 @@ impl Network {
             let Some(link) = self.links.get(&peer) else { continue };
             let (node, is_reader) = (link.node, may_read(&link.node));
             // The node of a former member never answers the greeting. It only hands over bundles.
-            let is_open_to_all = matches!(&request, Incoming::Removals(message, _)
+            let is_open_to_all = matches!(&request, Incoming::Removals(_, message, _)
                 if message.bundle.is_some() || link.greeting.is_none());
             if is_reader || is_open_to_all {
                 let slots = link.slots.clone();
@@ -259,11 +261,11 @@ impl Network {
                 behaviour.replicas.send_response(channel, answer).ok();
             }
             (Incoming::Replicas(..), PieceSource::Shelves(_)) => {}
-            (Incoming::Removals(request, channel), _) => {
+            (Incoming::Removals(kind, request, channel), _) => {
                 if let Some(service) = self.serving.removals.clone() {
-                    let respond = Box::new(move || service.respond(from, &request, may_read));
+                    let respond = Box::new(move || service.respond(from, kind, &request, may_read));
                     let answer = ServiceResponse::Deferred(slots, respond);
-                    behaviour.removals.send_response(channel, answer).ok();
+                    behaviour.removals_of(kind).send_response(channel, answer).ok();
                 }
             }
         }

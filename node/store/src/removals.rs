@@ -1,4 +1,4 @@
-//! The removals that a node keeps, in one file for each agency.
+//! The removals and the retractions that a node keeps, in one file of each for each agency.
 //!
 //! The folder is outside the store and belongs to no federation, so it survives a lost store and
 //! a move, and is part of every backup.
@@ -16,9 +16,10 @@ use std::{fs, io};
 use dela_os::atomic_file;
 use dela_protocol::agency::Agency;
 use dela_protocol::head::Head;
-use dela_protocol::id::{AgencyId, Digest, FileId};
+use dela_protocol::id::{AgencyId, Digest, EntityId, FileId};
 use dela_protocol::limits::{REMOVAL_AGENCIES_MAX, REMOVALS_MAX};
 use dela_protocol::record::{Position, Record};
+use dela_protocol::removal::wire::Kind;
 use dela_protocol::removal::{Exposure, RemovalSet};
 use parking_lot::Mutex;
 
@@ -39,6 +40,9 @@ const FOLDER: &str = "removal-statements";
 /// The file name suffix of a marker.
 const MARKER: &str = ".erase";
 
+/// The file name suffix of the retractions. Release 0.3.0 ignores these files.
+const RETRACTIONS: &str = ".retractions";
+
 /// The removals of all agencies.
 #[derive(Debug)]
 pub struct Removals {
@@ -46,9 +50,13 @@ pub struct Removals {
     state: Mutex<State>,
 }
 
+type Digests = BTreeMap<Kind, Digest>;
+
 #[derive(Debug, Default)]
 struct State {
-    sets: BTreeMap<AgencyId, (Arc<RemovalSet>, Option<Digest>)>,
+    sets: BTreeMap<AgencyId, (Arc<RemovalSet>, Digests)>,
+    /// The datasets whose files are no longer retracted, until they are announced.
+    narrowed: BTreeSet<(AgencyId, EntityId)>,
     unsaved: BTreeSet<AgencyId>,
     /// Counts the changes of the sets, and of the records that they concern.
     revision: u64,
@@ -98,13 +106,18 @@ impl Removals {
         self.state.lock().sets.get(agency).map(|(set, _)| Arc::clone(set))
     }
 
-    /// Returns the digest of each agency's signed removals.
-    pub fn digests(&self) -> BTreeMap<AgencyId, Digest> {
-        self.state
-            .lock()
+    /// Returns the agencies that have a set.
+    pub fn agencies(&self) -> Vec<AgencyId> {
+        self.state.lock().sets.keys().copied().collect()
+    }
+
+    /// Returns the digest of each agency's signed statements of one kind.
+    pub fn digests(&self, kind: Kind) -> BTreeMap<AgencyId, Digest> {
+        let state = self.state.lock();
+        state
             .sets
             .iter()
-            .filter_map(|(id, (_, digest))| Some((*id, (*digest)?)))
+            .filter_map(|(id, (_, digests))| Some((*id, *digests.get(&kind)?)))
             .collect()
     }
 
@@ -121,7 +134,9 @@ impl Removals {
     /// Returns whether a set for another agency would stay within the limits.
     pub fn has_room(&self) -> bool {
         let state = self.state.lock();
-        let total: usize = state.sets.values().map(|(set, _)| set.removals().len()).sum();
+        let sets = state.sets.values();
+        let total: usize =
+            sets.map(|(set, _)| set.removals().len() + set.retractions().len()).sum();
         // One slot is reserved for the node's own agency.
         state.sets.len() + 1 < REMOVAL_AGENCIES_MAX && total < REMOVALS_MAX
     }
@@ -139,12 +154,15 @@ impl Removals {
             if set == *held {
                 return result;
             }
-            let is_new = !set.removals().eq(held.removals());
+            let is_new =
+                !set.removals().eq(held.removals()) || !set.retractions().eq(held.retractions());
+            let narrowed = set.narrowed_since(held);
             let added = set.added_since(held);
-            let digest = set.digest();
+            let digests = digests_of(&set);
             let mut state = self.state.lock();
             if state.sets.get(&id).map(|(set, _)| set) == before.as_ref() {
-                state.sets.insert(id, (Arc::new(set), digest));
+                state.sets.insert(id, (Arc::new(set), digests));
+                state.narrowed.extend(narrowed.into_iter().map(|dataset| (id, dataset)));
                 state.unsaved.insert(id);
                 state.revision += 1;
                 if is_new {
@@ -192,10 +210,12 @@ impl Removals {
                 if let Some(urgency) = urgency {
                     atomic_file::replace(&self.marker(&id), urgency.marker())?;
                 }
-                let Some(mut bytes) = set.map(|set| set.encode()) else { return Ok(()) };
-                let checksum = blake3::hash(&bytes);
-                bytes.extend(checksum.as_bytes());
-                atomic_file::replace_private(&self.folder.join(id.to_string()), &bytes)
+                let Some(set) = set else { return Ok(()) };
+                let retractions = self.folder.join(format!("{id}{RETRACTIONS}"));
+                if set.retractions().len() > 0 || retractions.exists() {
+                    write_checked(&retractions, set.encode_retractions())?;
+                }
+                write_checked(&self.folder.join(id.to_string()), set.encode())
             };
             write().inspect_err(|_| {
                 self.state.lock().unsaved.insert(id);
@@ -211,6 +231,11 @@ impl Removals {
     pub fn changed_since(&self, revision: u64) -> Vec<AgencyId> {
         let state = self.state.lock();
         state.revisions.iter().filter(|(_, at)| **at > revision).map(|(id, _)| *id).collect()
+    }
+
+    /// Returns the datasets whose retractions were narrowed since the last call.
+    pub fn take_narrowed(&self) -> Vec<(AgencyId, EntityId)> {
+        core::mem::take(&mut self.state.lock().narrowed).into_iter().collect()
     }
 
     /// Schedules the erasure of an agency's removed editions.
@@ -305,28 +330,54 @@ impl State {
     }
 }
 
+fn digests_of(set: &RemovalSet) -> Digests {
+    Kind::ALL.into_iter().filter_map(|kind| Some((kind, set.digest_of(kind)?))).collect()
+}
+
 fn read(folder: &Path) -> io::Result<State> {
     let mut state = State::default();
-    for path in atomic_file::list_folder(folder)? {
+    let mut paths = atomic_file::list_folder(folder)?;
+    // An agency's removals come before its retractions.
+    paths.sort();
+    for path in paths {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        if let Some(Ok(agency)) = name.strip_suffix(MARKER).map(str::parse) {
+        let agency_before = |suffix: &str| name.strip_suffix(suffix)?.parse::<AgencyId>().ok();
+        let set = if let Some(agency) = agency_before(MARKER) {
             let urgency = Urgency::from_marker(&fs::read(&path)?);
             state.marked.add(agency, Mark::for_all_files(urgency));
             state.note_change(agency);
-        } else if let Ok(agency) = name.parse::<AgencyId>() {
-            if let Some(set) = decode(&fs::read(&path)?) {
-                let digest = set.digest();
-                state.sets.insert(agency, (Arc::new(set), digest));
-            } else {
-                let path = path.display();
-                tracing::error!(%path, "a file of removals is damaged; fetching it from peers");
-            }
+            continue;
+        } else if let Some(agency) = agency_before(RETRACTIONS) {
+            let removals = state.sets.get(&agency).map(|(set, _)| &**set);
+            read_checked(&path)?
+                .and_then(|body| RemovalSet::decode_retractions(&body, removals).ok())
+        } else if agency_before("").is_some() {
+            read_checked(&path)?.and_then(|body| RemovalSet::decode(&body).ok())
+        } else {
+            continue;
+        };
+        if let Some(set) = set {
+            let digests = digests_of(&set);
+            state.sets.insert(set.agency().id(), (Arc::new(set), digests));
+        } else {
+            let path = path.display();
+            tracing::error!(%path, "a file of removals is damaged; fetching it from peers");
         }
     }
     Ok(state)
 }
 
-fn decode(bytes: &[u8]) -> Option<RemovalSet> {
-    let (body, checksum) = bytes.split_last_chunk::<32>()?;
-    (blake3::hash(body).as_bytes() == checksum).then(|| RemovalSet::decode(body).ok())?
+/// Writes a file with a checksum at its end.
+fn write_checked(path: &Path, mut bytes: Vec<u8>) -> io::Result<()> {
+    let checksum = blake3::hash(&bytes);
+    bytes.extend(checksum.as_bytes());
+    atomic_file::replace_private(path, &bytes)
+}
+
+/// Reads a file of [`write_checked`]. Returns `None` if it does not match its checksum.
+fn read_checked(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    let bytes = fs::read(path)?;
+    let parts = bytes.split_last_chunk::<32>();
+    let intact = parts.filter(|(body, checksum)| blake3::hash(body).as_bytes() == *checksum);
+    Ok(intact.map(|(body, _)| body.to_vec()))
 }

@@ -169,3 +169,42 @@ async fn a_web_page_is_no_csv_file_even_without_a_predecessor() {
     put(&node, dataset, "guide.html", PAGE).await;
     put(&node, dataset, "export.xls", EXPORT).await;
 }
+
+#[tokio::test]
+async fn a_removal_covers_earlier_names_but_not_the_files_that_have_them_now() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "first.csv", WRONG).await;
+    put(&node, dataset, "second.csv&replaces=first.csv", &format!("{WRONG}2026-03;Öppet\n")).await;
+    let view: DatasetView = get(&node, &format!("/api/v1/datasets/{dataset}")).await.json();
+    let first_issue = view.files[0].editions[1].issued_at;
+    put(&node, dataset, "first.csv", RIGHT).await;
+
+    remove(&node, dataset, "name=second.csv&personal_data=true").await;
+    let set = node.index.reader().removals().of(&node.own).unwrap();
+    for name in ["first.csv", "second.csv"] {
+        assert_eq!(set.retracting(dataset, name, first_issue).count(), 1, "{name}");
+    }
+    assert_eq!(get(&node, &format!("/dataset/{dataset}/file/first.csv")).await.text(), RIGHT);
+
+    // A file that takes the removed name keeps its older editions.
+    put(&node, dataset, "second.csv&replaces=first.csv", &format!("{RIGHT}2026-03;Öppet\n")).await;
+    assert_eq!(editions(&node, dataset).await.len(), 2);
+}
+
+#[tokio::test]
+async fn an_ordinary_removal_spares_an_earlier_file_of_that_name_in_the_trash() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    withdraw(&node, dataset).await;
+    publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", RIGHT).await;
+    remove(&node, dataset, "name=x.csv").await;
+    assert_eq!(trashed(&node).await, 1);
+
+    let restored =
+        write(&node, "POST", "/api/v1/trash/x.csv/restore", "application/json", "{}").await;
+    assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
+    assert_eq!(editions(&node, dataset).await, [hash(WRONG)]);
+}

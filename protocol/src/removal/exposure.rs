@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::retraction::Retraction;
 use super::{Removal, RemovalSet, name_hash};
 use crate::edition::Editions;
 use crate::id::FileId;
@@ -52,25 +53,36 @@ impl RemovalSet {
     pub fn exposure(&self, record: &Record) -> Exposure {
         let exposure = if record.kind() == RecordKind::Editions {
             let editions = Editions::decode(record.body()).ok();
-            editions.map(|mut editions| self.strip_list(&mut editions))
+            editions.map(|mut editions| self.strip_list(&mut editions, record.issued_at()))
         } else {
             record.file_schemas().map(|schemas| self.in_schemas(&schemas, record.issued_at()))
         };
         exposure.unwrap_or_default()
     }
 
-    /// Drops the removed editions from a list, and returns them.
+    /// Drops the removed and retracted editions from a list that was signed at `signed_at`, and
+    /// returns them.
     #[doc(hidden)]
-    pub fn strip_list(&self, editions: &mut Editions) -> Exposure {
+    pub fn strip_list(&self, editions: &mut Editions, signed_at: Timestamp) -> Exposure {
+        self.strip_files(editions, self.retracts_list(editions.dataset, signed_at))
+    }
+
+    pub(super) fn strip_files(&self, editions: &mut Editions, is_list_retracted: bool) -> Exposure {
         let dataset = editions.dataset;
         let mut exposure = Exposure::default();
         for file in &mut editions.files {
             file.editions.retain(|edition| {
-                let Some(removal) = self.covering(dataset, &file.name, edition) else {
-                    return true;
-                };
-                exposure.add(edition.file, removal.is_personal_data);
-                false
+                let removal = self.covering(dataset, &file.name, edition);
+                let retractions = self.retracting(dataset, &file.name, edition.issued_at);
+                let is_personal_data = retractions
+                    .map(Retraction::is_personal_data)
+                    .chain(removal.map(|removal| removal.is_personal_data))
+                    .chain(is_list_retracted.then_some(false))
+                    .max();
+                if let Some(is_personal_data) = is_personal_data {
+                    exposure.add(edition.file, is_personal_data);
+                }
+                is_personal_data.is_none()
             });
         }
         editions.files.retain(|file| !file.editions.is_empty());
@@ -86,6 +98,9 @@ impl RemovalSet {
                 && signed_at <= entry.removal.removed_at
             {
                 exposure.add(*file, entry.removal.is_personal_data);
+            }
+            for retraction in self.retracting(schemas.dataset, &schemas.name, signed_at) {
+                exposure.add(*file, retraction.is_personal_data());
             }
         }
         exposure

@@ -12,6 +12,27 @@ use crate::limits::{REMOVAL_AGENCIES_MAX, REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PE
 /// The name of the protocol, without its federation.
 pub const PROTOCOL: &str = "/dela/removals/1";
 
+/// The name of the protocol for retractions, which has the same messages.
+#[doc(hidden)]
+pub const RETRACTIONS_PROTOCOL: &str = "/dela/retractions/1";
+
+/// The statements that a message is about. Each kind has its own protocol.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub enum Kind {
+    /// Retractions of files and datasets.
+    Retractions,
+    /// Removals of editions.
+    Removals,
+}
+
+impl Kind {
+    /// The kinds, in the order in which they are sent. A node confirms a removal as soon as it has
+    /// erased that edition, so it must know the retraction of the file's past by then.
+    pub const ALL: [Self; 2] = [Self::Retractions, Self::Removals];
+}
+
 /// An agency's signed removals, with the key statements that are needed to verify them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]

@@ -212,7 +212,7 @@ impl Driver {
     fn follow_changes(&mut self) -> Result<(), StoreError> {
         let revision = self.reader.removals().revision();
         let since = core::mem::replace(&mut self.eraser.announced, revision);
-        let mut datasets = Vec::new();
+        let mut datasets = self.reader.removals().take_narrowed();
         for agency in self.reader.removals().changed_since(since) {
             for covered in self.covered(&agency)? {
                 datasets.push((agency, covered.remaining.dataset));
@@ -226,7 +226,7 @@ impl Driver {
     /// signs its own again.
     fn void_replaced_keys(&self) {
         let (removals, own) = (self.reader.removals(), self.replica.own_agency());
-        for id in removals.digests().keys().filter(|id| Some(**id) != own) {
+        for id in removals.agencies().iter().filter(|id| Some(**id) != own) {
             if let Some((set, held)) = removals.of(id).zip(self.reader.catalogue(id))
                 && held.agency.preferred(set.agency()).is_gt()
             {

@@ -5,6 +5,7 @@
 //! in its current federation.
 
 use dela_protocol::agency::profile_iri;
+use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, Digest, EntityId};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use dela_protocol::replica::{Output, PublishError, Replica};
@@ -101,11 +102,15 @@ impl StartupPublication {
         // A name from the settings takes precedence over the backup's, and that over a placeholder.
         let has_name = statements.iter().any(|one| one.kind == RecordKind::Profile);
         statements.extend(self.profile.clone().filter(|_| self.is_named || !has_name));
+        let mut outputs = Vec::new();
         if let Some(carry) = &self.carry {
-            statements.extend(carry.statements(self.agency, here)?);
+            let carried = carry.statements(self.agency, here)?;
+            outputs = self.withdraw_retracted(&carried, replica, here, now)?;
+            statements.extend(carried);
         }
         match replica.publish(statements, now) {
-            Ok((published, outputs)) => {
+            Ok((published, more)) => {
+                outputs.extend(more);
                 self.profile = None;
                 if let Some(restored) = self.restored.take() {
                     tracing::info!(signed_again = published.signed, "restored the backup");
@@ -122,8 +127,39 @@ impl StartupPublication {
             Err(error) => {
                 tracing::error!(%error, "cannot publish the agency's pending records");
                 self.refused = Some((error.to_string(), decided));
-                Ok(Vec::new())
+                Ok(outputs)
             }
+        }
+    }
+
+    /// Withdraws the lists of files that were retracted while the agency was away, and that it has
+    /// shared again. An unchanged list would not be signed again, and so would stay retracted.
+    fn withdraw_retracted(
+        &self,
+        carried: &[Statement],
+        replica: &mut Replica<SledStore>,
+        here: &Reader,
+        now: Timestamp,
+    ) -> Result<Vec<Output>, StoreError> {
+        let Some(set) = here.removals().of(&self.agency) else { return Ok(Vec::new()) };
+        let mut withdrawals = Vec::new();
+        for statement in carried {
+            if let Some(dataset) = Editions::dataset_of(&statement.iri)
+                && let Some(held) = here.newest_of(&self.agency, &statement.entity(&self.agency))?
+                && held.body() == statement.body
+                && set.retracts_list(dataset, held.issued_at())
+            {
+                withdrawals.push(Statement::withdraw(&statement.iri, ""));
+            }
+        }
+        if withdrawals.is_empty() {
+            return Ok(Vec::new());
+        }
+        match replica.publish(withdrawals, now) {
+            Ok((_, outputs)) => Ok(outputs),
+            Err(PublishError::Store(error)) => Err(error),
+            // The publication that follows is refused for the same reason, and reports it.
+            Err(_) => Ok(Vec::new()),
         }
     }
 }

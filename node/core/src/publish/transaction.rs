@@ -17,6 +17,7 @@ use tokio::sync::OwnedMutexGuard;
 use super::descriptions::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
 use super::editions::schemas;
 use super::storage::own_files::{FileIntent, restricts};
+use super::storage::removal::whole_dataset::ReplacedLists;
 use super::{ImportOutcome, PublishError, Publisher};
 use crate::control::command::{Command, Published, request};
 
@@ -98,11 +99,12 @@ impl PublishGuard {
         let before = FileIntent { released: intent.released.clone(), ..FileIntent::default() };
         let prepared =
             self.blocking(move |this| PreparedPublication::new(this, statements, &before));
-        let PreparedPublication { statements, datasets, mut lost, is_redescribed } =
+        let PreparedPublication { statements, lists, datasets, mut lost, is_redescribed } =
             prepared.await?;
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
         let published = sent.await.ok_or(PublishError::Stopped)??;
+        self.retract_lists(lists).await?;
         if is_redescribed {
             self.publisher.index.links().refresh();
         }
@@ -128,6 +130,7 @@ impl PublishGuard {
 /// A publication, completed with its effects on files.
 struct PreparedPublication {
     statements: Vec<Statement>,
+    lists: ReplacedLists,
     /// The datasets that have or get files.
     datasets: BTreeSet<EntityId>,
     /// Editions that had lost their records before this publication.
@@ -173,7 +176,9 @@ impl PreparedPublication {
         for dataset in &datasets {
             lost.extend(own_files.update(dataset, before)?);
         }
-        Ok(Self { statements, datasets, lost, is_redescribed })
+        let listed = statements.iter().filter_map(|statement| Editions::dataset_of(&statement.iri));
+        let lists = publisher.replaced_lists(listed)?;
+        Ok(Self { statements, lists, datasets, lost, is_redescribed })
     }
 }
 

@@ -519,15 +519,15 @@ fn editions_in(
     agency: &AgencyId,
     dataset: &EntityId,
 ) -> Result<Option<Editions>, IndexError> {
-    let mut editions = match reader.file_list(agency, dataset)? {
+    let (mut editions, signed_at) = match reader.file_list(agency, dataset)? {
         Some(FileList::Signed(record)) if record.kind() == RecordKind::Editions => {
-            decoded(&record, Editions::decode(record.body()))?
+            (decoded(&record, Editions::decode(record.body()))?, record.issued_at())
         }
-        Some(FileList::Remainder(editions, _)) => editions,
+        Some(FileList::Remainder(editions, signed_at)) => (editions, signed_at),
         _ => return Ok(None),
     };
     if let Some(removals) = reader.removals().of(agency) {
-        removals.strip_list(&mut editions);
+        removals.strip_list(&mut editions, signed_at);
     }
     Ok(Some(editions).filter(|editions| !editions.files.is_empty()))
 }

@@ -16,8 +16,9 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use tokio::time::Instant;
 
+use super::Shared;
 use super::runner::connected;
-use super::{Shared, ledger};
+use crate::publish::storage::removal::shared_edition;
 
 /// The questions in flight at once. Each may need a connection of its own.
 const QUESTIONS_AT_ONCE: usize = 8;
@@ -173,7 +174,7 @@ fn write(shared: &Shared) -> bool {
         if !core::mem::take(&mut list.is_changed) {
             return true;
         }
-        state_file::seal(ledger::FORM, &*list)
+        state_file::seal(shared_edition::FORM, &*list)
     };
     let path = shared.data.join(data_folder::REMOVALS);
     let written = sealed.and_then(|bytes| atomic_file::replace_private(&path, &bytes));

@@ -1,24 +1,29 @@
-//! Delivers the agency's removals to the federations that it has left.
+//! Delivers the agency's removals and retractions to the federations that it has left.
 //!
 //! For a moment the node runs a second network that only dials, under a key of its own, with the
 //! addresses that it knew there. One node that accepts the removals passes them on to the others.
 
+use std::collections::BTreeSet;
 use std::error::Error;
-use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, io};
 
-use dela_p2p::{Network, NetworkEvent};
+use dela_p2p::{Network, NetworkEvent, RemovalRequest};
+use dela_protocol::id::NodeId;
 use dela_protocol::removal::RemovalSet;
-use dela_protocol::removal::wire::Message;
+use dela_protocol::removal::wire::{Kind, Message};
+use dela_store::Removals;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::exchange::ask;
 use crate::fetch::Outbound;
 use crate::identity::random_bytes;
 use crate::membership::moving::former::LeftFederation;
+use crate::publish::storage::removal::former::FormerHolder;
 use crate::query::Index;
 use crate::tasks::Tasks;
 
@@ -31,7 +36,7 @@ const ATTEMPT: Duration = Duration::from_secs(30);
 /// The wait after the first attempt that failed. It doubles up to [`RETRY_MAX`].
 const RETRY_MIN: Duration = Duration::from_secs(10);
 
-/// The longest wait. A federation may be gone for good, or have only nodes of release 0.2.0.
+/// The longest wait. A federation may be gone for good, or have only nodes of earlier releases.
 const RETRY_MAX: Duration = Duration::from_secs(6 * 60 * 60);
 
 /// The courier's copy of the address book. A network forgets the nodes that it cannot reach.
@@ -56,10 +61,13 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
             continue;
         }
         let mut has_failed = false;
-        for left in LeftFederation::all(removals.data_folder()) {
-            let federation = left.id;
-            if !left.undelivered(&set).is_empty()
-                && let Err(error) = Box::pin(deliver(left, &set, &outbound, discover)).await
+        for former in FormerHolder::all(removals.data_folder(), &set) {
+            let federation = former.left.id;
+            let lacking: BTreeSet<Kind> =
+                Kind::ALL.into_iter().filter(|kind| former.lacks(*kind)).collect();
+            let delivery = Delivery { left: former.left, set: &set, removals, lacking };
+            if !delivery.lacking.is_empty()
+                && let Err(error) = Box::pin(delivery.run(&outbound, discover)).await
             {
                 tracing::warn!(%federation, %error, "cannot deliver removals to a former federation");
                 has_failed = true;
@@ -70,37 +78,76 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
     }
 }
 
-async fn deliver(
+/// One attempt to deliver the agency's statements to one federation.
+struct Delivery<'a> {
     left: LeftFederation,
-    set: &RemovalSet,
-    outbound: &Outbound,
-    discover: bool,
-) -> Result<(), Box<dyn Error + Send + Sync>> {
-    let (mut config, copy) = (left.network(random_bytes()?), left.folder.join(BOOK_COPY));
-    config.book = config.book.and_then(|book| fs::copy(book, &copy).ok()).map(|_| copy.clone());
-    config.discover = discover;
-    let (mut network, _) = Network::start_with_policy(config, outbound.peers())?;
-    let accepted = timeout(ATTEMPT, hand_over(&mut network, set)).await;
-    network.shutdown().await;
-    fs::remove_file(copy).ok();
-    accepted.map_err(|_| "no node there has accepted them; will retry")?;
-    tracing::info!(federation = %left.id, "delivered removals to a former federation");
-    Ok(left.mark_delivered(set)?)
+    set: &'a RemovalSet,
+    removals: &'a Removals,
+    /// The kinds of statements that the federation needs, and has not accepted yet.
+    lacking: BTreeSet<Kind>,
 }
 
-/// Sends the removals to every node that connects, until one has accepted them.
-async fn hand_over(network: &mut Network, set: &RemovalSet) {
-    let requests = network.removal_requests();
-    let message = Message::new(Vec::new(), Some((set.agency().id(), set.bundle())));
-    let mut responses = FuturesUnordered::new();
-    loop {
-        tokio::select! {
-            event = network.next() => if let NetworkEvent::Connected { node, .. } = event {
-                responses.push(ask(&requests, node, message.clone()));
-            },
-            Some(response) = responses.next() => if response.is_some_and(|it| !it.digests.is_empty()) {
-                return;
-            },
+impl Delivery<'_> {
+    async fn run(
+        mut self,
+        outbound: &Outbound,
+        discover: bool,
+    ) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let mut config = self.left.network(random_bytes()?);
+        let copy = self.left.folder.join(BOOK_COPY);
+        config.book = config.book.and_then(|book| fs::copy(book, &copy).ok()).map(|_| copy.clone());
+        config.discover = discover;
+        let (mut network, _) = Network::start_with_policy(config, outbound.peers())?;
+        let accepted = timeout(ATTEMPT, self.hand_over(&mut network)).await;
+        network.shutdown().await;
+        fs::remove_file(copy).ok();
+        accepted.map_err(|_| "no node there has accepted them; will retry")??;
+        tracing::info!(federation = %self.left.id, "delivered removals to a former federation");
+        Ok(())
+    }
+
+    /// Sends the statements to every node that connects, until none is lacking.
+    async fn hand_over(&mut self, network: &mut Network) -> io::Result<()> {
+        let requests = network.removal_requests();
+        let mut responses = FuturesUnordered::new();
+        while !self.lacking.is_empty() {
+            tokio::select! {
+                event = network.next() => if let NetworkEvent::Connected { node, .. } = event {
+                    responses.push(send_all(&requests, node, self.set));
+                },
+                Some(accepted) = responses.next() => self.record(&accepted)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn record(&mut self, accepted: &[Kind]) -> io::Result<()> {
+        if accepted.contains(&Kind::Retractions) {
+            self.removals
+                .change(self.set.agency(), |set| set.note_delivery(self.left.id, self.set));
+        }
+        if accepted.contains(&Kind::Removals) {
+            self.left.clone().mark_delivered(self.set)?;
+        }
+        self.lacking.retain(|kind| !accepted.contains(kind));
+        Ok(())
+    }
+}
+
+/// Sends both kinds of statements to a node, because a bundle with a new key voids the node's copy
+/// of the other kind. Returns the kinds that it has accepted.
+async fn send_all(
+    requests: &mpsc::Sender<RemovalRequest>,
+    node: NodeId,
+    set: &RemovalSet,
+) -> Vec<Kind> {
+    let mut accepted = Vec::new();
+    for kind in Kind::ALL {
+        let message = Message::new(Vec::new(), Some((set.agency().id(), set.bundle_of(kind))));
+        let response = ask(requests, node, kind, message).await;
+        if response.is_some_and(|response| !response.digests.is_empty()) {
+            accepted.push(kind);
         }
     }
+    accepted
 }

@@ -1,4 +1,4 @@
-//! Passes signed removals between nodes.
+//! Passes signed removals and retractions between nodes.
 //!
 //! A node compares its removals with each peer when they connect, and again after every change. It
 //! does not rely on the catalogues, so this also works for a suspended or former member.
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use dela_p2p::{Network, RemovalRequest, RemovalService};
 use dela_protocol::id::{AgencyId, NodeId};
-use dela_protocol::removal::wire::{Bundle, Message};
+use dela_protocol::removal::wire::{Bundle, Kind, Message};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 
@@ -30,7 +30,7 @@ const CHECK_EVERY: Duration = Duration::from_millis(500);
 const COMPARE_EVERY: Duration = Duration::from_secs(30 * 60);
 
 /// The first wait after a comparison that was not completed. It doubles up to [`COMPARE_EVERY`],
-/// because a node of release 0.2.0 never responds.
+/// because a node of release 0.2.0 never responds, and one of 0.3.0 not about retractions.
 const RETRY_MIN: Duration = Duration::from_secs(5);
 
 /// The most signatures that one comparison checks: a second of CPU time. The rest is retried.
@@ -54,32 +54,33 @@ pub fn start(index: &Index, network: &mut Network, tasks: &Tasks) {
 pub(super) async fn ask(
     requests: &mpsc::Sender<RemovalRequest>,
     node: NodeId,
+    kind: Kind,
     message: Message,
 ) -> Option<Message> {
-    command::request(requests, |reply| RemovalRequest { node, message, reply }).await
+    command::request(requests, |reply| RemovalRequest { node, kind, message, reply }).await
 }
 
 impl RemovalService for Exchange {
-    fn respond(&self, from: NodeId, request: &Message, may_read: bool) -> Message {
+    fn respond(&self, from: NodeId, kind: Kind, request: &Message, may_read: bool) -> Message {
         let removals = self.index.reader().removals();
         let Some((agency, theirs)) = &request.bundle else {
-            let digests = removals.digests().into_iter().filter(|_| may_read);
+            let digests = removals.digests(kind).into_iter().filter(|_| may_read);
             return Message::new(digests.collect(), None);
         };
-        let is_accepted = self.merge(agency, theirs);
+        let is_accepted = self.merge(kind, agency, theirs);
         let Some(set) = removals.of(agency) else { return Message::default() };
-        let digest = set.digest().filter(|_| is_accepted).map(|digest| (*agency, digest));
+        let digest = set.digest_of(kind).filter(|_| is_accepted).map(|digest| (*agency, digest));
         // A suspended member that has restored a backup may not read, but needs its own removals.
         let offer = signed_offer(&self.index, agency).ok().flatten();
         let may_read = may_read || offer.is_some_and(|offer| offer.node == from);
-        let ours = may_read.then(|| set.bundle()).filter(|ours| ours != theirs);
+        let ours = may_read.then(|| set.bundle_of(kind)).filter(|ours| ours != theirs);
         Message::new(Vec::from_iter(digest), ours.map(|ours| (*agency, ours)))
     }
 }
 
 impl Exchange {
     /// Keeps the removals in a bundle. Returns whether they were accepted. Blocks.
-    fn merge(&self, agency: &AgencyId, bundle: &Bundle) -> bool {
+    fn merge(&self, kind: Kind, agency: &AgencyId, bundle: &Bundle) -> bool {
         let (reader, is_own) = (self.index.reader(), *agency == self.index.own());
         let Some(known) = reader.catalogue(agency) else { return false };
         if bundle.removals.is_empty() || !(is_own || reader.removals().has_room()) {
@@ -87,7 +88,7 @@ impl Exchange {
         }
         let merged = reader.removals().change(&known.agency, |set| {
             set.rekey(&known.agency, is_own);
-            set.merge(bundle, is_own)
+            set.merge_kind(kind, bundle, is_own)
         });
         merged.inspect_err(|error| tracing::debug!(%agency, %error, "refused removals")).is_ok()
     }
@@ -124,7 +125,10 @@ impl Exchange {
         let mut retry = RETRY_MIN;
         loop {
             news.mark_unchanged();
-            let is_complete = self.compare(node).await.is_some();
+            let mut is_complete = true;
+            for kind in Kind::ALL {
+                is_complete &= self.compare(node, kind).await.is_some();
+            }
             let wait = if is_complete { COMPARE_EVERY } else { retry };
             retry = if is_complete { RETRY_MIN } else { (retry * 2).min(COMPARE_EVERY) };
             sleep(CHECK_EVERY).await;
@@ -133,26 +137,27 @@ impl Exchange {
     }
 
     /// Exchanges the bundles that differ. Returns `None` if that was not completed.
-    async fn compare(self: &Arc<Self>, node: NodeId) -> Option<()> {
-        let theirs = ask(&self.requests, node, Message::default()).await?.digests;
+    async fn compare(self: &Arc<Self>, node: NodeId, kind: Kind) -> Option<()> {
+        let theirs = ask(&self.requests, node, kind, Message::default()).await?.digests;
         let (reader, theirs) = (self.index.reader(), BTreeMap::from_iter(theirs));
-        let ours = reader.removals().digests();
+        let ours = reader.removals().digests(kind);
         let mut agencies: BTreeSet<AgencyId> = ours.keys().chain(theirs.keys()).copied().collect();
         agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());
         // A peer shows no digests to a node that may not read.
         agencies.extend(theirs.is_empty().then(|| self.index.own()));
         let mut signatures = 0;
         for agency in agencies {
-            let bundle = reader.removals().of(&agency).map(|set| set.bundle()).unwrap_or_default();
+            let bundle =
+                reader.removals().of(&agency).map(|set| set.bundle_of(kind)).unwrap_or_default();
             let request = Message::new(Vec::new(), Some((agency, bundle)));
-            let response = ask(&self.requests, node, request).await?;
+            let response = ask(&self.requests, node, kind, request).await?;
             signatures += response.signatures();
             if signatures > SIGNATURES_MAX {
                 return None;
             }
             if let Some((_, bundle)) = response.bundle {
                 let exchange = Arc::clone(self);
-                spawn_blocking(move || exchange.merge(&agency, &bundle)).await.ok()?;
+                spawn_blocking(move || exchange.merge(kind, &agency, &bundle)).await.ok()?;
             }
         }
         Some(())

@@ -21,7 +21,7 @@ use dela_protocol::removal::RemovalSet;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-pub(super) const FORM: &str = "dela removals 1";
+use crate::publish::storage::removal::shared_edition::{FORM, SharedEdition};
 
 /// The most removals in the list, which then takes about 3 MB. The oldest are dropped first.
 const REMOVALS_MAX: usize = 10_000;
@@ -80,38 +80,6 @@ impl RemovalSummary {
     /// Returns whether some node, which may be this one, is not known to have erased the edition.
     pub const fn is_unconfirmed(&self) -> bool {
         self.is_waiting || self.is_erasure_pending
-    }
-}
-
-/// An edition of one of the agency's files.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct SharedEdition {
-    pub(super) file: FileId,
-    pub(super) name: String,
-    pub(super) bytes: u64,
-    /// The lists of releases up to 0.3.0 lack it.
-    #[serde(default)]
-    pub(super) issued_at: Timestamp,
-}
-
-impl SharedEdition {
-    /// Returns whether the file of this edition is still shared, perhaps under another name.
-    fn is_continued(&self, before: &[Self], after: &[Self]) -> bool {
-        let is_of_file =
-            |file: &FileId| before.iter().any(|old| old.name == self.name && old.file == *file);
-        let is_new_name = |name: &str| before.iter().all(|old| old.name != name);
-        after
-            .iter()
-            .any(|new| new.name == self.name || (is_new_name(&new.name) && is_of_file(&new.file)))
-    }
-
-    /// Returns whether the agency has signed the removal of this edition.
-    fn is_removed(&self, dataset: EntityId, signed: Option<&RemovalSet>) -> bool {
-        signed.into_iter().flat_map(RemovalSet::removals).any(|removal| {
-            removal.dataset == dataset
-                && removal.file == self.file
-                && self.issued_at <= removal.through
-        })
     }
 }
 

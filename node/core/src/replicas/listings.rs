@@ -24,11 +24,11 @@ use dela_store::{Reader, StoreError};
 use parking_lot::Mutex;
 
 use super::Shared;
-use super::ledger::SharedEdition;
 use crate::control::status::DriverStatus;
 use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
 use crate::publish::storage::own_files::{DatasetVisibility, hashes};
+use crate::publish::storage::removal::shared_edition::SharedEdition;
 use crate::query::{Index, IndexError};
 
 /// How long changes gather after a refresh. They come by the thousand when a catalogue arrives.

@@ -6,6 +6,7 @@
 //! - `Removed` is sent only if the node has the removal, none of the file's bytes, and has erased
 //!   the records with its rows.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,13 +16,15 @@ use dela_files::{Files, is_damage};
 use dela_os::clock::now;
 use dela_p2p::{FileService, RelayedPiece};
 use dela_protocol::bucket::Bucket;
+use dela_protocol::edition::Editions;
+use dela_protocol::federation::Standing;
 use dela_protocol::file_replicas::wire::{Answer, Challenge, Question, Reply};
 use dela_protocol::file_replicas::{FileKey, Proof};
 use dela_protocol::id::{AgencyId, FileId, NodeId};
 use dela_protocol::pieces::{self, PIECE_BYTES, PieceQuestion};
-use dela_protocol::record::Position;
+use dela_protocol::record::{Position, RecordKind};
 use dela_protocol::time::Timestamp;
-use dela_store::Urgency;
+use dela_store::{FileList, Urgency};
 use parking_lot::Mutex;
 
 use super::{Shared, State, listings};
@@ -245,6 +248,27 @@ impl Shared {
         }
     }
 
+    /// Returns the position of a suspended member's catalogue, and all editions that its stored
+    /// lists have. Returns `None` for another agency, or if the store cannot be read.
+    fn frozen_editions(&self, agency: &AgencyId) -> Option<(Position, BTreeSet<FileId>)> {
+        let council = self.index.live_federation();
+        council.member(agency).filter(|member| member.standing == Standing::Suspended)?;
+        let reader = self.index.reader();
+        let catalogue = reader.catalogue(agency).filter(|catalogue| catalogue.is_checked())?;
+        let mut listed = BTreeSet::new();
+        for record in reader.records_of_kind(agency, RecordKind::Editions) {
+            listed.extend(hashes(&Editions::decode(record.ok()?.body()).ok()?.files));
+        }
+        for (_, dataset) in reader.remainders().ok()?.iter().filter(|(of, _)| of == agency) {
+            if let Some(FileList::Remainder(editions, _)) =
+                reader.file_list(agency, dataset).ok()?
+            {
+                listed.extend(hashes(&editions.files));
+            }
+        }
+        Some((catalogue.head.as_ref()?.position(), listed))
+    }
+
     /// Replies for each removed file. `Unlisted` also means that the deletion is not done yet.
     fn confirm_removal(
         &self,
@@ -260,6 +284,13 @@ impl Shared {
         let is_out = listings::is_out(&self.index, agency);
         let removals = self.index.reader().removals();
         let set = removals.of(agency);
+        // No later record of a suspended member arrives, so its catalogue here is the last word.
+        let frozen = LazyCell::new(|| self.frozen_editions(agency));
+        let is_unlisted_for_good = |file: &FileId| {
+            frozen.as_ref().is_some_and(|(position, listed)| {
+                !listed.contains(file) && removals.require_erased(agency, *position)
+            })
+        };
         let is_erased = |file: &FileId| {
             // A suspended member's signed removal arrives without its records.
             let mut signed = set.iter().flat_map(|set| set.removals());
@@ -271,7 +302,7 @@ impl Shared {
                     || ((has_removal || is_out) && removals.require_erased(agency, position))
             };
             match removals.urgency_of(agency, file) {
-                None => is_signed || is_replaced(),
+                None => is_signed || is_replaced() || is_unlisted_for_good(file),
                 // The day's rewrite may have come between the new record and the signed removal.
                 Some(Urgency::Routine) => is_replaced(),
                 Some(_) => false,

@@ -17,8 +17,8 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::REPLICAS_TARGET;
 use dela_protocol::time::Timestamp;
 
-use crate::membership::moving::former::LeftFederation;
 use crate::ops::health::replicas::reason;
+use crate::publish::storage::removal::former::FormerHolder;
 use crate::query::{Index, IndexError};
 use crate::replicas::{OwnFile, Removal, Replicas};
 
@@ -257,23 +257,31 @@ impl<'a> ReplicaReporter<'a> {
         list.next = page.next;
         let removals: Vec<Removal> =
             page.items.iter().filter_map(|item| self.replicas.removal(&item.file)).collect();
-        list.removals =
-            removals.iter().map(|removal| self.removal(removal)).collect::<Result<_, _>>()?;
+        let signed = self.index.reader().removals();
+        let set = signed.of(&agency);
+        let former = set.as_ref().map(|set| FormerHolder::all(signed.data_folder(), set));
+        let former = former.unwrap_or_default();
+        list.removals = removals
+            .iter()
+            .map(|removal| self.removal(removal, &former))
+            .collect::<Result<_, _>>()?;
         Ok(list)
     }
 
-    fn removal(&mut self, removal: &Removal) -> Result<FileRemoval, IndexError> {
+    fn removal(
+        &mut self,
+        removal: &Removal,
+        former: &[FormerHolder<'_>],
+    ) -> Result<FileRemoval, IndexError> {
         let mut listed =
             FileRemoval::new(removal.dataset, removal.file, removal.bytes, removal.removed_at);
         listed.title = self.names.title(removal.dataset)?;
         listed.name.clone_from(&removal.name);
         let removals = self.index.reader().removals();
         listed.is_erasure_pending = removals.urgency_of(&self.index.own(), &removal.file).is_some();
-        if let Some(set) = removals.of(&self.index.own()) {
-            let left = LeftFederation::all(removals.data_folder());
-            let views = left.iter().filter_map(|departure| departure.view(&set, &[removal.file]));
-            listed.former_federations.extend(views);
-        }
+        let views =
+            former.iter().filter_map(|former| former.view(&[removal.dataset], &[removal.file]));
+        listed.former_federations.extend(views);
         let mut party = |agency: &AgencyId, at: Option<Timestamp>| {
             self.names.agency(agency).map(|name| RemovalParty::new(*agency, name, at))
         };

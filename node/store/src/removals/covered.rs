@@ -31,7 +31,9 @@ impl Reader {
     /// Returns the live records that list editions which `set` removes.
     #[doc(hidden)]
     pub fn covered_records(&self, set: &RemovalSet) -> Result<Vec<CoveredRecords>, StoreError> {
-        let datasets: BTreeSet<EntityId> = set.removals().map(|it| it.dataset).collect();
+        let mut datasets: BTreeSet<EntityId> =
+            set.removals().map(|removal| removal.dataset).collect();
+        datasets.extend(set.retractions().map(|retraction| retraction.dataset));
         let covered = datasets.iter().map(|dataset| self.covered_in(set, dataset));
         covered.filter_map(Result::transpose).collect()
     }
@@ -39,15 +41,13 @@ impl Reader {
     /// Returns whether a live record has cells of a removed edition.
     #[doc(hidden)]
     pub fn is_covered(&self, record: &Record) -> Result<bool, StoreError> {
-        let set = self.removals().of(&record.agency()).filter(|set| set.concerns(record));
-        match (set, record.file_schemas()) {
-            // The same bytes may have been shared again, with a new schema.
-            (Some(set), Some(schemas)) => {
-                let covered = self.covered_in(&set, &schemas.dataset)?;
-                Ok(covered.is_some_and(|covered| covered.records.contains(record)))
-            }
-            (set, _) => Ok(set.is_some()),
-        }
+        let Some(set) = self.removals().of(&record.agency()) else { return Ok(false) };
+        let Some(schemas) = record.file_schemas() else {
+            return Ok(!set.exposure(record).files.is_empty());
+        };
+        // The same bytes may have been shared again, with a new schema.
+        let covered = self.covered_in(&set, &schemas.dataset)?;
+        Ok(covered.is_some_and(|covered| covered.records.contains(record)))
     }
 
     fn covered_in(
@@ -69,7 +69,7 @@ impl Reader {
             Some(FileList::Signed(_)) | None => return Ok(None),
         };
         let before = remaining.files.clone();
-        let exposure = set.strip_list(&mut remaining);
+        let exposure = set.strip_list(&mut remaining, signed_at);
         if exposure.files.is_empty() {
             return Ok(None);
         }

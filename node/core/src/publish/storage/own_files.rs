@@ -119,7 +119,7 @@ impl OwnFiles {
             let record = record?;
             let mut editions = decoded(&record, Editions::decode(record.body()))?;
             if let Some(removals) = self.index.reader().removals().of(&record.agency()) {
-                removals.strip(&mut editions);
+                removals.strip_list(&mut editions, record.issued_at());
             }
             all.insert(editions.dataset, without_outlines(editions.files));
         }

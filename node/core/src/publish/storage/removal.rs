@@ -16,6 +16,7 @@ use dela_protocol::api::{PausedLink, PausedLinkList, RemovalReport, RemovedEditi
 use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
+use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use dela_protocol::table_schema::FileSchemas;
 use dela_protocol::time::Timestamp;
@@ -23,12 +24,17 @@ use dela_store::CoveredRecords;
 
 use super::own_files::{FileIntent, TrashEntry, hashes};
 use crate::control::command::{Command, request};
-use crate::membership::moving::former::LeftFederation;
 use crate::publish::editions::without_files;
 use crate::publish::{CommitError, EditionPlan, PublishError, PublishGuard, Publisher, blocking};
 use crate::query::{DatasetName, IndexError};
 
+pub(crate) mod former;
 mod settle;
+pub(crate) mod shared_edition;
+pub(crate) mod whole_dataset;
+mod whole_file;
+
+use former::FormerHolder;
 
 /// The file or edition to remove.
 #[derive(Debug, Clone)]
@@ -53,8 +59,13 @@ impl Publisher {
     pub async fn remove(&self, request: RemovalRequest) -> Result<RemovalReport, PublishError> {
         let turn = self.lock().await;
         let is_personal_data = request.is_personal_data;
-        let chosen = self.blocking(move |this| this.choose(&request)).await?;
-        turn.remove(chosen, is_personal_data).await
+        let chosen = self.blocking(move |this| {
+            let chosen = this.choose(&request)?;
+            let retractions = this.retractions_for(&request, &chosen)?;
+            Ok((chosen, retractions))
+        });
+        let (chosen, retractions) = chosen.await?;
+        turn.remove(chosen, retractions, is_personal_data).await
     }
 
     /// Returns whether these bytes were removed from one of the agency's datasets as personal data.
@@ -223,8 +234,13 @@ impl Publisher {
         }
     }
 
-    /// Stops serving editions, by adding their removals.
-    fn add_removals(&self, chosen: &[Placed], is_personal_data: bool) -> Result<(), PublishError> {
+    /// Stops serving editions, by adding their removals and retractions.
+    fn add_removals(
+        &self,
+        chosen: &[Placed],
+        retractions: &[Retraction],
+        is_personal_data: bool,
+    ) -> Result<(), PublishError> {
         let mut removals = Vec::new();
         let mut uploaded = BTreeMap::new();
         for (dataset, ..) in chosen {
@@ -243,6 +259,7 @@ impl Publisher {
             for removal in &removals {
                 set.add_own(*removal);
             }
+            set.retract(retractions, now());
         })
     }
 
@@ -280,10 +297,17 @@ impl Publisher {
                     (listed.file, listed.issued_at) == (edition.file, edition.issued_at)
                 };
                 let is_recorded = before.clone().flat_map(|file| &file.editions).any(is_same);
-                let removal = set.covering(editions.dataset, name, edition);
-                if let Some(removal) = removal.filter(|_| !is_recorded) {
-                    let next = removal.through.after(core::time::Duration::from_millis(1));
-                    edition.issued_at = next.max(now());
+                if is_recorded {
+                    continue;
+                }
+                let after =
+                    |through: Timestamp| through.after(core::time::Duration::from_millis(1));
+                if let Some(removal) = set.covering(editions.dataset, name, edition) {
+                    edition.issued_at = after(removal.through).max(now());
+                }
+                let retractions = set.retracting(editions.dataset, name, edition.issued_at);
+                if let Some(through) = retractions.map(|retraction| retraction.through).max() {
+                    edition.issued_at = after(through);
                 }
             }
         }
@@ -310,13 +334,14 @@ impl PublishGuard {
     async fn remove(
         &self,
         chosen: Vec<Placed>,
+        retractions: Vec<Retraction>,
         is_personal_data: bool,
     ) -> Result<RemovalReport, PublishError> {
         let publisher = &self.publisher;
         let chosen = Arc::new(chosen);
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
-        blocking(move || of.add_removals(&editions, is_personal_data)).await?;
+        blocking(move || of.add_removals(&editions, &retractions, is_personal_data)).await?;
         publisher.save_removals().await?;
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
@@ -359,10 +384,10 @@ fn report(publisher: &Publisher, chosen: &[Placed], is_pending: bool) -> Removal
     }
     let files: Vec<FileId> = chosen.iter().map(|(.., edition)| edition.file).collect();
     if let Some(set) = publisher.own_removals() {
-        let left = LeftFederation::all(publisher.index.reader().removals().data_folder());
-        report
-            .former_federations
-            .extend(left.iter().filter_map(|departure| departure.view(&set, &files)));
+        let datasets: Vec<EntityId> = chosen.iter().map(|(dataset, ..)| *dataset).collect();
+        let former = FormerHolder::all(publisher.index.reader().removals().data_folder(), &set);
+        let views = former.iter().filter_map(|former| former.view(&datasets, &files));
+        report.former_federations.extend(views);
     }
     report
 }

@@ -108,6 +108,10 @@ impl TrashEntry {
         self.label.origin.as_ref()
     }
 
+    pub(crate) const fn trashed_at(&self) -> Timestamp {
+        self.label.trashed_at
+    }
+
     /// Returns the path of one edition.
     pub(crate) fn path(&self, edition: &FileId) -> PathBuf {
         self.folder.join(edition.to_string())

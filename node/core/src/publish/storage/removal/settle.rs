@@ -62,7 +62,9 @@ impl Publisher {
     fn purge(&self) -> Result<(), PublishError> {
         if let Some(set) = self.own_removals().filter(|_| !self.is_incomplete()) {
             let present = set.removals().filter(|removal| self.files.find(&removal.file).is_some());
-            let datasets: BTreeSet<EntityId> = present.map(|removal| removal.dataset).collect();
+            let mut datasets: BTreeSet<EntityId> = present.map(|removal| removal.dataset).collect();
+            let covered = self.index.reader().covered_records(&set)?;
+            datasets.extend(covered.iter().map(|covered| covered.remaining.dataset));
             let mut lost = BTreeSet::new();
             for dataset in &datasets {
                 lost.extend(self.own_files.update(dataset, &FileIntent::default())?);
@@ -78,8 +80,11 @@ impl Publisher {
         let purge = || -> io::Result<()> {
             for entry in self.own_files.trash().entries()? {
                 let editions = entry.editions.iter().copied();
-                let removed: Vec<_> =
-                    editions.filter(|edition| is_removed(&set, &entry, edition)).collect();
+                let removed: Vec<_> = editions
+                    .filter(|edition| {
+                        is_removed(&set, &entry, edition) || is_retracted(&set, &entry, edition)
+                    })
+                    .collect();
                 if removed.len() == entry.editions.len() {
                     entry.delete()?;
                 } else {
@@ -147,6 +152,18 @@ fn is_removed(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
         })
     };
     set.removals().filter(|removal| removal.file == *file).any(covers)
+}
+
+/// Returns whether an edition in the trash belongs to the past of a removed file, as after a restore.
+/// An ordinary removal spares the entries that were in the trash before it.
+fn is_retracted(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
+    let Some(origin) = entry.origin() else { return false };
+    let editions = origin.file.editions.iter().filter(|edition| edition.file == *file);
+    editions.map(|edition| edition.issued_at).max().is_some_and(|issued_at| {
+        set.retracting(origin.dataset, &origin.file.name, issued_at).any(|retraction| {
+            retraction.is_personal_data() || retraction.stated_at < entry.trashed_at()
+        })
+    })
 }
 
 /// Deletes one edition of an entry, with the files that are derived from it.

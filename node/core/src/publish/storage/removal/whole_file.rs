@@ -1,0 +1,78 @@
+//! Retracts the whole past of a removed file: its expired editions, and those under earlier names.
+//!
+//! Invariant: a retraction covers no edition of another file under that file's present name, shared
+//! or in the trash.
+
+use dela_os::clock::now;
+use dela_protocol::id::EntityId;
+use dela_protocol::removal::retraction::Retraction;
+use dela_protocol::time::Timestamp;
+
+use super::{Placed, RemovalRequest, trashed_editions};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::file_schemas;
+use crate::publish::{PublishError, Publisher};
+
+impl Publisher {
+    /// Returns the retractions for a request whose editions are `chosen`. The removal of one edition
+    /// has none.
+    pub(super) fn retractions_for(
+        &self,
+        request: &RemovalRequest,
+        chosen: &[Placed],
+    ) -> Result<Vec<Retraction>, PublishError> {
+        if request.edition.is_some() {
+            return Ok(Vec::new());
+        }
+        let dataset = self.dataset_to_remove_from(request.dataset.clone())?;
+        let own_editions =
+            chosen.iter().filter(|(of, name, _)| *of == dataset && *name == request.name);
+        let newest = own_editions.map(|(.., edition)| edition.issued_at).fold(now(), Ord::max);
+        let others = self.other_names(dataset, &request.name)?;
+        let retract = |name: &String| {
+            let starts = others.iter().filter(|(other, _)| other == name);
+            let ends =
+                starts.map(|(_, at)| Timestamp::from_millis(at.as_millis().saturating_sub(1)));
+            Retraction::of_file(
+                dataset,
+                name,
+                ends.fold(newest, Ord::min),
+                request.is_personal_data,
+            )
+        };
+        let former_names = self.former_names(dataset, &request.name)?;
+        Ok(former_names.iter().chain([&request.name]).map(retract).collect())
+    }
+
+    fn former_names(&self, dataset: EntityId, name: &str) -> Result<Vec<String>, PublishError> {
+        let named = DatasetRef { agency: self.index.own(), dataset };
+        let schemas = file_schemas(&self.index, named, name)?;
+        Ok(schemas.map(|schemas| schemas.former_names).unwrap_or_default())
+    }
+
+    /// Returns the names that the dataset's other files have or had, each with the time of an edition.
+    fn other_names(
+        &self,
+        dataset: EntityId,
+        removed: &str,
+    ) -> Result<Vec<(String, Timestamp)>, PublishError> {
+        let shared = self.own_files.signed(&dataset)?;
+        let is_shared = shared.iter().any(|file| file.name == removed);
+        let mut names = Vec::new();
+        for file in shared.into_iter().filter(|file| file.name != removed) {
+            let Some(oldest) = file.editions.iter().map(|edition| edition.issued_at).min() else {
+                continue;
+            };
+            let mut former_names = self.former_names(dataset, &file.name)?;
+            // The removed file took its name after this one gave it up, so it needs the retraction.
+            former_names.retain(|name| !is_shared || name != removed);
+            names.extend(former_names.into_iter().chain([file.name]).map(|name| (name, oldest)));
+        }
+        for entry in self.own_files.trash().entries()? {
+            let editions = trashed_editions(&entry).into_iter();
+            let others = editions.filter(|(of, name, _)| *of == dataset && name != removed);
+            names.extend(others.map(|(_, name, edition)| (name, edition.issued_at)));
+        }
+        Ok(names)
+    }
+}
