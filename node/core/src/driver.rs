@@ -42,6 +42,7 @@ use crate::telemetry::Counts;
 
 mod applications;
 mod erasure;
+mod full_disk;
 pub mod startup_publish;
 
 /// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
@@ -397,12 +398,19 @@ impl Driver {
             return Ok(());
         }
         let bytes: usize = statements.iter().map(|statement| statement.body.len()).sum();
-        if !self.disk.takes(u64::try_from(bytes).unwrap_or(u64::MAX)) {
+        let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
+        let is_full = !self.disk.takes(bytes);
+        let has_room = !is_full || self.frees_reserve_for(&statements, bytes);
+        let now = self.now();
+        let published = has_room.then(|| self.replica.publish(statements, now));
+        if is_full {
+            self.disk.keep_reserve();
+        }
+        let Some(published) = published else {
             drop(reply.send(Err(PublishRefused::NoRoom)));
             return Ok(());
-        }
-        let now = self.now();
-        let answer = match self.replica.publish(statements, now) {
+        };
+        let answer = match published {
             Ok((published, outputs)) => {
                 self.carry_out(outputs);
                 Ok(Published { position: published.position })

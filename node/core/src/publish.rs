@@ -79,7 +79,7 @@ pub use review::guards::GuardSettings;
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use storage::removal::RemovalRequest;
 pub use storage::trash::{RecoverRequest, TrashError};
-pub(crate) use transaction::PublishGuard;
+pub(crate) use transaction::{PublishGuard, takes_away};
 
 /// The maximum number of findings and changes that a report lists. Its counts include all of them.
 const LISTED_MAX: usize = 1_000;

@@ -4,6 +4,7 @@
 //! is about to change. No publication starts while the node is recovering its own catalogue.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::sync::Arc;
 
 use dela_catalogue::reading::Reading;
@@ -101,6 +102,7 @@ impl PublishGuard {
             self.blocking(move |this| PreparedPublication::new(this, statements, &before));
         let PreparedPublication { statements, lists, datasets, mut lost, is_redescribed } =
             prepared.await?;
+        let is_taking_away = takes_away(&statements);
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
         let published = sent.await.ok_or(PublishError::Stopped)??;
@@ -116,7 +118,15 @@ impl PublishGuard {
                 this.own_files.delete_unused(&lost)
             });
             // The records are already signed, so the node must not go on with half of this done.
-            OnPanic::Abort.scope(update_files).await?;
+            match OnPanic::Abort.scope(update_files).await {
+                // The files are no longer served, and the check of the disk reports that it is full.
+                Err(PublishError::Disk(error))
+                    if is_taking_away && error.kind() == io::ErrorKind::StorageFull =>
+                {
+                    tracing::warn!(%error, "the files will move to the trash when there is room");
+                }
+                updated => updated?,
+            }
         }
         Ok(published)
     }
@@ -185,6 +195,15 @@ impl PreparedPublication {
 /// Returns whether a statement leaves its entity unable to have files.
 pub(super) fn ends_files(statement: &Statement) -> bool {
     statement.kind != RecordKind::Dataset || restricts(&statement.body)
+}
+
+/// Returns whether a publication withdraws something, and otherwise only restricts datasets.
+pub(crate) fn takes_away(statements: &[Statement]) -> bool {
+    let withdraws = |statement: &Statement| statement.kind == RecordKind::Withdrawal;
+    let is_restriction =
+        |statement: &Statement| statement.kind == RecordKind::Dataset && restricts(&statement.body);
+    statements.iter().any(withdraws)
+        && statements.iter().all(|statement| withdraws(statement) || is_restriction(statement))
 }
 
 /// Returns the withdrawal of all files of a dataset.
