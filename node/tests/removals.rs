@@ -4,11 +4,14 @@
 use dela_protocol::agency::{Agency, Keys, Signer};
 use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::federation::Federation;
-use dela_protocol::id::{EntityId, FederationId, FileId, Sha256};
+use dela_protocol::file_replicas::wire::{Answer, Question, Reply};
+use dela_protocol::id::{EntityId, FederationId, FileId, NodeId, Sha256};
 use dela_protocol::key::SecretKey;
 use dela_protocol::limits::{
-    REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_AGENCY_MAX, STATEMENTS_BYTES_MAX,
+    CHALLENGES_MAX, REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_AGENCY_MAX, STATEMENTS_BYTES_MAX,
 };
+use dela_protocol::record::Position;
+use dela_protocol::removal::confirmation::{Confirmation, Inquiry};
 use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::removal::wire::{Kind, Message};
 use dela_protocol::removal::{Removal, RemovalError, RemovalSet};
@@ -231,4 +234,24 @@ fn withdrawals_do_not_push_out_personal_data_and_evicted_ones_are_not_stated_aga
     let before = set.clone();
     set.retract(&withdrawals, at(6_000));
     assert_eq!(set, before);
+}
+
+#[test]
+fn a_hub_can_neither_forge_a_confirmation_nor_reuse_it() {
+    let federation = FederationId::open("x");
+    let inquiry = |seq| {
+        let position = Position { epoch: 1, seq };
+        let files = vec![edition(0, 10).file; CHALLENGES_MAX];
+        let question = Question::Removal { agency: agency(1).id(), position, files };
+        Inquiry::new(NodeId::from_bytes(*key(5).public().as_bytes()), question)
+    };
+    assert_eq!(Inquiry::decode(&inquiry(7).encode()), Ok(inquiry(7)));
+    let answer = Answer { agency: agency(2).id(), replies: vec![Reply::Removed; CHALLENGES_MAX] };
+    let signed = inquiry(7).confirm(&answer, &key(5), &federation);
+    let signed = Confirmation::decode(&signed.encode()).unwrap();
+    assert_eq!(inquiry(7).answer_in(&signed, &federation).as_ref(), Some(&answer));
+    assert_eq!(inquiry(8).answer_in(&signed, &federation), None);
+    assert_eq!(inquiry(7).answer_in(&signed, &FederationId::open("y")), None);
+    let forged = inquiry(7).confirm(&answer, &key(6), &federation);
+    assert_eq!(inquiry(7).answer_in(&forged, &federation), None);
 }

@@ -243,3 +243,25 @@ fn an_expiring_edition_is_no_removal_and_requests_no_rewrite() {
     publisher.until(|replicas| replicas.removals().len() == EDITIONS_PER_FILE_MAX);
     [publisher, holder].into_iter().for_each(Running::stop);
 }
+
+#[test]
+fn hubs_carry_a_confirmation_between_leaves() {
+    let [first, second, mut third, mut fourth] = chartered();
+    third.is_leaf = true;
+    fourth.is_leaf = true;
+    let hub = first.start(&[]);
+    let other_hub = second.start(&[&hub]);
+    let publisher = third.start(&[&hub]);
+    let leaf = fourth.start(&[&other_hub]);
+    let (dataset, key) = publisher.share("a.txt", b"small");
+    publisher.until(|replicas| replicas.offers().len() == 4);
+    leaf.until(|replicas| replicas.status(&key).is_some());
+
+    publisher.remove(dataset, "a.txt");
+    publisher.until(|replicas| {
+        replicas.removal(&key.file).is_some_and(|removal| removal.confirmed.len() == 3)
+    });
+    let peers = publisher.index.live().borrow().peers.clone();
+    assert!(peers.iter().all(|peer| peer.node != leaf.index.live().borrow().node));
+    [publisher, leaf, hub, other_hub].into_iter().for_each(Running::stop);
+}

@@ -39,6 +39,7 @@ pub(crate) enum Domain {
     Removal,
     Closing,
     Retraction,
+    Confirmation,
 }
 
 impl Domain {
@@ -57,6 +58,7 @@ impl Domain {
             Self::Removal => b"dela/removal/1",
             Self::Closing => b"dela/closing/1",
             Self::Retraction => b"dela/retraction/1",
+            Self::Confirmation => b"dela/confirmation/1",
         }
     }
 

@@ -36,6 +36,7 @@ use crate::limits::{
 use crate::pieces::{Leaves, PIECE_BYTES, PieceQuestion, QUESTION_BYTES_MAX};
 use crate::presence::Presence;
 use crate::record::{Position, Record, RecordKind, Statement, Withdrawal};
+use crate::removal::confirmation;
 use crate::specification::SpecificationBody;
 use crate::time::Timestamp;
 use crate::wire::{BUCKETS, Gossip, Request, Response, encode_acts, encode_application};
@@ -189,6 +190,12 @@ pub fn file_replicas(data: &[u8]) {
     }
     if let Ok(message) = crate::removal::wire::Message::decode(data) {
         assert_canonical(data, &message.encode(), crate::limits::REMOVAL_MESSAGE_BYTES_MAX);
+    }
+    if let Ok(inquiry) = confirmation::Inquiry::decode(data) {
+        assert_canonical(data, &inquiry.encode(), confirmation::INQUIRY_BYTES_MAX);
+    }
+    if let Ok(signed) = confirmation::Confirmation::decode(data) {
+        assert_canonical(data, &signed.encode(), confirmation::CONFIRMATION_BYTES_MAX);
     }
     let Ok(answer) = replica_wire::Answer::decode(data) else { return };
     assert_canonical(data, &answer.encode(), replica_wire::ANSWER_BYTES_MAX);

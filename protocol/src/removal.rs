@@ -23,6 +23,8 @@ use crate::limits::{REMOVAL_BYTES_MAX, REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_A
 use crate::record::{Record, RecordKind};
 use crate::time::Timestamp;
 
+#[doc(hidden)]
+pub mod confirmation;
 mod exposure;
 #[doc(hidden)]
 pub mod retraction;

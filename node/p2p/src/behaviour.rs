@@ -10,6 +10,7 @@ use std::time::Duration;
 use dela_protocol::file_replicas::wire::PROTOCOL as REPLICAS;
 use dela_protocol::id::FederationId;
 use dela_protocol::limits::{ANNOUNCEMENT_BYTES_MAX, REQUEST_TIMEOUT};
+use dela_protocol::removal::confirmation::PROTOCOL as CONFIRMATIONS;
 use dela_protocol::removal::wire::{PROTOCOL as REMOVALS, RETRACTIONS_PROTOCOL as RETRACTIONS};
 use dela_protocol::wire::{PROTOCOL, TOPIC};
 use dela_protocol::{hubs, node_wire, pieces, presence};
@@ -20,6 +21,7 @@ use libp2p::swarm::behaviour::toggle::Toggle;
 use libp2p::{StreamProtocol, allow_block_list, connection_limits, identify, identity, mdns, ping};
 
 use crate::codec::{Body, PeersCodec, PresenceCodec, RolesCodec, StreamCodec, SyncCodec};
+use crate::confirmations::{self, ConfirmationsCodec};
 use crate::files::{self, FilesCodec};
 use crate::removals::{self, RemovalsCodec};
 use crate::replicas::{self, ReplicasCodec};
@@ -46,6 +48,7 @@ pub(crate) struct Behaviour {
     pub(crate) replicas: request_response::Behaviour<ReplicasCodec>,
     pub(crate) removals: request_response::Behaviour<RemovalsCodec>,
     pub(crate) retractions: request_response::Behaviour<RemovalsCodec>,
+    pub(crate) confirmations: request_response::Behaviour<ConfirmationsCodec>,
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
 }
 
@@ -109,6 +112,12 @@ impl Behaviour {
             replicas: requests(federation, REPLICAS, replicas::STREAMS_MAX, REQUEST_TIMEOUT)?,
             removals: requests(federation, REMOVALS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
             retractions: requests(federation, RETRACTIONS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
+            confirmations: requests(
+                federation,
+                CONFIRMATIONS,
+                confirmations::STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
             mdns: mdns(config, key)?.into(),
         })
     }

@@ -259,6 +259,8 @@ framed! {
     file_replicas::wire::Question: file_replicas::wire::QUESTION_BYTES_MAX;
     file_replicas::wire::Answer: file_replicas::wire::ANSWER_BYTES_MAX;
     removal::wire::Message: REMOVAL_MESSAGE_BYTES_MAX;
+    removal::confirmation::Inquiry: removal::confirmation::INQUIRY_BYTES_MAX;
+    removal::confirmation::Confirmation: removal::confirmation::CONFIRMATION_BYTES_MAX;
 }
 
 impl Framed for NodesResponse {

@@ -78,6 +78,7 @@ impl Network {
             BehaviourEvent::Replicas(event) => self.on_replicas(event),
             BehaviourEvent::Removals(event) => self.on_removals(Kind::Removals, event),
             BehaviourEvent::Retractions(event) => self.on_removals(Kind::Retractions, event),
+            BehaviourEvent::Confirmations(event) => self.on_confirmations(event),
             BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
                 self.on_identified(peer_id, &info);
             }

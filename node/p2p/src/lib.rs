@@ -22,6 +22,7 @@ mod behaviour;
 mod buffered;
 mod codec;
 mod config;
+mod confirmations;
 mod connection_manager;
 mod dial_back;
 mod dialler;
@@ -477,6 +478,11 @@ impl Network {
                 event = self.swarm.select_next_some() => self.on_swarm(event),
                 Some(request) = self.replica_requests.1.recv() => self.ask_replicas(request),
                 Some(request) = self.removal_requests.1.recv() => self.ask_removals(request),
+                Some(unanswered) = self.outbox.open_questions.next() => {
+                    if let Some(request) = unanswered {
+                        self.ask_through_hubs(request);
+                    }
+                }
                 Some((peer, has_reached)) = self.dial_backs.running.next() => {
                     self.on_dialled_back(peer, has_reached);
                 }

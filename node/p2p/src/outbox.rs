@@ -15,11 +15,13 @@ use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::NodeId;
 use dela_protocol::limits::REQUEST_TIMEOUT;
 use dela_protocol::pieces::PieceQuestion;
+use dela_protocol::removal::confirmation::{Confirmation, Inquiry};
 use dela_protocol::removal::wire::{Kind, Message};
 use libp2p::PeerId;
 use libp2p::request_response::{OutboundFailure, OutboundRequestId};
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
 
+use crate::confirmations::OpenQuestions;
 use crate::files::PieceReply;
 use crate::{Network, address};
 
@@ -39,6 +41,7 @@ pub(crate) enum Lane {
     Pieces,
     Replicas,
     Removals(Kind),
+    Confirmations,
 }
 
 impl Lane {
@@ -50,6 +53,7 @@ impl Lane {
             // An audit and a question about removals.
             Self::Replicas => 2,
             Self::Removals(_) => 1,
+            Self::Confirmations => 4,
         }
     }
 }
@@ -60,6 +64,7 @@ pub(crate) enum Outgoing {
     Piece(PieceQuestion, PieceReply),
     Replicas(Question, oneshot::Sender<Answer>),
     Removals(Kind, Message, oneshot::Sender<Message>),
+    Inquiry(Inquiry, mpsc::Sender<Confirmation>),
 }
 
 impl Outgoing {
@@ -68,6 +73,7 @@ impl Outgoing {
             Self::Piece(..) => Lane::Pieces,
             Self::Replicas(..) => Lane::Replicas,
             Self::Removals(kind, ..) => Lane::Removals(*kind),
+            Self::Inquiry(..) => Lane::Confirmations,
         }
     }
 
@@ -76,6 +82,7 @@ impl Outgoing {
             Self::Piece(_, reply) => reply.is_closed(),
             Self::Replicas(_, reply) => reply.is_closed(),
             Self::Removals(.., reply) => reply.is_closed(),
+            Self::Inquiry(_, reply) => reply.is_closed(),
         }
     }
 }
@@ -102,6 +109,7 @@ pub(crate) struct Outbox {
     waiting: VecDeque<QueuedRequest>,
     sent: HashMap<(Lane, OutboundRequestId), QueuedRequest>,
     in_flight: BTreeMap<(PeerId, Lane), usize>,
+    pub(crate) open_questions: OpenQuestions,
 }
 
 impl Outbox {
@@ -204,6 +212,9 @@ impl Network {
             }
             Outgoing::Removals(kind, message, _) => {
                 behaviour.removals_of(*kind).send_request(&peer, message.clone())
+            }
+            Outgoing::Inquiry(inquiry, _) => {
+                behaviour.confirmations.send_request(&peer, inquiry.clone())
             }
         };
         self.outbox.sent.insert((lane, id), entry);

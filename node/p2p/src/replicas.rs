@@ -41,6 +41,9 @@ impl Network {
     }
 
     pub(crate) fn ask_replicas(&mut self, request: ReplicaRequest) {
+        if matches!(request.question, Question::Removal { .. }) {
+            return self.ask_to_confirm(request);
+        }
         let ReplicaRequest { node, question, reply } = request;
         self.outbox.push(&node, Outgoing::Replicas(question, reply), Instant::now());
     }

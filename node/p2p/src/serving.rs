@@ -16,6 +16,7 @@ use dela_files::Files;
 use dela_protocol::file_replicas::wire::{Answer, Question};
 use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::pieces::PieceQuestion;
+use dela_protocol::removal::confirmation::{Confirmation, Inquiry};
 use dela_protocol::removal::wire::{Kind, Message};
 use futures::future::BoxFuture;
 use futures::{AsyncRead, AsyncWrite};
@@ -101,12 +102,15 @@ pub(crate) enum Incoming {
     Piece(PieceQuestion, ResponseChannel<PieceAnswer>),
     Replicas(Question, ResponseChannel<ServiceResponse<Answer>>),
     Removals(Kind, Message, ResponseChannel<ServiceResponse<Message>>),
+    Inquiry(Inquiry, ResponseChannel<ServiceResponse<Confirmation>>),
 }
 
 /// The response to a request about replicas or removals.
 pub(crate) enum ServiceResponse<A> {
     /// It is computed on a blocking thread when it is written, once the peer has a free slot.
     Deferred(PeerSlots, Box<dyn FnOnce() -> A + Send + Sync>),
+    /// It is being fetched from another node.
+    Carried(BoxFuture<'static, A>),
     /// It was received from a peer.
     Ready(A),
 }
@@ -125,6 +129,7 @@ impl<A: Framed + 'static> Body for ServiceResponse<A> {
     async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
         let (slots, respond) = match self {
             Self::Deferred(slots, respond) => (slots, respond),
+            Self::Carried(response) => return response.await.write(io).await,
             Self::Ready(response) => return response.write(io).await,
         };
         // The thread holds the slot, because it keeps running if the stream times out.
@@ -196,7 +201,9 @@ impl Serving {
     pub(crate) fn push(&mut self, peer: PeerId, request: Incoming, now: Instant) {
         let is_allowed = match &request {
             Incoming::Piece(..) => self.pieces.add(peer, now) <= PIECES_PER_WINDOW_MAX,
-            Incoming::Replicas(..) => self.questions.add(peer, now) <= QUESTIONS_PER_WINDOW_MAX,
+            Incoming::Replicas(..) | Incoming::Inquiry(..) => {
+                self.questions.add(peer, now) <= QUESTIONS_PER_WINDOW_MAX
+            }
             Incoming::Removals(kind, message, _) => {
                 let cost = MESSAGE_COST + message.signatures();
                 self.signatures.entry(*kind).or_default().charge(peer, cost, now)
@@ -261,6 +268,10 @@ impl Network {
                 behaviour.replicas.send_response(channel, answer).ok();
             }
             (Incoming::Replicas(..), PieceSource::Shelves(_)) => {}
+            (Incoming::Inquiry(inquiry, channel), source) => {
+                let response = self.respond_to_inquiry(from, inquiry, source, slots);
+                self.swarm.behaviour_mut().confirmations.send_response(channel, response).ok();
+            }
             (Incoming::Removals(kind, request, channel), _) => {
                 if let Some(service) = self.serving.removals.clone() {
                     let respond = Box::new(move || service.respond(from, kind, &request, may_read));

@@ -52,6 +52,8 @@ const PATIENCE: Duration = Duration::from_secs(90);
 /// An agency's data folder and federation.
 pub(super) struct Member {
     pub(super) settings: ReplicaSettings,
+    /// Whether its node accepts no connections.
+    pub(super) is_leaf: bool,
     folder: TempDir,
     identity: Identity,
     federation: Membership,
@@ -65,7 +67,7 @@ pub(super) fn open<const N: usize>() -> [Member; N] {
         SledStore::begin(&folder.path().join(data_folder::HIGH_WATER), false).unwrap();
         let identity = Identity::open(folder.path(), false, None, now()).unwrap();
         let (settings, federation) = (ReplicaSettings::default(), Membership::parse("test"));
-        Member { settings, folder, identity, federation, acts: Vec::new() }
+        Member { settings, is_leaf: false, folder, identity, federation, acts: Vec::new() }
     })
 }
 
@@ -142,11 +144,14 @@ impl Member {
         let config = NetworkConfig {
             agency: Some(self.id()),
             transport: TransportKind::Memory,
-            listen: vec!["/memory/0".to_owned()],
+            listen: Vec::from_iter((!self.is_leaf).then(|| "/memory/0".to_owned())),
             peers,
             ..NetworkConfig::new(self.identity.node.to_bytes(), self.federation.id())
         };
         let mut network = Network::start(config).unwrap();
+        if self.is_leaf {
+            network.decline_hub_role();
+        }
         replica.introduce_as(network.node_id());
         let (reader, (live, watched)) =
             (replica.store().reader(), watch::channel(status(&replica, &network)));
