@@ -211,7 +211,11 @@ impl Driver {
             if self.clock.0.since(now()) > CLOCK_SET_BACK {
                 return Ok(ExitReason::SetBack);
             }
-            let wait = self.replica.wake_at().since(self.now());
+            let mut wait = self.replica.wake_at().since(self.now());
+            if self.disk.room() != DiskSpace::Ample {
+                // The replica learns only with an input that there is room again.
+                wait = wait.min(STATUS_INTERVAL / 2);
+            }
             // Alternate with the other inputs, so that busy peers cannot starve the replica's
             // timers, and timers cannot starve the peers.
             if wait.is_zero() && !has_woken {

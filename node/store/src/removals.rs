@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use dela_os::atomic_file;
+use dela_os::data_folder::damage;
 use dela_protocol::agency::Agency;
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, Digest, EntityId, FileId};
@@ -88,7 +89,7 @@ impl Erasure {
 }
 
 impl Removals {
-    /// Reads the folder next to the high-water mark. A damaged file is skipped, since peers will
+    /// Reads the folder next to the high-water mark. A damaged file is set aside, since peers will
     /// send its removals again.
     pub(crate) fn beside(high_water: &Path) -> Result<Self, StoreError> {
         let folder = atomic_file::folder_of(high_water).join(FOLDER);
@@ -360,8 +361,7 @@ fn read(folder: &Path) -> io::Result<State> {
             let digests = digests_of(&set);
             state.sets.insert(set.agency().id(), (Arc::new(set), digests));
         } else {
-            let path = path.display();
-            tracing::error!(%path, "a file of removals is damaged; fetching it from peers");
+            damage::set_aside(&path, &"it is not an intact file of removals");
         }
     }
     Ok(state)

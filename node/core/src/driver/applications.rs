@@ -5,14 +5,16 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use dela_os::{data_folder, state_file};
+use dela_os::data_folder;
+use dela_os::state_file::StateFile;
 use dela_protocol::limits::{APPLICATIONS_MAX, CARD_BYTES_MAX};
 use dela_protocol::time::Timestamp;
 
 use super::Driver;
 use crate::membership::{card_from_text, card_to_text};
 
-const FORM: &str = "dela applications 1";
+const APPLICATIONS: StateFile<Vec<(String, Timestamp)>> =
+    StateFile::declared("applications").limited_to((2 * APPLICATIONS_MAX * CARD_BYTES_MAX) as u64);
 
 impl Driver {
     fn applications_file(&self) -> PathBuf {
@@ -20,10 +22,7 @@ impl Driver {
     }
 
     pub(super) fn load_applications(&mut self) {
-        let bytes_max = 2 * APPLICATIONS_MAX * CARD_BYTES_MAX;
-        let stored: Vec<(String, Timestamp)> =
-            state_file::read_limited(&self.applications_file(), FORM, bytes_max as u64)
-                .unwrap_or_default();
+        let stored = APPLICATIONS.load(&self.applications_file()).unwrap_or_default();
         let cards = stored.iter().filter_map(|(text, at)| Some((card_from_text(text).ok()?, *at)));
         self.replica.restore_applications(cards);
     }
@@ -38,8 +37,8 @@ impl Driver {
             self.replica.applications().map(|(card, since)| (card.clone(), since)).collect();
         self.applications = Arc::new(current);
         let texts: Vec<_> =
-            self.applications.iter().map(|(card, at)| (card_to_text(card), at)).collect();
-        if let Err(error) = state_file::write(&self.applications_file(), FORM, &texts) {
+            self.applications.iter().map(|(card, at)| (card_to_text(card), *at)).collect();
+        if let Err(error) = APPLICATIONS.write(&self.applications_file(), &texts) {
             tracing::warn!(%error, "cannot store the applications for membership");
         }
     }

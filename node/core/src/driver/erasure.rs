@@ -27,6 +27,7 @@ use tokio::time::Instant;
 use super::Driver;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::storage::removal::superseding;
+use crate::tasks::Backoff;
 
 /// How often the driver checks for pending removals.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -79,7 +80,7 @@ impl Failures {
     }
 
     fn backoff(&self) -> Duration {
-        RETRY_MIN.saturating_mul(2_u32.saturating_pow(self.count.saturating_sub(1))).min(RETRY_MAX)
+        Backoff::new(RETRY_MIN, RETRY_MAX).pause(self.count)
     }
 }
 
@@ -332,7 +333,7 @@ impl Driver {
             return Ok(());
         }
         let sets: Vec<&RemovalSet> = sets.iter().map(|set| &**set).collect();
-        delete_set_aside(&removals.data_folder().join(data_folder::STORE))?;
+        data_folder::delete_leftovers(removals.data_folder())?;
         let left = LeftFederation::all(removals.data_folder());
         left.iter().try_for_each(|left| self.erase_in(left, &sets))
     }
@@ -342,6 +343,10 @@ impl Driver {
     fn erase_in(&self, left: &LeftFederation, sets: &[&RemovalSet]) -> Result<(), Box<dyn Error>> {
         let folder = left.folder.join(data_folder::STORE);
         let mark = left.folder.join(data_folder::HIGH_WATER);
+        // A backup has no store of a former federation.
+        if !folder.is_dir() {
+            return Ok(());
+        }
         let store = SledStore::open(&folder, &mark, left.id)?.store;
         delete_set_aside(&folder)?;
         let (there, now) = (store.reader(), self.clock.0);

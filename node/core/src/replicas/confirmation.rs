@@ -4,11 +4,13 @@
 //! they have done so.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_os::clock::now;
-use dela_os::{atomic_file, data_folder, state_file};
+use dela_os::{atomic_file, data_folder};
 use dela_protocol::file_replicas::wire::Answer;
 use dela_protocol::id::{AgencyId, NodeId};
 use futures::future::BoxFuture;
@@ -17,8 +19,9 @@ use futures::{FutureExt as _, StreamExt as _};
 use tokio::time::Instant;
 
 use super::Shared;
+use super::ledger::LEDGER;
 use super::runner::connected;
-use crate::publish::storage::removal::shared_edition;
+use crate::tasks::{Backoff, Work};
 
 /// The questions in flight at once. Each may need a connection of its own.
 const QUESTIONS_AT_ONCE: usize = 8;
@@ -35,13 +38,17 @@ const WRITE_EVERY: Duration = Duration::from_millis(200);
 /// The pause after a write is at least this many times as long as the write took.
 const WRITE_SHARE: u32 = 20;
 
-/// The pause after a write that failed.
-const WRITE_RETRY: Duration = Duration::from_secs(60);
+static WRITER: Work = Work {
+    id: "removal-list",
+    what: words("spara listan över borttagna filer", "store the list of removals"),
+    backoff: Backoff::new(Duration::from_secs(60), Duration::from_secs(10 * 60)),
+};
 
 /// The timing of the questions to one agency.
 #[derive(Debug, Clone, Copy)]
-struct Backoff {
-    wait: Duration,
+struct Schedule {
+    /// The number of questions in a row with the same outcome.
+    repeats: u32,
     retry_at: Instant,
     /// Whether the agency settled every removal in the last question.
     was_settled: bool,
@@ -55,7 +62,7 @@ type QuestionResult = (AgencyId, Vec<u64>, Option<Answer>);
 #[derive(Debug)]
 struct Collector {
     shared: Arc<Shared>,
-    backoffs: BTreeMap<AgencyId, Backoff>,
+    backoffs: BTreeMap<AgencyId, Schedule>,
     /// The number of the newest removal when the backoffs began.
     last_number: u64,
     in_flight: BTreeSet<AgencyId>,
@@ -141,25 +148,24 @@ impl Collector {
         });
         self.shared.steps.send_replace(());
         let before = self.backoffs.get(&agency).filter(|it| it.was_settled == was_settled);
-        let wait = before.map_or(RETRY_MIN, |it| (it.wait * 2).min(RETRY_MAX));
+        let repeats = before.map_or(1, |before| before.repeats.saturating_add(1));
+        let wait = Backoff::new(RETRY_MIN, RETRY_MAX).pause(repeats);
         let (retry_at, asked_through) =
             (Instant::now() + wait, numbers.last().copied().unwrap_or(0));
-        self.backoffs.insert(agency, Backoff { wait, retry_at, was_settled, asked_through });
+        self.backoffs.insert(agency, Schedule { repeats, retry_at, was_settled, asked_through });
     }
 }
 
 /// Stores the list of removals after each change, and a last time when the node stops.
 pub(super) async fn persist(shared: Arc<Shared>) {
+    let reporter = WRITER.reporter();
     loop {
         let is_last =
             shared.stop.run_until_cancelled(shared.ledger_changed.notified()).await.is_none();
         let begun = Instant::now();
-        let pause = if shared.blocking(write).await == Some(true) {
-            (begun.elapsed() * WRITE_SHARE).max(WRITE_EVERY)
-        } else {
-            shared.ledger_changed.notify_one();
-            WRITE_RETRY
-        };
+        let Some(written) = shared.blocking(write).await else { return };
+        let retry = reporter.record(written).inspect(|_| shared.ledger_changed.notify_one());
+        let pause = retry.unwrap_or_else(|| (begun.elapsed() * WRITE_SHARE).max(WRITE_EVERY));
         if is_last {
             return;
         }
@@ -167,20 +173,16 @@ pub(super) async fn persist(shared: Arc<Shared>) {
     }
 }
 
-/// Writes the list if it has changed. Returns whether the file is current.
-fn write(shared: &Shared) -> bool {
+/// Writes the list if it has changed.
+fn write(shared: &Shared) -> io::Result<()> {
     let sealed = {
         let mut list = shared.ledger();
         if !core::mem::take(&mut list.is_changed) {
-            return true;
+            return Ok(());
         }
-        state_file::seal(shared_edition::FORM, &*list)
+        LEDGER.encode(&list)
     };
     let path = shared.data.join(data_folder::REMOVALS);
     let written = sealed.and_then(|bytes| atomic_file::replace_private(&path, &bytes));
-    if let Err(error) = &written {
-        tracing::warn!(path = %path.display(), %error, "cannot store the list of removals");
-        shared.ledger().is_changed = true;
-    }
-    written.is_ok()
+    written.inspect_err(|_| shared.ledger().is_changed = true)
 }

@@ -25,7 +25,7 @@ use crate::identity::random_bytes;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::storage::removal::former::FormerHolder;
 use crate::query::Index;
-use crate::tasks::Tasks;
+use crate::tasks::{Backoff, Tasks};
 
 /// How often the courier checks for new removals.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
@@ -48,15 +48,16 @@ pub fn start(index: &Index, outbound: &Outbound, discover: bool, tasks: &Tasks) 
 }
 
 async fn run(index: Index, outbound: Outbound, discover: bool) {
-    let (mut tried, mut retry_at, mut retry) =
-        (None::<Arc<RemovalSet>>, None::<Instant>, RETRY_MIN);
+    let mut tried = None::<Arc<RemovalSet>>;
+    let mut retry_at = None::<Instant>;
+    let mut attempts: u32 = 0;
     loop {
         sleep(CHECK_EVERY).await;
         let removals = index.reader().removals();
         let signed = removals.of(&index.own()).filter(|set| !set.needs_signing(set.agency()));
         let Some(set) = signed else { continue };
         if tried.replace(Arc::clone(&set)).is_none_or(|tried| !Arc::ptr_eq(&tried, &set)) {
-            retry = RETRY_MIN;
+            attempts = 0;
         } else if retry_at.is_none_or(|at| at > Instant::now()) {
             continue;
         }
@@ -73,8 +74,10 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
                 has_failed = true;
             }
         }
-        retry_at = has_failed.then(|| Instant::now() + retry);
-        retry = (retry * 2).min(RETRY_MAX);
+        // The list of removals shows what is undelivered, and `dela doctor` when that is overdue.
+        attempts = attempts.saturating_add(1);
+        let pause = Backoff::new(RETRY_MIN, RETRY_MAX).pause(attempts);
+        retry_at = has_failed.then(|| Instant::now() + pause);
     }
 }
 

@@ -20,7 +20,7 @@ use super::listings::signed_offer;
 use super::runner::connected;
 use crate::control::command;
 use crate::query::Index;
-use crate::tasks::{Tasks, spawn_blocking};
+use crate::tasks::{Backoff, Tasks, spawn_blocking};
 
 /// How often the node checks for new peers and changes, and the shortest time between two
 /// comparisons with one peer.
@@ -122,15 +122,16 @@ impl Exchange {
     }
 
     async fn follow(self: Arc<Self>, node: NodeId, mut news: watch::Receiver<()>) {
-        let mut retry = RETRY_MIN;
+        let mut failures: u32 = 0;
         loop {
             news.mark_unchanged();
             let mut is_complete = true;
             for kind in Kind::ALL {
                 is_complete &= self.compare(node, kind).await.is_some();
             }
+            failures = if is_complete { 0 } else { failures.saturating_add(1) };
+            let retry = Backoff::new(RETRY_MIN, COMPARE_EVERY).pause(failures);
             let wait = if is_complete { COMPARE_EVERY } else { retry };
-            retry = if is_complete { RETRY_MIN } else { (retry * 2).min(COMPARE_EVERY) };
             sleep(CHECK_EVERY).await;
             timeout(wait, news.changed()).await.ok();
         }

@@ -12,7 +12,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use dela_os::state_file::{self, StateFileError};
+use dela_os::state_file::StateFile;
 use dela_protocol::file_replicas::wire::{Question, Reply};
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::limits::CHALLENGES_MAX;
@@ -21,7 +21,9 @@ use dela_protocol::removal::RemovalSet;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::storage::removal::shared_edition::{FORM, SharedEdition};
+use crate::publish::storage::removal::shared_edition::SharedEdition;
+
+pub(super) const LEDGER: StateFile<Ledger> = StateFile::declared("removals");
 
 /// The most removals in the list, which then takes about 3 MB. The oldest are dropped first.
 const REMOVALS_MAX: usize = 10_000;
@@ -131,19 +133,7 @@ pub(super) struct Ledger {
 impl Ledger {
     /// Reads the list. A damaged one is replaced: holders delete removed files without it.
     pub(super) fn read(path: &Path) -> io::Result<Self> {
-        match state_file::read_or_default(path, FORM) {
-            Ok(ledger) => Ok(ledger),
-            Err(StateFileError::System(error)) if error.kind() != io::ErrorKind::InvalidData => {
-                Err(io::Error::new(error.kind(), format!("{}: {error}", path.display())))
-            }
-            Err(error) => {
-                tracing::error!(
-                    path = %path.display(), %error,
-                    "the list of removals is unreadable; earlier removals are no longer tracked"
-                );
-                Ok(Self { is_changed: true, ..Self::default() })
-            }
-        }
+        Ok(LEDGER.read(path)?.present().unwrap_or_default())
     }
 
     /// Returns the datasets that share files.
@@ -395,7 +385,7 @@ mod tests {
         share(&mut ledger, 1, [1, 2]);
         share(&mut ledger, 1, [2]);
         assert!(reply(&mut ledger, &[Reply::Kept], START));
-        state_file::write(&path, FORM, &ledger).unwrap();
+        LEDGER.write(&path, &ledger).unwrap();
 
         let mut ledger = Ledger::read(&path).unwrap();
         share(&mut ledger, 1, []);

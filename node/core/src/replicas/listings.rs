@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use dela_catalogue::language::words;
 use dela_os::clock::now;
 use dela_p2p::Topology;
 use dela_protocol::catalogue::Catalogue;
@@ -30,12 +31,19 @@ use crate::files::cache::DatasetRef;
 use crate::publish::storage::own_files::{DatasetVisibility, hashes};
 use crate::publish::storage::removal::shared_edition::SharedEdition;
 use crate::query::{Index, IndexError};
+use crate::tasks::{Backoff, Work};
 
 /// How long changes gather after a refresh. They come by the thousand when a catalogue arrives.
 const BURST: Duration = Duration::from_millis(200);
 
 /// The pause before a refresh that failed or was overtaken by a commit is repeated.
 const RETRY: Duration = Duration::from_secs(1);
+
+static LISTINGS: Work = Work {
+    id: "replica-listings",
+    what: words("läsa katalogerna för kopior av filer", "read the catalogues for replication"),
+    backoff: Backoff::new(RETRY, Duration::from_secs(60)),
+};
 
 /// The most changes that are read from the log. After more, every catalogue is scanned.
 const CHANGES_MAX: usize = 100_000;
@@ -105,6 +113,8 @@ struct Follower {
     agencies: BTreeMap<AgencyId, FollowedAgency>,
     /// The own datasets whose changes the list of removals has yet to record.
     unrecorded: BTreeSet<EntityId>,
+    /// The error of the last refresh, if it failed.
+    failure: Option<String>,
 }
 
 #[derive(Debug)]
@@ -148,10 +158,14 @@ impl Version {
 /// Refreshes the listings whenever the store, the council, the policy or a role changes.
 pub(super) async fn follow(shared: Arc<Shared>) {
     let mut live = shared.index.live();
+    let reporter = LISTINGS.reporter();
     loop {
         let version = Version::of(&shared, &live.borrow_and_update());
-        if shared.blocking(refresh).await != Some(true) {
-            tokio::time::sleep(RETRY).await;
+        let Some(refreshed) = shared.blocking(try_refresh).await else { return };
+        let is_current = refreshed == Ok(true);
+        let pause = reporter.record(refreshed).unwrap_or(RETRY);
+        if !is_current {
+            tokio::time::sleep(pause).await;
             continue;
         }
         tokio::time::sleep(BURST).await;
@@ -159,6 +173,14 @@ pub(super) async fn follow(shared: Arc<Shared>) {
             return;
         }
     }
+}
+
+/// Like [`refresh`], with the error of a failure.
+fn try_refresh(shared: &Shared) -> Result<bool, String> {
+    let is_current = refresh(shared);
+    let Followers { own, others, .. } = &shared.followers;
+    let failure = [own, others].into_iter().find_map(|follower| follower.lock().failure.clone());
+    failure.map_or(Ok(is_current), Err)
 }
 
 /// Brings all listings up to date. Returns whether they are. Blocks.
@@ -203,8 +225,9 @@ impl Follower {
         {
             return true;
         }
+        self.failure = None;
         let is_current = self.catch_up(shared, version.is_own_whole).unwrap_or_else(|error| {
-            tracing::warn!(%error, "cannot read the catalogues for replication");
+            self.failure = Some(error.to_string());
             self.through = None;
             false
         });

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_protocol::api::TroubleKind;
 use dela_protocol::federation::Admittance;
 use dela_protocol::file_replicas::{Offer, Scope};
@@ -14,6 +15,7 @@ use tokio::time::Instant;
 
 use super::{Shared, listings};
 use crate::control::command::{Command, PublishRefused, request};
+use crate::tasks::{Backoff, Work};
 
 /// The wait before the same offer is sent to the driver again. It grows fourfold each time.
 const RETRY_MIN: Duration = Duration::from_secs(60);
@@ -23,6 +25,15 @@ const RETRY_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The wait after a refusal that ends by itself, such as a full disk or a wrong clock.
 const REFUSED_RETRY: Duration = Duration::from_secs(10);
+
+static OFFER: Work = Work {
+    id: "replica-offer",
+    what: words(
+        "publicera erbjudandet om att förvara kopior",
+        "publish the offer to hold replicas",
+    ),
+    backoff: Backoff::new(RETRY_MIN, Duration::from_secs(60 * 60)),
+};
 
 /// The offer that was last signed by this node.
 #[derive(Debug)]
@@ -45,9 +56,11 @@ impl Signed {
 pub(super) async fn publish(shared: Arc<Shared>) {
     let (mut inputs, mut live) = (shared.inputs.subscribe(), shared.index.live());
     let mut signed: Option<Signed> = None;
+    let reporter = OFFER.reporter();
     loop {
         inputs.mark_unchanged();
         let Some(offer) = shared.blocking(unsigned_offer).await.flatten() else {
+            reporter.succeeded();
             inputs.changed().await.ok();
             continue;
         };
@@ -74,7 +87,10 @@ pub(super) async fn publish(shared: Arc<Shared>) {
                 tokio::time::sleep(REFUSED_RETRY).await;
                 continue;
             }
-            Some(Err(error)) => tracing::warn!(%error, "cannot publish the offer to hold replicas"),
+            Some(Err(error)) => {
+                tokio::time::sleep(reporter.failed(&error)).await;
+                continue;
+            }
             None => return,
         }
         signed = Some(Signed::after(signed, offer, Instant::now()));

@@ -6,7 +6,7 @@
 use std::io;
 use std::path::Path;
 
-use dela_os::state_file::{self};
+use dela_os::state_file::StateFile;
 use dela_protocol::file_replicas::{Rules, Scope};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::REPLICA_RULES_MAX;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ReplicasError;
 
-const FORM: &str = "dela replica rules 1";
+const RULES: StateFile<StoredRules> = StateFile::declared("replica-rules");
 
 /// The operator's decision about an agency or a dataset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,13 +34,7 @@ struct StoredRules {
 
 /// Reads the pins and exclusions. The other fields of the result have their defaults.
 pub(super) fn read(path: &Path) -> io::Result<Rules> {
-    let stored: StoredRules = state_file::read_or_default(path, FORM).map_err(|error| {
-        io::Error::other(format!(
-            "cannot read {}: {error}; restore it from a backup, or remove it to drop all pins \
-             and exclusions",
-            path.display()
-        ))
-    })?;
+    let stored = RULES.read(path)?.present().unwrap_or_default();
     let agencies = stored.agencies.into_iter().map(|(id, rule)| (Scope::Agency(id), rule));
     let datasets = stored.datasets.into_iter().map(|(id, rule)| (Scope::Dataset(id), rule));
     let mut rules = Rules::default();
@@ -60,7 +54,7 @@ pub(super) fn write(path: &Path, rules: &Rules) -> io::Result<()> {
             Scope::Dataset(id) => stored.datasets.push((*id, rule)),
         }
     }
-    state_file::write(path, FORM, &stored)
+    RULES.write(path, &stored)
 }
 
 /// Replaces the rule for a scope, or removes it.

@@ -2,15 +2,18 @@
 //!
 //! An audit reads only one piece of a file, so it may miss damage for a long time.
 
+use std::io;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use dela_catalogue::language::words;
 use dela_files::Condition;
 use dela_os::clock::now;
 use dela_protocol::id::FileId;
 use tokio::time::Instant;
 
 use super::Shared;
+use crate::tasks::{Backoff, Work};
 
 /// How often each replica is verified.
 const SCRUB_EVERY: Duration = Duration::from_secs(7 * 24 * 60 * 60);
@@ -24,6 +27,15 @@ const BYTES_PER_MILLISECOND: u64 = 12 * 1024;
 
 /// The pause after each file in addition, for the seeks.
 const PAUSE_PER_FILE: Duration = Duration::from_millis(20);
+
+static SCRUBBER: Work = Work {
+    id: "replica-scrubber",
+    what: words(
+        "kontrollera kopiorna av andras filer",
+        "verify the replicas of other agencies' files",
+    ),
+    backoff: Backoff::new(PAUSE_PER_FILE, Duration::from_secs(10 * 60)),
+};
 
 /// Schedules an immediate scrub of any replica that a visitor's request finds damaged.
 pub(super) fn watch_for_damage(shared: &Arc<Shared>) {
@@ -41,11 +53,16 @@ pub(super) fn watch_for_damage(shared: &Arc<Shared>) {
 /// Scrubs replicas until the runtime stops.
 pub(super) async fn run(shared: Arc<Shared>) {
     let (mut due, mut search_at) = (Vec::new(), Instant::now());
+    let reporter = SCRUBBER.reporter();
     loop {
         let suspect = shared.state().suspects.pop_first();
         if let Some(file) = suspect.or_else(|| due.pop()) {
-            let Some(bytes) = shared.blocking(move |it| scrub(it, &file)).await else { return };
-            let pause = Duration::from_millis(bytes / BYTES_PER_MILLISECOND);
+            let Some(scrubbed) = shared.blocking(move |shared| scrub(shared, &file)).await else {
+                return;
+            };
+            let bytes = scrubbed.as_ref().copied().unwrap_or_default();
+            let pace = Duration::from_millis(bytes / BYTES_PER_MILLISECOND);
+            let pause = reporter.record(scrubbed).unwrap_or(pace);
             tokio::time::sleep(pause + PAUSE_PER_FILE).await;
         } else if search_at <= Instant::now() {
             let Some((found, wait)) = shared.blocking(find_due).await else { return };
@@ -79,29 +96,25 @@ fn age(verified_at: Option<SystemTime>) -> Duration {
 
 /// Verifies a replica, and schedules a new download if it is damaged. Returns the number of bytes
 /// read.
-fn scrub(shared: &Shared, file: &FileId) -> u64 {
+fn scrub(shared: &Shared, file: &FileId) -> io::Result<u64> {
     let files = shared.storage.files();
     let bytes = files.length(file);
-    match files.scrub(file) {
-        Ok(true) => {}
-        Ok(false) => discard(shared, file),
-        Err(error) => tracing::warn!(%file, %error, "cannot verify a replica"),
+    if !files.scrub(file)? {
+        discard(shared, file)?;
     }
-    bytes
+    Ok(bytes)
 }
 
-fn discard(shared: &Shared, file: &FileId) {
+fn discard(shared: &Shared, file: &FileId) -> io::Result<()> {
     // It may have been deleted on purpose since it was chosen.
     if !shared.state().planner.copies().any(|copy| copy.key.file == *file) {
-        return;
+        return Ok(());
     }
     tracing::warn!(%file, "a replica is damaged or missing; fetching it again");
-    if let Err(error) = shared.storage.discard(file) {
-        tracing::error!(%file, %error, "cannot delete a damaged replica");
-        return;
-    }
+    shared.storage.discard(file)?;
     let mut state = shared.state();
     state.counters.damaged_files += 1;
     state.planner.lost(file, now());
     shared.wake.notify_one();
+    Ok(())
 }

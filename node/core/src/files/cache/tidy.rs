@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use tokio_util::sync::CancellationToken;
@@ -11,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 use super::withdrawal::{Revision, is_shared};
 use super::{DatasetRef, FileCache, notes};
 use crate::files::blocking;
+use crate::tasks::{Backoff, Work};
 
 /// How often all copies are checked, for those whose state was unknown before.
 const TIDIED_EVERY: Duration = Duration::from_secs(60 * 60);
@@ -21,18 +23,23 @@ const BURST: Duration = Duration::from_secs(1);
 /// How many changes are checked one by one. After more, all copies are checked.
 const CHANGES_MAX: usize = 1_000;
 
+static TIDYING: Work = Work {
+    id: "file-cache",
+    what: words("radera återkallade filer ur cachen", "delete withdrawn files from the cache"),
+    backoff: Backoff::new(BURST, Duration::from_secs(10 * 60)),
+};
+
 impl FileCache {
     /// Removes copies as soon as they may no longer be served, until `stop` is cancelled.
     pub async fn tidy(self, stop: CancellationToken) {
         let (mut live, mut since) = (self.index.live(), None);
+        let reporter = TIDYING.reporter();
         loop {
             let revision = Revision::of(&live.borrow_and_update());
             let cache = self.clone();
             let checked = blocking(move || cache.remove_withdrawn(since)).await;
-            let is_sure = checked.unwrap_or_else(|error| {
-                tracing::debug!(%error, "could not check the cached files for withdrawn editions");
-                false
-            });
+            let is_sure = matches!(checked, Ok(true));
+            let pause = reporter.record(checked).unwrap_or(TIDIED_EVERY);
             let changed = async {
                 tokio::time::sleep(BURST).await;
                 let live = live.wait_for(|live| !revision.is_current(live)).await;
@@ -40,7 +47,7 @@ impl FileCache {
             };
             since = tokio::select! {
                 () = stop.cancelled() => return,
-                () = tokio::time::sleep(TIDIED_EVERY) => None,
+                () = tokio::time::sleep(pause) => None,
                 changed = changed => match changed {
                     Ok(same_rules) => (is_sure && same_rules).then_some(revision.last_change),
                     Err(_) => return,

@@ -96,7 +96,11 @@ impl LeftFederation {
     pub(crate) fn view(&self, set: &RemovalSet, files: &[FileId]) -> Option<FormerFederation> {
         let removals = self.may_hold(set).filter(|removal| files.contains(&removal.file));
         let newest = removals.map(|removal| removal.removed_at).max()?;
-        let name = self.departure.name.clone().unwrap_or_else(|| self.id.to_string());
-        Some(FormerFederation::new(name, Some(newest) <= self.departure.delivered))
+        Some(FormerFederation::new(self.name(), Some(newest) <= self.departure.delivered))
+    }
+
+    /// Returns the name of an open federation, or else its id.
+    pub(crate) fn name(&self) -> String {
+        self.departure.name.clone().unwrap_or_else(|| self.id.to_string())
     }
 }

@@ -3,18 +3,26 @@
 
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use tokio_util::sync::CancellationToken;
 
 use super::own_files::OwnFiles;
 use crate::files::cache::FileCache;
 use crate::publish::transaction::withdraw_editions;
 use crate::publish::{PublishError, Publisher, blocking};
+use crate::tasks::{Backoff, Work};
 
 /// How often the upkeep runs. Publications update their own files at once.
 const UPKEEP_EVERY: Duration = Duration::from_secs(60 * 60);
 
-/// How long to wait after the upkeep has failed.
+/// How long to wait after the upkeep has first failed, or could not run.
 const UPKEEP_RETRY: Duration = Duration::from_secs(60);
+
+static UPKEEP: Work = Work {
+    id: "file-upkeep",
+    what: words("underhålla myndighetens filer", "maintain the agency's files"),
+    backoff: Backoff::new(UPKEEP_RETRY, Duration::from_secs(10 * 60)),
+};
 
 impl Publisher {
     /// Returns the bookkeeping of the agency's own files.
@@ -41,16 +49,13 @@ impl Publisher {
     /// a backup, and every hour. Returns when the driver has stopped.
     async fn run_upkeep(&self) {
         let mut live = self.index.live();
+        let reporter = UPKEEP.reporter();
         loop {
             let was_whole = live.borrow_and_update().is_whole();
-            let done = self.upkeep(was_whole).await;
-            let pause = done.map_or_else(
-                |error| {
-                    tracing::warn!(%error, "maintenance of the agency's files failed");
-                    UPKEEP_RETRY
-                },
-                |()| UPKEEP_EVERY,
-            );
+            let pause = match self.upkeep(was_whole).await {
+                Err(error) if error.is_not_ready() => UPKEEP_RETRY,
+                done => reporter.record(done).unwrap_or(UPKEEP_EVERY),
+            };
             let changed = live.wait_for(|live| live.is_whole() != was_whole);
             if matches!(tokio::time::timeout(pause, changed).await, Ok(Err(_))) {
                 return;

@@ -279,6 +279,12 @@ impl Publisher {
                 self.uploads.forget(&upload);
             }
         }
+        for (dataset, name, _) in chosen {
+            // A held edition whose label is damaged may be a copy of the removed one.
+            if self.held.find(dataset, name).is_none() {
+                self.held.delete(dataset, name)?;
+            }
+        }
         self.purge_trash()
     }
 

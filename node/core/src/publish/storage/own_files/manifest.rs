@@ -8,14 +8,12 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 
-use dela_os::state_file;
+use dela_os::state_file::{self, StateFile};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use serde::{Deserialize, Serialize};
 
-use crate::publish::storage::dataset_state;
-
-const FORM: &str = "dela manifest 1";
+const MANIFEST: StateFile<Manifest> = StateFile::declared("manifests/*");
 
 /// The files of one dataset, as they were last signed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,10 +44,7 @@ impl Manifests {
     pub(super) fn read(&self, dataset: &EntityId) -> io::Result<Manifest> {
         let path = self.0.join(dataset.to_string());
         // A damaged one is rebuilt from the records. Files that it alone named go to the trash.
-        dataset_state::read(&path, FORM, |error| {
-            tracing::warn!(path = %path.display(), %error, "ignored a damaged manifest");
-            Manifest::default()
-        })
+        Ok(MANIFEST.read(&path)?.present().unwrap_or_default())
     }
 
     /// Stores the manifest of a dataset, or removes it if it has no files.
@@ -58,6 +53,6 @@ impl Manifests {
         if manifest.files.is_empty() {
             return state_file::remove(&path);
         }
-        state_file::write(&path, FORM, manifest)
+        MANIFEST.write(&path, manifest)
     }
 }

@@ -8,9 +8,10 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use dela_files::{Files, contents_beside};
+use dela_os::atomic_file;
 use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_os::clock::now;
-use dela_os::{atomic_file, state_file};
+use dela_os::state_file::StateFile;
 use dela_protocol::api::TrashedFile;
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
@@ -20,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::publish::title_of;
 
-const FORM: &str = "dela trash 1";
+const METADATA: StateFile<TrashMetadata> = StateFile::declared("trash/*/label");
 const LABEL: &str = "label";
 
 /// The length of an entry's id, in hexadecimal digits.
@@ -92,7 +93,7 @@ pub(crate) struct TrashEntry {
 impl TrashEntry {
     fn read(folder: PathBuf) -> io::Result<Self> {
         // Without a readable label the bytes are still listed, as of unknown origin.
-        let label: TrashMetadata = state_file::read(&folder.join(LABEL), FORM).unwrap_or_default();
+        let label = METADATA.load(&folder.join(LABEL)).unwrap_or_default();
         let mut editions = Vec::new();
         for entry in fs::read_dir(&folder)? {
             editions.extend(entry?.file_name().to_string_lossy().parse::<FileId>().ok());
@@ -182,11 +183,8 @@ impl Trash {
         let folder = self.0.join(id_of(editions, origin.as_ref()));
         create_private(&folder)?;
         let name = origin.as_ref().map(|origin| origin.file.name.clone());
-        state_file::write(
-            &folder.join(LABEL),
-            FORM,
-            &TrashMetadata { origin, reason, trashed_at: now() },
-        )?;
+        METADATA
+            .write(&folder.join(LABEL), &TrashMetadata { origin, reason, trashed_at: now() })?;
         for edition in editions {
             files.link_into(edition, &folder)?;
         }

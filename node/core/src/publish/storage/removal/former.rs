@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use dela_os::{data_folder, state_file};
+use dela_os::data_folder;
+use dela_os::state_file::StateFile;
 use dela_protocol::api::FormerFederation;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::removal::retraction::Retraction;
@@ -11,8 +12,10 @@ use dela_protocol::removal::wire::Kind;
 use dela_protocol::removal::{RemovalSet, name_hash};
 use serde::Deserialize;
 
-use super::shared_edition::{FORM, SharedEdition};
+use super::shared_edition::SharedEdition;
 use crate::membership::moving::former::LeftFederation;
+
+const SHARED_AT_MOVE: StateFile<SharedAtMove> = StateFile::declared("removals");
 
 /// The part of the list of removals that has the editions which were shared at the move.
 #[derive(Debug, Deserialize)]
@@ -50,7 +53,7 @@ impl<'a> FormerHolder<'a> {
         if set.retractions().len() > 0 && left.network([0; 32]).knows_others() {
             // Without a readable list, the federation may hold anything.
             let path = left.folder.join(data_folder::REMOVALS);
-            let shared: Option<SharedAtMove> = state_file::read(&path, FORM).ok();
+            let shared = SHARED_AT_MOVE.load(&path);
             retractions.extend(set.retractions().filter(|retraction| {
                 shared.as_ref().is_none_or(|shared| shared.needs(retraction, set))
             }));
@@ -84,8 +87,7 @@ impl<'a> FormerHolder<'a> {
         if !self.retractions.iter().any(|retraction| datasets.contains(&retraction.dataset)) {
             return view;
         }
-        let mut view =
-            view.unwrap_or_else(|| FormerFederation::new(self.left.id.to_string(), true));
+        let mut view = view.unwrap_or_else(|| FormerFederation::new(self.left.name(), true));
         view.is_delivered &= !self.waiting_datasets().any(|dataset| datasets.contains(&dataset));
         Some(view)
     }

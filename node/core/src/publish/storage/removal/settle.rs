@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use std::{fs, io};
 
+use dela_catalogue::language::words;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use tokio::time::{Instant, sleep};
@@ -15,6 +16,7 @@ use tokio::time::{Instant, sleep};
 use crate::publish::editions::without_files;
 use crate::publish::storage::own_files::{FileIntent, TrashEntry};
 use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher};
+use crate::tasks::{Backoff, Work};
 
 /// How often the node looks for removals that are not complete.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -22,10 +24,17 @@ const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// The wait after a failure, unless something changes before.
 const RETRY: Duration = Duration::from_secs(10);
 
+static SETTLING: Work = Work {
+    id: "removals",
+    what: words("slutföra borttagningen av filer", "complete the removal of files"),
+    backoff: Backoff::new(RETRY, Duration::from_secs(60)),
+};
+
 impl Publisher {
     /// Completes removals whenever they, or the node's ability to publish, change. Never returns.
     pub(in crate::publish) async fn settle_removals(&self) {
         let live = self.index.live();
+        let reporter = SETTLING.reporter();
         let mut seen = None;
         let mut retry_at = None::<Instant>;
         loop {
@@ -35,11 +44,11 @@ impl Publisher {
             let is_due = seen.replace(state) != Some(state)
                 || retry_at.is_some_and(|at| at <= Instant::now());
             if is_due && self.own_removals().is_some() {
-                let settled = Box::pin(self.settle()).await;
-                retry_at = settled.err().map(|error| {
-                    tracing::debug!(%error, "cannot complete a removal yet");
-                    Instant::now() + RETRY
-                });
+                let pause = match Box::pin(self.settle()).await {
+                    Err(error) if error.is_not_ready() => Some(RETRY),
+                    settled => reporter.record(settled),
+                };
+                retry_at = pause.map(|pause| Instant::now() + pause);
             }
             sleep(CHECK_EVERY).await;
         }

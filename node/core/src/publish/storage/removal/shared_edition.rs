@@ -6,9 +6,6 @@ use dela_protocol::removal::RemovalSet;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The form of the list's file.
-pub(crate) const FORM: &str = "dela removals 1";
-
 /// An edition of one of the agency's files.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SharedEdition {
