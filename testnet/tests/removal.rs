@@ -476,3 +476,12 @@ fn a_withdrawal_after_a_move_reaches_the_former_federation() {
     leak.wait_until_erased(0);
     assert_eq!(leak.scene.cluster.members[1].client.trash().unwrap().value.files.len(), 1);
 }
+
+#[test]
+fn a_file_that_was_withdrawn_before_a_move_can_be_removed_from_the_trash() {
+    let mut leak = Leak::new();
+    leak.withdraw();
+    leak.move_away();
+    leak.remove();
+    leak.wait_until_erased(1);
+}

@@ -194,7 +194,7 @@ impl Publisher {
     /// Returns the editions that a request removes, among the shared files and in the trash.
     fn choose(&self, request: &RemovalRequest) -> Result<Vec<Placed>, PublishError> {
         let RemovalRequest { name, edition, is_personal_data, .. } = request;
-        let dataset = self.dataset_to_remove_from(request.dataset.clone())?;
+        let dataset = self.dataset_to_remove_from(&request.dataset)?;
         let is_named = |(of, file, one): &Placed| {
             *of == dataset && file == name && edition.is_none_or(|only| only == one.file)
         };
@@ -222,16 +222,31 @@ impl Publisher {
         Ok(chosen)
     }
 
-    /// Finds one of the agency's datasets, also if it is withdrawn or hidden.
-    fn dataset_to_remove_from(&self, name: DatasetName) -> Result<EntityId, PublishError> {
+    /// Finds one of the agency's datasets, also if it is withdrawn or hidden, or only the trash has it.
+    fn dataset_to_remove_from(&self, name: &DatasetName) -> Result<EntityId, PublishError> {
         let own = self.index.own();
-        match self.index.record(&self.index.own_first(name)?) {
+        match self.index.record(&self.index.own_first(name.clone())?) {
             Ok(record) => self.own_dataset_id(&record),
             Err(IndexError::Withdrawn { iri, .. } | IndexError::Hidden { iri, .. }) => {
                 Ok(EntityId::of(&own, &iri))
             }
+            // A move does not carry withdrawals over.
+            Err(error @ IndexError::NotFound(_)) => self.trashed_dataset(name)?.ok_or(error.into()),
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// Returns the dataset with this name, if it is the only such one with files in the trash.
+    fn trashed_dataset(&self, name: &DatasetName) -> Result<Option<EntityId>, PublishError> {
+        let entries = self.own_files.trash().entries()?;
+        let datasets = entries.iter().filter_map(|entry| Some(entry.origin()?.dataset));
+        let is_named = |dataset: &EntityId| match name {
+            DatasetName::Id(id) => dataset == id,
+            DatasetName::Prefix(prefix) => dataset.to_string().starts_with(prefix),
+            DatasetName::Iri(iri) => *dataset == EntityId::of(&self.index.own(), iri),
+        };
+        let mut found: BTreeSet<EntityId> = datasets.filter(is_named).collect();
+        Ok(found.pop_first().filter(|_| found.is_empty()))
     }
 
     /// Stops serving editions, by adding their removals and retractions.

@@ -24,7 +24,7 @@ impl Publisher {
         if request.edition.is_some() {
             return Ok(Vec::new());
         }
-        let dataset = self.dataset_to_remove_from(request.dataset.clone())?;
+        let dataset = self.dataset_to_remove_from(&request.dataset)?;
         let own_editions =
             chosen.iter().filter(|(of, name, _)| *of == dataset && *name == request.name);
         let newest = own_editions.map(|(.., edition)| edition.issued_at).fold(now(), Ord::max);
