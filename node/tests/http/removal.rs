@@ -208,3 +208,19 @@ async fn an_ordinary_removal_spares_an_earlier_file_of_that_name_in_the_trash() 
     assert_eq!(restored.status, StatusCode::OK, "{}", restored.text());
     assert_eq!(editions(&node, dataset).await, [hash(WRONG)]);
 }
+
+#[tokio::test]
+async fn removing_a_file_deletes_its_held_edition_but_removing_one_edition_does_not() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    let long = format!("{RIGHT}{}", "2026-03;Öppet\n".repeat(50));
+    for content in [WRONG, &long] {
+        put(&node, dataset, "x.csv", content).await;
+    }
+    let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
+    write(&node, "POST", &path, "text/csv", RIGHT).await;
+    remove(&node, dataset, &format!("name=x.csv&edition={}", hash(WRONG))).await;
+    assert_eq!(super::held::waiting(&node).await.len(), 1);
+    remove(&node, dataset, "name=x.csv").await;
+    assert_eq!(super::held::waiting(&node).await.len(), 0);
+}

@@ -280,7 +280,11 @@ impl Publisher {
 
     /// Deletes the bytes of removed editions, unless another file shares them. It writes nothing,
     /// so it also works on a full disk.
-    fn delete_bytes(&self, chosen: &[Placed]) -> Result<(), PublishError> {
+    fn delete_bytes(
+        &self,
+        chosen: &[Placed],
+        retractions: &[Retraction],
+    ) -> Result<(), PublishError> {
         let mut unused: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
         for files in self.own_files.all_signed()?.values() {
             unused = &unused - &hashes(files);
@@ -295,8 +299,11 @@ impl Publisher {
             }
         }
         for (dataset, name, _) in chosen {
+            let is_whole_file = retractions.iter().any(|retraction| {
+                retraction.dataset == *dataset && retraction.name() == Some(name_hash(name))
+            });
             // A held edition whose label is damaged may be a copy of the removed one.
-            if self.held.find(dataset, name).is_none() {
+            if is_whole_file || self.held.find(dataset, name).is_none() {
                 self.held.delete(dataset, name)?;
             }
         }
@@ -362,11 +369,12 @@ impl PublishGuard {
         let chosen = Arc::new(chosen);
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
-        blocking(move || of.add_removals(&editions, &retractions, is_personal_data)).await?;
+        let added = retractions.clone();
+        blocking(move || of.add_removals(&editions, &added, is_personal_data)).await?;
         publisher.save_removals().await?;
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
-        let deleted = blocking(move || of.delete_bytes(&editions)).await;
+        let deleted = blocking(move || of.delete_bytes(&editions, &retractions)).await;
         let released = chosen.iter().map(|(.., edition)| edition.file).collect();
         let published = self.publish_removals(FileIntent { released, uploaded: None }).await;
         if let Err(error) = &published {
