@@ -64,6 +64,12 @@ pub struct Member {
     /// A command, with arguments, under which the node runs. If it is empty, the node runs
     /// directly.
     pub wrapper: Vec<String>,
+    /// Further lines of its settings, before the first table, applied at its next start.
+    #[doc(hidden)]
+    pub other_settings: Vec<String>,
+    /// The file that it logs to, if that is not in its data folder.
+    #[doc(hidden)]
+    pub log_file: Option<PathBuf>,
     http_at: SocketAddr,
     process: Option<Child>,
     /// Whether the process is a `delad` that has not been asked to stop. It ignores its stdin.
@@ -92,6 +98,8 @@ impl Member {
             replica_settings: Vec::new(),
             search_settings: Vec::new(),
             wrapper: Vec::new(),
+            other_settings: Vec::new(),
+            log_file: None,
             http_at,
             process: None,
             needs_stop_signal: false,
@@ -114,6 +122,21 @@ impl Member {
         fs::create_dir_all(&self.data)?;
         fs::write(self.data.join(dela_node::config::FILE_NAME), self.settings())?;
         let log = File::options().create(true).append(true).open(self.log())?;
+        self.needs_stop_signal = program.ends_with("delad");
+        let process = self
+            .command(program)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(log)
+            .spawn()
+            .context("could not start a node")?;
+        self.process = Some(process);
+        Ok(())
+    }
+
+    /// Returns a command that runs `delad` on the node's data folder, under its wrapper.
+    #[doc(hidden)]
+    pub fn command(&self, program: &Path) -> Command {
         let mut command = match self.wrapper.split_first() {
             Some((wrapper, arguments)) => {
                 let mut command = Command::new(wrapper);
@@ -128,21 +151,11 @@ impl Member {
                 command.env_remove(name);
             }
         }
-        let is_delad = program.ends_with("delad");
-        if !is_delad {
+        if !program.ends_with("delad") {
             command.args(["node", "--"]);
         }
-        self.needs_stop_signal = is_delad;
-        let process = command
-            .arg("--data")
-            .arg(&self.data)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(log)
-            .spawn()
-            .context("could not start a node")?;
-        self.process = Some(process);
-        Ok(())
+        command.arg("--data").arg(&self.data);
+        command
     }
 
     fn settings(&self) -> String {
@@ -156,7 +169,7 @@ impl Member {
             tables.map(|(name, lines)| format!("\n[{name}]\n{}\n", lines.join("\n"))).collect();
         format!(
             "# Written by dela-testnet.\n{}{}agency = \"{}\"\nhttp = \"{}\"\nlisten = [{}]\n\
-             peers = [{}]\ndiscover = {}\n{}",
+             peers = [{}]\ndiscover = {}\n{}{}",
             federation.unwrap_or_default(),
             proxy.unwrap_or_default(),
             self.sample.name,
@@ -164,6 +177,7 @@ impl Member {
             if self.p2p.is_empty() { String::new() } else { format!("\"{}\"", self.p2p) },
             peers.join(", "),
             self.discover,
+            self.other_settings.iter().flat_map(|line| [line, "\n"]).collect::<String>(),
             tables.concat()
         )
     }
@@ -254,7 +268,7 @@ impl Member {
 
     /// Returns the file the node logs to.
     pub fn log(&self) -> PathBuf {
-        self.data.join("delad.log")
+        self.log_file.clone().unwrap_or_else(|| self.data.join("delad.log"))
     }
 
     /// Returns the last lines of the node's log.
