@@ -16,6 +16,8 @@ pub mod bench;
 pub mod chance;
 pub mod machine;
 #[doc(hidden)]
+pub mod model;
+#[doc(hidden)]
 pub mod national;
 pub mod proxy;
 pub mod questions;
@@ -36,6 +38,8 @@ enum Command {
     Up(up::Arguments),
     /// Run seeded simulations of replicas under message loss, partitions and crashes
     Sim(simulate::Arguments),
+    /// Run random operations against real nodes, and compare the nodes with a model
+    Model(model::Arguments),
     /// Run the benchmarks and compare the results with their targets
     Bench(bench::Arguments),
     /// Inject faults into real nodes and check that the guarantees hold
@@ -51,6 +55,7 @@ pub fn run(program: Program, arguments: impl IntoIterator<Item = OsString>) -> E
     exit_code(match Arguments::parse_from(arguments).command {
         Command::Up(arguments) => up::run(&arguments),
         Command::Sim(arguments) => simulate::run(&arguments),
+        Command::Model(arguments) => model::run(&arguments),
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Scenario(arguments) => scenario::run(&arguments),
         Command::Questions(arguments) => questions::run(&arguments),

@@ -18,6 +18,8 @@ mod governing;
 mod held;
 mod hubs;
 mod layers;
+#[cfg(target_os = "linux")]
+mod model;
 mod operating;
 mod proxied;
 mod questions;

@@ -1,0 +1,152 @@
+//! Checks that every node gives the model's titles, rows and sums, or marks its answer as partial.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::Check;
+use crate::model::edition::{EditionId, markers};
+use crate::model::operation::NODES;
+use crate::model::state::{Harvested, Standing};
+use crate::model::system::{TITLE_WORD, items, text, title};
+use crate::model::violation::Invariant;
+
+impl Check<'_> {
+    /// Checks that a search finds each agency's datasets, with their latest titles.
+    pub(super) fn titles(self) -> anyhow::Result<()> {
+        let publishers = (0..self.model.nodes.len()).filter(|node| self.is_current(*node));
+        for publisher in publishers.filter(|_| self.has_space()) {
+            let catalogue = &self.model.nodes[publisher].catalogue;
+            // A revoked agency's own node may hide its records.
+            if self.model.nodes[publisher].standing == Standing::Revoked {
+                continue;
+            }
+            let listed = catalogue.datasets.iter().filter(|dataset| dataset.is_listed());
+            let mut expected: BTreeSet<String> = listed.map(|data| title(data.title)).collect();
+            if let Harvested::Listed(serial) = catalogue.harvested {
+                expected.insert(title(serial));
+            }
+            let agency = &self.system.agencies[publisher];
+            let path = format!("/api/v1/datasets?q={TITLE_WORD}&agency={agency}");
+            self.system.wait(|| {
+                let page = self.system.apis[self.node].get(&path)?.json()?;
+                let is_harvested = |hit: &Value| text(&hit["iri"]).ends_with("/harvested");
+                let hits = items(&page["datasets"]).iter();
+                let is_back =
+                    catalogue.harvested == Harvested::Dropped && hits.clone().any(is_harvested);
+                let found: BTreeSet<String> = hits
+                    .filter(|hit| catalogue.harvested != Harvested::Unknown || !is_harvested(hit))
+                    .map(|hit| text(&hit["title"][0]["text"]).to_owned())
+                    .collect();
+                let invariant = if is_back { Invariant::LastWord } else { Invariant::OneAnswer };
+                invariant.require(found == expected, || {
+                    let [node, publisher] = [NODES[self.node], NODES[publisher]];
+                    format!("a search at {node} finds {found:?} of {publisher}, not {expected:?}")
+                })
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Checks the combined table's rows, and its sum through the API and through SQL.
+    pub(super) fn combined_table(self) -> anyhow::Result<()> {
+        if !self.model.nodes[self.node].is_in_federation() {
+            return Ok(());
+        }
+        let specification = &self.system.specification;
+        let rows = format!("/api/v1/specifications/{specification}/rows");
+        let sql = "SELECT+sum(amount)+FROM+grants";
+        self.system.wait(|| {
+            let Some(table) = self.whole_answer(&format!("{rows}?_limit=1000"))? else {
+                return Ok(());
+            };
+            let shown = markers(table["rows"].to_string().as_bytes());
+            self.compare_editions(&shown)?;
+            let expected: usize = shown.iter().map(|id| self.model.editions[*id].sum()).sum();
+            for (path, pointer) in [
+                (format!("{rows}?amount__sum"), "/rows/0/amount__sum"),
+                (
+                    format!("/api/v1/sql?sql={sql}&grants.specification={specification}"),
+                    "/rows/0/0",
+                ),
+            ] {
+                let Some(answer) = self.whole_answer(&path)? else { continue };
+                let sum = answer.pointer(pointer).filter(|sum| !sum.is_null());
+                let sum =
+                    sum.map_or_else(|| "0".to_owned(), |sum| sum.to_string().replace('"', ""));
+                Invariant::OneAnswer.require(sum == expected.to_string(), || {
+                    format!("{path} at {} gives {sum}, not {expected}", NODES[self.node])
+                })?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Returns an answer that claims to be whole. Any other is a violation unless it has a cause.
+    fn whole_answer(self, path: &str) -> anyhow::Result<Option<Value>> {
+        let response = self.system.apis[self.node].get(path)?;
+        let answer = response.json().ok();
+        if answer.as_ref().is_some_and(|answer| answer["partial"] == false) {
+            return Ok(answer);
+        }
+        let mut standings = self.model.nodes.iter().map(|node| node.standing);
+        let may_lack_rows = standings.any(|standing| standing != Standing::Member);
+        let has_cause = !self.model.is_calm() || (may_lack_rows && answer.is_some());
+        Invariant::OneAnswer.require(has_cause, || match &answer {
+            Some(answer) => {
+                format!("{path} at {} stays partial: {}", NODES[self.node], answer["missing"])
+            }
+            None => response.to_string(),
+        })?;
+        Ok(None)
+    }
+
+    /// Checks the editions in a table that claims to be whole.
+    fn compare_editions(self, shown: &BTreeSet<EditionId>) -> anyhow::Result<()> {
+        for (publisher, agency) in self.model.nodes.iter().enumerate() {
+            // A node without disk space gets no records, but knows from its peer that it lacks them.
+            let must_know = self.is_current(publisher)
+                || (agency.standing == Standing::Member
+                    && self.model.is_supplied(self.node, publisher, &agency.current_at));
+            let own = shown.iter().filter(|id| self.model.editions[**id].publisher == publisher);
+            let own: BTreeSet<EditionId> = own.copied().collect();
+            let newest = agency.catalogue.newest_editions();
+            let (expected, is_right) = match agency.standing {
+                _ if must_know => (&newest, own == newest),
+                Standing::Suspended | Standing::Moved => {
+                    (&agency.frozen, own.is_superset(&agency.frozen))
+                }
+                Standing::Member | Standing::Revoked => continue,
+            };
+            let is_leak = own.iter().any(|edition| agency.catalogue.secrets.contains_key(edition));
+            let invariant = if is_leak { Invariant::NothingPrivate } else { Invariant::OneAnswer };
+            invariant.require(is_right, || {
+                format!(
+                    "the combined table at {} has the editions {own:?} of {} instead of \
+                     {expected:?}, and is not partial",
+                    NODES[self.node], NODES[publisher]
+                )
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Checks that last month's summary is true, if the node has signed one.
+    pub(super) fn summary(self) -> anyhow::Result<()> {
+        let agency = &self.model.nodes[self.node];
+        let expected = agency.catalogue.last_month.filter(|_| agency.standing == Standing::Member);
+        let Some(expected) = expected else { return Ok(()) };
+        let period = &self.system.last_month;
+        let path =
+            format!("/api/v1/report?period={period}&agency={}", self.system.agencies[self.node]);
+        self.system.wait(|| {
+            let report = self.system.apis[self.node].read(&path)?;
+            let month = items(&report["months"]).iter().find(|month| month["month"] == *period);
+            let month = month.unwrap_or(&Value::Null);
+            let is_true = month["basis"] != "signed" || month["datasets"] == expected;
+            Invariant::OneAnswer.require(is_true, || {
+                format!("{} had {expected} datasets, but reports {month}", NODES[self.node])
+            })
+        })
+    }
+}

@@ -1,0 +1,118 @@
+//! The made-up editions, and the search for their markers.
+//!
+//! Invariant: an edition's marker occurs in no other edition, and in no request other than its upload.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+/// The number of an edition within its run.
+pub type EditionId = usize;
+
+/// A word next to every marker, so that a search finds them without naming one.
+pub const SEARCH_WORD: &str = "Berit";
+/// Markers are in lower case, as the search index stores words.
+const MARKER: &str = "zyxmark";
+const MARKER_DIGITS: usize = 4;
+
+const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
+/// The dictionary with which the store compresses records.
+const DICTIONARY: &[u8] = include_bytes!("../../../node/store/src/record.zdict");
+
+/// The content of an edition.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Shape {
+    /// A table of eight rows.
+    Whole,
+    /// A table of two rows, which is a sharp change.
+    Short,
+    /// A whole table with a personal identity number.
+    Private,
+    /// A login page.
+    Page,
+}
+
+/// An edition that a run has made, whether or not it was published.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Edition {
+    pub id: EditionId,
+    pub shape: Shape,
+    pub publisher: usize,
+    pub dataset: usize,
+    pub file: usize,
+    /// The name of its file at the time.
+    pub name: String,
+}
+
+impl Edition {
+    fn amounts(&self) -> impl Iterator<Item = usize> {
+        let rows = if self.shape == Shape::Short { 2 } else { 8 };
+        (0..rows).map(|row| 1000 + 10 * self.id + row)
+    }
+
+    /// Returns the sum of the column `amount`.
+    pub fn sum(&self) -> usize {
+        self.amounts().sum()
+    }
+
+    /// Returns the file's content.
+    pub fn text(&self) -> String {
+        let cell = format!("{SEARCH_WORD} {MARKER}{:0MARKER_DIGITS$}", self.id);
+        if self.shape == Shape::Page {
+            return format!("<!DOCTYPE html><html><body><form>{cell}</form></body></html>");
+        }
+        let rows = self.amounts().enumerate().map(|(row, amount)| match row {
+            0 => format!("{cell};{amount}\n"),
+            1 if self.shape == Shape::Private => format!("121212-1212;{amount}\n"),
+            _ => format!("Plats {row};{amount}\n"),
+        });
+        ["name;amount\n".to_owned()].into_iter().chain(rows).collect()
+    }
+
+    /// Returns the hash by which the API names the edition.
+    pub fn hash(&self) -> String {
+        blake3::hash(self.text().as_bytes()).to_string()
+    }
+}
+
+/// Returns the editions whose markers are in these bytes, or in a Zstandard frame among them.
+pub fn markers(bytes: &[u8]) -> BTreeSet<EditionId> {
+    let mut found = BTreeSet::new();
+    let mut rest = bytes;
+    while let [first, tail @ ..] = rest {
+        if *first == b'z' && rest.starts_with(MARKER.as_bytes()) {
+            let digits = rest[MARKER.len()..].get(..MARKER_DIGITS).unwrap_or_default();
+            found.extend(String::from_utf8_lossy(digits).parse::<EditionId>());
+        } else if *first == ZSTD_MAGIC[0]
+            && rest.starts_with(&ZSTD_MAGIC)
+            && let Ok(frame) = zstd::Decoder::with_dictionary(rest, DICTIONARY)
+        {
+            let mut unpacked = Vec::new();
+            // Bytes that were decoded before an error count too.
+            drop(frame.single_frame().read_to_end(&mut unpacked));
+            found.extend(markers(&unpacked));
+        }
+        rest = tail;
+    }
+    found
+}
+
+/// Returns the files in or below a path. A file that disappears meanwhile is left out.
+pub fn files_below(path: &Path) -> Vec<PathBuf> {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().flat_map(|entry| files_below(&entry.path())).collect(),
+        Err(_) => Vec::from_iter(path.is_file().then(|| path.to_owned())),
+    }
+}
+
+/// Returns each marker in a data folder, with the file that has it.
+pub fn markers_in_folder(folder: &Path) -> Vec<(EditionId, PathBuf)> {
+    // The reserve is large, and is never written to.
+    let files = files_below(folder).into_iter().filter(|path| !path.ends_with("reserve"));
+    let found = files.flat_map(|path| {
+        let editions = markers(&fs::read(&path).unwrap_or_default());
+        editions.into_iter().map(move |edition| (edition, path.clone()))
+    });
+    found.collect()
+}

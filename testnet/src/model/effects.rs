@@ -1,0 +1,419 @@
+//! The effect of each operation on the model, as the manual describes it.
+
+use std::collections::BTreeSet;
+
+use super::edition::{Edition, EditionId, Shape};
+use super::operation::{DATASETS, FILES, Kind, Operation};
+use super::state::{
+    Access, Disk, EDITIONS_KEPT, File, HUB, Harvested, Held, Job, Model, Node, Process, Reason,
+    Secret, Source, Standing, Store,
+};
+
+impl Model {
+    /// Applies an operation that the model allows and the node has acknowledged.
+    pub fn apply(&mut self, operation: Operation) {
+        if operation.kind.settles_first() {
+            self.spread();
+        }
+        let before = self.nodes.clone();
+        self.serial += 1;
+        self.apply_to_datasets(operation);
+        self.apply_to_files(operation);
+        self.apply_to_job(operation);
+        self.apply_to_node(operation);
+        self.apply_to_federation(operation);
+        for (index, before) in before.iter().enumerate() {
+            self.note_changes(index, before, operation.kind);
+        }
+    }
+
+    /// Records that a restored job has published the edition in its export.
+    pub fn catch_up(&mut self, node: usize) {
+        if let Some(Job::Behind { export, .. }) = self.nodes[node].local.job {
+            self.share(Operation::new(Kind::Run, [node, 0, 0]), export, false);
+            self.nodes[node].local.job = Some(Job::Doubtful);
+        }
+    }
+
+    fn note_changes(&mut self, index: usize, before: &Node, kind: Kind) {
+        let node = &mut self.nodes[index];
+        if node.catalogue.datasets != before.catalogue.datasets
+            || node.catalogue.harvested != before.catalogue.harvested
+        {
+            node.current_at = BTreeSet::from([index]);
+        }
+        // No other node holds replicas of the hub's files, so a restore would lose the later ones.
+        let has_new_edition = !kept_editions(node).is_subset(&kept_editions(before));
+        let is_hub = index == HUB && self.nodes.len() > 1;
+        if is_hub && has_new_edition && kind != Kind::Restore {
+            self.nodes[index].backup = None;
+        }
+    }
+
+    fn apply_to_datasets(&mut self, operation: Operation) {
+        let node = &mut self.nodes[operation.node];
+        let dataset = &mut node.catalogue.datasets[operation.dataset];
+        match operation.kind {
+            Kind::Publish | Kind::Edit | Kind::Reopen => {
+                dataset.access = Access::Public;
+                dataset.title = self.serial;
+                node.catalogue.secrets.retain(|id, secret| {
+                    secret.reason != Reason::Closed
+                        || self.editions[*id].dataset != operation.dataset
+                });
+            }
+            Kind::Restrict | Kind::Withdraw => {
+                let is_restricted = operation.kind == Kind::Restrict;
+                dataset.access = if is_restricted { Access::Restricted } else { Access::Withdrawn };
+                for file in 0..FILES.len() {
+                    let target = Operation { file, ..operation };
+                    let past = self.file(target).past.clone();
+                    self.take_away(target, &past, Reason::Closed);
+                }
+            }
+            Kind::EmptyTrash => {
+                for dataset in 0..DATASETS.len() {
+                    if self.nodes[operation.node].catalogue.datasets[dataset].is_closed() {
+                        for file in 0..FILES.len() {
+                            self.empty_trash(Operation { dataset, file, ..operation });
+                        }
+                    }
+                }
+            }
+            Kind::Harvest => {
+                node.local.source = Some(Source::Intact);
+                node.catalogue.harvested = Harvested::Listed(self.serial);
+            }
+            Kind::DropSource => {
+                node.local.source = None;
+                node.catalogue.harvested = Harvested::Dropped;
+            }
+            Kind::Ask => node.local.submissions.push(self.serial),
+            _ => {}
+        }
+    }
+
+    fn apply_to_files(&mut self, operation: Operation) {
+        match operation.kind {
+            Kind::Upload | Kind::Rename => {
+                if operation.kind == Kind::Rename {
+                    self.file(operation).name =
+                        format!("{}-{}.csv", FILES[operation.file], self.serial);
+                }
+                let edition = self.make_edition(operation, Shape::Whole);
+                self.share(operation, edition, true);
+            }
+            Kind::UploadPage => {
+                let edition = self.make_edition(operation, Shape::Page);
+                self.keep_private(operation.node, edition, Reason::Unpublished);
+            }
+            Kind::Revert => {
+                let editions = &mut self.file(operation).editions;
+                let previous = editions.remove(editions.len() - 2);
+                self.share(operation, previous, true);
+            }
+            Kind::Expire => {
+                for _ in 0..EDITIONS_KEPT {
+                    let edition = self.make_edition(operation, Shape::Whole);
+                    self.share(operation, edition, true);
+                }
+            }
+            Kind::Remove => self.remove(operation, Reason::Removed),
+            Kind::Erase => self.remove(operation, Reason::Erased),
+            Kind::EraseEdition => {
+                let file = self.file(operation);
+                let newest = BTreeSet::from_iter(file.editions.pop());
+                file.past.retain(|edition| !newest.contains(edition));
+                file.is_chosen = true;
+                self.take_away(operation, &newest, Reason::Erased);
+            }
+            _ => {}
+        }
+    }
+
+    fn apply_to_job(&mut self, operation: Operation) {
+        let index = operation.node;
+        match operation.kind {
+            Kind::Run | Kind::BackUpDuringRun => {
+                if operation.kind == Kind::BackUpDuringRun {
+                    self.back_up(index);
+                }
+                self.run_job(index);
+            }
+            Kind::Repoint => {
+                let old = self.write_export(index, Shape::Whole);
+                self.keep_private(index, old, Reason::Overruled);
+                self.nodes[index].exports.push(None);
+                self.run_job(index);
+                // Without a peer, a restored node cannot know that its job is outdated.
+                if self.is_alone(index) {
+                    self.nodes[index].backup = None;
+                }
+            }
+            Kind::RunShort | Kind::RunPrivate => {
+                let is_short = operation.kind == Kind::RunShort;
+                let edition =
+                    self.write_export(index, if is_short { Shape::Short } else { Shape::Private });
+                self.keep_private(index, edition, Reason::Unpublished);
+                self.file(operation).past.insert(edition);
+                self.nodes[index].local.held = Some(Held::Waiting(edition));
+            }
+            Kind::RunMissing => {
+                let node = &mut self.nodes[index];
+                node.exports.pop();
+                node.exports.push(None);
+                node.local.job = Some(Job::Failing);
+            }
+            Kind::Accept => {
+                if let Some(Held::Waiting(edition)) = self.nodes[index].local.held {
+                    self.nodes[index].catalogue.secrets.remove(&edition);
+                    self.share(operation, edition, true);
+                }
+            }
+            Kind::Discard => self.nodes[index].drop_held(),
+            Kind::NextHour | Kind::NextMonth => {
+                (0..self.nodes.len()).for_each(|node| self.run_on_schedule(node));
+            }
+            _ => {}
+        }
+    }
+
+    fn apply_to_node(&mut self, operation: Operation) {
+        let index = operation.node;
+        let node = &mut self.nodes[index];
+        match operation.kind {
+            Kind::Stop | Kind::Kill => node.process = Process::Stopped,
+            Kind::LowDisk => node.disk = Disk::Low,
+            Kind::FullDisk => node.disk = Disk::Full,
+            Kind::FreeDisk => node.disk = Disk::Ample,
+            Kind::SeparateStore => node.store = Store::Separate,
+            Kind::NoSwap => node.store = Store::WithoutSwap,
+            Kind::DamageJob => node.local.job = Some(Job::Damaged),
+            Kind::DamageHeld => node.local.held = Some(Held::Damaged),
+            Kind::DamageSource => node.local.source = Some(Source::Damaged),
+            Kind::Rotate => {
+                node.backup = None;
+                node.may_need_person = true;
+            }
+            Kind::BackUp => self.back_up(index),
+            Kind::Restore => self.restore(index),
+            _ => {}
+        }
+        if operation.kind.restarts() {
+            self.nodes[index].process = Process::Started;
+        }
+        // Records of others that were not flushed may be lost.
+        let loses_writes = operation.kind == Kind::Kill
+            || (operation.kind == Kind::Stop && self.nodes[index].disk == Disk::Full);
+        if loses_writes {
+            for publisher in (0..self.nodes.len()).filter(|publisher| *publisher != index) {
+                let agency = &mut self.nodes[publisher];
+                agency.current_at.remove(&index);
+                let secrets = agency.catalogue.secrets.values_mut();
+                for secret in secrets.filter(|secret| secret.reason >= Reason::Closed) {
+                    secret.reached.remove(&index);
+                }
+            }
+        }
+    }
+
+    fn apply_to_federation(&mut self, operation: Operation) {
+        let is_single = self.nodes.len() == 1;
+        let node = &mut self.nodes[operation.node];
+        match operation.kind {
+            Kind::Settle => self.spread(),
+            Kind::Suspend => node.freeze(Standing::Suspended),
+            Kind::Readmit => node.standing = Standing::Member,
+            Kind::Revoke => node.standing = Standing::Revoked,
+            Kind::Move => {
+                node.backup = None;
+                if !is_single {
+                    node.freeze(Standing::Moved);
+                }
+            }
+            Kind::NextMonth => {
+                self.has_changed_month = true;
+                for catalogue in self.nodes.iter_mut().map(|node| &mut node.catalogue) {
+                    let own = catalogue.datasets.iter().filter(|data| data.is_listed()).count();
+                    catalogue.last_month = match catalogue.harvested {
+                        Harvested::Never | Harvested::Dropped => Some(own),
+                        Harvested::Listed(_) => Some(own + 1),
+                        Harvested::Unknown => None,
+                    };
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn file(&mut self, target: Operation) -> &mut File {
+        &mut self.nodes[target.node].catalogue.datasets[target.dataset].files[target.file]
+    }
+
+    fn make_edition(&mut self, target: Operation, shape: Shape) -> EditionId {
+        let id = self.editions.len();
+        let name = self.file(target).name.clone();
+        let Operation { node: publisher, dataset, file, .. } = target;
+        self.editions.push(Edition { id, shape, publisher, dataset, file, name });
+        id
+    }
+
+    /// Makes an edition the newest of its file, which supersedes a held one.
+    fn share(&mut self, target: Operation, edition: EditionId, is_chosen: bool) {
+        let file = self.file(target);
+        file.is_chosen = is_chosen;
+        file.past.insert(edition);
+        file.editions.push(edition);
+        if file.editions.len() > EDITIONS_KEPT {
+            file.editions.remove(0);
+        }
+        if target.dataset == 0 && target.file == 0 {
+            self.nodes[target.node].drop_held();
+        }
+    }
+
+    fn keep_private(&mut self, node: usize, edition: EditionId, reason: Reason) {
+        let secret = Secret { reason, reached: (0..self.nodes.len()).collect() };
+        self.nodes[node].catalogue.secrets.insert(edition, secret);
+    }
+
+    fn take_away(&mut self, target: Operation, editions: &BTreeSet<EditionId>, reason: Reason) {
+        let past = self.file(target).past.clone();
+        let node = &mut self.nodes[target.node];
+        node.frozen.retain(|edition| !past.contains(edition) && !editions.contains(edition));
+        for edition in editions {
+            let known = node.catalogue.secrets.get(edition).map(|secret| secret.reason);
+            if known.is_none() || reason > Reason::Closed {
+                let secret = Secret { reason, reached: BTreeSet::from([target.node]) };
+                node.catalogue.secrets.insert(*edition, secret);
+            }
+        }
+        if target.dataset == 0 && target.file == 0 {
+            node.drop_held();
+            node.doubt_job();
+        }
+        // A former federation may or may not return the removal to a restored node.
+        if node.standing == Standing::Moved {
+            node.backup = None;
+        }
+    }
+
+    fn remove(&mut self, target: Operation, reason: Reason) {
+        let file = self.file(target);
+        file.editions.clear();
+        let past = std::mem::take(&mut file.past);
+        self.take_away(target, &past, reason);
+        let job = &mut self.nodes[target.node].local.job;
+        if target.dataset == 0 && target.file == 0 && job.is_some_and(|job| job != Job::Damaged) {
+            *job = Some(Job::Stopped);
+        }
+    }
+
+    /// Removes a file's editions from the trash. Held and expired ones are not there.
+    fn empty_trash(&mut self, target: Operation) {
+        let file = self.file(target);
+        let trashed: BTreeSet<EditionId> = file.editions.drain(..).collect();
+        let past = std::mem::take(&mut file.past);
+        self.take_away(target, &trashed, Reason::Removed);
+        let secrets = &mut self.nodes[target.node].catalogue.secrets;
+        secrets.retain(|edition, _| trashed.contains(edition) || !past.contains(edition));
+    }
+
+    fn write_export(&mut self, index: usize, shape: Shape) -> EditionId {
+        let edition = self.make_edition(Operation::new(Kind::Run, [index, 0, 0]), shape);
+        let node = &mut self.nodes[index];
+        node.exports.pop();
+        node.exports.push(Some(edition));
+        node.local.last_export = Some(edition);
+        edition
+    }
+
+    fn run_job(&mut self, index: usize) {
+        let edition = self.write_export(index, Shape::Whole);
+        self.share(Operation::new(Kind::Run, [index, 0, 0]), edition, false);
+        self.nodes[index].local.job = Some(Job::Active);
+    }
+
+    /// Changes the export where the job's reaction is certain, and applies that reaction.
+    fn run_on_schedule(&mut self, index: usize) {
+        let node = &mut self.nodes[index];
+        match &mut node.local.job {
+            _ if node.standing == Standing::Revoked => {}
+            Some(Job::Active) if !node.catalogue.datasets[0].files[0].is_chosen => {
+                self.run_job(index);
+            }
+            Some(Job::Stopped) => {
+                let edition = self.write_export(index, Shape::Whole);
+                self.keep_private(index, edition, Reason::Overruled);
+            }
+            Some(Job::Behind { is_due, .. }) => *is_due = true,
+            _ => {}
+        }
+    }
+
+    fn back_up(&mut self, index: usize) {
+        let node = &mut self.nodes[index];
+        node.backup = (!node.is_damaged()).then(|| (node.catalogue.clone(), node.local.clone()));
+    }
+
+    fn restore(&mut self, index: usize) {
+        let is_alone = self.is_alone(index);
+        let node = &mut self.nodes[index];
+        let Some((catalogue, local)) = node.backup.clone() else { return };
+        node.local = local;
+        node.drop_held();
+        node.may_need_person |= node.local.job.is_some() || node.local.source.is_some();
+        if node.store == Store::Separate {
+            node.store = Store::Ordinary;
+        }
+        if is_alone {
+            node.catalogue = catalogue;
+            if node.local.source.is_some() {
+                node.catalogue.harvested = Harvested::Unknown;
+            }
+            let export = node.export().filter(|_| node.export() != node.local.last_export);
+            match (node.local.job, export) {
+                (None | Some(Job::Stopped), _) => {}
+                (_, Some(export)) => node.local.job = Some(Job::Behind { export, is_due: false }),
+                (_, None) => node.doubt_job(),
+            }
+            return;
+        }
+        node.local.job = node.local.job.map(|_| Job::Doubtful);
+        // The trash is as old as the backup.
+        for (dataset, saved) in node.catalogue.datasets.iter_mut().zip(&catalogue.datasets) {
+            if dataset.is_closed() && dataset != saved {
+                for file in &mut dataset.files {
+                    file.editions.clear();
+                    file.past.clear();
+                }
+            }
+        }
+    }
+}
+
+impl Node {
+    /// Forgets the held edition. The job may hold it again, since its export is unchanged.
+    fn drop_held(&mut self) {
+        if self.local.held.take().is_some() {
+            self.may_need_person = true;
+            self.doubt_job();
+        }
+    }
+
+    fn doubt_job(&mut self) {
+        if let Some(job @ (Job::Active | Job::Failing | Job::Behind { .. })) = &mut self.local.job {
+            *job = Job::Doubtful;
+        }
+    }
+
+    fn freeze(&mut self, standing: Standing) {
+        self.standing = standing;
+        self.frozen = self.catalogue.newest_editions();
+    }
+}
+
+fn kept_editions(node: &Node) -> BTreeSet<EditionId> {
+    let files = node.catalogue.datasets.iter().flat_map(|dataset| &dataset.files);
+    files.flat_map(|file| file.editions.iter().copied()).collect()
+}

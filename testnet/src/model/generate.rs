@@ -1,0 +1,120 @@
+//! Turns a seed into a sequence of operations.
+//!
+//! Invariant: the same seed and options give the same sequence. Each seed uses a random subset of the
+//! kinds, so that rare operations meet each other, which they hardly would among all kinds.
+
+use super::operation::{DATASETS, FILES, Kind, Operation, Sequence, Topology};
+use super::state::Model;
+use crate::chance::Chance;
+
+/// The number of kinds that a seed draws, besides those that they need.
+const KINDS_PER_SEED: usize = 9;
+
+/// The kinds that every seed uses.
+const BASICS: [Kind; 3] = [Kind::Settle, Kind::Publish, Kind::Upload];
+
+/// Returns up to `length` operations of the given kinds. Without a topology, the seed chooses one.
+pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[Kind]) -> Sequence {
+    let mut chance = Chance::new(seed);
+    let drawn = [Topology::Single, Topology::Network][chance.index(2)];
+    let topology = topology.unwrap_or(drawn);
+    let mut model = Model::new(topology);
+    let kinds = draw_kinds(&mut chance, kinds);
+    // Most operations concern one agency's first file, so that they affect each other.
+    let favourite = chance.index(model.nodes.len());
+    let mut operations: Vec<Operation> = Vec::new();
+    if kinds.contains(&Kind::Publish) {
+        let first = Operation::new(Kind::Publish, [favourite, 0, 0]);
+        model.apply(first);
+        operations.push(first);
+    }
+    while operations.len() < length {
+        let mut lots = Vec::new();
+        for kind in &kinds {
+            let is_repeated = operations.last().is_some_and(|last| last.kind == *kind);
+            let targets = allowed_targets(&model, *kind, favourite);
+            let target = targets.get(chance.index(targets.len()));
+            if let Some(operation) = target.filter(|_| !is_repeated || *kind == Kind::Upload) {
+                lots.extend(std::iter::repeat_n(*operation, weight(*kind, &operations)));
+            }
+        }
+        let Some(operation) = lots.get(chance.index(lots.len())) else { break };
+        model.apply(*operation);
+        operations.push(*operation);
+    }
+    Sequence { topology, operations }
+}
+
+fn draw_kinds(chance: &mut Chance, permitted: &[Kind]) -> Vec<Kind> {
+    let mut rest: Vec<Kind> = permitted.to_vec();
+    rest.retain(|kind| !BASICS.contains(kind));
+    let mut kinds = BASICS.to_vec();
+    for _ in 0..KINDS_PER_SEED.min(rest.len()) {
+        let kind = rest.swap_remove(chance.index(rest.len()));
+        kinds.push(kind);
+        kinds.extend(companions(kind));
+    }
+    kinds.retain(|kind| permitted.contains(kind));
+    kinds.sort();
+    kinds.dedup();
+    kinds
+}
+
+/// Returns the kinds without which one could not happen, or would have no consequence.
+const fn companions(kind: Kind) -> &'static [Kind] {
+    match kind {
+        Kind::Reopen | Kind::EmptyTrash => &[Kind::Withdraw, Kind::Reopen],
+        Kind::Restrict | Kind::Withdraw => &[Kind::Reopen],
+        Kind::UploadPage => &[Kind::Remove],
+        Kind::Run | Kind::RunShort | Kind::RunPrivate | Kind::RunMissing => &[Kind::Run],
+        Kind::Repoint | Kind::NextHour => &[Kind::Run, Kind::NextHour],
+        Kind::DamageJob => &[Kind::Run, Kind::BackUp],
+        Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],
+        Kind::DropSource | Kind::DamageSource => &[Kind::Harvest],
+        Kind::BackUp | Kind::Restore => &[Kind::BackUp, Kind::Restore],
+        Kind::BackUpDuringRun => &[Kind::Run, Kind::Restore, Kind::NextHour],
+        Kind::Start => &[Kind::Stop],
+        Kind::Stop | Kind::Kill => &[Kind::Start],
+        Kind::Suspend | Kind::Readmit => &[Kind::Suspend, Kind::Readmit],
+        Kind::FreeDisk => &[Kind::LowDisk],
+        Kind::LowDisk | Kind::FullDisk => &[Kind::FreeDisk],
+        Kind::SeparateStore | Kind::NoSwap => &[Kind::Erase],
+        Kind::WrongMonth => &[Kind::NextMonth],
+        Kind::WrongYear => &[Kind::Ask],
+        _ => &[],
+    }
+}
+
+/// Returns the allowed operations of a kind. The likelier ones are repeated.
+fn allowed_targets(model: &Model, kind: Kind, favourite: usize) -> Vec<Operation> {
+    let mut targets = Vec::new();
+    for node in 0..model.nodes.len() {
+        for dataset in 0..DATASETS.len() {
+            for file in 0..FILES.len() {
+                let operation = Operation::new(kind, [node, dataset, file]);
+                let odds = |is_preferred: bool| if is_preferred { 3 } else { 1 };
+                let copies = odds(node == favourite) * odds(dataset == 0) * odds(file == 0);
+                if model.allows(operation) {
+                    targets.extend(std::iter::repeat_n(operation, copies));
+                }
+            }
+        }
+    }
+    targets
+}
+
+fn weight(kind: Kind, earlier: &[Operation]) -> usize {
+    let count = earlier.iter().filter(|operation| operation.kind == kind).count();
+    match kind {
+        // These are possible only for a short time.
+        Kind::Accept | Kind::Discard | Kind::DamageHeld => 30,
+        Kind::Settle | Kind::Upload | Kind::Run | Kind::Start => 8,
+        // These take long.
+        Kind::WrongMonth if count > 0 => 0,
+        Kind::Expire | Kind::WrongYear if count > 0 => 1,
+        // These need data to act on, or leave a node with little to do.
+        Kind::Revoke | Kind::Move | Kind::NextMonth => 2,
+        _ if count == 0 => 10,
+        _ => 3,
+    }
+}

@@ -1,0 +1,126 @@
+//! Decides which operations a state allows.
+//!
+//! Invariant: the manual determines the result of every allowed operation. One whose result would
+//! depend on timing, or on data that no node has any more, is not allowed.
+
+use super::edition::Shape;
+use super::operation::{Kind, Operation};
+use super::state::{
+    Access, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Source, Standing, Store,
+};
+
+/// The most submissions in a run at one node. It accepts five from one network.
+const SUBMISSIONS_MAX: usize = 4;
+
+impl Model {
+    /// Returns whether an operation can be applied.
+    pub fn allows(&self, operation: Operation) -> bool {
+        let Some(node) = self.nodes.get(operation.node) else { return false };
+        let is_usable = node.is_running() && node.standing != Standing::Revoked;
+        let is_ample = node.disk == Disk::Ample;
+        let is_idle = is_usable && is_ample;
+        match operation.kind {
+            Kind::Settle => true,
+            Kind::Start => !node.is_running(),
+            Kind::Stop | Kind::Kill => node.is_running(),
+            Kind::LowDisk | Kind::FullDisk | Kind::DamageCaches => is_idle,
+            Kind::FreeDisk => !is_ample,
+            Kind::SeparateStore | Kind::NoSwap => is_idle && node.store == Store::Ordinary,
+            Kind::DamageJob => is_idle && node.local.job == Some(Job::Active),
+            Kind::DamageHeld => is_idle && matches!(node.local.held, Some(Held::Waiting(_))),
+            Kind::DamageSource => is_idle && node.local.source == Some(Source::Intact),
+            Kind::Ask => is_idle && node.local.submissions.len() < SUBMISSIONS_MAX,
+            Kind::NextHour => self.is_calm(),
+            Kind::NextMonth | Kind::WrongMonth => self.is_calm() && !self.has_changed_month,
+            Kind::WrongYear | Kind::BackUpAhead => self.is_calm() && is_usable,
+            Kind::Restore | Kind::Suspend | Kind::Readmit | Kind::Revoke | Kind::Move => {
+                self.is_calm() && self.allows_upheaval(operation)
+            }
+            Kind::Remove | Kind::Erase => {
+                let file = &node.catalogue.datasets[operation.dataset].files[operation.file];
+                is_usable && !file.editions.is_empty()
+            }
+            _ => is_usable && self.can_publish(operation) && self.allows_publishing(operation),
+        }
+    }
+
+    fn can_publish(&self, operation: Operation) -> bool {
+        let node = &self.nodes[operation.node];
+        let is_tried_without_space =
+            matches!(operation.kind, Kind::Upload | Kind::Restrict | Kind::Withdraw);
+        match node.disk {
+            Disk::Full => is_tried_without_space && node.process == Process::Confirmed,
+            _ => node.process == Process::Confirmed || self.can_confirm(operation.node),
+        }
+    }
+
+    /// Decides on restores and on changes of membership.
+    fn allows_upheaval(&self, operation: Operation) -> bool {
+        let node = &self.nodes[operation.node];
+        // The hub keeps one member as its peer, since it could otherwise not publish after a start.
+        let is_spare_leaf = operation.node != HUB
+            && (1..self.nodes.len()).any(|other| {
+                other != operation.node && self.nodes[other].standing == Standing::Member
+            });
+        match (operation.kind, node.standing) {
+            (Kind::Restore, Standing::Member | Standing::Moved) => node.backup.is_some(),
+            (Kind::Move, Standing::Member) => is_spare_leaf || self.nodes.len() == 1,
+            (Kind::Suspend | Kind::Revoke, Standing::Member) => is_spare_leaf,
+            (Kind::Readmit | Kind::Revoke, Standing::Suspended) => true,
+            _ => false,
+        }
+    }
+
+    fn allows_publishing(&self, operation: Operation) -> bool {
+        let node = &self.nodes[operation.node];
+        let dataset = &node.catalogue.datasets[operation.dataset];
+        let file = &dataset.files[operation.file];
+        let is_public = dataset.access == Access::Public;
+        let is_job_file = operation.dataset == 0 && operation.file == 0;
+        let is_job_busy = is_job_file
+            && (node.local.held.is_some() || matches!(node.local.job, Some(Job::Behind { .. })));
+        let has_source = node.local.source == Some(Source::Intact);
+        match operation.kind {
+            Kind::Publish => dataset.access == Access::Unpublished,
+            Kind::Edit | Kind::Restrict => is_public,
+            Kind::Withdraw => dataset.is_listed(),
+            Kind::Reopen => dataset.is_closed(),
+            Kind::EmptyTrash => node.catalogue.datasets.iter().any(has_trash),
+            Kind::Upload => {
+                is_public && !(is_job_file && matches!(node.local.job, Some(Job::Behind { .. })))
+            }
+            Kind::UploadPage => is_public && !is_job_busy && !node.catalogue.secrets.is_empty(),
+            Kind::Expire => is_public && !is_job_busy && !file.editions.is_empty(),
+            // The job's file keeps its name.
+            Kind::Rename => is_public && !is_job_file && !file.editions.is_empty(),
+            Kind::Revert | Kind::EraseEdition => {
+                is_public && !is_job_busy && file.editions.len() > 1
+            }
+            Kind::Run => is_public && node.local.job != Some(Job::Damaged),
+            Kind::RunShort | Kind::RunPrivate => self.has_whole_job_file(node),
+            Kind::RunMissing | Kind::Repoint => is_working(node),
+            Kind::BackUpDuringRun => is_working(node) && !node.is_damaged() && !file.is_chosen,
+            Kind::Accept => matches!(node.local.held, Some(Held::Waiting(edition))
+                if self.editions[edition].shape == Shape::Short),
+            Kind::Discard => matches!(node.local.held, Some(Held::Waiting(_))),
+            Kind::Harvest => has_source || node.local.source.is_none(),
+            Kind::DropSource => has_source,
+            Kind::BackUp => true,
+            Kind::Rotate => node.standing != Standing::Suspended,
+            _ => false,
+        }
+    }
+
+    fn has_whole_job_file(&self, node: &Node) -> bool {
+        let newest = node.job_file().editions.last();
+        is_working(node) && newest.is_some_and(|id| self.editions[*id].shape == Shape::Whole)
+    }
+}
+
+fn is_working(node: &Node) -> bool {
+    node.local.job == Some(Job::Active) && node.local.held.is_none()
+}
+
+fn has_trash(dataset: &Dataset) -> bool {
+    dataset.is_closed() && dataset.files.iter().any(|file| !file.editions.is_empty())
+}

@@ -1,0 +1,60 @@
+//! One run: applies each operation to the nodes and to the model.
+
+use super::checks;
+use super::operation::{Kind, Operation, Sequence};
+use super::state::Model;
+use super::system::{Outcome, Settings, Step, System};
+
+/// The nodes of a run, and their model.
+#[derive(Debug)]
+pub struct Run {
+    pub system: System,
+    pub model: Model,
+    /// The operations so far, including one that has failed.
+    pub performed: Vec<Operation>,
+}
+
+impl Run {
+    /// Starts the nodes that a sequence needs.
+    pub fn start(settings: &Settings, sequence: &Sequence) -> anyhow::Result<Self> {
+        let model = Model::new(sequence.topology);
+        let mounts = sequence.operations.iter().any(|operation| operation.kind.mounts());
+        let system = System::start(settings, model.nodes.len(), mounts)?;
+        Ok(Self { system, model, performed: Vec::new() })
+    }
+
+    /// Performs an operation. It is skipped if the model does not allow it, as after a refused upload.
+    pub fn step(&mut self, operation: Operation) -> anyhow::Result<()> {
+        checks::follow_restored_jobs(&self.system, &mut self.model)?;
+        if !self.model.allows(operation) {
+            return Ok(());
+        }
+        self.performed.push(operation);
+        if operation.kind == Kind::Settle || operation.kind.settles_first() {
+            checks::settle(&self.system, &mut self.model)?;
+        }
+        let mut after = self.model.clone();
+        after.apply(operation);
+        match self.system.perform(Step { operation, before: &self.model, after: &after })? {
+            Outcome::Acknowledged => self.model = after,
+            Outcome::Refused => self.model.editions = after.editions,
+        }
+        Ok(())
+    }
+
+    /// Checks the invariants. Then frees all disks and starts all nodes, and checks them again.
+    pub fn finish(&mut self) -> anyhow::Result<()> {
+        let settle = Operation::new(Kind::Settle, [0; 3]);
+        if self.performed.last() != Some(&settle) {
+            self.step(settle)?;
+        }
+        if self.model.is_calm() {
+            return Ok(());
+        }
+        for node in 0..self.model.nodes.len() {
+            self.step(Operation::new(Kind::FreeDisk, [node, 0, 0]))?;
+            self.step(Operation::new(Kind::Start, [node, 0, 0]))?;
+        }
+        self.step(settle)
+    }
+}

@@ -1,0 +1,319 @@
+//! The state of the model: every agency's data, and the condition of its node.
+//!
+//! Invariant: the model uses no code of the node. Where the manual allows several results, it records
+//! a doubt, and the checks accept all of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::edition::{Edition, EditionId};
+use super::operation::{DATASETS, FILES, NODES, Topology};
+
+/// The index of the hub, which has the council's only seat and publishes the specification.
+pub const HUB: usize = 0;
+
+/// The number of editions that a file keeps.
+pub const EDITIONS_KEPT: usize = 12;
+
+/// The expected state of all nodes.
+#[derive(Debug, Clone)]
+pub struct Model {
+    pub nodes: Vec<Node>,
+    /// Every edition so far, by its id.
+    pub editions: Vec<Edition>,
+    /// The number of titles and submissions so far, which makes each unique.
+    pub serial: usize,
+    pub has_changed_month: bool,
+}
+
+/// An agency and its node.
+#[derive(Debug, Clone, Default)]
+pub struct Node {
+    pub catalogue: Catalogue,
+    pub local: LocalState,
+    pub backup: Option<(Catalogue, LocalState)>,
+    /// The files that the job can read, of which it should use the last. `None` is a missing file.
+    pub exports: Vec<Option<EditionId>>,
+    pub standing: Standing,
+    pub process: Process,
+    pub disk: Disk,
+    pub store: Store,
+    /// The nodes that have its latest records.
+    pub current_at: BTreeSet<usize>,
+    /// Its newest editions when it was suspended or moved, except those taken away since.
+    pub frozen: BTreeSet<EditionId>,
+    /// Whether an urgent problem may remain from something that the model no longer tracks.
+    pub may_need_person: bool,
+}
+
+/// The state that peers return after a restore.
+#[derive(Debug, Clone, Default)]
+pub struct Catalogue {
+    pub datasets: [Dataset; DATASETS.len()],
+    /// The editions that must not be served.
+    pub secrets: BTreeMap<EditionId, Secret>,
+    pub harvested: Harvested,
+    /// The number of datasets at the end of last month, if it is known.
+    pub last_month: Option<usize>,
+}
+
+/// The state that only a backup returns.
+#[derive(Debug, Clone, Default)]
+pub struct LocalState {
+    pub job: Option<Job>,
+    pub held: Option<Held>,
+    pub source: Option<Source>,
+    /// The serial numbers of the waiting submissions.
+    pub submissions: Vec<usize>,
+    /// The content of the job's export when the job last read it.
+    pub last_export: Option<EditionId>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Dataset {
+    pub access: Access,
+    /// The serial number in its title.
+    pub title: usize,
+    pub files: [File; FILES.len()],
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Access {
+    #[default]
+    Unpublished,
+    Public,
+    Restricted,
+    Withdrawn,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct File {
+    pub name: String,
+    /// The editions that are kept, oldest first. They are in the trash unless the dataset is public.
+    pub editions: Vec<EditionId>,
+    /// All editions since the file was last removed, including expired and held ones.
+    pub past: BTreeSet<EditionId>,
+    /// Whether a person, and not the job, chose the newest edition.
+    pub is_chosen: bool,
+}
+
+#[derive(Debug, Clone)]
+pub struct Secret {
+    pub reason: Reason,
+    /// The nodes that must know of it by now.
+    pub reached: BTreeSet<usize>,
+}
+
+/// Why an edition must not be served.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Reason {
+    /// It was held or refused.
+    Unpublished,
+    /// It is in an export that a person has told the job not to publish.
+    Overruled,
+    /// Its dataset is restricted or withdrawn.
+    Closed,
+    /// Its agency is revoked, which affects only the other nodes.
+    Revoked,
+    Removed,
+    /// It was removed as personal data.
+    Erased,
+}
+
+/// The dataset from the agency's source.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Harvested {
+    #[default]
+    Never,
+    /// It has the title with this serial number.
+    Listed(usize),
+    /// A person has withdrawn it, and removed the source.
+    Dropped,
+    /// A restored source may or may not have been harvested again.
+    Unknown,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Job {
+    /// It must publish each good export.
+    Active,
+    /// Its last run failed.
+    Failing,
+    /// Its file was removed, so it must not publish.
+    Stopped,
+    /// It may run or wait for a person, so its export is left unchanged.
+    Doubtful,
+    /// It was restored with a catalogue that lacks the edition in its export. Once it is due, it must
+    /// publish that or raise a problem.
+    Behind {
+        export: EditionId,
+        is_due: bool,
+    },
+    Damaged,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Held {
+    Waiting(EditionId),
+    Damaged,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Source {
+    Intact,
+    Damaged,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Standing {
+    #[default]
+    Member,
+    Suspended,
+    Revoked,
+    Moved,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Process {
+    /// It runs, and has reached a peer or needs none.
+    #[default]
+    Confirmed,
+    /// It runs, but may refuse to publish until it reaches a peer.
+    Started,
+    Stopped,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Disk {
+    #[default]
+    Ample,
+    Low,
+    Full,
+}
+
+/// The file system of the store.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Store {
+    #[default]
+    Ordinary,
+    Separate,
+    WithoutSwap,
+}
+
+impl Model {
+    /// Returns the state of new nodes.
+    pub fn new(topology: Topology) -> Self {
+        let count = if topology == Topology::Single { 1 } else { NODES.len() };
+        let mut node = Node { exports: vec![None], ..Node::default() };
+        for dataset in &mut node.catalogue.datasets {
+            for (file, name) in dataset.files.iter_mut().zip(FILES) {
+                file.name = format!("{name}.csv");
+            }
+        }
+        Self { nodes: vec![node; count], editions: Vec::new(), serial: 0, has_changed_month: false }
+    }
+
+    /// Returns whether a node is the only one in its federation.
+    pub fn is_alone(&self, node: usize) -> bool {
+        self.nodes.len() == 1 || self.nodes[node].standing == Standing::Moved
+    }
+
+    /// Returns whether all nodes run and have disk space.
+    pub fn is_calm(&self) -> bool {
+        self.nodes.iter().all(|node| node.is_running() && node.disk == Disk::Ample)
+    }
+
+    /// Returns whether a node can reach a peer that knows its catalogue, or needs none.
+    pub fn can_confirm(&self, node: usize) -> bool {
+        let is_peer = |other: &Node| {
+            other.is_running() && other.standing == Standing::Member && other.disk == Disk::Ample
+        };
+        let peers = if node == HUB { &self.nodes[HUB + 1..] } else { &self.nodes[..=HUB] };
+        self.is_alone(node) || peers.iter().any(is_peer)
+    }
+
+    /// Returns whether a node gets a publisher's data, directly or from the hub, given the nodes that
+    /// have it.
+    pub fn is_supplied(&self, node: usize, publisher: usize, holders: &BTreeSet<usize>) -> bool {
+        let sender = if node == HUB { publisher } else { HUB };
+        holders.contains(&sender)
+            && self.nodes[sender].is_running()
+            && self.nodes[sender].disk != Disk::Full
+            && self.nodes[node].is_running()
+            && self.nodes[node].is_in_federation()
+    }
+
+    /// Records what must have arrived once the nodes have settled.
+    pub fn spread(&mut self) {
+        // The hub comes first, so that the leaves get what it has just received.
+        for node in 0..self.nodes.len() {
+            if self.nodes[node].is_running() && self.can_confirm(node) {
+                self.nodes[node].process = Process::Confirmed;
+            }
+            for publisher in 0..self.nodes.len() {
+                let mut agency = self.nodes[publisher].clone();
+                agency.current_at.insert(publisher);
+                if agency.standing == Standing::Member
+                    && self.nodes[node].disk == Disk::Ample
+                    && self.is_supplied(node, publisher, &agency.current_at)
+                {
+                    agency.current_at.insert(node);
+                }
+                for secret in agency.catalogue.secrets.values_mut() {
+                    if self.is_supplied(node, publisher, &secret.reached) {
+                        secret.reached.insert(node);
+                    }
+                }
+                self.nodes[publisher] = agency;
+            }
+        }
+    }
+}
+
+impl Node {
+    pub fn is_running(&self) -> bool {
+        self.process != Process::Stopped
+    }
+
+    /// Returns whether the node still follows the hub's federation.
+    pub const fn is_in_federation(&self) -> bool {
+        matches!(self.standing, Standing::Member | Standing::Suspended)
+    }
+
+    /// Returns the file that the job publishes.
+    pub const fn job_file(&self) -> &File {
+        &self.catalogue.datasets[0].files[0]
+    }
+
+    /// Returns the content of the export that the job should read.
+    pub fn export(&self) -> Option<EditionId> {
+        self.exports.last().copied().flatten()
+    }
+
+    /// Returns whether a state file is damaged that the node cannot rebuild.
+    pub fn is_damaged(&self) -> bool {
+        self.local.job == Some(Job::Damaged)
+            || self.local.held == Some(Held::Damaged)
+            || self.local.source == Some(Source::Damaged)
+    }
+}
+
+impl Catalogue {
+    /// Returns the newest edition of each public file.
+    pub fn newest_editions(&self) -> BTreeSet<EditionId> {
+        let public = self.datasets.iter().filter(|dataset| dataset.access == Access::Public);
+        let files = public.flat_map(|dataset| &dataset.files);
+        files.filter_map(|file| file.editions.last().copied()).collect()
+    }
+}
+
+impl Dataset {
+    /// Returns whether its files belong in the trash.
+    pub const fn is_closed(&self) -> bool {
+        matches!(self.access, Access::Restricted | Access::Withdrawn)
+    }
+
+    /// Returns whether its description is published.
+    pub const fn is_listed(&self) -> bool {
+        matches!(self.access, Access::Public | Access::Restricted)
+    }
+}

@@ -1,0 +1,93 @@
+//! Backups and restores, with `delad`'s commands.
+
+use std::fs;
+use std::io::Read as _;
+use std::process::Stdio;
+
+use anyhow::{Context as _, ensure};
+
+use super::{Step, System, require_success};
+use crate::chance::Chance;
+use crate::model::edition::{Shape, markers};
+use crate::model::operation::NODES;
+use crate::model::state::{Access, HUB};
+use crate::model::violation::Invariant;
+
+/// The size of a file that keeps a backup waiting for its reader: several times a pipe's buffer.
+const ATTACHMENT_BYTES: usize = 400_000;
+
+impl System {
+    pub(super) fn back_up(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        let path = self.outside(node, "backup.tar");
+        self.wait_until_ready(node)?;
+        let output = self.delad(node, &["backup", &path.to_string_lossy()])?;
+        if step.before.nodes[node].is_damaged() {
+            let messages = String::from_utf8_lossy(&output.stderr);
+            let is_reported = !output.status.success() || messages.contains("damaged");
+            return Invariant::NoFalseGreen
+                .require(is_reported, || format!("a backup ignores damaged state: {messages}"));
+        }
+        require_success(&output)?;
+        let mut saved = markers(&fs::read(path)?).into_iter();
+        let private = saved.find(|edition| step.before.editions[*edition].shape == Shape::Private);
+        Invariant::NothingPrivate.require(private.is_none(), || {
+            format!("the backup of {} has a file that the privacy check stopped", NODES[node])
+        })
+    }
+
+    /// Runs the job while a backup waits for its reader, as if it were writing large files.
+    pub(super) fn back_up_during_run(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        let path = format!("{}/files?name=attachment.bin", self.dataset_path(step));
+        let attachment = Chance::new(node as u64).bytes(ATTACHMENT_BYTES);
+        self.apis[node]
+            .send_patiently("POST", &path, "application/octet-stream", &attachment)?
+            .json()?;
+        let mut command = self.cluster.members[node].command(&self.settings.program);
+        command.args(["backup", "-"]).stdin(Stdio::null());
+        let mut backup = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+        let mut archive = vec![0; ATTACHMENT_BYTES / 4];
+        let begun = backup.stdout.as_mut().context("no pipe")?.read_exact(&mut archive);
+        // The request returns when the run has ended, or after two seconds if the backup delays it.
+        let job = self.request_run(step);
+        let output = backup.wait_with_output()?;
+        require_success(&output)?;
+        begun?;
+        archive.extend(output.stdout);
+        fs::write(self.outside(node, "backup.tar"), archive)?;
+        self.finish_run(step, &job?)
+    }
+
+    pub(super) fn restore(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        if node != HUB && !step.before.is_alone(node) {
+            self.wait_for_replicas(step)?;
+        }
+        self.cluster.members[node].kill()?;
+        self.store_volumes.remove(&node);
+        fs::remove_dir_all(self.data(node))?;
+        let path = self.outside(node, "backup.tar");
+        require_success(&self.delad(node, &["restore", &path.to_string_lossy()])?)?;
+        self.launch(node, step.after)?;
+        self.wait_until_ready(node)?;
+        self.wait_for_schedule(node)
+    }
+
+    /// Waits until the hub holds a leaf's public files, so that the leaf's disk can be lost.
+    fn wait_for_replicas(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        let path = format!("/api/v1/replicas/copies?agency={}&limit=100", self.agencies[node]);
+        let datasets = step.before.nodes[node].catalogue.datasets.iter();
+        let public = datasets.filter(|dataset| dataset.access == Access::Public);
+        for edition in public.flat_map(|dataset| &dataset.files).flat_map(|file| &file.editions) {
+            let hash = step.before.editions[*edition].hash();
+            self.wait(|| {
+                let copies = self.apis[HUB].read(&path)?.to_string();
+                ensure!(copies.contains(&hash), "the hub has no replica of edition {edition}");
+                Ok(())
+            })?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,164 @@
+//! The operations of staff and visitors on datasets, files and submissions.
+
+use anyhow::{Context as _, ensure};
+use serde_json::Value;
+
+use super::catalogues::{SPECIFICATION, describe};
+use super::{Outcome, Response, Step, System, text};
+use crate::model::operation::{DATASETS, Kind};
+use crate::model::state::{Disk, File, Model};
+use crate::model::violation::Invariant;
+
+const ACCESS_RIGHTS: &str = "http://publications.europa.eu/resource/authority/access-right";
+
+impl Step<'_> {
+    /// Returns the operation's file in one of the two models.
+    fn file<'a>(&self, model: &'a Model) -> &'a File {
+        let target = self.operation;
+        &model.nodes[target.node].catalogue.datasets[target.dataset].files[target.file]
+    }
+
+    fn has_full_disk(&self) -> bool {
+        self.before.nodes[self.operation.node].disk == Disk::Full
+    }
+}
+
+impl System {
+    pub(super) fn dataset_path(&self, step: Step<'_>) -> String {
+        let id = &self.datasets[&(step.operation.node, step.operation.dataset)];
+        format!("/api/v1/datasets/{id}")
+    }
+
+    /// Sends a change. On a full disk, it is sent only once, because waiting would not help.
+    fn send(
+        &self,
+        step: Step<'_>,
+        method: &str,
+        path: &str,
+        media_type: &str,
+        body: &str,
+    ) -> anyhow::Result<Response> {
+        let api = &self.apis[step.operation.node];
+        if step.has_full_disk() {
+            api.send_as_staff(method, path, media_type, body.as_bytes())
+        } else {
+            api.send_patiently(method, path, media_type, body.as_bytes())
+        }
+    }
+
+    /// Sends a change that takes data away, which a node must never refuse.
+    fn take_away(
+        &self,
+        step: Step<'_>,
+        method: &str,
+        path: &str,
+        body: &str,
+    ) -> anyhow::Result<()> {
+        let response = self.send(step, method, path, "text/turtle", body)?;
+        Invariant::NothingPrivate
+            .require(response.is_success(), || format!("taking data away is refused: {response}"))
+    }
+
+    pub(super) fn change_dataset(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        let index = step.operation.dataset;
+        let dataset = &step.after.nodes[node].catalogue.datasets[index];
+        let description = |access: &str| {
+            let more = format!(
+                "dct:conformsTo <{SPECIFICATION}> ; dct:accessRights <{ACCESS_RIGHTS}/{access}> ;"
+            );
+            describe(node, DATASETS[index], dataset.title, &more)
+        };
+        match step.operation.kind {
+            Kind::Withdraw => self.take_away(step, "DELETE", &self.dataset_path(step), ""),
+            Kind::Restrict => {
+                self.take_away(step, "POST", "/api/v1/datasets", &description("NON_PUBLIC"))
+            }
+            kind => {
+                let body = description("PUBLIC");
+                let report = self.send(step, "POST", "/api/v1/datasets", "text/turtle", &body)?;
+                self.datasets.insert((node, index), text(&report.json()?["id"]).to_owned());
+                let trashed = dataset.files.iter().filter_map(|file| file.editions.last());
+                for newest in trashed.filter(|_| kind == Kind::Reopen) {
+                    self.restore_from_trash(node, &step.after.editions[*newest].hash())?;
+                }
+                Ok(())
+            }
+        }
+    }
+
+    fn restore_from_trash(&self, node: usize, hash: &str) -> anyhow::Result<()> {
+        let path = format!("/api/v1/trash/{hash}/restore");
+        let response = self.apis[node].send_patiently("POST", &path, "application/json", b"")?;
+        Invariant::NothingLost.require(response.is_success(), || response.to_string())
+    }
+
+    pub(super) fn empty_trash(&self, node: usize) -> anyhow::Result<()> {
+        self.apis[node].change("DELETE", "/api/v1/trash", &Value::Null).map(drop)
+    }
+
+    pub(super) fn upload(&self, step: Step<'_>) -> anyhow::Result<Outcome> {
+        let mut path =
+            format!("{}/files?name={}", self.dataset_path(step), step.file(step.after).name);
+        if step.operation.kind == Kind::Rename {
+            path = format!("{path}&replaces={}", step.file(step.before).name);
+        }
+        for edition in &step.after.editions[step.before.editions.len()..] {
+            let response = self.send(step, "POST", &path, "text/csv", &edition.text())?;
+            if !response.is_success() && step.has_full_disk() {
+                return Ok(Outcome::Refused);
+            }
+            response.json()?;
+        }
+        Ok(Outcome::Acknowledged)
+    }
+
+    pub(super) fn upload_page(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let page = step.after.editions.last().context("the model made no edition")?;
+        let path = format!("{}/files?name={}", self.dataset_path(step), page.name);
+        let response = self.send(step, "POST", &path, "text/csv", &page.text())?;
+        Invariant::NoFalseGreen
+            .require(response.status == 422, || format!("a login page is not refused: {response}"))
+    }
+
+    pub(super) fn revert(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let file = step.file(step.after);
+        let newest = file.editions.last().context("the file has no edition")?;
+        let hash = step.after.editions[*newest].hash();
+        let path =
+            format!("{}/files/current?name={}&edition={hash}", self.dataset_path(step), file.name);
+        self.apis[step.operation.node].change("POST", &path, &Value::Null).map(drop)
+    }
+
+    pub(super) fn remove(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let file = step.file(step.before);
+        let newest = file.editions.last().context("the file has no edition")?;
+        let options = match step.operation.kind {
+            Kind::Erase => "&personal_data=true".to_owned(),
+            Kind::EraseEdition => {
+                format!("&personal_data=true&edition={}", step.before.editions[*newest].hash())
+            }
+            _ => String::new(),
+        };
+        let path = format!("{}/files?name={}{options}", self.dataset_path(step), file.name);
+        self.take_away(step, "DELETE", &path, "")
+    }
+
+    pub(super) fn ask(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let api = &self.apis[step.operation.node];
+        let page = self.wait(|| {
+            let page = api.get("/ask")?;
+            ensure!(page.is_success(), "{page}");
+            Ok(String::from_utf8(page.body)?)
+        })?;
+        let form = page.split("name=\"form\" value=\"").nth(1).context("the page has no form")?;
+        let form = form.split('"').next().unwrap_or_default();
+        let serial = step.after.serial;
+        let body = format!("form={form}&kind=question&title=Finns+uppgift+{serial}&text=Tack");
+        let headers = [("content-type", "application/x-www-form-urlencoded")];
+        let response = api.send("POST", "/ask", &headers, body.as_bytes())?;
+        let path = response.location.clone().with_context(|| response.to_string())?;
+        self.submissions.insert(serial, path);
+        Ok(())
+    }
+}

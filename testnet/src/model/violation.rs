@@ -1,0 +1,53 @@
+//! The invariants, and the error that reports a violation of one.
+
+use std::fmt;
+
+/// A statement that holds once the nodes have settled.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Invariant {
+    /// No node that has been reached serves an edition that is held, restricted, withdrawn or
+    /// removed. After a confirmed removal, no data folder has it.
+    NothingPrivate,
+    /// An acknowledged edition can be read until a documented rule ends it.
+    NothingLost,
+    /// Every node gives the model's rows and sums, or marks its answer as partial.
+    OneAnswer,
+    /// If a person is needed, there is a problem. If none is, there is no urgent one.
+    NoFalseGreen,
+    /// No job, source or restore undoes a person's decision.
+    LastWord,
+}
+
+impl Invariant {
+    /// Returns an error that reports a violation of this invariant.
+    pub fn violated(self, evidence: String) -> anyhow::Error {
+        Violation { invariant: self, evidence }.into()
+    }
+
+    /// Fails with the evidence unless the invariant holds.
+    pub fn require(self, holds: bool, evidence: impl FnOnce() -> String) -> anyhow::Result<()> {
+        if holds { Ok(()) } else { Err(self.violated(evidence())) }
+    }
+}
+
+/// A difference between the nodes and the model. Any other error means that an operation failed.
+#[derive(Debug)]
+pub struct Violation {
+    pub invariant: Invariant,
+    pub evidence: String,
+}
+
+impl fmt::Display for Violation {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = match self.invariant {
+            Invariant::NothingPrivate => "nothing private",
+            Invariant::NothingLost => "nothing lost",
+            Invariant::OneAnswer => "one answer",
+            Invariant::NoFalseGreen => "no false green",
+            Invariant::LastWord => "a person's last word stands",
+        };
+        write!(formatter, "\"{name}\" is violated: {}", self.evidence)
+    }
+}
+
+impl std::error::Error for Violation {}

@@ -1,0 +1,201 @@
+//! The model test: its own parts, faults that its checks must find, and fixed seeds.
+
+#![expect(clippy::unwrap_used, reason = "a failure in a helper ends the test")]
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::process::{Command, Output};
+use std::time::Duration;
+
+use dela_testnet::cluster::PATIENCE;
+use dela_testnet::model::disallowed;
+use dela_testnet::model::edition::markers;
+use dela_testnet::model::generate::generate;
+use dela_testnet::model::operation::{Kind, Operation, Sequence, Topology};
+use dela_testnet::model::run::Run;
+use dela_testnet::model::state::{Model, Reason};
+use dela_testnet::model::system::{Settings, Step};
+use dela_testnet::model::violation::{Invariant, Violation};
+
+use crate::tidy::root;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
+
+/// The operations that the fixed seeds leave out because they are slow or need mounts.
+const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store";
+
+/// The operations that the fixed seeds leave out because the node fails them.
+const FAILING: &str = "erase,erase-edition,upload-page,run-private,damage-job,damage-held,damage-source,restore,suspend,move,no-swap,wrong-year,back-up-ahead";
+
+/// Parses a sequence whose lines are separated by commas.
+fn sequence(text: &str) -> Sequence {
+    text.replace(',', "\n").parse().unwrap()
+}
+
+fn model_after(text: &str) -> Model {
+    let sequence = sequence(text);
+    assert_eq!(disallowed(&sequence), []);
+    let mut model = Model::new(sequence.topology);
+    for operation in sequence.operations {
+        model.apply(operation);
+    }
+    model
+}
+
+fn model_command(arguments: &[&str]) -> Command {
+    let mut command = Command::new(PROGRAM);
+    command.arg("model").args(arguments);
+    command
+}
+
+fn messages(output: &Output) -> String {
+    String::from_utf8([&output.stdout[..], &output.stderr[..]].concat()).unwrap()
+}
+
+#[test]
+fn seeds_give_valid_sequences_that_cover_every_operation_and_can_be_replayed() {
+    let kinds: Vec<Kind> = Kind::all().collect();
+    let mut unused: BTreeSet<Kind> = Kind::all().collect();
+    let mut networks = 0;
+    for seed in 0..150 {
+        let sequence = generate(seed, 30, None, &kinds);
+        assert_eq!(sequence, generate(seed, 30, None, &kinds), "seed {seed}");
+        assert_eq!(sequence, sequence.to_string().parse().unwrap(), "seed {seed}");
+        assert_eq!(sequence.operations.len(), 30, "seed {seed}");
+        assert_eq!(disallowed(&sequence), [], "seed {seed}");
+        let used: BTreeSet<Kind> = sequence.operations.iter().map(|step| step.kind).collect();
+        unused.retain(|kind| !used.contains(kind));
+        networks += usize::from(sequence.topology == Topology::Network);
+    }
+    assert_eq!(unused, BTreeSet::new());
+    assert!(networks >= 50, "{networks}");
+}
+
+#[test]
+fn a_seed_uses_only_the_permitted_operations_and_topology() {
+    let kinds = [Kind::Publish, Kind::Upload, Kind::Withdraw];
+    let sequence = generate(1, 30, Some(Topology::Single), &kinds);
+    assert_eq!(sequence.topology, Topology::Single);
+    assert!(sequence.operations.iter().all(|step| kinds.contains(&step.kind) && step.node == 0));
+}
+
+#[test]
+fn the_written_sequences_skip_nothing() {
+    let files = fs::read_dir(root().join("testnet/model")).unwrap();
+    for path in files.map(|entry| entry.unwrap().path()) {
+        let sequence: Sequence = fs::read_to_string(&path).unwrap().parse().unwrap();
+        assert_eq!(disallowed(&sequence), [], "{}", path.display());
+    }
+}
+
+#[test]
+fn a_wrong_line_is_named() {
+    for (text, expected) in [
+        ("upload a d1 x", "the first line must be `single` or `network`"),
+        ("single\n\nupload a d1", "line 3: upload takes 3 arguments"),
+        ("single\nstop e # a comment", "line 2: e is not a or b or c"),
+    ] {
+        assert_eq!(format!("{:#}", text.parse::<Sequence>().unwrap_err()), expected);
+    }
+}
+
+#[test]
+fn a_removal_covers_expired_editions_and_reaches_a_leaf_only_through_the_hub() {
+    let removal =
+        "network, publish b d1, upload b d1 x, expire b d1 x, stop a, erase b d1 x, settle";
+    for (more, reached) in [("", &[1][..]), (", start a, settle", &[0, 1, 2])] {
+        let model = model_after(&format!("{removal}{more}"));
+        let secrets = &model.nodes[1].catalogue.secrets;
+        assert_eq!(secrets.len(), 13);
+        assert_eq!(secrets[&0].reason, Reason::Erased);
+        assert!(secrets[&0].reached.iter().eq(reached));
+    }
+}
+
+#[test]
+fn a_restore_undoes_a_removal_only_without_peers() {
+    let steps = "publish a d1, upload a d1 x, back-up a, erase a d1 x, restore a";
+    for (topology, public, secrets) in [("single", 1, 0), ("network", 0, 1)] {
+        let model = model_after(&format!("{topology}, {steps}"));
+        let catalogue = &model.nodes[0].catalogue;
+        assert_eq!(catalogue.newest_editions().len(), public, "{topology}");
+        assert_eq!(catalogue.secrets.len(), secrets, "{topology}");
+    }
+}
+
+#[test]
+fn markers_are_found_also_in_compressed_bytes() {
+    let model = model_after("single, publish a d1, upload a d1 x, upload a d1 x");
+    let compressed = zstd::encode_all(model.editions[1].text().repeat(9).as_bytes(), 19).unwrap();
+    assert_eq!(markers(&compressed[1..]), BTreeSet::new());
+    let bytes = [model.editions[0].text().as_bytes(), &compressed].concat();
+    assert_eq!(markers(&bytes), BTreeSet::from([0, 1]));
+}
+
+/// A difference between the node and the model.
+enum Fault {
+    /// The node acknowledges an operation, but ignores it.
+    Ignores(&'static str),
+    /// The node performs an operation that nobody has requested.
+    Performs(&'static str),
+}
+
+/// Runs the steps on one node, plants the fault, and returns the invariant that the checks name.
+fn violated_by(steps: &str, fault: &Fault) -> Invariant {
+    let sequence = sequence(&format!("single, publish a d1, {steps}, settle"));
+    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
+    let mut run = Run::start(&settings, &sequence).unwrap();
+    for operation in sequence.operations {
+        run.step(operation).unwrap();
+    }
+    match fault {
+        Fault::Ignores(operation) => run.model.apply(operation.parse().unwrap()),
+        Fault::Performs(operation) => {
+            let operation: Operation = operation.parse().unwrap();
+            let mut after = run.model.clone();
+            after.apply(operation);
+            run.system.perform(Step { operation, before: &run.model, after: &after }).unwrap();
+            // The node has settled once it agrees with the model that includes the operation.
+            let before = std::mem::replace(&mut run.model, after);
+            run.step(Operation::new(Kind::Settle, [0; 3])).unwrap();
+            run.model.nodes = before.nodes;
+        }
+    }
+    run.system.set_patience(Duration::ZERO);
+    let error = run.step(Operation::new(Kind::Settle, [0; 3])).unwrap_err();
+    error.downcast::<Violation>().unwrap().invariant
+}
+
+#[test]
+fn each_invariant_finds_a_planted_fault() {
+    use Fault::{Ignores, Performs};
+    use Invariant::{LastWord, NoFalseGreen, NothingLost, NothingPrivate, OneAnswer};
+    for (steps, fault, expected) in [
+        ("upload a d1 x", Ignores("erase a d1 x"), NothingPrivate),
+        ("upload a d1 x", Performs("remove a d1 x"), NothingLost),
+        ("upload a d1 x", Performs("upload a d1 y"), OneAnswer),
+        ("upload a d1 x", Ignores("edit a d1"), OneAnswer),
+        ("run a", Ignores("run-missing a"), NoFalseGreen),
+        ("run a", Performs("run-missing a"), NoFalseGreen),
+        ("run a, upload a d1 x", Performs("revert a d1 x"), LastWord),
+    ] {
+        assert_eq!(violated_by(steps, &fault), expected, "{steps}");
+    }
+}
+
+#[test]
+fn a_missing_tool_is_an_error_that_names_the_operations_to_leave_out() {
+    let file = root().join("testnet/model/submission-and-wrong-clock.txt");
+    let mut command = model_command(&["--replay", file.to_str().unwrap()]);
+    let output = command.env("FAKETIME_LIB", "missing.so").output().unwrap();
+    assert_eq!(output.status.code(), Some(1));
+    let hint = "--without next-hour,next-month,wrong-month,wrong-year,back-up-ahead";
+    assert!(messages(&output).contains(hint), "{}", messages(&output));
+}
+
+#[test]
+fn fixed_seeds_keep_the_invariants() {
+    let mut command = model_command(&["--from", "0", "--seeds", "4", "--operations", "20"]);
+    let output = command.args(["--without", UNSUITED, "--without", FAILING]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
