@@ -1,15 +1,15 @@
 //! The append-only log of the council's acts. It is a separate file so that it survives the loss of
 //! the store: the first node of a federation has no peer to fetch its charter from.
 //!
-//! Invariant: an act is durable before [`Acts::add`] returns. A partly written act is ignored, and
+//! Invariant: an act is durable before [`Acts::add`] returns. A partly written act is set aside, and
 //! each act is verified individually when it is read.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use dela_os::atomic_file::unless_missing;
-use dela_os::atomic_file::{folder_of, replace, sync_folder};
+use dela_os::atomic_file::{folder_of, replace, sync_folder, unless_missing, with_suffix};
+use dela_os::data_folder::damage::DAMAGED;
 
 use crate::error::StoreError;
 use crate::error::at;
@@ -32,7 +32,18 @@ impl Acts {
     /// Returns the acts in the order in which they were added.
     pub(crate) fn read(&self) -> Result<Vec<Vec<u8>>, StoreError> {
         let bytes = unless_missing(fs::read(&self.path)).map_err(at(&self.path))?;
-        bytes.map_or(Ok(Vec::new()), |bytes| split(&bytes).ok_or_else(|| self.foreign()))
+        let Some(bytes) = bytes else { return Ok(Vec::new()) };
+        let acts = split(&bytes).ok_or_else(|| self.foreign())?;
+        if length(&acts) < bytes.len() as u64 {
+            // Nothing shows whether one act is unfinished or many are gone.
+            tracing::error!(path = %self.path.display(), "the file is truncated; see `dela doctor`");
+            let kept = replace(&with_suffix(&self.path, DAMAGED), &bytes)
+                .and_then(|()| self.replace(&acts));
+            if let Err(error) = kept {
+                tracing::warn!(%error, "cannot set the truncated file aside; the next start tries again");
+            }
+        }
+        Ok(acts)
     }
 
     /// Writes the first acts, replacing any existing file.
@@ -51,7 +62,7 @@ impl Acts {
         let kept = split(&bytes).map_or(0, |kept| length(&kept));
         let mut file = OpenOptions::new().append(true).open(&self.path)?;
         file.set_len(kept)?;
-        file.write_all(&joined(acts))?;
+        file.write_all(&joined(acts)).inspect_err(|_| drop(file.set_len(kept)))?;
         file.sync_all()?;
         sync_folder(folder_of(&self.path))
     }

@@ -171,7 +171,13 @@ pub const REGISTRY: &[Name] = &[
     )
     .left_out()
     .moving(),
-    Name::new("council-acts", "The council's decisions", FROM_PEERS).moving(),
+    Name::new(
+        "council-acts",
+        "The council's decisions",
+        "Peers return them. Without peers, restore a backup.",
+    )
+    .warns("Andra noder skickar tillbaka rådets beslut. Annars behövs en säkerhetskopia.")
+    .moving(),
     Name::new("applications", "Applications for membership", FROM_PEERS)
         .sealed("dela applications 1")
         .rebuilt()
