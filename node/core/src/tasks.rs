@@ -8,7 +8,7 @@
 
 use std::collections::HashMap;
 use std::future::poll_fn;
-use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -17,7 +17,7 @@ use dela_os::panics::OnPanic;
 use futures::FutureExt as _;
 use parking_lot::Mutex;
 use tokio::task::{Id, JoinError, JoinHandle, JoinSet};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 mod backoff;
@@ -123,21 +123,6 @@ impl Drop for NamedTasks {
     }
 }
 
-/// Runs `step` on a blocking thread, sleeps for as long as it returns, and repeats until `stop` is
-/// cancelled. A step that has begun is always awaited. A panic in it is passed on to the caller.
-pub async fn repeat(stop: &CancellationToken, mut step: impl FnMut() -> Duration + Send + 'static) {
-    while !stop.is_cancelled() {
-        let pause;
-        (pause, step) = match spawn_blocking(move || (step(), step)).await {
-            Ok(finished) => finished,
-            Err(error) if error.is_panic() => resume_unwind(error.into_panic()),
-            // The runtime is shutting down.
-            Err(_) => return,
-        };
-        stop.run_until_cancelled(sleep(pause)).await;
-    }
-}
-
 /// Spawns a part of the caller's work that must finish even if the caller stops waiting. It has the
 /// caller's policy for panics.
 pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
@@ -178,11 +163,17 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use tokio::sync::oneshot;
-    use tokio::time::Instant;
+    use tokio::time::{Instant, sleep};
 
     use super::*;
 
     const SECOND: Duration = Duration::from_secs(1);
+
+    static WORK: Work = Work {
+        id: "example",
+        what: dela_catalogue::language::words("", "work"),
+        backoff: Backoff::NONE,
+    };
 
     /// Runs `test`, and returns the lines that it logs on this thread.
     async fn log_of(test: impl Future) -> String {
@@ -235,7 +226,9 @@ mod tests {
     async fn a_panic_is_logged_at_once_with_the_name_of_its_task() {
         let tasks = Tasks::default();
         let stop = tasks.token();
-        tasks.spawn("fragile", async move { repeat(&stop, || panic!("on purpose")).await });
+        tasks.spawn("fragile", async move {
+            WORK.repeat::<io::Error>(&stop, || panic!("on purpose")).await
+        });
         let log = log_of(sleep(SECOND)).await;
         assert!(log.contains("panicked") && log.contains("fragile"), "{log}");
         assert!(!tasks.token().is_cancelled());
@@ -267,9 +260,9 @@ mod tests {
         let (stop, counter, begun) = (tasks.token(), Arc::clone(&steps), Instant::now());
         let step = move || {
             counter.fetch_add(1, Ordering::Relaxed);
-            60 * SECOND
+            io::Result::Ok(60 * SECOND)
         };
-        tasks.spawn("periodic", async move { repeat(&stop, step).await });
+        tasks.spawn("periodic", async move { WORK.repeat(&stop, step).await });
         sleep(150 * SECOND).await;
         tasks.shut_down().await;
         assert_eq!((steps.load(Ordering::Relaxed), begun.elapsed().as_secs()), (3, 150));

@@ -50,33 +50,9 @@ pub enum StateFileError {
     Content(#[from] serde_json::Error),
 }
 
-/// Reads a file whose format name is `form`, such as `dela source 1`.
+/// Reads a file whose format name is `form`, such as `dela source 1`, without knowing its rules.
 pub fn read<T: DeserializeOwned>(path: &Path, form: &str) -> Result<T, StateFileError> {
-    read_limited(path, form, BYTES_MAX)
-}
-
-/// Like [`read`], but returns the default value if the file does not exist.
-#[doc(hidden)]
-pub fn read_or_default<T: Default + DeserializeOwned>(
-    path: &Path,
-    form: &str,
-) -> Result<T, StateFileError> {
-    match read(path, form) {
-        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-            Ok(T::default())
-        }
-        read => read,
-    }
-}
-
-/// Like [`read`], with another size limit.
-#[doc(hidden)]
-pub fn read_limited<T: DeserializeOwned>(
-    path: &Path,
-    form: &str,
-    bytes_max: u64,
-) -> Result<T, StateFileError> {
-    Ok(serde_json::from_slice(unseal(&read_bytes(path, bytes_max)?, form)?)?)
+    Ok(serde_json::from_slice(unseal(&read_bytes(path, BYTES_MAX)?, form)?)?)
 }
 
 fn read_bytes(path: &Path, bytes_max: u64) -> Result<Vec<u8>, StateFileError> {

@@ -20,13 +20,27 @@ use super::editions::schemas;
 use super::storage::own_files::{FileIntent, restricts};
 use super::storage::removal::whole_dataset::ReplacedLists;
 use super::{ImportOutcome, PublishError, Publisher};
-use crate::control::command::{Command, Published, request};
+use crate::control::command::{Command, PublishRefused, Published, request};
+use crate::query::IndexError;
 
 /// Holds the publishing lock until it is dropped.
 #[derive(Debug)]
 pub(crate) struct PublishGuard {
     pub(super) publisher: Publisher,
     _turn: OwnedMutexGuard<()>,
+}
+
+impl PublishError {
+    /// Returns whether the node is stopping, or is not ready to publish yet. Its status shows that,
+    /// so background work only waits, and reports no failure.
+    pub(crate) const fn is_not_ready(&self) -> bool {
+        matches!(
+            self,
+            Self::Stopped
+                | Self::Refused(PublishRefused::Recovering { .. })
+                | Self::Index(IndexError::Recovering { .. } | IndexError::Rebuilding { .. })
+        )
+    }
 }
 
 impl Publisher {

@@ -80,7 +80,7 @@ pub const REGISTRY: &[Name] = &[
     Name::new("removal-statements/*.erase", "Marks an unfinished erasure", NONE).rebuilt(),
     Name::new(
         "removal-statements/*",
-        "An agency's signed removals",
+        "An agency's signed removals or retractions",
         "Peers return them. Without peers, removed personal data can be uploaded again, and \
          paused links resume.",
     )
@@ -160,7 +160,7 @@ pub const REGISTRY: &[Name] = &[
         .rebuilt()
         .left_out()
         .with_cells(Cells::Deleted),
-    Name::new("store.*", "The store's lock, and its copy during a rewrite", NONE)
+    Name::new("store.*", "The store's lock, and its copy during `delad compact`", NONE)
         .rebuilt()
         .left_out()
         .with_cells(Cells::Erased),

@@ -69,7 +69,7 @@ impl<T: Serialize> StateFile<T> {
 }
 
 impl<T: DeserializeOwned> StateFile<T> {
-    /// Reads a file without acting on damage, for a process other than the node.
+    /// Reads a file without acting on damage, as a process other than the node must.
     pub fn peek(&self, path: &Path) -> Result<T, StateFileError> {
         let bytes = read_bytes(path, self.bytes_max)?;
         let json = match self.declaration.encoding {

@@ -11,7 +11,8 @@ use std::io;
 use std::path::Path;
 
 use data_encoding::HEXLOWER;
-use dela_os::state_file::{self, StateFileError};
+use dela_os::data_folder::ADDRESS_BOOK;
+use dela_os::state_file::{StateFile, StateFileError};
 use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::limits::{NODE_RECORD_BYTES_MAX, NODES_MAX};
 use dela_protocol::node_record::NodeRecord;
@@ -20,8 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{AddressBook, BookEntry, PLACES_MAX, address};
 
-/// The format name, with its version.
-const FORMAT: &str = "dela address book 1";
+const BOOK: StateFile<Vec<SavedNode>> = StateFile::declared(ADDRESS_BOOK).limited_to(BYTES_MAX);
 
 /// The size limit of the file: a full book, in which each node has the largest record in
 /// hexadecimal and 2 KiB of other fields.
@@ -55,7 +55,7 @@ pub(crate) fn count(path: &Path) -> Result<usize, FileError> {
 }
 
 fn read(path: &Path) -> Result<Vec<SavedNode>, FileError> {
-    let lines: Vec<SavedNode> = match state_file::read_limited(path, FORMAT, BYTES_MAX) {
+    let lines = match BOOK.peek(path) {
         Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         read => read?,
     };
@@ -114,6 +114,6 @@ impl AddressBook {
                 })
             })
             .collect();
-        String::from_utf8_lossy(&state_file::seal(FORMAT, &lines).unwrap_or_default()).into_owned()
+        String::from_utf8_lossy(&BOOK.encode(&lines).unwrap_or_default()).into_owned()
     }
 }

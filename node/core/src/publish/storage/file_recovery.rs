@@ -20,11 +20,9 @@ use tokio::sync::Mutex;
 use tokio::time::sleep;
 
 use super::own_files::{BadFile, Depth, FileCheck, RecoveryFailure};
-use crate::control::command::PublishRefused;
 use crate::control::status::DriverStatus;
 use crate::files::cache::FileCache;
 use crate::publish::{PublishError, Publisher};
-use crate::query::IndexError;
 use crate::tasks::{Backoff, Work};
 
 /// How often all files are checked. A check hashes those that were not hashed within a day.
@@ -83,19 +81,6 @@ impl KnownSources {
 
     fn lacks_a_peer_of(&self, live: &DriverStatus) -> bool {
         live.peers.iter().any(|peer| !self.connections.contains(&(peer.node, peer.connected_at)))
-    }
-}
-
-impl PublishError {
-    /// Returns whether the node is stopping, or is not ready to publish yet. Its status shows that,
-    /// so background work only waits, and reports no failure.
-    pub(crate) const fn is_not_ready(&self) -> bool {
-        matches!(
-            self,
-            Self::Stopped
-                | Self::Refused(PublishRefused::Recovering { .. })
-                | Self::Index(IndexError::Recovering { .. } | IndexError::Rebuilding { .. })
-        )
     }
 }
 
