@@ -85,7 +85,7 @@ pub(super) async fn collect(shared: Arc<Shared>) {
         let has_returned =
             |node: &NodeId| peers.get(node).is_some_and(|at| before.get(node) != Some(at));
         if expire_at <= Instant::now() {
-            shared.ledger().expire(now());
+            shared.ledger().expire(shared.index.clock().bounds(now()).earliest);
             expire_at = Instant::now() + RETRY_MAX;
         }
         let wake_at =
