@@ -208,7 +208,8 @@ fn the_data_folder_and_the_backup_of_a148f8ce_open_whole() {
         assert_eq!(json(&format!("/api/v1/datasets/{VISITS}/schema"))["dela:status"], "confirmed");
         assert_eq!(json(&format!("/api/v1/datasets/{VISITS}/rows"))["rows"][1]["besok"], 45);
         let combined = json(&format!("/api/v1/specifications/{SPECIFICATION}/rows"));
-        assert_eq!((&combined["total"], &combined["partial"]), (&rows.into(), &false.into()));
+        // The restored node knows that it lacks the records of the other member.
+        assert_eq!((&combined["total"], &combined["partial"]), (&rows.into(), &is_backup.into()));
         let mut trashed = String::new();
         member.client.trashed_file("lekplatser.csv").unwrap().read_to_string(&mut trashed).unwrap();
         assert_eq!(trashed, input("lekplatser.csv"));

@@ -71,7 +71,7 @@ pub struct MissingRows {
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub file: Option<String>,
     /// `no-file`, `linked-only`, `not-public`, `pending`, `unreachable`, `unreadable`, `other-columns`,
-    /// `too-large` or `partial-table`. Later versions may add reasons.
+    /// `too-large`, `partial-table`, `no-file-list` or `low-disk`. Later versions may add reasons.
     pub reason: String,
     /// The reason, in English.
     pub message: String,
