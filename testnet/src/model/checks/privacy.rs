@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Check;
 use crate::model::edition::{EditionId, SEARCH_WORD, markers, markers_in_folder};
 use crate::model::operation::NODES;
-use crate::model::state::{Reason, Standing, Store};
+use crate::model::state::{Process, Reason, Standing, Store};
 use crate::model::system::items;
 use crate::model::violation::Invariant;
 
@@ -90,7 +90,13 @@ impl Check<'_> {
         let mut removed = self.secrets();
         removed.retain(|edition, reason| {
             let is_own = self.model.editions[*edition].publisher == self.node;
-            *reason >= Reason::Removed && (is_own || agency.is_in_federation())
+            // The store keeps the agency's own rows until the node can publish the removal.
+            let must_erase = if is_own {
+                agency.process == Process::Confirmed
+            } else {
+                agency.is_in_federation()
+            };
+            *reason >= Reason::Removed && must_erase
         });
         if removed.is_empty() {
             return Ok(());
