@@ -227,7 +227,7 @@ mod tests {
         let tasks = Tasks::default();
         let stop = tasks.token();
         tasks.spawn("fragile", async move {
-            WORK.repeat::<io::Error>(&stop, || panic!("on purpose")).await
+            WORK.repeat::<io::Error>(&stop, || panic!("on purpose")).await;
         });
         let log = log_of(sleep(SECOND)).await;
         assert!(log.contains("panicked") && log.contains("fragile"), "{log}");

@@ -381,7 +381,7 @@ fn a_book_that_is_missing_is_empty_and_a_damaged_one_is_refused() {
     let damage: [(String, &str); 5] = [
         (text.replace("4801", "4802"), "damaged"),
         (text[..text.len() - 1].to_owned(), "damaged"),
-        (String::new(), "format is unknown"),
+        (String::new(), "truncated"),
         (text.replace("book 1", "book 2"), "format is unknown"),
         ("x".repeat(20 << 20), "larger than"),
     ];

@@ -98,7 +98,7 @@ fn a_damaged_source_file_is_skipped_but_not_deleted() {
         std::fs::write(&path, &damaged).unwrap();
         let (again, _) = open(folder.path());
         assert!(again.list().is_empty());
-        assert_eq!(std::fs::read_to_string(&path).unwrap(), damaged);
+        assert_eq!(std::fs::read_to_string(path.with_extension("damaged")).unwrap(), damaged);
     }
 }
 
