@@ -110,21 +110,29 @@ impl BackupContents<'_> {
     /// Adds the earlier backup's copies of the editions that the archive has no intact bytes of.
     fn rescue_editions<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
         let mut intact = BTreeSet::new();
-        let mut warnings = String::new();
+        let mut in_trash = BTreeMap::new();
         for (name, hash) in &archive.hashes {
             let named = name.file_name().and_then(|name| name.to_str()?.parse::<FileId>().ok());
             let is_in_trash = name.starts_with(data_folder::TRASH);
             if named == Some(*hash) && (is_in_trash || name.starts_with(data_folder::FILES)) {
                 intact.insert(*hash);
-            } else if named.is_some() && is_in_trash {
-                let _ = writeln!(warnings, "warning: {} is damaged", name.display());
+            } else if is_in_trash {
+                in_trash.extend(named.map(|named| (named, name.display().to_string())));
             }
         }
         let mut lost = self.editions.clone();
         lost.retain(|hash, _| !intact.contains(hash));
+        let signed: BTreeSet<FileId> = lost.keys().copied().collect();
+        for (hash, path) in &in_trash {
+            lost.entry(*hash).or_insert_with(|| path.clone());
+        }
+        let mut warnings = String::new();
         let rescued = self.earlier.map(|earlier| overwrite::rescue(earlier, &mut lost));
         for RescuedEdition { hash, name, bytes } in rescued.transpose()?.unwrap_or_default() {
-            archive.add_file(format!("{}/{hash}", data_folder::FILES), &bytes.reopen()?)?;
+            let shared = signed.contains(&hash).then(|| format!("{}/{hash}", data_folder::FILES));
+            for place in shared.iter().chain(in_trash.get(&hash)) {
+                archive.add_file(place, &bytes.reopen()?)?;
+            }
             let _ =
                 writeln!(warnings, "warning: an edition of {name} is missing or damaged; {KEPT}");
         }

@@ -128,6 +128,18 @@ fn a_damaged_state_file_does_not_replace_its_good_copy() {
 }
 
 #[test]
+fn a_damaged_edition_in_the_trash_does_not_replace_its_good_copy() {
+    let machine = Machine::new();
+    let name = format!("trash/0123/{}", blake3::hash(b"1;2"));
+    atomic_file::replace(&machine.path("data").join(&name), b"1;2").unwrap();
+    machine.back_up(None).unwrap();
+    fs::write(machine.path("data").join(&name), "1;3").unwrap();
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    assert_eq!(fs::read_to_string(machine.path("new").join(&name)).unwrap(), "1;2");
+}
+
+#[test]
 fn a_changed_byte_in_the_archive_is_detected() {
     let machine = Machine::new();
     fs::write(machine.path("data/hidden.json"), r#"{"reason": "beslut 17"}"#).unwrap();
