@@ -17,6 +17,7 @@ use dela_protocol::catalogue::Catalogue;
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::description::Description;
 use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::federation::Standing;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
 use dela_search::{
@@ -247,7 +248,8 @@ impl Index {
     }
 
     /// Returns the public files of a dataset: `None` if it has none, its access is restricted,
-    /// or it is hidden on this node.
+    /// or it is hidden on this node. Those of a revoked agency are listed without their first rows,
+    /// because its files are not served.
     pub fn editions(
         &self,
         agency: &AgencyId,
@@ -256,7 +258,16 @@ impl Index {
         if self.hidden().hides(dataset) {
             return Ok(None);
         }
-        public_editions(self.reader(), agency, dataset)
+        let Some(mut editions) = public_editions(self.reader(), agency, dataset)? else {
+            return Ok(None);
+        };
+        let federation = self.live_federation();
+        let standing = federation.member(agency).map(|member| &member.standing);
+        if *agency != self.own() && matches!(standing, Some(Standing::Revoked { .. })) {
+            let all = editions.files.iter_mut().flat_map(|file| &mut file.editions);
+            all.flat_map(|edition| &mut edition.tables).for_each(|table| table.first_rows.clear());
+        }
+        Ok(Some(editions))
     }
 
     /// Returns the files in [`Self::editions`], or none.
