@@ -32,6 +32,7 @@ use dela_store::{Options, Reader, SledStore, StoreError};
 use super::{CurrentFederation, Membership, MembershipError, at};
 
 pub(crate) mod former;
+mod transfer;
 
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
@@ -164,12 +165,7 @@ fn move_parts(from: &Path, to: &Path) -> Result<(), MembershipError> {
     fs::create_dir_all(to).map_err(at(to))?;
     for part in federation_parts() {
         let here = from.join(&part);
-        let there = to.join(&part);
-        // Locking the store creates its folder, so an empty one may be in the way.
-        let is_empty = |path: &Path| path.is_dir() && fs::remove_dir(path).is_ok();
-        if here.exists() && (!there.exists() || is_empty(&there)) {
-            fs::rename(&here, &there).map_err(at(&here))?;
-        }
+        transfer::transfer(&here, &to.join(&part)).map_err(at(&here))?;
     }
     Ok(())
 }

@@ -1,0 +1,112 @@
+//! Moves one file or folder, also to or from a volume of its own.
+//!
+//! Invariant: after an interruption, the same call completes the move, and the source is deleted
+//! only once the copy is durable.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use dela_os::atomic_file::{self, list_folder, with_suffix};
+use dela_os::state_file;
+
+/// The suffix of a marker beside the destination, which is then an incomplete copy.
+const COPYING: &str = ".copying.partial";
+
+/// The same, for a complete copy whose source may not be deleted yet.
+const COPIED: &str = ".copied.partial";
+
+/// Moves `from` to `to`, unless `from` is missing or `to` is taken. An empty folder is not: locking
+/// a store creates one, and a mount point always exists.
+pub(super) fn transfer(from: &Path, to: &Path) -> io::Result<()> {
+    let copying = with_suffix(to, COPYING);
+    let copied = with_suffix(to, COPIED);
+    if !copying.exists() && !copied.exists() {
+        let is_taken = to.exists() && !(to.is_dir() && contents(to)?.is_empty());
+        if is_taken || !from.exists() {
+            return Ok(());
+        }
+        if to.is_dir() && !from.is_dir() {
+            fs::remove_dir(to)?;
+        }
+        match fs::rename(from, to) {
+            Err(error) if from.is_dir() && needs_copy(&error) => {
+                atomic_file::replace(&copying, &[])?;
+            }
+            renamed => return renamed,
+        }
+    }
+    if copying.exists() {
+        fs::create_dir_all(to)?;
+        clear(to)?;
+        copy(from, to)?;
+        fs::rename(&copying, &copied)?;
+        atomic_file::sync_folder(atomic_file::folder_of(to))?;
+    }
+    if from.exists() {
+        clear(from)?;
+        atomic_file::sync_folder(from)?;
+        // This fails for a mount point, which stays empty.
+        fs::remove_dir(from).ok();
+    }
+    state_file::remove(&copied)
+}
+
+fn needs_copy(error: &io::Error) -> bool {
+    use ErrorKind::{CrossesDevices, DirectoryNotEmpty, NotADirectory, ResourceBusy};
+    matches!(error.kind(), ResourceBusy | CrossesDevices | DirectoryNotEmpty | NotADirectory)
+}
+
+/// Lists a folder, without the entry that belongs to its file system.
+fn contents(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = list_folder(folder)?;
+    paths.retain(|path| !path.ends_with("lost+found"));
+    Ok(paths)
+}
+
+fn clear(folder: &Path) -> io::Result<()> {
+    let remove = |path: PathBuf| {
+        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
+    };
+    contents(folder)?.into_iter().try_for_each(remove)
+}
+
+fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    for path in contents(from)? {
+        let target = to.join(path.file_name().unwrap_or_default());
+        if path.is_dir() {
+            fs::create_dir(&target)?;
+            copy(&path, &target)?;
+        } else {
+            fs::copy(&path, &target)?;
+            fs::File::open(&target)?.sync_all()?;
+        }
+    }
+    atomic_file::sync_folder(to)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_is_completed_from_any_step() {
+        // Nothing can be renamed onto a folder with `lost+found`, as onto a mount point.
+        for (step, files) in [
+            ("the start", &["from/db", "from/blobs/1", "to/lost+found/x"][..]),
+            ("copying", &["from/db", "from/blobs/1", "to/half", "to.copying.partial"]),
+            ("deleting", &["from/db", "to/db", "to/blobs/1", "to.copied.partial"]),
+            ("the end", &["to/db", "to/blobs/1", "to.copied.partial"]),
+        ] {
+            let root = tempfile::tempdir().unwrap();
+            for name in files {
+                atomic_file::replace(&root.path().join(name), b"x").unwrap();
+            }
+            let to = root.path().join("to");
+            transfer(&root.path().join("from"), &to).unwrap();
+            assert_eq!(contents(root.path()).unwrap(), std::slice::from_ref(&to), "{step}");
+            assert_eq!(contents(&to).unwrap().len(), 2, "{step}");
+            assert!(to.join("db").exists() && to.join("blobs/1").exists(), "{step}");
+        }
+    }
+}
