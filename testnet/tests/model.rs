@@ -24,9 +24,6 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 /// The operations that the fixed seeds leave out because they are slow or need mounts.
 const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store";
 
-/// The operations that the fixed seeds leave out because the node fails them.
-const FAILING: &str = "erase,erase-edition,upload-page,run-private,damage-job,damage-held,damage-source,restore,suspend,move,no-swap,wrong-year,back-up-ahead";
-
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
     text.replace(',', "\n").parse().unwrap()
@@ -196,6 +193,6 @@ fn a_missing_tool_is_an_error_that_names_the_operations_to_leave_out() {
 #[test]
 fn fixed_seeds_keep_the_invariants() {
     let mut command = model_command(&["--from", "0", "--seeds", "4", "--operations", "20"]);
-    let output = command.args(["--without", UNSUITED, "--without", FAILING]).output().unwrap();
+    let output = command.args(["--without", UNSUITED]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }
