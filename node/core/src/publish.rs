@@ -34,7 +34,7 @@ use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::time::Timestamp;
 use dela_store::StoreError;
-use tokio::sync::{Mutex, mpsc};
+use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinError;
 
 use self::community::specifications;
@@ -234,6 +234,8 @@ pub struct Publisher {
     uploads: Uploads,
     commands: Erased<mpsc::Sender<Command>>,
     turn: Arc<Mutex<()>>,
+    /// Whether files wait for room on the disk before they can move to the trash.
+    awaits_room: watch::Sender<bool>,
     shares: Shares,
     held: held::HeldFolder,
     guards: guards::Guards,
@@ -255,6 +257,7 @@ impl Publisher {
             uploads: Uploads::among(files.clone()),
             commands: Erased::new(commands),
             turn: Arc::default(),
+            awaits_room: watch::Sender::new(false),
             shares: Shares::default(),
             held: held::HeldFolder(data.join(data_folder::HELD)),
             guards: guards::Guards(data.join(data_folder::GUARDS)),

@@ -48,6 +48,12 @@ impl Publisher {
     pub(crate) async fn turn(&self) -> Result<PublishGuard, PublishError> {
         let turn = self.lock().await;
         self.refuse_while_recovering()?;
+        if *self.awaits_room.borrow() {
+            // If this fails, the upkeep reports it. Further withdrawals must still work meanwhile.
+            if self.blocking(|this| this.own_files.update_all()).await.is_ok() {
+                self.awaits_room.send_replace(false);
+            }
+        }
         Ok(turn)
     }
 
@@ -138,6 +144,7 @@ impl PublishGuard {
                     if is_taking_away && error.kind() == io::ErrorKind::StorageFull =>
                 {
                     tracing::warn!(%error, "the files will move to the trash when there is room");
+                    self.publisher.awaits_room.send_replace(true);
                 }
                 updated => updated?,
             }

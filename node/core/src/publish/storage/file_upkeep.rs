@@ -46,10 +46,11 @@ impl Publisher {
     }
 
     /// Runs the upkeep at startup, whenever the agency's catalogue has been recovered from peers or
-    /// a backup, and every hour. Returns when the driver has stopped.
+    /// a backup, when files wait for room, and every hour. Returns when the driver has stopped.
     async fn run_upkeep(&self) {
         let mut live = self.index.live();
         let reporter = UPKEEP.reporter();
+        let mut awaits_room = self.awaits_room.subscribe();
         loop {
             let was_whole = live.borrow_and_update().is_whole();
             let pause = match self.upkeep(was_whole).await {
@@ -57,8 +58,10 @@ impl Publisher {
                 done => reporter.record(done).unwrap_or(UPKEEP_EVERY),
             };
             let changed = live.wait_for(|live| live.is_whole() != was_whole);
-            if matches!(tokio::time::timeout(pause, changed).await, Ok(Err(_))) {
-                return;
+            tokio::select! {
+                is_running = async { changed.await.is_ok() } => if !is_running { return },
+                _ = awaits_room.changed() => {}
+                () = tokio::time::sleep(pause) => {}
             }
         }
     }
