@@ -14,6 +14,7 @@ use dela_protocol::table_schema::FileSchemas;
 use tokio::sync::{Mutex, oneshot};
 
 use super::cache::DatasetRef;
+use crate::files::availability::is_served;
 use crate::query::{Index, IndexError};
 use crate::sandbox::Sandbox;
 use crate::tasks::{Tasks, blocking};
@@ -28,7 +29,8 @@ pub fn file_schemas(
     Ok(index.reader().newest_of(&named.agency, &entity)?.and_then(|record| record.file_schemas()))
 }
 
-/// Returns the signed schema of an edition. Editions of release 0.1.0 have none.
+/// Returns the signed schema of an edition. Editions of release 0.1.0 have none. Its chart has
+/// values from the file, and so is left out if the agency's files are not served.
 pub fn edition_schema(
     index: &Index,
     named: DatasetRef,
@@ -36,7 +38,12 @@ pub fn edition_schema(
     edition: &FileId,
 ) -> Result<Option<EditionSchema>, IndexError> {
     let schemas = file_schemas(index, named, name)?;
-    Ok(schemas.as_ref().and_then(|schemas| schemas.of(edition)).and_then(EditionSchema::decode))
+    let mut schema =
+        schemas.as_ref().and_then(|schemas| schemas.of(edition)).and_then(EditionSchema::decode);
+    if let Some(schema) = schema.as_mut().filter(|_| !is_served(index, &named.agency)) {
+        schema.chart = None;
+    }
+    Ok(schema)
 }
 
 /// Returns how a signed edition is read.
