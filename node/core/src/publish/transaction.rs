@@ -218,12 +218,12 @@ pub(super) fn ends_files(statement: &Statement) -> bool {
     statement.kind != RecordKind::Dataset || restricts(&statement.body)
 }
 
-/// Returns whether a publication withdraws something, and otherwise only restricts datasets.
+/// Returns whether a publication only withdraws entries and restricts datasets.
 pub(crate) fn takes_away(statements: &[Statement]) -> bool {
     let withdraws = |statement: &Statement| statement.kind == RecordKind::Withdrawal;
     let is_restriction =
         |statement: &Statement| statement.kind == RecordKind::Dataset && restricts(&statement.body);
-    statements.iter().any(withdraws)
+    !statements.is_empty()
         && statements.iter().all(|statement| withdraws(statement) || is_restriction(statement))
 }
 
