@@ -24,7 +24,6 @@ mod backoff;
 mod monitor;
 
 pub use backoff::Backoff;
-pub(crate) use monitor::Failures;
 pub use monitor::{Reporter, TaskMonitor, Work};
 
 /// How long [`Tasks::shut_down`] waits. That is enough to finish a write on a slow disk. With the

@@ -127,7 +127,7 @@ impl Services {
             let cleared = blocking(move || evicted.clear(&mut state)).await;
             cleared.map_err(CombineError::Disk).and(Err(CombineError::Gone))
         };
-        let reporter = UPDATING.reporter();
+        let reporter = UPDATING.reporter().about(entry.id);
         match updated {
             Ok(()) => reporter.succeeded(),
             Err(CombineError::Gone) => {
@@ -143,7 +143,7 @@ impl Services {
             )) => {
                 sleep(BURST).await;
             }
-            Err(error) => sleep(reporter.failed(&format!("{}: {error}", entry.id))).await,
+            Err(error) => sleep(reporter.failed(&error)).await,
         }
         entry.is_updating.store(false, Ordering::Release);
         self.wake.notify_one();

@@ -68,7 +68,7 @@ static LISTING: Work = Work {
 static CHECKING: Work = Work {
     id: "link-checks",
     what: words("kontrollera länkar", "check links"),
-    backoff: Backoff::NONE,
+    backoff: Backoff::new(super::entry::LATER, super::entry::LATER),
 };
 
 /// The network settings for fetching links.
@@ -264,6 +264,7 @@ impl LinkChecker {
             self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
         }
         tracing::debug!(address = entry.wanted.address, seen = ?outcome, "checked a link");
+        let reporter = CHECKING.reporter().about(&entry.wanted.file_name);
         let chance = getrandom::u64().unwrap_or_default();
         let links = self.links.clone();
         let noted = blocking(move || {
@@ -271,7 +272,7 @@ impl LinkChecker {
             noted.map_err(PublishError::Disk)
         });
         let saved = noted.await.map_err(|error| error.to_string());
-        CHECKING.reporter().record(failure.map_or(saved, Err));
+        reporter.record(failure.map_or(saved, Err));
     }
 
     async fn check(&self, entry: &LinkEntry, now: Timestamp) -> Result<CheckOutcome, LocalFailure> {

@@ -19,6 +19,12 @@ const LASTING_FAILURES: u32 = 3;
 /// Shorter failures end by themselves, as when a server restarts.
 const LASTING_AFTER: Duration = Duration::from_secs(5 * 60);
 
+/// A subject whose retry is this much overdue is no longer worked on, such as a removed source.
+const RETRIED_WITHIN: Duration = Duration::from_secs(30 * 60);
+
+/// The most failing subjects that are kept for one kind of work. One is enough for a problem.
+const SUBJECTS_MAX: usize = 100;
+
 /// The most characters of an error that are kept.
 const ERROR_CHARS_MAX: usize = 600;
 
@@ -83,7 +89,21 @@ pub struct TaskMonitor(Arc<Mutex<BTreeMap<&'static str, WorkStatus>>>);
 pub(crate) struct WorkStatus {
     pub(crate) work: &'static Work,
     pub(crate) succeeded_at: Option<Instant>,
-    pub(crate) failures: Option<Failures>,
+    /// The failures of each subject, and under `None` those of the work as a whole.
+    failures: BTreeMap<Option<String>, Failures>,
+}
+
+impl WorkStatus {
+    /// Returns the oldest failures that need a person.
+    pub(crate) fn lasting_failures(&self) -> Option<&Failures> {
+        let lasting = self.failures.values().filter(|failures| failures.are_lasting());
+        lasting.min_by_key(|failures| failures.since)
+    }
+
+    /// Returns whether the work has succeeded since the start, and no subject fails now.
+    pub(crate) fn is_working(&self) -> bool {
+        self.succeeded_at.is_some() && self.failures.values().all(Failures::have_lapsed)
+    }
 }
 
 /// Failures in a row.
@@ -92,21 +112,29 @@ pub(crate) struct Failures {
     pub(crate) count: u32,
     pub(crate) since: Instant,
     pub(crate) last_error: String,
+    /// When their subject counts as gone, unless it fails again.
+    lapse_at: Option<Instant>,
 }
 
 impl Failures {
     /// Returns whether they need a person.
-    pub(crate) fn are_lasting(&self) -> bool {
-        self.count >= LASTING_FAILURES && self.since.elapsed() >= LASTING_AFTER
+    fn are_lasting(&self) -> bool {
+        self.count >= LASTING_FAILURES
+            && self.since.elapsed() >= LASTING_AFTER
+            && !self.have_lapsed()
+    }
+
+    fn have_lapsed(&self) -> bool {
+        self.lapse_at.is_some_and(|at| at <= Instant::now())
     }
 }
 
 impl TaskMonitor {
     /// Returns the reporter for a kind of work.
     pub fn reporter(&self, work: &'static Work) -> Reporter {
-        let status = WorkStatus { work, succeeded_at: None, failures: None };
+        let status = WorkStatus { work, succeeded_at: None, failures: BTreeMap::new() };
         self.0.lock().entry(work.id).or_insert(status);
-        Reporter { work, monitor: self.clone() }
+        Reporter { work, subject: None, monitor: self.clone() }
     }
 
     /// Returns the status of every kind of work that has a reporter.
@@ -124,10 +152,18 @@ impl TaskMonitor {
 #[derive(Debug, Clone)]
 pub struct Reporter {
     work: &'static Work,
+    subject: Option<String>,
     monitor: TaskMonitor,
 }
 
 impl Reporter {
+    /// Returns the reporter for one of several subjects, such as a source or a table. The successes
+    /// of the others then do not hide its failures.
+    #[must_use]
+    pub fn about(&self, subject: impl Display) -> Self {
+        Self { subject: Some(subject.to_string()), ..self.clone() }
+    }
+
     /// Records a result. Returns the pause before the retry if it is a failure.
     pub fn record<T, E: Display>(&self, result: Result<T, E>) -> Option<Duration> {
         match result {
@@ -139,17 +175,21 @@ impl Reporter {
         }
     }
 
-    /// Records a success, which ends any problem.
+    /// Records a success, which ends the failures of this subject.
     pub fn succeeded(&self) {
         if let Some(status) = self.monitor.0.lock().get_mut(self.work.id) {
             status.succeeded_at = Some(Instant::now());
-            status.failures = None;
+            status.failures.remove(&self.subject);
         }
     }
 
     /// Records and logs a failure, and returns the pause before the retry.
     pub fn failed(&self, error: &dyn Display) -> Duration {
-        let last_error: String = error.to_string().chars().take(ERROR_CHARS_MAX).collect();
+        let error = match &self.subject {
+            Some(subject) => format!("{subject}: {error}"),
+            None => error.to_string(),
+        };
+        let last_error: String = error.chars().take(ERROR_CHARS_MAX).collect();
         tracing::warn!(
             task = self.work.id,
             error = last_error,
@@ -160,10 +200,18 @@ impl Reporter {
         let Some(status) = statuses.get_mut(self.work.id) else {
             return self.work.backoff.pause(1);
         };
-        let earlier = status.failures.take();
+        let earlier = status.failures.remove(&self.subject);
         let count = earlier.as_ref().map_or(1, |earlier| earlier.count.saturating_add(1));
         let since = earlier.map_or_else(Instant::now, |earlier| earlier.since);
-        status.failures = Some(Failures { count, since, last_error });
-        self.work.backoff.pause(count)
+        let pause = self.work.backoff.pause(count);
+        let lapse_at = self.subject.is_some().then(|| Instant::now() + pause + RETRIED_WITHIN);
+        if status.failures.len() >= SUBJECTS_MAX {
+            status.failures.retain(|_, failures| !failures.have_lapsed());
+        }
+        if status.failures.len() < SUBJECTS_MAX {
+            let failures = Failures { count, since, last_error, lapse_at };
+            status.failures.insert(self.subject.clone(), failures);
+        }
+        pause
     }
 }

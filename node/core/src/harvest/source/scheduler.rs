@@ -189,13 +189,14 @@ impl Scheduler {
 
     /// Runs a scheduled harvest.
     async fn run_scheduled(&self, id: &str, slot: OwnedSemaphorePermit) {
+        let reporter = HARVESTING.reporter().about(format!("source {id}"));
         match self.run_in(id, false, false, UploadPolicy::Keep, slot).await {
             // The source has its own result.
-            Ok(_) => HARVESTING.reporter().succeeded(),
+            Ok(_) => reporter.succeeded(),
             // Another run started first, or the source was removed.
             Err(SourceFault::Busy { .. } | SourceFault::NotFound(_) | SourceFault::Stopped) => {}
             Err(fault) => {
-                let pause = HARVESTING.reporter().failed(&format_args!("source {id}: {fault}"));
+                let pause = reporter.failed(&fault);
                 // Otherwise it would stay due, and be harvested in a loop while the disk is full.
                 self.sources.postpone(id, now().after(pause));
             }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{Problem, Survey};
 use crate::ops::health::Localiser;
-use crate::tasks::{Failures, TaskMonitor};
+use crate::tasks::TaskMonitor;
 
 pub(crate) const KIND: &str = "task";
 
@@ -16,11 +16,9 @@ const URGENT_AFTER: Duration = Duration::from_secs(60 * 60);
 pub(crate) fn survey(monitor: &TaskMonitor, survey: &mut Survey, say: Localiser) {
     for status in monitor.statuses() {
         let work = status.work;
-        let Some(failures) = status.failures.filter(Failures::are_lasting) else {
+        let Some(failures) = status.lasting_failures() else {
             // A restart does not end a problem; only a success does.
-            survey
-                .unchecked
-                .extend(status.succeeded_at.is_none().then(|| format!("{KIND}-{}", work.id)));
+            survey.unchecked.extend((!status.is_working()).then(|| format!("{KIND}-{}", work.id)));
             continue;
         };
         let cause = say.of(
@@ -94,5 +92,28 @@ mod tests {
         is_broken.store(false, Ordering::Relaxed);
         sleep(11 * MINUTE).await;
         assert!(examine().found.is_empty() && examine().unchecked.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failing_subject_is_a_problem_beside_working_ones_until_it_is_gone() {
+        let monitor = TaskMonitor::default();
+        let details = || {
+            let mut found = Survey::default();
+            survey(&monitor, &mut found, Localiser(Language::English));
+            found
+                .found
+                .iter()
+                .filter_map(|problem| problem.view().detail.clone())
+                .collect::<String>()
+        };
+        let reporter = monitor.reporter(&WORK);
+        for _ in 0..3 {
+            sleep(reporter.about("attic").failed(&"locked")).await;
+            reporter.about("hall").succeeded();
+        }
+        assert!(details().starts_with("attic: locked (3 failures"), "{}", details());
+
+        sleep(31 * MINUTE).await;
+        assert_eq!(details(), "");
     }
 }
