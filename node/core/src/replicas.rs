@@ -176,6 +176,8 @@ struct State {
     complete: BTreeSet<AgencyId>,
     /// The replicas that could not be read, until they are scrubbed.
     suspects: BTreeSet<FileId>,
+    /// The replicas that could not be deleted. Each step tries again.
+    undeleted: BTreeSet<FileKey>,
     /// The callers that wait until the next step's deletions are done.
     waiting: Vec<oneshot::Sender<()>>,
     counters: Counters,
@@ -265,6 +267,7 @@ impl Replicas {
                 has_stepped: false,
                 complete: BTreeSet::new(),
                 suspects: BTreeSet::new(),
+                undeleted: BTreeSet::new(),
                 waiting: Vec::new(),
                 counters: Counters::default(),
             }),

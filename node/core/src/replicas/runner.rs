@@ -10,6 +10,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use dela_catalogue::language::words;
 use dela_os::clock::now;
 use dela_os::disk::Disk;
 use dela_protocol::file_replicas::wire::{Answer, Question};
@@ -26,12 +27,26 @@ use super::storage::Holding;
 use super::{Shared, State, listings};
 use crate::control::status::DriverStatus;
 use crate::files::download::DownloadError;
+use crate::tasks::{Backoff, Work};
 
 /// The shortest sleep, so that a wake time in the past cannot cause a busy loop.
 const SLEEP_MIN: Duration = Duration::from_millis(10);
 
 /// The longest sleep. The planner follows the system clock, which may jump.
 const SLEEP_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// The planner schedules the retries.
+static STORING: Work = Work {
+    id: "replica-storage",
+    what: words("spara kopior av andras filer", "store replicas of other agencies' files"),
+    backoff: Backoff::new(SLEEP_MAX, SLEEP_MAX),
+};
+
+static DELETING: Work = Work {
+    id: "replica-deletion",
+    what: words("ta bort kopior av andras filer", "delete replicas of other agencies' files"),
+    backoff: Backoff::new(SLEEP_MAX, SLEEP_MAX),
+};
 
 /// The end of an action.
 #[derive(Debug)]
@@ -143,11 +158,12 @@ impl Runner {
             }
         }
         let must_tidy = self.has_partials;
-        if changes.is_empty() && !must_tidy {
+        if changes.is_empty() && !must_tidy && self.shared.state().undeleted.is_empty() {
             return;
         }
         let running: BTreeSet<FileKey> = self.downloads.keys().copied().collect();
         let changed = self.shared.blocking(move |shared| {
+            shared.retry_deletions();
             for change in &changes {
                 shared.apply(change, &running);
             }
@@ -241,15 +257,19 @@ async fn fetch(
 }
 
 fn outcome(key: &FileKey, ended: io::Result<bool>) -> FetchOutcome {
+    let reporter = STORING.reporter().about(key.file);
     match ended {
         Ok(true) => {
+            reporter.succeeded();
             tracing::debug!(agency.id = %key.agency.short(), file = %key.file, "stored a replica");
             FetchOutcome::Stored
         }
         Ok(false) => FetchOutcome::NoSource,
+        // Replicas leave much room free, so this is no fault. The check `holding` shows it.
+        Err(error) if error.kind() == io::ErrorKind::StorageFull => FetchOutcome::DiskFull,
         // Whatever is wrong with the disk, other nodes should not wait for this one.
         Err(error) => {
-            tracing::warn!(file = %key.file, %error, "cannot store a replica; trying again later");
+            reporter.failed(&error);
             FetchOutcome::DiskFull
         }
     }
@@ -280,9 +300,8 @@ impl Shared {
                 }
             }
             Action::Reassign { key, role } => {
-                if let Err(error) = self.storage.reassign(key, *role) {
-                    tracing::warn!(file = %key.file, %error, "cannot store the role of a replica");
-                }
+                let reporter = self.tasks.monitor().reporter(&STORING).about(key.file);
+                reporter.record(self.storage.reassign(key, *role));
             }
             Action::Ask { .. } | Action::Fetch { .. } => {}
         }
@@ -290,15 +309,29 @@ impl Shared {
 
     /// Stops holding a file for an agency. Returns whether its bytes were deleted.
     pub(super) fn release(&self, key: &FileKey) -> bool {
-        let is_deleted = self.storage.release(key).unwrap_or_else(|error| {
-            tracing::error!(
-                file = %key.file, %error,
-                "cannot delete a replica; it is deleted at the next start"
-            );
-            false
-        });
-        self.state().counters.deleted_files += u64::from(is_deleted);
+        let released = self.storage.release(key);
+        self.tasks.monitor().reporter(&DELETING).about(key.file).record(released.as_ref());
+        let mut state = self.state();
+        if released.is_err() {
+            state.undeleted.insert(*key);
+        }
+        let is_deleted = released.unwrap_or(false);
+        state.counters.deleted_files += u64::from(is_deleted);
         is_deleted
+    }
+
+    /// Repeats the deletions that failed, except of replicas that the planner holds or wants.
+    fn retry_deletions(&self) {
+        let mut undeleted = core::mem::take(&mut self.state().undeleted);
+        if undeleted.is_empty() {
+            return;
+        }
+        for copy in self.state().planner.copies() {
+            undeleted.remove(&copy.key);
+        }
+        for key in &undeleted {
+            self.release(key);
+        }
     }
 
     /// Deletes the interrupted downloads that are not wanted. Returns whether any remain.

@@ -57,6 +57,8 @@ pub(super) async fn run(shared: &Arc<Shared>) {
     loop {
         let pass = shared.blocking(move |shared| {
             let is_current = follower.pass(shared).map_err(io::Error::other)?;
+            // After a failure the follower starts again, which repeats the deletions.
+            shared.ledger().take_failure()?;
             Ok((follower, is_current))
         });
         let pass = pass.await;

@@ -94,13 +94,24 @@ pub(super) struct Ledger {
     day_began: Instant,
     /// Whether the leftovers of the last run have been removed, so that reading may begin.
     is_tidy: bool,
+    /// A failure to store or delete values that has not been reported yet.
+    failure: Option<io::Error>,
 }
 
 impl Ledger {
     pub(super) fn new(folder: PathBuf, search: Search, budget_bytes: u64) -> Self {
         let (datasets, accounts) = Default::default();
         let day_began = Instant::now();
-        Self { folder, search, budget_bytes, datasets, accounts, day_began, is_tidy: false }
+        Self {
+            folder,
+            search,
+            budget_bytes,
+            datasets,
+            accounts,
+            day_began,
+            is_tidy: false,
+            failure: None,
+        }
     }
 
     /// Sets the files of a dataset, and deletes the values of its others.
@@ -115,7 +126,9 @@ impl Ledger {
                 account.cost_bytes -= cost_bytes;
             }
             self.search.values().remove(named.dataset, &source.name);
-            remove(self.folder.join(source.file_name()));
+            if let Err(error) = remove(self.folder.join(source.file_name())) {
+                self.failure = Some(error);
+            }
         }
         for source in sources {
             if account.files < FILES_OF_AGENCY_MAX && files.iter().all(|it| it.0 != source) {
@@ -143,11 +156,18 @@ impl Ledger {
         let mut names: Vec<String> = self.files().map(|(source, _)| source.file_name()).collect();
         names.sort_unstable();
         for entry in fs::read_dir(&self.folder).into_iter().flatten().flatten() {
-            if names.binary_search(&entry.file_name().to_string_lossy().into_owned()).is_err() {
-                remove(entry.path());
+            if names.binary_search(&entry.file_name().to_string_lossy().into_owned()).is_err()
+                && let Err(error) = remove(entry.path())
+            {
+                self.failure = Some(error);
             }
         }
         self.is_tidy = true;
+    }
+
+    /// Fails if values could not be stored or deleted since the last call.
+    pub(super) fn take_failure(&mut self) -> io::Result<()> {
+        self.failure.take().map_or(Ok(()), Err)
     }
 
     fn files(&self) -> impl Iterator<Item = &(Source, State)> {
@@ -229,7 +249,7 @@ impl Ledger {
         self.accounts.entry(source.named.agency).or_default().cost_bytes += cost_bytes;
         let store = |path: PathBuf| VALUES.write(&path, &columns.to_vec());
         if !is_stored && let Err(error) = self.scratch_path(&source.file_name()).and_then(store) {
-            tracing::warn!(%error, "cannot store a file's searchable values");
+            self.failure = Some(error);
         }
         let all = columns.iter().map(|it| (it.table, it.column.as_str(), it.values.as_slice()));
         let values = FileValues::new(&source.name, source.edition, all);
@@ -264,10 +284,9 @@ fn cost_bytes(columns: &[ColumnValues]) -> u64 {
     (bytes as u64).max(FILE_BYTES_MIN)
 }
 
-fn remove(path: PathBuf) {
-    if let Err(error) = unless_missing(fs::remove_file(path)) {
-        tracing::warn!(%error, "cannot delete a file's searchable values");
-    }
+fn remove(path: PathBuf) -> io::Result<()> {
+    // A volume of its own has the folder `lost+found`.
+    if path.is_dir() { Ok(()) } else { unless_missing(fs::remove_file(path)).map(drop) }
 }
 
 #[cfg(test)]
@@ -368,5 +387,16 @@ mod tests {
             ledger.finish(&files[0], now, now);
         }
         assert_eq!(ledger.next(now), Err(Some(now + RETRY_MAX)));
+    }
+
+    #[test]
+    fn a_failure_to_delete_values_is_passed_on() {
+        let folder = TempDir::new().unwrap();
+        let mut ledger = open(&folder, 1 << 20);
+        list(&mut ledger, &[source(1, 1)]);
+        ledger.take_failure().unwrap();
+        fs::write(folder.path().join("values"), "not a folder").unwrap();
+        ledger.list(source(1, 1).named, Vec::new());
+        assert_eq!(ledger.take_failure().unwrap_err().kind(), io::ErrorKind::NotADirectory);
     }
 }
