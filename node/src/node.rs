@@ -174,7 +174,7 @@ impl Node {
         let app = wiring.complete(app.with_mailer(mailer), &details, (jobs, program))?;
         let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
         let (search, disk) = (indexer.notifier(), Disk::of(&config.data));
-        let driver = start_driver(&details, &stop, |stop| {
+        let driver = start_driver(&details, &tasks, |stop| {
             let (commands, live) = (inbox, status);
             DriverParts { replica, reader, network, commands, live, search, opening, disk, stop }
         })?;
@@ -528,11 +528,13 @@ fn initial_status(
 /// Runs the driver on a thread of its own; see [`dela_core::driver`].
 fn start_driver(
     details: &OwnDetails,
-    stop: &CancellationToken,
+    tasks: &Tasks,
     parts: impl FnOnce(CancellationToken) -> DriverParts,
 ) -> Result<oneshot::Receiver<Result<ExitReason, StoreError>>, StartError> {
-    let driver = Driver::new(parts(stop.clone())).with_introductions(details.introductions());
-    let stop = stop.clone();
+    let stop = tasks.token();
+    let driver = Driver::new(parts(stop.clone()))
+        .with_introductions(details.introductions())
+        .with_task_monitor(tasks.monitor().clone());
     let (sender, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Handle::current();
     thread::Builder::new()

@@ -42,6 +42,7 @@ use crate::telemetry::Counts;
 
 mod applications;
 mod erasure;
+mod failures;
 mod full_disk;
 pub mod startup_publish;
 
@@ -129,6 +130,7 @@ pub struct Driver {
     introductions: watch::Receiver<Option<Introduction>>,
     disk: Disk,
     eraser: erasure::Eraser,
+    failures: failures::DriverFailures,
     troubles: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
@@ -165,6 +167,7 @@ impl Driver {
             introductions: watch::channel(None).1,
             disk,
             eraser: erasure::Eraser::new(),
+            failures: failures::DriverFailures::default(),
             troubles: Alerts::default(),
             is_status_stale: true,
             clock: (now(), Instant::now()),
@@ -486,6 +489,7 @@ impl Driver {
             }
             NetworkEvent::ListenFailed { reason } => {
                 tracing::error!(reason, "a listener failed; peers cannot connect to it");
+                self.failures.closed_listener = Some(reason);
                 self.is_status_stale = true;
             }
             NetworkEvent::Foreign { node, reason, is_configured: true } => {
@@ -715,6 +719,7 @@ impl Driver {
             self.council = Arc::new(self.replica.federation().clone());
         }
         self.update_applications();
+        self.report_failures();
         self.network.current_peers().for_each(|peer| self.replica.offer_later_acts(peer));
         self.network.set_members(&self.council, |peer| self.replica.is_member(peer));
         let reflection = self.network.reflection();

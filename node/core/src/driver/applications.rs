@@ -2,6 +2,7 @@
 //!
 //! Invariant: a failure never stops the node. Peers and the applicants have the cards too.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -36,10 +37,12 @@ impl Driver {
         let current =
             self.replica.applications().map(|(card, since)| (card.clone(), since)).collect();
         self.applications = Arc::new(current);
+        self.failures.has_unsaved_applications = self.save_applications().is_err();
+    }
+
+    pub(super) fn save_applications(&self) -> io::Result<()> {
         let texts: Vec<_> =
             self.applications.iter().map(|(card, at)| (card_to_text(card), *at)).collect();
-        if let Err(error) = APPLICATIONS.write(&self.applications_file(), &texts) {
-            tracing::warn!(%error, "cannot store the applications for membership");
-        }
+        APPLICATIONS.write(&self.applications_file(), &texts)
     }
 }

@@ -62,6 +62,11 @@ impl StartupPublication {
         self.carry.is_some()
     }
 
+    /// Returns the reason why the pending records were refused, if they were.
+    pub(super) fn refusal(&self) -> Option<&str> {
+        self.refused.as_ref().map(|(reason, _)| reason.as_str())
+    }
+
     /// Returns the state of the records from a former federation.
     pub fn arrival(&self) -> Arrival {
         match (&self.carry, &self.refused) {
@@ -111,6 +116,7 @@ impl StartupPublication {
         match replica.publish(statements, now) {
             Ok((published, more)) => {
                 outputs.extend(more);
+                self.refused = None;
                 self.profile = None;
                 if let Some(restored) = self.restored.take() {
                     tracing::info!(signed_again = published.signed, "restored the backup");

@@ -24,8 +24,9 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use super::health::{DataFolder, Localiser};
+use crate::publish::PublishError;
 use crate::query::IndexError;
-use crate::tasks::{Backoff, Work};
+use crate::tasks::{Backoff, TaskMonitor, Work};
 
 pub(crate) mod backup;
 pub(crate) mod checks;
@@ -179,6 +180,30 @@ pub(crate) struct Survey {
     pub(crate) found: Vec<Problem>,
     /// The prefixes of the ids of problems that cannot be checked now.
     pub(crate) unchecked: Vec<String>,
+}
+
+impl Survey {
+    /// Adds the result of a source that can fail. If it keeps failing, that is a problem itself.
+    pub(crate) fn add(
+        &mut self,
+        kind: &str,
+        found: Result<impl IntoIterator<Item = Problem>, impl Into<PublishError>>,
+        monitor: &TaskMonitor,
+    ) {
+        let reporter = monitor.reporter(&CHECKING).about(kind);
+        match found.map_err(Into::<PublishError>::into) {
+            Ok(found) => {
+                reporter.succeeded();
+                self.found.extend(found);
+            }
+            Err(error) => {
+                if !error.is_not_ready() {
+                    reporter.failed(&error);
+                }
+                self.unchecked.push(kind.to_owned());
+            }
+        }
+    }
 }
 
 /// The node's problems at one moment.

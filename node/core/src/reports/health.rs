@@ -215,18 +215,12 @@ impl HealthReporter<'_> {
         let export = self.details.map(|details| {
             problems::export::find(self.index, &details.current(), &self.tracker.export, say)
         });
-        match export.transpose() {
-            Ok(found) => survey.found.extend(found.flatten()),
-            Err(_) => survey.unchecked.push(problems::export::KIND.to_owned()),
-        }
-        match problems::editions::find(self.publisher, say) {
-            Ok(editions) => survey.found.extend(editions),
-            Err(_) => survey.unchecked.push(problems::editions::KIND.to_owned()),
-        }
-        match problems::overdue::find(self.index, &self.tracker.deadlines, now, say) {
-            Ok(overdue) => survey.found.extend(overdue),
-            Err(_) => survey.unchecked.push(problems::overdue::KIND.to_owned()),
-        }
+        let export = export.transpose().map(Option::flatten);
+        survey.add(problems::export::KIND, export, self.tasks);
+        let editions = problems::editions::find(self.publisher, say);
+        survey.add(problems::editions::KIND, editions, self.tasks);
+        let overdue = problems::overdue::find(self.index, &self.tracker.deadlines, now, say);
+        survey.add(problems::overdue::KIND, overdue, self.tasks);
     }
 
     fn run_checks(

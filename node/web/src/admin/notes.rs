@@ -187,8 +187,7 @@ pub(super) async fn settle(app: App, Submitted { signed, fields }: Submitted) ->
             if let Some(outcome) = outcome {
                 return inbox.settle(&id, outcome, now());
             }
-            inbox.delete(&id);
-            Ok(())
+            inbox.try_delete(&id)
         });
         let settled = settled.await.map_err(|error| ApiError::internal(&error))?;
         settled.map(|()| published).map_err(|error| ApiError::internal(&error))

@@ -26,9 +26,8 @@ pub(crate) fn survey(monitor: &TaskMonitor, survey: &mut Survey, say: Localiser)
             format!("The node cannot {}.", work.what.english),
         );
         let remedy = say.of(
-            "Noden försöker igen. Be IT att rätta felet. `dela doctor` och loggen visar det.",
-            "The node keeps trying. Ask the operator to correct the error. `dela doctor` and the \
-             log show it.",
+            "Be IT att rätta felet. `dela doctor` och loggen visar det.",
+            "Ask the operator to correct the error. `dela doctor` and the log show it.",
         );
         let mut detail = format!("{} ({} failures in a row", failures.last_error, failures.count);
         if let Some(at) = status.succeeded_at {
@@ -115,5 +114,18 @@ mod tests {
 
         sleep(31 * MINUTE).await;
         assert_eq!(details(), "");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_check_that_keeps_failing_is_a_problem() {
+        let monitor = TaskMonitor::default();
+        let mut found = Survey::default();
+        for _ in 0..3 {
+            let unreadable = std::io::Error::other("unreadable");
+            found.add("edition", Err::<Vec<Problem>, _>(unreadable), &monitor);
+            sleep(5 * MINUTE).await;
+        }
+        survey(&monitor, &mut found, Localiser(Language::English));
+        assert_eq!(found.found[0].view().id, "task-problem-checks");
     }
 }

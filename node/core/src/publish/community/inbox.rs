@@ -295,9 +295,15 @@ impl Inbox {
 
     /// Deletes a submission. If its file cannot be deleted, it stays in the inbox.
     pub fn delete(&self, id: &str) {
-        if let Err(error) = self.remove(&mut self.letters(), id) {
+        if let Err(error) = self.try_delete(id) {
             tracing::warn!(%error, "could not remove the file of a submission");
         }
+    }
+
+    /// Like [`Self::delete`], but returns the error.
+    #[doc(hidden)]
+    pub fn try_delete(&self, id: &str) -> io::Result<()> {
+        self.remove(&mut self.letters(), id)
     }
 
     /// Deletes expired submissions periodically, until `stop` is cancelled.
