@@ -318,6 +318,7 @@ impl App {
             tasks: &self.task_monitor,
             oidc: self.oidc.as_deref(),
             jobs: self.jobs.as_ref(),
+            withdrawals: self.withdrawals.as_ref(),
             mailer: self.mailer.as_deref(),
             details: self.own_details.as_ref(),
             scheduler: self.scheduler.as_ref(),

@@ -43,9 +43,10 @@ pub(crate) mod sign_in;
 pub(crate) mod sources;
 pub mod state;
 pub(crate) mod tasks;
+pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 16] = [
+pub const KINDS: [&str; 17] = [
     backup::KIND,
     checks::KIND,
     council::KIND,
@@ -62,6 +63,7 @@ pub const KINDS: [&str; 16] = [
     sources::KIND,
     state::KIND,
     tasks::KIND,
+    withdrawals::KIND,
 ];
 
 /// The file in the data folder with the start times.
@@ -163,6 +165,7 @@ pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
         jobs::KIND => "/share/jobs",
         links::KIND => "/share/links",
         sources::KIND => "/share/sources",
+        withdrawals::KIND => "/share/datasets",
         council::KIND | membership::KIND => "/share/federation",
         export::KIND if problem.id.ends_with(export::SETUP) => "/share/setup",
         _ => return None,

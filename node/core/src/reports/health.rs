@@ -17,9 +17,9 @@ use crate::oidc::Provider;
 use crate::ops::health::{DataFolder, Examined, Localiser, files, links, replicas};
 use crate::ops::mail::Mailer;
 use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
-use crate::publish::Publisher;
 use crate::publish::community::inbox::{Inbox, Received};
 use crate::publish::storage::own_files::Depth;
+use crate::publish::{Publisher, Withdrawals};
 use crate::query::{Index, IndexError};
 use crate::replicas::Replicas;
 use crate::tasks::TaskMonitor;
@@ -69,6 +69,8 @@ pub struct HealthReporter<'a> {
     pub oidc: Option<&'a Provider>,
     /// The jobs, if the node runs any.
     pub jobs: Option<&'a Jobs>,
+    /// The pending withdrawals of the web UI, if the node has one.
+    pub withdrawals: Option<&'a Withdrawals>,
     /// The mailer, if the node sends e-mail.
     pub mailer: Option<&'a Mailer>,
     /// The agency's details, if staff can enter them.
@@ -211,6 +213,9 @@ impl HealthReporter<'_> {
         survey.found.extend(problems::membership::find(self.index, say));
         survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));
         survey.found.extend(self.jobs.iter().flat_map(|jobs| problems::jobs::find(jobs, say)));
+        if let Some(withdrawals) = self.withdrawals {
+            survey.found.extend(problems::withdrawals::find(withdrawals, say));
+        }
         survey.found.extend(self.mailer.and_then(|mailer| mailer.problem(say)));
         let export = self.details.map(|details| {
             problems::export::find(self.index, &details.current(), &self.tracker.export, say)

@@ -250,3 +250,21 @@ async fn a_backup_is_missing_stale_dated_in_the_future_or_good() {
         assert_eq!(ids().await, expected);
     }
 }
+
+#[tokio::test]
+async fn an_interrupted_withdrawal_is_urgent_until_the_dataset_is_withdrawn() {
+    let mut node = empty_node();
+    import(&node, &[monthly("2023-01-15")]).await;
+    let id = crate::http::id_of(&node, "Besök").await;
+    node.withdrawals.postpone(id.parse().unwrap(), "Besök", "", now()).unwrap();
+    assert_eq!(problems(&node, "withdrawal").await, []);
+
+    node.app = node.app.clone().with_withdrawals(node.withdrawals_again());
+    node.reopen_data_folder();
+    let problem = problems(&node, "withdrawal").await.remove(0);
+    assert_eq!(problem.state, HealthState::Bad);
+    assert!(problem.cause.contains("\"Besök\" is still published"), "{problem:?}");
+
+    node.publisher.withdraw(id.parse().unwrap(), String::new(), Language::English).await.unwrap();
+    assert_eq!(problems(&node, "withdrawal").await, []);
+}

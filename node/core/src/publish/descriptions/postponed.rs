@@ -17,6 +17,7 @@ use std::sync::Arc;
 use dela_catalogue::language::Language;
 use dela_os::clock::{JumpDetector, now};
 use dela_os::state_file::StateFile;
+use dela_os::{atomic_file, disk};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
@@ -124,6 +125,29 @@ impl Withdrawals {
         self.waiting().clone()
     }
 
+    /// Returns the withdrawals that must be confirmed again, each with its error if signing failed.
+    /// Entries that have since been withdrawn in another way are left out.
+    pub(crate) fn stopped(&self) -> Vec<(Postponed, Option<String>)> {
+        let stopped = self.list().into_iter().filter_map(|pending| {
+            let error = match &pending.state {
+                PostponedState::Due(_) | PostponedState::Signing => return None,
+                PostponedState::Interrupted => None,
+                PostponedState::Failed(error) => Some(error.clone()),
+            };
+            let record = self.inner.publisher.index.record(&DatasetName::Id(pending.id));
+            let is_gone =
+                matches!(record, Err(IndexError::Withdrawn { .. } | IndexError::NotFound(_)));
+            (!is_gone).then_some((pending, error))
+        });
+        stopped.collect()
+    }
+
+    /// Saves the list, also on a full disk.
+    fn save(&self, waiting: &Vec<Postponed>) -> io::Result<()> {
+        let file = &self.inner.file;
+        disk::with_reserve(atomic_file::folder_of(file), || FILE.write(file, waiting))
+    }
+
     /// Locks the list, with its deadlines by the system clock as it is now.
     fn waiting(&self) -> MutexGuard<'_, Vec<Postponed>> {
         let mut waiting = self.inner.waiting.lock();
@@ -228,7 +252,7 @@ impl Withdrawals {
                     }
                 }
             }
-            FILE.write(&withdrawals.inner.file, &waiting)
+            withdrawals.save(&waiting)
         });
         if let Ok(Err(error)) = written.await {
             tracing::error!(%error, "could not save the result of a withdrawal");
@@ -261,7 +285,7 @@ impl Withdrawals {
         let mut waiting = self.waiting();
         let mut changed = waiting.clone();
         let result = change(&mut changed)?;
-        FILE.write(&self.inner.file, &changed)?;
+        self.save(&changed)?;
         *waiting = changed;
         drop(waiting);
         self.inner.changed.notify_one();
