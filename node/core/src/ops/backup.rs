@@ -21,6 +21,9 @@ pub const RECEIPT: &str = "backup-receipt";
 /// The file that exists while the latest attempt has failed, with its time and its error.
 pub const FAILURE: &str = "backup-failed";
 
+/// The file with the time of a backup that was once seen to be in the future.
+const MISDATED: &str = "backup-misdated";
+
 /// A record of a backup, with which the node detects that the backup is out of date.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BackupReceipt {
@@ -54,6 +57,16 @@ impl BackupReceipt {
 /// Returns the time of the latest backup.
 pub(crate) fn made_at(folder: &Path) -> Option<Timestamp> {
     Timestamp::parse_rfc3339(fs::read_to_string(folder.join(data_folder::BACKED_UP)).ok()?.trim())
+}
+
+/// Records that the time of a backup is wrong, so that it is not believed once it has come.
+pub(crate) fn mark_misdated(folder: &Path, made_at: Timestamp) -> io::Result<()> {
+    atomic_file::replace(&folder.join(MISDATED), made_at.to_string().as_bytes())
+}
+
+/// Returns whether the time of a backup is known to be wrong.
+pub(crate) fn is_misdated(folder: &Path, made_at: Timestamp) -> bool {
+    fs::read_to_string(folder.join(MISDATED)).is_ok_and(|time| time == made_at.to_string())
 }
 
 /// Records a failed attempt, because nobody may read the output of a scheduled backup.

@@ -276,6 +276,9 @@ pub const REGISTRY: &[Name] = &[
         .rebuilt()
         .left_out(),
     Name::new("backup-receipt", "Its key and federation", NONE).encoded(Json).rebuilt(),
+    Name::new("backup-misdated", "The time of a backup that a wrong clock has dated", NONE)
+        .rebuilt()
+        .left_out(),
     Name::new("backup-failed", "The error of the latest attempt", NONE).rebuilt().left_out(),
     Name::new("restoring", "A backup that is being unpacked", NONE)
         .rebuilt()

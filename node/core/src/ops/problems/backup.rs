@@ -55,20 +55,23 @@ pub(crate) fn find(
     let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
     found.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
     found.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
-    if SteadyClock::of(folder).bounds(now).is_future(made_at) {
+    let is_marked = backup::is_misdated(folder, made_at);
+    if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
+        let marked = if is_marked { Ok(()) } else { backup::mark_misdated(folder, made_at) };
         let cause = say.of(
             format!(
-                "Den senaste säkerhetskopian är daterad i framtiden ({}), så det är okänt hur \
+                "Den senaste säkerhetskopian daterades i framtiden ({}), så det är okänt hur \
                  gammal den är. Klockan gick fel när den gjordes, eller går fel nu.",
                 day(made_at)
             ),
             format!(
-                "The latest backup is dated in the future ({}), so its age is unknown. The clock \
+                "The latest backup was dated in the future ({}), so its age is unknown. The clock \
                  was wrong when it was made, or is wrong now.",
                 day(made_at)
             ),
         );
-        found.push(Problem::new(KIND, "future", cause, remedy(say)));
+        let detail = marked.err().map(|error| format!("cannot record the wrong date: {error}"));
+        found.push(Problem::new(KIND, "future", cause, remedy(say)).with_detail(detail));
     } else if now.since(made_at) > AGE_MAX {
         let ago = say.ago(now.since(made_at));
         let cause = say.of(
@@ -125,4 +128,23 @@ fn other_federation(folder: &Path, receipt: &BackupReceipt, say: Localiser) -> O
         "The latest backup was made before the node moved to another federation.",
     );
     (receipt.federation? != current).then(|| Problem::new(KIND, "moved", cause, remedy(say)))
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_catalogue::language::Language;
+    use dela_os::clock::now;
+
+    use super::*;
+
+    #[test]
+    fn a_misdated_backup_does_not_look_new_when_its_date_comes() {
+        let data = tempfile::tempdir().unwrap();
+        let made_at = now().after(AGE_MAX * 3);
+        std::fs::write(data.path().join("backed-up"), made_at.to_string()).unwrap();
+        for time in [now(), made_at] {
+            let found = find(data.path(), None, time, Localiser(Language::English));
+            assert_eq!(found[0].view().id, "backup-future");
+        }
+    }
 }
