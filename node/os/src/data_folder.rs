@@ -99,7 +99,8 @@ pub const JOBS: &str = "jobs";
 pub const COMMAND_ERRORS: &str = "command-errors";
 
 /// Deletes the files that may hold cells of removed files and that no service can clean: those of
-/// [`Cells::Deleted`], and damaged files with cells that were set aside.
+/// [`Cells::Deleted`], and damaged files with cells that were set aside. The latter are only
+/// emptied, because their names are the record of their problems.
 pub fn delete_leftovers(data: &Path) -> io::Result<()> {
     for entry in REGISTRY.iter().filter(|entry| entry.cells != Cells::None) {
         for path in entry.paths(data)? {
@@ -108,8 +109,10 @@ pub fn delete_leftovers(data: &Path) -> io::Result<()> {
                 let is_folder = path.is_dir();
                 unless_missing(if is_folder {
                     fs::remove_dir_all(path)
-                } else {
+                } else if entry.cells == Cells::Deleted {
                     fs::remove_file(path)
+                } else {
+                    fs::write(path, "")
                 })?;
             }
         }

@@ -150,4 +150,14 @@ mod tests {
         assert_eq!(fs::read(with_suffix(&log, DAMAGED)).unwrap(), damaged);
         assert_eq!(findings(data.path()), [("trace".to_owned(), true)]);
     }
+
+    #[test]
+    fn an_erasure_empties_a_damaged_file_and_keeps_its_problem() {
+        let data = tempfile::tempdir().unwrap();
+        let path = data.path().join("restored-records.damaged");
+        fs::write(&path, "cells").unwrap();
+        crate::data_folder::delete_leftovers(data.path()).unwrap();
+        assert_eq!(fs::read(path).unwrap(), b"");
+        assert_eq!(findings(data.path()), [("restored-records".to_owned(), true)]);
+    }
 }
