@@ -14,7 +14,7 @@ pub mod review;
 
 pub use declaration::{Backup, Cells, Declaration, OnDamage};
 pub(crate) use lookup::declared;
-pub use lookup::{declaration_of, is_unfinished};
+pub use lookup::{declaration_of, folders, is_unfinished};
 pub use registry::REGISTRY;
 
 /// The store.

@@ -82,6 +82,15 @@ pub fn find(data: &Path) -> Vec<Damage> {
     found
 }
 
+/// Returns the folders in which the node cannot create or delete files, each with the reason.
+pub fn unwritable_folders(data: &Path) -> Vec<(PathBuf, io::Error)> {
+    let unwritable = super::folders(data).into_iter().filter_map(|folder| {
+        let access = rustix::fs::access(&folder, rustix::fs::Access::WRITE_OK);
+        Some((folder, unless_missing(access.map_err(io::Error::from)).err()?))
+    });
+    unwritable.collect()
+}
+
 /// Lists the files that are named by their hash and that no service verifies. They may be large.
 pub fn editions(data: &Path) -> io::Result<Vec<(PathBuf, &'static Declaration)>> {
     let mut all = Vec::new();

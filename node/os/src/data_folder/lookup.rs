@@ -1,5 +1,6 @@
 //! Matches paths with the registry, in both directions.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -27,6 +28,14 @@ pub fn declaration_of(relative: &Path) -> Option<&'static Declaration> {
         [ELSEWHERE, _, archived @ ..] => find(&segments).or_else(|| find(archived)),
         _ => find(&segments),
     }
+}
+
+/// Returns the data folder, and the declared folders at its top. Each may be on its own volume.
+pub fn folders(data: &Path) -> Vec<PathBuf> {
+    let names: BTreeSet<&str> =
+        REGISTRY.iter().filter_map(|entry| entry.pattern.split('/').next()).collect();
+    let inside = names.into_iter().map(|name| data.join(name)).filter(|path| path.is_dir());
+    [data.to_owned()].into_iter().chain(inside).collect()
 }
 
 /// Returns the entry with this pattern. In a constant, an undeclared one fails the build.

@@ -268,3 +268,18 @@ async fn an_interrupted_withdrawal_is_urgent_until_the_dataset_is_withdrawn() {
     node.publisher.withdraw(id.parse().unwrap(), String::new(), Language::English).await.unwrap();
     assert_eq!(problems(&node, "withdrawal").await, []);
 }
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn an_unwritable_folder_is_urgent() {
+    let mut node = empty_node();
+    node.reopen_data_folder();
+    assert_eq!(problems(&node, "state").await, []);
+    // Permissions do not stop root, but nobody can create a file in a process's own folder.
+    std::os::unix::fs::symlink("/proc/self", node.dir.path().join("command-errors")).unwrap();
+    let problem = problems(&node, "state").await.remove(0);
+    assert_eq!(
+        (&*problem.id, problem.state),
+        ("state-unwritable-command-errors", HealthState::Bad)
+    );
+}

@@ -78,10 +78,27 @@ impl DamageCheck {
         [scan.found.as_slice(), &editions].concat()
     }
 
-    /// Returns a problem for each damaged file.
+    /// Returns a problem for each damaged file and each unwritable folder.
     pub(crate) fn find(&self, data: &Path, depth: Depth, say: Localiser) -> Vec<Problem> {
-        self.current(data, depth).into_iter().map(|damage| problem(damage, say)).collect()
+        let damaged = self.current(data, depth).into_iter().map(|damage| problem(damage, say));
+        let folders = damage::unwritable_folders(data).into_iter();
+        damaged.chain(folders.map(|(folder, error)| unwritable(&folder, &error, say))).collect()
     }
+}
+
+fn unwritable(folder: &Path, error: &std::io::Error, say: Localiser) -> Problem {
+    let name = quoted(&folder.file_name().unwrap_or(folder.as_os_str()).to_string_lossy());
+    let cause = say.of(
+        format!("Noden kan inte spara eller ta bort filer i mappen {name}."),
+        format!("The node cannot save or delete files in its folder {name}."),
+    );
+    let remedy = say.of(
+        "Be IT att kontrollera mappens ägare och rättigheter, och att disken inte är skrivskyddad.",
+        "Ask the operator to check the folder's owner and permissions, and that its disk is not \
+         read-only.",
+    );
+    let problem = Problem::new(KIND, &format!("unwritable-{name}"), cause, remedy);
+    problem.urgent().with_detail(format!("{}: {error}", folder.display()))
 }
 
 fn problem(damage: Damage, say: Localiser) -> Problem {
