@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
-use crate::data_folder::RESERVE;
+use crate::data_folder::{self, RESERVE, STORE};
 
 /// The space that is left free for other programs: a day's logs on a busy server.
 const SPARE_BYTES: u64 = 512 * 1024 * 1024;
@@ -86,8 +86,7 @@ impl Disk {
         {
             return room;
         }
-        // If the space cannot be measured, a failing write will reveal a full disk.
-        let room = self.measure().unwrap_or(DiskSpace::Ample);
+        let room = self.measure();
         if room == DiskSpace::Ample && self.measured.is_some_and(|(_, before)| before != room) {
             self.keep_reserve();
         }
@@ -95,10 +94,19 @@ impl Disk {
         room
     }
 
-    fn measure(&self) -> io::Result<DiskSpace> {
-        let (free, total) = space(&self.folder)?;
-        let wanted = SPARE_BYTES.min(total / 4);
-        Ok(if free < wanted { DiskSpace::Short { free, wanted } } else { DiskSpace::Ample })
+    fn measure(&self) -> DiskSpace {
+        let short = self.volumes().find_map(|(free, total)| {
+            let wanted = SPARE_BYTES.min(total / 4);
+            (free < wanted).then_some(DiskSpace::Short { free, wanted })
+        });
+        short.unwrap_or(DiskSpace::Ample)
+    }
+
+    /// Returns the free and total bytes for the folder, and for a store in it, which may have its own
+    /// volume. If the space cannot be measured, a failing write will reveal a full disk.
+    #[doc(hidden)]
+    pub fn volumes(&self) -> impl Iterator<Item = (u64, u64)> {
+        [space(&self.folder), space(&self.folder.join(STORE))].into_iter().flatten()
     }
 
     /// Returns whether storing `bytes` of replicas would leave enough space for the node's own
@@ -114,8 +122,7 @@ impl Disk {
         // The data coexists with the version that it replaces, and is copied when the store
         // compacts.
         let wanted = bytes.saturating_mul(3);
-        space(&self.folder)
-            .map_or(true, |(free, total)| free >= wanted.saturating_add(reserve_of(total)))
+        self.volumes().all(|(free, total)| free >= wanted.saturating_add(reserve_of(total)))
     }
 }
 
@@ -150,6 +157,16 @@ fn reserve_of(total: u64) -> u64 {
 pub fn space(folder: &Path) -> io::Result<(u64, u64)> {
     let disk = rustix::fs::statvfs(folder)?;
     Ok((disk.f_bavail.saturating_mul(disk.f_frsize), disk.f_blocks.saturating_mul(disk.f_frsize)))
+}
+
+/// Returns the folder whose volume has the smallest share of free space, with its free and total
+/// bytes. That is `data` itself, unless a folder in it is on a fuller volume.
+pub fn fullest_volume(data: &Path) -> Option<(PathBuf, u64, u64)> {
+    let volumes = data_folder::folders(data).into_iter().filter_map(|folder| {
+        let (free, total) = space(&folder).ok().filter(|(_, total)| *total > 0)?;
+        Some((folder, free, total))
+    });
+    volumes.min_by_key(|(_, free, total)| free.saturating_mul(100) / total)
 }
 
 /// Allocates the reserve file, or deletes it if that fails.

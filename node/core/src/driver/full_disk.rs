@@ -1,6 +1,5 @@
 //! Lets withdrawals and restrictions through on a full disk, in the room of the reserve.
 
-use dela_os::disk::space;
 use dela_protocol::record::Statement;
 
 use super::Driver;
@@ -21,6 +20,6 @@ impl Driver {
             return false;
         }
         self.disk.make_room();
-        space(self.reader.removals().data_folder()).is_ok_and(|(free, _)| free >= FREE_BYTES_MIN)
+        self.disk.volumes().all(|(free, _)| free >= FREE_BYTES_MIN)
     }
 }

@@ -243,7 +243,7 @@ impl Examined<'_> {
         if let Some(found) = self.trouble(say, TroubleKind::Disk, swedish) {
             return found;
         }
-        let Ok((free, total)) = disk::space(&self.folder.0) else {
+        let Some((folder, free, total)) = self.folder.path().and_then(disk::fullest_volume) else {
             return say.unknown(
                 "Det går inte att ta reda på hur mycket diskutrymme som är ledigt.",
                 "The operating system does not report the free disk space.",
@@ -251,9 +251,13 @@ impl Examined<'_> {
         };
         let percent = free.saturating_mul(100) / total.max(1);
         let gigabytes = free / 1_000_000_000;
+        let name = folder.file_name().filter(|_| folder != self.folder.0);
+        let place = name.map_or_else(String::new, |name| {
+            format!(" {} {}", say.of("med mappen", "with the folder"), name.display())
+        });
         let text = say.of(
-            format!("{percent} % av disken är ledigt ({gigabytes} GB)."),
-            format!("{percent} % of the disk is free ({gigabytes} GB)."),
+            format!("{percent} % av disken{place} är ledigt ({gigabytes} GB)."),
+            format!("{percent} % of the disk{place} is free ({gigabytes} GB)."),
         );
         if percent >= FREE_PERCENT_MIN {
             return (HealthState::Good, text, None);
