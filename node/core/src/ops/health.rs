@@ -23,6 +23,7 @@ use crate::identity::{self, key_check, key_file};
 
 pub mod files;
 pub(crate) mod links;
+pub(crate) mod records;
 pub mod replicas;
 
 const DAY: u64 = 24 * 60 * 60;

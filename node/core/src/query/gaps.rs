@@ -120,6 +120,8 @@ pub(super) struct Arrivals {
     compared_at: Option<Instant>,
     /// Whether the node has had all that its peers announce, at some time since its start.
     has_caught_up: bool,
+    /// The time since which the node has had no peer, although there are other members.
+    isolated_since: Option<Instant>,
 }
 
 /// The result of comparing catalogues with the connected peers.
@@ -186,8 +188,21 @@ impl Index {
             Some(false) => Comparison::Different,
             Some(true) => Comparison::Same,
         };
+        let is_other_member = |agency: &AgencyId| {
+            *agency != self.own() && live.council.admittance(agency) == Admittance::Full
+        };
+        let is_isolated =
+            live.peers.is_empty() && catalogues.iter().any(|held| is_other_member(&held.id()));
         drop(live);
-        self.caches.arrivals.lock().update(&found, comparison, Instant::now())
+        let mut arrivals = self.caches.arrivals.lock();
+        arrivals.isolated_since =
+            is_isolated.then(|| arrivals.isolated_since.unwrap_or_else(Instant::now));
+        arrivals.update(&found, comparison, Instant::now())
+    }
+
+    /// Returns for how long the node has had no peer, if it holds catalogues of other members.
+    pub(crate) fn isolated_for(&self) -> Option<Duration> {
+        self.caches.arrivals.lock().isolated_since.map(|since| since.elapsed())
     }
 
     /// Returns the gaps that may concern some agencies, or all gaps if `agencies` is empty.

@@ -14,7 +14,7 @@ use crate::federation::own_details::OwnDetails;
 use crate::harvest::source::Scheduler;
 use crate::jobs::Jobs;
 use crate::oidc::Provider;
-use crate::ops::health::{DataFolder, Examined, Localiser, files, links, replicas};
+use crate::ops::health::{DataFolder, Examined, Localiser, files, links, records, replicas};
 use crate::ops::mail::Mailer;
 use crate::ops::problems::{self, CurrentProblems, Problem, ProblemTracker, Survey};
 use crate::publish::community::inbox::{Inbox, Received};
@@ -211,6 +211,7 @@ impl HealthReporter<'_> {
         survey.found.extend(has_restored_list.then(|| problems::council::restored_list(say)));
         survey.found.extend(problems::links::find(self.index.links(), say));
         survey.found.extend(problems::membership::find(self.index, say));
+        problems::membership::survey_isolation(self.index, survey, say);
         survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));
         survey.found.extend(self.jobs.iter().flat_map(|jobs| problems::jobs::find(jobs, say)));
         if let Some(withdrawals) = self.withdrawals {
@@ -257,6 +258,7 @@ impl HealthReporter<'_> {
             checks.extend(replicas::checks(&figures, is_listed, language));
         }
         checks.extend(links::check(self.index.links(), language));
+        checks.extend(records::check(self.index, say));
         Extended { base: examined.report_with(summarised, now(), say), more: checks.into() }
     }
 }

@@ -74,6 +74,8 @@ async fn a_suspended_member_that_never_arrived_is_named_in_every_interface() {
         assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);
         assert_has(&refused.text(), &[NAMED]);
     }
+    let health = crate::http::write(node, "GET", "/api/v1/health", "", "").await;
+    assert_has(&health.text(), &[NAMED]);
     let coverage = ok(&ledgers.get("coverage").await);
     assert_eq!(coverage["missing_records"], json!([{ "agency": deby, "reason": "suspended" }]));
     assert_has(&sum.text(), &[NAMED]);

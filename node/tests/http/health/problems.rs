@@ -283,3 +283,19 @@ async fn an_unwritable_folder_is_urgent() {
         ("state-unwritable-command-errors", HealthState::Bad)
     );
 }
+
+#[tokio::test]
+async fn an_hour_without_peers_is_a_problem_only_if_there_are_other_members() {
+    for (node, expected) in [(crate::http::fixture::node(), 1), (governed_alone(), 0)] {
+        node.world.lock().unwrap().change_status(|live| live.peers.clear());
+        assert_eq!(problems(&node, "membership").await, []);
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(61 * 60)).await;
+        tokio::time::resume();
+        assert_eq!(problems(&node, "membership").await.len(), expected);
+    }
+}
+
+fn governed_alone() -> Node {
+    crate::http::council::found(empty_node(), "Provet").0
+}

@@ -1,12 +1,17 @@
 //! Problems with the agency's membership of its federation.
 
+use std::time::Duration;
+
 use dela_protocol::federation::Standing;
 
-use super::Problem;
+use super::{Problem, Survey};
 use crate::ops::health::Localiser;
 use crate::query::Index;
 
 pub(crate) const KIND: &str = "membership";
+
+/// How long a member may be without peers. Maintenance of a hub or a firewall takes less.
+const ISOLATED_MAX: Duration = Duration::from_secs(60 * 60);
 
 /// Returns a problem if the council has suspended or expelled the agency.
 pub(crate) fn find(index: &Index, say: Localiser) -> Option<Problem> {
@@ -37,4 +42,27 @@ pub(crate) fn find(index: &Index, say: Localiser) -> Option<Problem> {
          also `dela federation motions`.",
     );
     Some(Problem::new(KIND, subject, cause, remedy).urgent())
+}
+
+/// Adds a problem if the node has long been without peers.
+pub(crate) fn survey_isolation(index: &Index, survey: &mut Survey, say: Localiser) {
+    const SUBJECT: &str = "isolated";
+    let Some(isolated_for) = index.isolated_for() else { return };
+    if isolated_for < ISOLATED_MAX {
+        survey.unchecked.push(format!("{KIND}-{SUBJECT}"));
+        return;
+    }
+    let cause = say.of(
+        "Noden har inte nått någon annan medlem på över en timme, så ändringar och borttagningar \
+         kommer varken ut eller in.",
+        "The node has reached no other member for over an hour, so changes and removals are \
+         neither sent nor received.",
+    );
+    let remedy = say.of(
+        "Be IT att kontrollera brandvägg och proxy, eller be en medlem om en ny inbjudan. Se \
+         `dela peers`.",
+        "Ask the operator to check the firewall and the proxy, or ask a member for a new \
+         invitation. See `dela peers`.",
+    );
+    survey.found.push(Problem::new(KIND, SUBJECT, cause, remedy));
 }
