@@ -94,7 +94,8 @@ fn hint(error: &io::Error) -> &'static str {
 
 impl StoreError {
     /// Classifies an I/O error at `path`.
-    pub(crate) fn io(path: &Path, source: io::Error) -> Self {
+    #[doc(hidden)]
+    pub fn io(path: &Path, source: io::Error) -> Self {
         match source.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
                 Self::DiskFull { dir: path.to_owned() }

@@ -261,3 +261,16 @@ fn a_damaged_store_without_peers_is_not_served_as_an_empty_catalogue() {
         assert_eq!(scene.doctor().0, Some(1), "{harm:?}");
     }
 }
+
+#[test]
+fn a_move_from_a_damaged_store_is_a_problem() {
+    let mut scene = released();
+    fs::write(scene.data.join("store/db"), [0xa5; 4096]).unwrap();
+    fs::write(scene.data.join("delad.toml"), "agency = \"Provby kommun\"\n").unwrap();
+    let found = scene.delad("found", Path::new("--name=Egen"));
+    assert!(found.status.success(), "{found:?}");
+    scene.cluster.launch(0).unwrap();
+    let client = scene.client.clone();
+    let is_reported = || problems(&client, "membership").concat().contains("may be missing");
+    scene.cluster.wait_for(0, "the problem", |_| is_reported()).unwrap();
+}

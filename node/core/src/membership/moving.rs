@@ -37,6 +37,9 @@ mod transfer;
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
 
+/// The file that marks a move without all the agency's records, until a person deletes it.
+pub(crate) const INCOMPLETE: &str = "carry-incomplete";
+
 /// Returns the names that belong to a federation rather than to the agency.
 fn federation_parts() -> impl Iterator<Item = String> {
     let names = data_folder::REGISTRY.iter().filter(|entry| entry.moves).map(|entry| entry.pattern);
@@ -222,22 +225,13 @@ impl Carry {
         let folder = self.store.join(data_folder::STORE);
         let options = Options::default();
         let opened = SledStore::open_with(&folder, &high_water, self.from.id(), options)?;
-        if let Some(aside) = opened.set_aside {
-            tracing::error!(
-                folder = %aside.display(),
-                "the store of the previous federation is damaged; import the agency's records \
-                 again"
-            );
-            return Ok(Vec::new());
-        }
         let there = opened.store.reader();
         let published = opened.store.high_water()?.published;
-        if there.position_of(&agency).unwrap_or(Position::START) < published {
-            tracing::warn!(
-                from = %self.from,
-                "the node held only some of the agency's records in the previous federation; only \
-                 those are carried over"
-            );
+        let held = there.position_of(&agency).unwrap_or(Position::START);
+        if opened.set_aside.is_some() || held < published {
+            let marker = self.mark.with_file_name(INCOMPLETE);
+            let marked = dela_os::atomic_file::replace(&marker, &[]);
+            marked.map_err(|error| StoreError::io(&marker, error))?;
         }
         let since = self.since.unwrap_or(Position::START);
         let profile = profile_iri(&agency);

@@ -201,6 +201,7 @@ impl HealthReporter<'_> {
         problems::tasks::survey(self.tasks, survey, say);
         if let Some(data) = self.folder.path() {
             survey.found.extend(self.tracker.damage.find(data, depth, say));
+            survey.found.extend(problems::membership::incomplete_move(data, say));
         }
         let sources =
             self.scheduler.map(|scheduler| scheduler.sources().list()).unwrap_or_default();

@@ -148,6 +148,12 @@ pub const REGISTRY: &[Name] = &[
     )
     .encoded(Lines),
     Name::new(
+        "carry-incomplete",
+        "Exists if a move could not bring all the agency's records",
+        NONE,
+    )
+    .rebuilt(),
+    Name::new(
         "store",
         "The records of all agencies. A backup has the agency's own",
         "Peers return the records. Without peers, restore a backup.",

@@ -1,10 +1,12 @@
 //! Problems with the agency's membership of its federation.
 
+use std::path::Path;
 use std::time::Duration;
 
 use dela_protocol::federation::Standing;
 
 use super::{Problem, Survey};
+use crate::membership::moving::INCOMPLETE;
 use crate::ops::health::Localiser;
 use crate::query::Index;
 
@@ -65,4 +67,21 @@ pub(crate) fn survey_isolation(index: &Index, survey: &mut Survey, say: Localise
          invitation. See `dela peers`.",
     );
     survey.found.push(Problem::new(KIND, SUBJECT, cause, remedy));
+}
+
+/// Returns a problem if a move has left some of the agency's records behind.
+pub(crate) fn incomplete_move(data: &Path, say: Localiser) -> Option<Problem> {
+    let cause = say.of(
+        "Noden hade inte hela organisationens katalog när den bytte federation, så datamängder \
+         kan saknas.",
+        "The node did not have the agency's whole catalogue when it moved to another federation, \
+         so datasets may be missing.",
+    );
+    let remedy = say.of(
+        format!("Publicera dem igen. Filerna ligger i papperskorgen. Ta sedan bort `{INCOMPLETE}` ur datamappen."),
+        format!("Publish them again. Their files are in the trash. Then delete `{INCOMPLETE}` in the data folder."),
+    );
+    data.join(INCOMPLETE)
+        .exists()
+        .then(|| Problem::new(KIND, "incomplete-move", cause, remedy).urgent())
 }
