@@ -81,6 +81,8 @@ struct State {
     is_on: bool,
     /// Whether `is_on` comes from a backup, and no person has confirmed it.
     is_restored: bool,
+    /// Whether the next listing is the first after a restore. Its new links may have files already.
+    is_listing_restored: bool,
     /// Incremented whenever the links must be listed again at once.
     revision: u64,
     entries: BTreeMap<String, LinkEntry>,
@@ -113,6 +115,10 @@ impl Links {
                 state.entries.insert(entry.id.clone(), entry);
             }
         }
+        if state.is_restored {
+            state.is_listing_restored = true;
+            state.entries.values_mut().for_each(|entry| entry.is_restored = true);
+        }
         let (folder, state) = (folder.to_owned(), Mutex::new(state));
         let inner = Inner { folder, bytes_max, state, changed: Notify::new() };
         Ok(Self { inner: Arc::new(inner) })
@@ -130,6 +136,14 @@ impl Links {
     /// Returns whether link checking waits for a person after a restore.
     pub(crate) fn awaits_review(&self) -> bool {
         self.state().is_restored
+    }
+
+    /// Returns the links that are not fetched because their files changed after a restored backup.
+    pub(crate) fn stopped_by_restore(&self) -> Vec<DeclaredLink> {
+        let state = self.state();
+        let checked = state.entries.values().filter(|_| state.is_on && !state.is_restored);
+        let stopped = checked.filter(|entry| entry.is_stopped_by_restore());
+        stopped.map(|entry| entry.wanted.clone()).collect()
     }
 
     /// Returns whether link checking is enabled, and the current revision.
@@ -275,7 +289,9 @@ impl Links {
             wanted.into_iter().map(|(id, wanted)| LinkEntry::new(id, wanted, now)).collect();
         succession::hand_over(&gone, &mut new);
         state.entries.extend(gone.iter().map(|entry| (entry.id.clone(), entry.clone())));
-        for entry in new {
+        let is_restored = core::mem::take(&mut state.is_listing_restored);
+        for mut entry in new {
+            entry.is_restored = is_restored;
             if entry.former.is_some() {
                 LINK.write(&self.inner.folder.join(&entry.id), &entry)?;
             }

@@ -95,6 +95,10 @@ pub(crate) struct LinkEntry {
     /// The file of the link that this one replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) former: Option<FormerFile>,
+    /// Whether it has shared nothing since a restore. An edition that is newer than the backup may
+    /// then be its own, although it counts as an upload.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(super) is_restored: bool,
     /// Whether a person has asked for the next check, which may share a second edition in a day.
     #[serde(skip)]
     pub(super) is_requested: bool,
@@ -186,6 +190,7 @@ impl LinkEntry {
             bytes: 0,
             search: None,
             former: None,
+            is_restored: false,
             is_requested: false,
         }
     }
@@ -200,6 +205,7 @@ impl LinkEntry {
             self.known = None;
         }
         if self.state == LinkState::ByHand {
+            self.is_restored = false;
             self.ours.clear();
             self.shared_at = None;
         }
@@ -281,6 +287,11 @@ impl LinkEntry {
         }
     }
 
+    /// Returns whether it is not fetched because of an edition whose origin a restore has lost.
+    pub(super) fn is_stopped_by_restore(&self) -> bool {
+        self.is_restored && self.state == LinkState::ByHand
+    }
+
     /// Returns whether the last file that it delivered was held.
     pub(crate) fn is_held(&self) -> bool {
         self.state == LinkState::Sensitive
@@ -332,6 +343,7 @@ impl LinkEntry {
                     (LinkState::Shared, None, Some((validators, now)));
                 self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
                 (self.ours, self.bytes) = (vec![file], bytes);
+                self.is_restored = false;
             }
             CheckOutcome::Early => self.next_at = self.shared_at.unwrap_or(now).after(EVERY),
             CheckOutcome::Unchanged(Some(validators)) => {

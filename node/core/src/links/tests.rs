@@ -168,3 +168,17 @@ fn a_successor_is_kept_while_the_server_fails_to_give_its_rules() {
         assert_eq!(links.closed().len(), kept);
     }
 }
+
+#[test]
+fn a_link_that_meets_an_unknown_edition_after_a_restore_is_listed_until_a_person_decides() {
+    let data = tempfile::tempdir().unwrap();
+    let folder = data.path().join("links");
+    let addresses = ["https://a.example/a.csv"];
+    see(&open(&folder, &addresses), shared(true), NOW);
+    review::require(data.path()).unwrap();
+    for expected in [1, 0] {
+        let links = open(&folder, &addresses);
+        see(&links, CheckOutcome::Other(LinkState::ByHand, None, Validators::default()), NOW);
+        assert_eq!(Links::open(&folder, 1_000).unwrap().stopped_by_restore().len(), expected);
+    }
+}

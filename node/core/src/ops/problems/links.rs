@@ -4,6 +4,7 @@ use dela_protocol::api::{Link, LinkState};
 
 use super::{Problem, quoted};
 use crate::links::Links;
+use crate::links::entry::DeclaredLink;
 use crate::ops::health::Localiser;
 
 pub(crate) const KIND: &str = "link";
@@ -24,7 +25,37 @@ pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
         Some(problem.about(link.dataset).with_detail(link.held?))
     });
     let waiting = links.awaits_review().then(|| restored(say));
-    checked.filter_map(|link| problem(link, say)).chain(marked).chain(waiting).collect()
+    let stopped = links.stopped_by_restore().into_iter().map(|link| unknown_edition(&link, say));
+    checked
+        .filter_map(|link| problem(link, say))
+        .chain(marked)
+        .chain(stopped)
+        .chain(waiting)
+        .collect()
+}
+
+fn unknown_edition(link: &DeclaredLink, say: Localiser) -> Problem {
+    let name = quoted(&link.file_name);
+    let title = quoted(&link.title);
+    let cause = say.of(
+        format!(
+            "{name} i ”{title}” uppdateras inte från sin länk. Filen ändrades efter den återställda \
+             säkerhetskopian, och det är okänt om en person gjorde det."
+        ),
+        format!(
+            "{name} in \"{title}\" is not being updated from its link. The file changed after the \
+             restored backup, and it is unknown whether a person changed it."
+        ),
+    );
+    let remedy = say.of(
+        "Om länken ska gälla: gå tillbaka till en utgåva från före säkerhetskopian, eller ta bort \
+         filen. Kontrollera sedan länkarna igen, även om filen ska vara kvar. Kommandot är `dela \
+         links on`.",
+        "To follow the link, revert to an edition from before the backup, or remove the file. Then \
+         check the links again, also if you keep the file. The command is `dela links on`.",
+    );
+    let subject = format!("restored {} {}", link.dataset, link.address);
+    Problem::new(KIND, &subject, cause, remedy).about(link.dataset)
 }
 
 fn restored(say: Localiser) -> Problem {
