@@ -1,7 +1,7 @@
 //! `dela put --remove`, and the subcommands of `dela links` for the links that a removal pauses.
 
 use clap::Args;
-use dela_protocol::api::{FormerFederation, PausedLinkList};
+use dela_protocol::api::{FormerFederation, JobState, PausedLinkList};
 use dela_protocol::id::{FederationId, FileId};
 
 use super::federation::confirm::ConfirmArgs;
@@ -66,6 +66,20 @@ impl RemovalArgs {
                 "the link that delivered the file is paused; correct the file there, then run \
                  `dela links resume {dataset}`"
             ));
+        }
+        // Nodes before 0.3.0 have no jobs. `dela doctor` lists a stopped job too.
+        for job in client.jobs().map(|list| list.value.jobs).unwrap_or_default() {
+            let is_its_file = places.iter().any(|(dataset, name)| {
+                job.definition.dataset == dataset.to_string() && job.definition.file == **name
+            });
+            if is_its_file && job.is(JobState::Removed) {
+                output.warning(&format!(
+                    "the job that delivers {} has stopped; correct its source, then run `dela job \
+                     set {} --resume`",
+                    clean(&job.definition.file),
+                    clean(&job.id)
+                ));
+            }
         }
         output.suggest(FOLLOW_REMOVAL);
         if self.personal_data {

@@ -50,7 +50,8 @@ def test_a_reader_lists_jobs_but_runs_none(node, job):
 
 
 def test_a_removal_stops_the_job_until_a_person_resumes_it(trial, node, job):
-    require(node.dela("put", "--remove", "a.csv", "--dataset", job.dataset))
+    removed = require(node.dela("put", "--remove", "a.csv", "--dataset", job.dataset))
+    assert removed.matches(f"dela job set {job.id} --resume")
     assert job.run().matches("--resume") and not job.editions(), "a removal stops the job"
     require(node.delad("backup", "backup.tar"))
     trial.stop(node.name)
