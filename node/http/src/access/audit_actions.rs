@@ -239,8 +239,8 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     // Jobs and e-mail
     (
         &["POST /share/jobs/new"],
-        "hämtade|hämta data till ett nytt jobb",
-        "fetched|fetch data for a new job",
+        "hämtade|hämta data till ett nytt jobb för {file}",
+        "fetched|fetch data for a new job for {file}",
     ),
     (&["POST /api/v1/jobs"], "lade|lägga till ett jobb för {file}", "added|add a job for {file}"),
     (

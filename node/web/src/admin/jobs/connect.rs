@@ -106,6 +106,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     if job.file.is_empty() {
         job.file = suggested_name(&job);
     }
+    signed.about.file(&job.file);
     let (dataset, placement) =
         destination(&app, target(&fields), &job.file, signed.language()).await?;
     if let Err(error) = jobs.check(&job, dataset) {
