@@ -16,12 +16,14 @@ use std::{fs, io};
 use dela_os::atomic_file;
 use dela_os::data_folder::damage;
 use dela_protocol::agency::Agency;
+use dela_protocol::edition::Editions;
 use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, Digest, EntityId, FileId};
 use dela_protocol::limits::{REMOVAL_AGENCIES_MAX, REMOVALS_MAX};
-use dela_protocol::record::{Position, Record};
+use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::removal::wire::Kind;
 use dela_protocol::removal::{Exposure, RemovalSet};
+use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 
 use crate::{Reader, StoreError};
@@ -66,6 +68,8 @@ struct State {
     marked: Marks,
     /// The editions of an erasure that is running or has failed.
     erasing: Marks,
+    /// The removed bytes that were listed again since the start, with the time of their last edition.
+    shared_again: BTreeMap<(AgencyId, FileId), Timestamp>,
     /// Whether a peer is waiting for the erasure of records that no signed removal covers.
     is_requested: bool,
     /// The position of each catalogue at the last erasure since the start.
@@ -179,13 +183,43 @@ impl Removals {
     pub(crate) fn observe<'a>(&self, agency: &AgencyId, records: impl Iterator<Item = &'a Record>) {
         let Some(set) = self.of(agency) else { return };
         let mut exposure = Exposure::default();
-        records.for_each(|record| exposure.merge(set.exposure(record)));
+        for record in records {
+            exposure.merge(set.exposure(record));
+            self.note_shared_again(&set, record);
+        }
         if !exposure.files.is_empty() {
             self.mark(*agency, exposure);
             self.state.lock().note_change(*agency);
             // The marker must be on the disk before the commit. A failure is retried later.
             self.save().ok();
         }
+    }
+
+    fn note_shared_again(&self, set: &RemovalSet, record: &Record) {
+        if record.kind() != RecordKind::Editions {
+            return;
+        }
+        let Ok(list) = Editions::decode(record.body()) else { return };
+        let removed: BTreeSet<FileId> = set.removals().map(|removal| removal.file).collect();
+        let agency = record.agency();
+        let shared_again = &mut self.state.lock().shared_again;
+        // The limits on removals then apply here too.
+        shared_again.retain(|(of, file), _| *of != agency || removed.contains(file));
+        let editions = list.files.iter().flat_map(|file| &file.editions);
+        for edition in editions.filter(|edition| removed.contains(&edition.file)) {
+            let latest = shared_again.entry((agency, edition.file)).or_default();
+            *latest = edition.issued_at.max(*latest);
+        }
+    }
+
+    /// Returns whether a signed removal names these bytes. One from before they were shared again
+    /// does not count, because it has not erased the later edition.
+    pub fn is_removed(&self, agency: &AgencyId, file: &FileId) -> bool {
+        let shared_at = self.state.lock().shared_again.get(&(*agency, *file)).copied();
+        self.of(agency).is_some_and(|set| {
+            set.removals()
+                .any(|removal| removal.file == *file && Some(removal.through) >= shared_at)
+        })
     }
 
     /// Returns whether some change is not on the disk.

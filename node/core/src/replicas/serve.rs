@@ -283,7 +283,6 @@ impl Shared {
         // A node that blocks the publisher has none of its catalogue, and deletes all its files.
         let is_out = listings::is_out(&self.index, agency);
         let removals = self.index.reader().removals();
-        let set = removals.of(agency);
         // No later record of a suspended member arrives, so its catalogue here is the last word.
         let frozen = LazyCell::new(|| self.frozen_editions(agency));
         let is_unlisted_for_good = |file: &FileId| {
@@ -293,8 +292,7 @@ impl Shared {
         };
         let is_erased = |file: &FileId| {
             // A suspended member's signed removal arrives without its records.
-            let mut signed = set.iter().flat_map(|set| set.removals());
-            let is_signed = signed.any(|removal| removal.file == *file);
+            let is_signed = removals.is_removed(agency, file);
             let is_unknown = self.index.reader().catalogue(agency).is_none();
             let position = if is_out { Position::START } else { position };
             let is_replaced = || {

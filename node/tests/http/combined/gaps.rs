@@ -179,3 +179,22 @@ async fn a_table_is_partial_while_a_removal_has_erased_a_list_of_files() {
     node.world.lock().unwrap().publish(false, &[withdrawal]);
     ledgers.assert_whole().await;
 }
+
+#[tokio::test]
+async fn bytes_that_are_shared_again_count_as_removed_only_with_their_second_removal() {
+    let ledgers = Ledgers::with_files().await;
+    let node = &ledgers.node;
+    let path = format!("/api/v1/datasets/{}", ledgers.dataset("north"));
+    let mut files = get(node, &path).await.json::<DatasetView>().files;
+    let dataset = EntityId::of(&node.other, "https://data.example/far");
+    let removals = node.index.reader().removals();
+    for at in [1_000, 2_000].map(Timestamp::from_millis) {
+        files[0].editions[0].issued_at = at;
+        let list = Editions { dataset, files: files.clone() };
+        node.world.lock().unwrap().publish(false, &[list.statement()]);
+        let removal = Removal::new(dataset, &files[0].name, &files[0].editions[0], at);
+        assert!(!removals.is_removed(&node.other, &removal.file));
+        removals.change(&agency_of(3).0, |set| set.add_own(removal));
+        assert!(removals.is_removed(&node.other, &removal.file));
+    }
+}
