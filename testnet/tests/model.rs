@@ -196,3 +196,10 @@ fn fixed_seeds_keep_the_invariants() {
     let output = command.args(["--without", UNSUITED]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }
+
+#[test]
+fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
+    let file = root().join("testnet/model/identity-number-in-backup.txt");
+    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}

@@ -278,3 +278,16 @@ async fn an_invalid_list_is_refused_whole() {
     without_council.expect(&[ABY]).await.unwrap_err();
     without_council.expect(&[]).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_restored_list_gives_no_vote_until_a_person_gives_it_again() {
+    let seat = Seat::expecting(&[ABY]).await;
+    dela_os::data_folder::review::require(seat.node.dir.path()).unwrap();
+    let aby = seat.apply(10, ABY);
+    seat.round(Confirmed).await;
+    assert_eq!(seat.supported(), []);
+
+    seat.expect(&[ABY]).await.unwrap();
+    seat.round(Confirmed).await;
+    assert_eq!(seat.supported(), [aby]);
+}

@@ -2,6 +2,8 @@
 
 import ctypes
 import json
+import signal
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -22,6 +24,7 @@ def node(trial):
     scripts = {
         "sftp": fetch,
         "halfway": f"head -n 20000 {table}; echo $PASSWORD >&2; exit 3",
+        "endless": f"tail -f {table} >copy; exit 1",
         "key": f"cat {table.parent}/commands/agency.key",
         "password": f"cat {table.parent}/secret",
     }
@@ -55,3 +58,22 @@ def test_only_the_operator_gets_the_errors_of_a_command(node, name, error):
     node.refuses(f"command:{name}", "failed")
     assert error in (node.data / "command-errors" / name).read_text()
     node.check_secrecy()
+
+
+def processes_with(argument):
+    """Counts the processes that have this argument."""
+    count = 0
+    for path in Path("/proc").glob("[0-9]*/cmdline"):
+        with suppress(OSError):
+            count += bytes(argument) in path.read_bytes().split(b"\0")
+    return count
+
+
+@needs_landlock
+def test_a_command_ends_when_its_node_is_killed(trial, node):
+    table = Path("remote.csv").resolve()
+    job = Job(node, "command:sftp")
+    require(node.dela("job", "set", job.id, "--from", "command:endless"))
+    trial.wait_for("the command to start", lambda: processes_with(table) == 1)
+    trial.stop(node.name, signal.SIGKILL)
+    trial.wait_for("the command to end", lambda: processes_with(table) == 0)
