@@ -78,10 +78,17 @@ pub fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// Returns the paths in a folder, in no particular order. A missing folder counts as empty.
+/// The folder that a file system keeps at the top of a volume. Only root can read it.
+pub(crate) const LOST_AND_FOUND: &str = "lost+found";
+
+/// Returns the paths in a folder, in no particular order and without `lost+found`. A missing folder
+/// counts as empty.
 #[doc(hidden)]
 pub fn list_folder(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    unless_missing(fs::read_dir(folder))?.into_iter().flatten().map(|it| Ok(it?.path())).collect()
+    let entries = unless_missing(fs::read_dir(folder))?.into_iter().flatten();
+    let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    paths.retain(|path| !path.ends_with(LOST_AND_FOUND));
+    Ok(paths)
 }
 
 /// Reads at most `bytes_max` bytes from the start of a file.

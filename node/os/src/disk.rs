@@ -186,6 +186,9 @@ pub fn folder_bytes(folder: &Path) -> io::Result<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
+        if entry.file_name() == crate::atomic_file::LOST_AND_FOUND {
+            continue;
+        }
         let metadata = entry.metadata()?;
         bytes += if metadata.is_dir() { folder_bytes(&entry.path())? } else { metadata.len() };
     }

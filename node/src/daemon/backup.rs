@@ -408,8 +408,9 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
 
 /// Returns the sorted names in a folder, leaving out any that are not UTF-8.
 fn names(folder: &Path) -> io::Result<Vec<String>> {
-    let names = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().into_string().ok()));
-    let mut names: Vec<String> = names.filter_map(Result::transpose).collect::<io::Result<_>>()?;
+    let paths = atomic_file::list_folder(folder)?.into_iter();
+    let mut names: Vec<String> =
+        paths.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();
     names.sort();
     Ok(names)
 }

@@ -16,7 +16,7 @@ use dela_core::ops::backup::spool;
 use dela_core::publish::own_records;
 use dela_os::disk::folder_bytes;
 use dela_os::subprocess::Program;
-use dela_os::{data_folder, disk};
+use dela_os::{atomic_file, data_folder, disk};
 use dela_protocol::api::Status;
 use dela_protocol::id::{AgencyId, FederationId};
 use dela_protocol::limits::BYTES_PER_AGENCY_MAX;
@@ -164,13 +164,12 @@ fn folder_for_copy(store: &Path, scratch: &[PathBuf]) -> Result<tempfile::TempDi
 
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let entry = entry?;
-        let target = to.join(entry.file_name());
-        if entry.file_type()?.is_dir() {
-            copy_folder(&entry.path(), &target)?;
+    for path in atomic_file::list_folder(from)? {
+        let target = to.join(path.file_name().unwrap_or_default());
+        if path.is_dir() {
+            copy_folder(&path, &target)?;
         } else {
-            fs::copy(entry.path(), target)?;
+            fs::copy(path, target)?;
         }
     }
     Ok(())

@@ -252,7 +252,11 @@ fn merge(folder: &Path, target: &Path) -> io::Result<bool> {
                 File::open(&to)?.sync_all()?;
                 fs::remove_file(&from)?;
             }
-            Err(error) if error.kind() == io::ErrorKind::CrossesDevices => {}
+            Err(error) if error.kind() == io::ErrorKind::CrossesDevices => {
+                fs::create_dir(&to)?;
+                fs::set_permissions(&to, from.metadata()?.permissions())?;
+                merge(&from, &to)?;
+            }
             moved => moved?,
         }
     }

@@ -322,3 +322,19 @@ fn an_invalid_backup_restores_nothing() {
         assert!(!machine.path("escape").exists());
     }
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_trash_on_its_own_volume_is_restored_in_place() {
+    let machine = Machine::new();
+    atomic_file::replace(&machine.path("data/trash/entry/label"), b"origin").unwrap();
+    fs::create_dir(machine.path("data/trash/lost+found")).unwrap();
+    machine.back_up(None).unwrap();
+    let new = tempfile::tempdir_in("/var/tmp").unwrap();
+    let volume = tempfile::tempdir_in("/dev/shm").unwrap();
+    std::os::unix::fs::symlink(volume.path(), new.path().join("trash")).unwrap();
+    machine.restore(new.path().to_str().unwrap()).unwrap();
+    assert_eq!(fs::read(volume.path().join("entry/label")).unwrap(), b"origin");
+    assert!(!new.path().join("trash.restored").exists());
+    assert!(!volume.path().join("lost+found").exists());
+}

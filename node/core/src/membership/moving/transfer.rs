@@ -22,7 +22,7 @@ pub(super) fn transfer(from: &Path, to: &Path) -> io::Result<()> {
     let copying = with_suffix(to, COPYING);
     let copied = with_suffix(to, COPIED);
     if !copying.exists() && !copied.exists() {
-        let is_taken = to.exists() && !(to.is_dir() && contents(to)?.is_empty());
+        let is_taken = to.exists() && !(to.is_dir() && list_folder(to)?.is_empty());
         if is_taken || !from.exists() {
             return Ok(());
         }
@@ -57,22 +57,15 @@ fn needs_copy(error: &io::Error) -> bool {
     matches!(error.kind(), ResourceBusy | CrossesDevices | DirectoryNotEmpty | NotADirectory)
 }
 
-/// Lists a folder, without the entry that belongs to its file system.
-fn contents(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut paths = list_folder(folder)?;
-    paths.retain(|path| !path.ends_with("lost+found"));
-    Ok(paths)
-}
-
 fn clear(folder: &Path) -> io::Result<()> {
     let remove = |path: PathBuf| {
         if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
     };
-    contents(folder)?.into_iter().try_for_each(remove)
+    list_folder(folder)?.into_iter().try_for_each(remove)
 }
 
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    for path in contents(from)? {
+    for path in list_folder(from)? {
         let target = to.join(path.file_name().unwrap_or_default());
         if path.is_dir() {
             fs::create_dir(&target)?;
@@ -104,8 +97,8 @@ mod tests {
             }
             let to = root.path().join("to");
             transfer(&root.path().join("from"), &to).unwrap();
-            assert_eq!(contents(root.path()).unwrap(), std::slice::from_ref(&to), "{step}");
-            assert_eq!(contents(&to).unwrap().len(), 2, "{step}");
+            assert_eq!(list_folder(root.path()).unwrap(), std::slice::from_ref(&to), "{step}");
+            assert_eq!(list_folder(&to).unwrap().len(), 2, "{step}");
             assert!(to.join("db").exists() && to.join("blobs/1").exists(), "{step}");
         }
     }
