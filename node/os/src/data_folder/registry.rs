@@ -282,6 +282,10 @@ pub const REGISTRY: &[Name] = &[
         .rebuilt()
         .left_out(),
     Name::new("backup-receipt", "Its key and federation", NONE).encoded(Json).rebuilt(),
+    Name::new("backup-store-*", "A copy of the store, while a stopped node is backed up", NONE)
+        .rebuilt()
+        .left_out()
+        .with_cells(Cells::Deleted),
     Name::new("backup-misdated", "The time of a backup that a wrong clock has dated", NONE)
         .rebuilt()
         .left_out(),

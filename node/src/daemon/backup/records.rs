@@ -150,7 +150,8 @@ fn from_store(
 fn folder_for_copy(store: &Path, scratch: &[PathBuf]) -> Result<tempfile::TempDir, Failure> {
     let bytes = folder_bytes(store)?.saturating_add(OPENING_BYTES);
     let mut builder = tempfile::Builder::new();
-    builder.suffix(".draft");
+    // The name is in the registry, so a removal erases the copy that a killed backup leaves.
+    builder.prefix("backup-store-");
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
     let is_full = |folder: &Path| disk::space(folder).is_ok_and(|(free, _)| free < bytes);
     let mut with_room = scratch.iter().filter(|folder| !is_full(folder));
