@@ -210,7 +210,7 @@ pub fn main_until(
     };
     let full = match FullConfig::load(arguments.config.as_deref(), &arguments.flags) {
         Ok(config) => config,
-        Err(error) => return fail(EXIT_USAGE, &error, &["`delad config` prints the settings"]),
+        Err(error) => return refuse_settings(&arguments, &error),
     };
     let config = &full.base;
     let only_prints = matches!(
@@ -298,6 +298,18 @@ impl Settings {
 /// there that the node cannot read.
 fn is_of_another_user(data: &Path) -> bool {
     geteuid().is_root() && std::fs::metadata(data).is_ok_and(|folder| folder.uid() != 0)
+}
+
+/// Fails for invalid settings. If they prevent a backup, the running node learns of that too.
+fn refuse_settings(arguments: &Arguments, error: &config::ConfigError) -> ExitCode {
+    if matches!(arguments.command, Some(Command::Backup(_)))
+        && let Ok((data, _)) = config::places(arguments.config.as_deref(), &arguments.flags)
+        && Identity::exists(&data)
+    {
+        // The error itself may quote a secret, and anyone can read the record.
+        backup::note_failure(&data, "the settings are invalid; see `delad config --check`");
+    }
+    fail(EXIT_USAGE, error, &["`delad config` prints the settings"])
 }
 
 fn print_config(config: &FullConfig) -> ExitCode {

@@ -195,10 +195,15 @@ pub(super) fn backup(
     }
     let made = make(program, config, settings, args);
     if let Err(error) = &made {
-        // The first error is the one to report.
-        drop(receipts::save_failure(data, now(), &error.to_string()));
+        note_failure(data, &error.to_string());
     }
     made
+}
+
+/// Records a failed attempt for `dela doctor`.
+pub(super) fn note_failure(data: &Path, error: &str) {
+    // The first error is the one to report.
+    drop(dela_os::disk::with_reserve(data, || receipts::save_failure(data, now(), error)));
 }
 
 fn make(

@@ -274,3 +274,18 @@ fn a_move_from_a_damaged_store_is_a_problem() {
     let is_reported = || problems(&client, "membership").concat().contains("may be missing");
     scene.cluster.wait_for(0, "the problem", |_| is_reported()).unwrap();
 }
+
+#[test]
+fn damaged_settings_prevent_the_start_and_a_backup_that_they_stop_is_a_problem() {
+    let mut scene = released();
+    scene.start_ready();
+    damage(&scene.data, declaration_of(Path::new("delad.toml")).unwrap(), Harm::OtherBytes);
+    for arguments in [&[][..], &["backup", "-"]] {
+        let mut delad = std::process::Command::new(env!("CARGO_BIN_EXE_dela-testnet"));
+        delad.args(["node", "--", "--data"]).arg(&scene.data).args(arguments);
+        let output = delad.output().unwrap();
+        assert_eq!(output.status.code(), Some(2));
+        assert!(String::from_utf8_lossy(&output.stderr).contains("delad.toml"), "{output:?}");
+    }
+    assert!(scene.problems("backup").concat().contains("failed"));
+}
