@@ -3,11 +3,14 @@
 use core::time::Duration;
 
 use axum::http::StatusCode;
+use dela_node::clock::now;
 use dela_protocol::api::{DatasetView, PausedLinkList, Problem, TrashList};
+use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::removal::Removal;
 use dela_protocol::time::Timestamp;
 
-use super::fixture::{Node, empty_node};
+use super::fixture::{Node, agency_of, empty_node};
 use super::requests::call;
 use super::share::Browser;
 use super::site::Site;
@@ -223,4 +226,51 @@ async fn removing_a_file_deletes_its_held_edition_but_removing_one_edition_does_
     assert_eq!(super::held::waiting(&node).await.len(), 1);
     remove(&node, dataset, "name=x.csv").await;
     assert_eq!(super::held::waiting(&node).await.len(), 0);
+}
+
+const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
+async fn view(node: &Node, dataset: EntityId) -> DatasetView {
+    get(node, &format!("/api/v1/datasets/{dataset}")).await.json()
+}
+
+/// Shares a long table as `x.csv`, and then has a much shorter one held.
+async fn hold_edition(node: &Node, dataset: EntityId) {
+    put(node, dataset, "x.csv", &format!("{RIGHT}{}", "2026-03;Öppet\n".repeat(50))).await;
+    let path = format!("/api/v1/datasets/{dataset}/files?name=x.csv&guard=true");
+    write(node, "POST", &path, "text/csv", RIGHT).await;
+    assert_eq!(super::held::waiting(node).await.len(), 1);
+}
+
+#[tokio::test]
+async fn removing_an_edition_from_a_fast_clock_does_not_misdate_later_uploads() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    let mut files = view(&node, dataset).await.files;
+    files[0].editions[0].issued_at = now().after(YEAR);
+    node.world.lock().unwrap().publish(true, &[Editions { dataset, files }.statement()]);
+
+    remove(&node, dataset, "name=x.csv&personal_data=true").await;
+    put(&node, dataset, "x.csv", RIGHT).await;
+    assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+    assert!(view(&node, dataset).await.files[0].editions[0].issued_at <= now());
+}
+
+#[tokio::test]
+async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "y.csv", WRONG).await;
+    let edition = view(&node, dataset).await.files.remove(0).editions.remove(0);
+    let mut misdated = Removal::new(dataset, "x.csv", &edition, now().after(YEAR));
+    misdated.is_personal_data = true;
+    let removals = node.index.reader().removals();
+    removals.change(&agency_of(1).0, |set| set.add_own(misdated));
+
+    hold_edition(&node, dataset).await;
+    remove(&node, dataset, "name=y.csv").await;
+    assert_eq!(super::held::waiting(&node).await.len(), 1);
+    let set = removals.of(&node.own).unwrap();
+    assert!(set.removals().any(|removal| removal.removed_at > misdated.removed_at));
 }

@@ -260,6 +260,7 @@ impl PublishGuard {
             is_stored: true,
             concerns,
             since: file.edition.issued_at,
+            known_removal: Some(self.publisher.latest_removal()),
             is_paged: options.is_paged,
             schemas: options.file.schemas,
             declared: options.declared,

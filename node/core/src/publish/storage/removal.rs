@@ -92,6 +92,18 @@ impl Publisher {
             .max()
     }
 
+    /// Returns the time of the agency's latest removal, or zero. Every later one has a later time,
+    /// whatever the clock shows.
+    pub(crate) fn latest_removal(&self) -> Timestamp {
+        let set = self.own_removals();
+        let removals = set.iter().flat_map(|set| set.removals());
+        removals.map(|removal| removal.removed_at).max().unwrap_or_default()
+    }
+
+    fn next_removal_time(&self) -> Timestamp {
+        now().max(self.latest_removal().after(core::time::Duration::from_millis(1)))
+    }
+
     /// Commits a job's file if that `is_wanted` under the publishing lock, which removals take too.
     /// Returns whether it is a new edition.
     pub(crate) async fn commit_if(
@@ -256,6 +268,7 @@ impl Publisher {
         retractions: &[Retraction],
         is_personal_data: bool,
     ) -> Result<(), PublishError> {
+        let removed_at = self.next_removal_time();
         let mut removals = Vec::new();
         let mut uploaded = BTreeMap::new();
         for (dataset, ..) in chosen {
@@ -264,7 +277,7 @@ impl Publisher {
         for (dataset, name, edition) in chosen {
             let is_shared = self.own_files.signed(dataset)?.iter().any(|file| file.name == *name);
             let is_uploaded = uploaded.get(dataset).is_some_and(|names| names.contains(name));
-            let mut removal = Removal::new(*dataset, name, edition, now());
+            let mut removal = Removal::new(*dataset, name, edition, removed_at);
             removal.is_personal_data = is_personal_data;
             removal.is_linked = (is_shared && !is_uploaded)
                 || self.index.links().has_fetched(dataset, name, &edition.file);
@@ -350,9 +363,10 @@ impl PublishGuard {
         if deleted.is_empty() {
             return Ok(());
         }
+        let removed_at = self.publisher.next_removal_time();
         self.publisher.change_removals(|set| {
             for (dataset, name, edition) in &deleted {
-                set.add_own(Removal::new(*dataset, name, edition, now()));
+                set.add_own(Removal::new(*dataset, name, edition, removed_at));
             }
         })?;
         self.publisher.save_removals().await

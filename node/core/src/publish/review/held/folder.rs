@@ -54,6 +54,9 @@ pub struct HeldEdition {
     pub concerns: Vec<Concern>,
     /// Since when the file has had a held edition, this one or an earlier one.
     pub since: Timestamp,
+    /// The time of the agency's latest removal when it was held. Release 0.3.0 did not record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) known_removal: Option<Timestamp>,
     /// Whether its URL is that of a paged API.
     pub(crate) is_paged: bool,
     /// The schemas that were supplied with it.

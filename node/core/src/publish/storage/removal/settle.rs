@@ -141,8 +141,12 @@ impl PublishGuard {
 /// the removed file that has personal data too or that its link can deliver again.
 fn ends_hold(removal: &Removal, held: &HeldEdition) -> bool {
     let mut names = held.replaces.iter().chain([&held.name]);
+    let is_later = match held.known_removal {
+        Some(known) => known < removal.removed_at,
+        None => held.since <= removal.removed_at,
+    };
     let is_successor = removal.dataset == held.dataset
-        && held.since <= removal.removed_at
+        && is_later
         && names.any(|name| name_hash(name) == removal.name);
     (removal.is_personal_data && (is_successor || removal.file == held.edition))
         || (held.is_linked && is_successor)
