@@ -274,3 +274,13 @@ async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
     let set = removals.of(&node.own).unwrap();
     assert!(set.removals().any(|removal| removal.removed_at > misdated.removed_at));
 }
+
+#[tokio::test]
+async fn removing_a_file_deletes_the_edition_that_is_held_under_its_earlier_name() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    hold_edition(&node, dataset).await;
+    put(&node, dataset, "y.csv&replaces=x.csv", WRONG).await;
+    remove(&node, dataset, "name=y.csv&personal_data=true").await;
+    assert_eq!(super::held::waiting(&node).await.len(), 0);
+}

@@ -25,7 +25,9 @@ use dela_store::CoveredRecords;
 use super::own_files::{FileIntent, TrashEntry, hashes};
 use crate::control::command::{Command, request};
 use crate::publish::editions::without_files;
-use crate::publish::{CommitError, EditionPlan, PublishError, PublishGuard, Publisher, blocking};
+use crate::publish::{
+    CommitError, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher, blocking,
+};
 use crate::query::{DatasetName, IndexError};
 
 pub(crate) mod former;
@@ -311,12 +313,19 @@ impl Publisher {
                 self.uploads.forget(&upload);
             }
         }
-        for (dataset, name, _) in chosen {
-            let is_whole_file = retractions.iter().any(|retraction| {
-                retraction.dataset == *dataset && retraction.name() == Some(name_hash(name))
+        for HeldEdition { dataset, name, .. } in self.held.all()? {
+            let is_retracted = retractions.iter().any(|retraction| {
+                retraction.dataset == dataset && retraction.name() == Some(name_hash(&name))
             });
+            // Another file may have taken an earlier name of the removed one.
+            if is_retracted && self.own_files.signed(&dataset)?.iter().all(|file| file.name != name)
+            {
+                self.held.delete(&dataset, &name)?;
+            }
+        }
+        for (dataset, name, _) in chosen {
             // A held edition whose label is damaged may be a copy of the removed one.
-            if is_whole_file || self.held.find(dataset, name).is_none() {
+            if self.held.find(dataset, name).is_none() {
                 self.held.delete(dataset, name)?;
             }
         }
