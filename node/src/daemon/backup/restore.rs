@@ -88,8 +88,11 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<String, Bac
         let _ =
             writeln!(text, "{name} was saved under this name because the original name was taken");
     }
-    Ok(text + &contents + TOKENS)
+    Ok(text + &contents + LOCAL_RULES + TOKENS)
 }
+
+const LOCAL_RULES: &str = "entries that were hidden and agencies that were blocked after the backup \
+                           are shown again; check `dela hide` and `dela federation policy`\n";
 
 const TOKENS: &str = "the node gets a new token; create named tokens again with `dela token add`\n";
 
