@@ -20,7 +20,7 @@ const CELL: &str = "CELLVALUE";
 /// The operator may write these by hand, so a shorter one is valid. The cluster rewrites the second.
 const HANDWRITTEN: [&str; 2] = ["token", "delad.toml"];
 
-/// These exist only while a command changes the keys, and are covered by the tests of that command.
+/// These exist only while a command changes the keys, and have their own test.
 const TRANSIENT: [&str; 2] = ["keys-coming", "agency-coming.key"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -288,4 +288,30 @@ fn damaged_settings_prevent_the_start_and_a_backup_that_they_stop_is_a_problem()
         assert!(String::from_utf8_lossy(&output.stderr).contains("delad.toml"), "{output:?}");
     }
     assert!(scene.problems("backup").concat().contains("failed"));
+}
+
+#[test]
+fn damage_during_a_change_of_keys_destroys_no_key() {
+    for harm in [Harm::Truncation, Harm::OtherBytes] {
+        let mut scene = released();
+        let key = fs::read(scene.data.join("agency.key")).unwrap();
+        for name in ["keys-coming/agency.key", "agency-coming.key"] {
+            atomic_file::replace_private(&scene.data.join(name), &key).unwrap();
+            damage(&scene.data, declaration_of(Path::new(name)).unwrap(), harm);
+        }
+        scene.cluster.launch(0).unwrap();
+        let error = scene.cluster.wait_for(0, "the node", |_| true).unwrap_err().to_string();
+        assert!(error.contains("delete the folder keys-coming"), "{error}");
+        assert_eq!(fs::read(scene.data.join("agency.key")).unwrap(), key);
+
+        fs::remove_dir_all(scene.data.join("keys-coming")).unwrap();
+        if harm == Harm::OtherBytes {
+            scene.cluster.launch(0).unwrap();
+            let error = scene.cluster.wait_for(0, "the node", |_| true).unwrap_err().to_string();
+            assert!(error.contains("agency-coming.key") && error.contains("remove it"), "{error}");
+            fs::remove_file(scene.data.join("agency-coming.key")).unwrap();
+        }
+        // No statement names that key yet, so the next rotation creates it again.
+        scene.start_ready();
+    }
 }

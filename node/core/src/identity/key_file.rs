@@ -191,6 +191,12 @@ pub fn is_locked(path: &Path) -> bool {
     read_text(path, |_| false).is_ok_and(|text| text.contains(BEGIN_ENCRYPTED))
 }
 
+/// Returns whether a file holds a whole key, as far as that shows without a passphrase.
+fn is_whole_key(path: &Path) -> bool {
+    let has_end = || read_text(path, |_| false).is_ok_and(|text| text.contains("-----END "));
+    read_plain(path).is_some() || (is_locked(path) && has_end())
+}
+
 fn parse(
     text: &str,
     path: &Path,

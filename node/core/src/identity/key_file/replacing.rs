@@ -10,7 +10,8 @@ use std::{fs, io};
 use dela_os::atomic_file;
 use dela_os::atomic_file::unless_missing;
 
-use super::{KeyFileError, at};
+use super::{KeyFileError, at, is_whole_key};
+use crate::identity::COMING_KEY;
 
 /// The staging folder, in the data folder, once all its files are written.
 pub const COMING: &str = "keys-coming";
@@ -106,6 +107,22 @@ pub fn finish(folder: &Path) -> Result<(), KeyFileError> {
     Ok(())
 }
 
+/// Fails if a staged file that is no whole key would replace one, which may be the only copy.
+fn refuse_damaged_keys(coming: &Path, folder: &Path) -> Result<(), KeyFileError> {
+    for staged in atomic_file::list_folder(coming).map_err(at(coming))? {
+        let name = staged.file_name().unwrap_or_default();
+        // This is the only key that a set deletes.
+        if name != COMING_KEY && is_whole_key(&folder.join(name)) && !is_whole_key(&staged) {
+            let remedy = format!(
+                "it is damaged; delete the folder {COMING} and repeat the change of the keys, or \
+                 restore a backup"
+            );
+            return Err(at(&staged)(io::Error::new(io::ErrorKind::InvalidData, remedy)));
+        }
+    }
+    Ok(())
+}
+
 fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
     let (partial, coming) = (folder.join(PARTIAL), folder.join(COMING));
     if partial.exists() {
@@ -114,6 +131,7 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
     if !coming.exists() {
         return Ok(());
     }
+    refuse_damaged_keys(&coming, folder)?;
     let place = || -> io::Result<()> {
         for entry in fs::read_dir(&coming)? {
             let entry = entry?;
