@@ -485,3 +485,30 @@ fn a_file_that_was_withdrawn_before_a_move_can_be_removed_from_the_trash() {
     leak.remove();
     leak.wait_until_erased(1);
 }
+
+#[test]
+fn a_restored_agency_recovers_although_its_withdrawal_has_erased_a_record_at_its_peer() {
+    let mut leak = Leak::new();
+    leak.delad("backup");
+    let publish = ["publish", "--title", "Senare@sv", "--description", "Efter kopian.@sv"];
+    dela(&leak.scene.cluster, 1, &publish);
+    leak.scene.cluster.wait_for_agreement(2).unwrap();
+    let member = leak.suspend();
+    leak.withdraw();
+    leak.wait_until_erased(0);
+
+    leak.scene.cluster.members[1].stop().unwrap();
+    fs::remove_dir_all(leak.data(1)).unwrap();
+    leak.delad("restore");
+    dela(&leak.scene.cluster, 0, &["federation", "admit", &member, "--yes"]);
+    leak.scene.cluster.launch(1).unwrap();
+    leak.wait_until_ready(1);
+    leak.scene.cluster.wait_for_agreement(2).unwrap();
+    let client = leak.scene.cluster.members[1].client.clone();
+    leak.scene.wait(1, "the trash", || client.trash().unwrap().value.files.len() == 1);
+    for index in 0..2 {
+        leak.assert_not_served(index);
+        let peers = leak.scene.cluster.members[index].client.peers().unwrap().value.peers;
+        assert_eq!(peers.iter().map(|peer| peer.strikes).collect::<Vec<_>>(), [0]);
+    }
+}

@@ -41,6 +41,7 @@ use crate::tasks::spawn_blocking;
 use crate::telemetry::Counts;
 
 mod applications;
+mod erased_records;
 mod erasure;
 mod failures;
 mod full_disk;
@@ -131,6 +132,8 @@ pub struct Driver {
     disk: Disk,
     eraser: erasure::Eraser,
     failures: failures::DriverFailures,
+    /// Since when a recovery has had all that the peers serve, without being complete.
+    recovery_stalled_since: Option<Instant>,
     troubles: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
@@ -168,6 +171,7 @@ impl Driver {
             disk,
             eraser: erasure::Eraser::new(),
             failures: failures::DriverFailures::default(),
+            recovery_stalled_since: None,
             troubles: Alerts::default(),
             is_status_stale: true,
             clock: (now(), Instant::now()),
@@ -228,28 +232,29 @@ impl Driver {
             }
             has_woken = false;
             let input = tokio::select! {
-                biased; // Stopping comes first, then local work, then network events.
-                () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
-                Ok(()) = self.introductions.changed() => {
-                    self.introduce();
-                    // The replica sends a new application with its next outputs.
-                    Some(Input::Wake)
-                }
-                Some(command) = self.commands.recv() => {
-                    self.command(command)?;
-                    continue;
-                }
-                () = tokio::time::sleep_until(self.eraser.check_at) => {
-                    self.check_removals()?;
-                    continue;
-                }
-                Some(verified) = self.verified.1.recv() => Some(verified),
-                event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
-                    self.translate(event)
-                }
-                () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
-                () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
-            };
+                            biased; // Stopping comes first, then local work, then network events.
+                            () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
+                            Ok(()) = self.introductions.changed() => {
+                                self.introduce();
+                                // The replica sends a new application with its next outputs.
+                                Some(Input::Wake)
+                            }
+                            Some(command) = self.commands.recv() => {
+                                self.command(command)?;
+                                continue;
+                            }
+                            () = tokio::time::sleep_until(self.eraser.check_at) => {
+                                self.check_removals()?;
+            self.recover_without_erased_records()?;
+                                continue;
+                            }
+                            Some(verified) = self.verified.1.recv() => Some(verified),
+                            event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
+                                self.translate(event)
+                            }
+                            () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
+                            () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
+                        };
             if let Some(input) = input {
                 self.handle(input)?;
             }

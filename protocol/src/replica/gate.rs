@@ -356,7 +356,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Ends recovery: starts a new epoch and republishes the records that only this node had.
-    fn finish_recovery(&mut self, agency: AgencyId) -> Result<(), S::Error> {
+    pub(super) fn finish_recovery(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let is_claimed = self.catalogues.get(&agency).is_some_and(|own| own.claimed.is_some());
         if is_claimed && let Some(own) = self.catalogues.change(&agency) {
             own.claimed = None;

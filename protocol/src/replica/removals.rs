@@ -1,15 +1,27 @@
 //! The replica's part in removals: signing them, and dropping records that they cover.
 //!
-//! Invariant: a catalogue that lacks a dropped record no longer matches its head, so it is not
-//! served to peers until its agency has replaced that record.
+//! Invariant: a catalogue that lacks a dropped record no longer matches its head, so no peer can
+//! complete it until its agency has replaced that record.
 
 use super::{Output, Replica};
+use crate::catalogue::Catalogue;
 use crate::federation::Federation;
+use crate::head::Head;
 use crate::id::AgencyId;
 use crate::record::Record;
 use crate::removal::RemovalSet;
 use crate::store::{Batch, Store};
 use crate::time::Timestamp;
+
+/// Returns how many live records a catalogue lacks, if it has been fetched and verified up to `head`
+/// and has all withdrawals.
+pub(super) fn missing_records(catalogue: &Catalogue, head: &Head) -> Option<u64> {
+    let signed = head.commitment();
+    let is_fetched = catalogue.cursor == head.position()
+        && catalogue.is_checked()
+        && catalogue.withdrawal_count == signed.withdrawal_count;
+    signed.live_count.checked_sub(catalogue.live_count).filter(|_| is_fetched)
+}
 
 impl<S: Store> Replica<S> {
     /// Signs our own agency's removals, unless this node's key has been replaced. A removal takes
@@ -45,6 +57,30 @@ impl<S: Store> Replica<S> {
             // A repair that is under way would blame its peer for the missing records.
             self.back_off(agency);
             self.commit(batch, None)?;
+        }
+        Ok(core::mem::take(&mut self.outputs))
+    }
+
+    /// Returns how many records a recovery still lacks, if it has fetched all that its peers serve.
+    #[doc(hidden)]
+    pub fn unrecovered_records(&self) -> Option<u64> {
+        let own = self.own_agency().filter(|_| self.is_recovering())?;
+        let catalogue = self.catalogues.get(&own)?;
+        missing_records(catalogue, catalogue.claimed.as_ref()?)
+    }
+
+    /// Ends the recovery without the [`Self::unrecovered_records`]. The caller must know that the
+    /// agency's own removals have made its peers drop them.
+    #[doc(hidden)]
+    pub fn recover_without_dropped(&mut self, now: Timestamp) -> Result<Vec<Output>, S::Error> {
+        self.now = now;
+        let own = self.own_agency().filter(|_| self.unrecovered_records().is_some());
+        if let Some(own) = own
+            && let Some(catalogue) = self.catalogues.change(&own)
+        {
+            // The next head follows this one, and keeps its floor.
+            catalogue.head.clone_from(&catalogue.claimed);
+            self.finish_recovery(own)?;
         }
         Ok(core::mem::take(&mut self.outputs))
     }

@@ -1,8 +1,10 @@
 //! Request handlers that serve peers.
 //!
 //! Invariant: only complete catalogues are served. While this node is fetching an agency's
-//! catalogue it has neither the old set nor the new one, and responds that it is not ready.
+//! catalogue it has neither the old set nor the new one, and responds that it is not ready. The one
+//! exception is a catalogue from which removals have dropped records, whose pages are still served.
 
+use super::removals::missing_records;
 use super::{Event, Output, Replica, membership, reconcile};
 use crate::catalogue::Catalogue;
 use crate::fork::Fork;
@@ -110,15 +112,26 @@ impl<S: Store> Replica<S> {
 
     /// Returns an agency's head if its catalogue is complete and may be served.
     fn servable_head(&self, agency: &AgencyId) -> Option<&Head> {
+        self.head_if(agency, Catalogue::fulfils)
+    }
+
+    /// Returns an agency's head if its catalogue may be served, and `is_ready` for that.
+    fn head_if(&self, agency: &AgencyId, is_ready: fn(&Catalogue, &Head) -> bool) -> Option<&Head> {
         let is_served = self.is_compared(agency) && !self.is_blocked(agency);
         let catalogue: &Catalogue = self.catalogues.get(agency).filter(|_| is_served)?;
         let (counted, _) = self.counted_heads(catalogue);
         let head = catalogue.head.as_ref().filter(|head| Some(*head) == counted);
-        head.filter(|head| catalogue.fulfils(head))
+        head.filter(|head| is_ready(catalogue, head))
     }
 
     fn since(&self, agency: &AgencyId, after: Position) -> Result<Response, S::Error> {
-        let Some(head) = self.servable_head(agency) else { return Ok(Response::NotReady) };
+        // An agency that has lost its data needs the rest before it can replace dropped records. The
+        // requester then starts a repair, and gives no strike because that is declined.
+        let head = self.head_if(agency, |catalogue, head| {
+            catalogue.fulfils(head)
+                || missing_records(catalogue, head).is_some_and(|count| count > 0)
+        });
+        let Some(head) = head else { return Ok(Response::NotReady) };
         let records = self.store.records_after(agency, after, PAGE_BYTES)?;
         let more = match records.last() {
             Some(last) => !self.store.records_after(agency, last.position(), 0)?.is_empty(),

@@ -108,6 +108,12 @@ impl DriverStatus {
                  lose their records move to the trash, and other nodes delete their replicas"
                     .to_owned()
             }
+            GateState::Recovering if !self.is_member && recovery.records_wanted.is_none() => {
+                "the store lacks records that the agency has published, and peers return them only \
+                 to a member. Wait until the council has admitted the agency. `delad \
+                 --reset-catalogue` continues at once, but loses whatever no restored backup has"
+                    .to_owned()
+            }
             GateState::Recovering => {
                 let records = recovery.records;
                 let progress = match recovery.records_wanted {

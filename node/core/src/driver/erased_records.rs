@@ -1,0 +1,63 @@
+//! Ends a recovery that waits for records which the agency's own removals have erased at its peers.
+//!
+//! That happens if the agency loses its store before their replacements have reached anybody, as
+//! while it is suspended.
+//!
+//! Invariant: the recovery gives up no more records than the signed removals can explain.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use dela_protocol::edition::Editions;
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::record::RecordKind;
+use dela_store::StoreError;
+
+use super::Driver;
+
+/// How long the records are still requested. Every connected peer is tried several times by then.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// The most records that an erasure drops for one dataset: its list, and the schemas of each file.
+const DROPPED_PER_DATASET_MAX: u64 = 1 + FILES_PER_DATASET_MAX as u64;
+
+impl Driver {
+    pub(super) fn recover_without_erased_records(&mut self) -> Result<(), StoreError> {
+        let missing = self.replica.unrecovered_records().filter(|_| !self.peers.is_empty());
+        let Some(missing) = missing else {
+            self.recovery_stalled_since = None;
+            return Ok(());
+        };
+        if self.recovery_stalled_since.get_or_insert_with(Instant::now).elapsed() < PATIENCE {
+            return Ok(());
+        }
+        self.recovery_stalled_since = None;
+        let lists = self.erased_lists()?;
+        if lists > 0 && missing <= lists * DROPPED_PER_DATASET_MAX {
+            tracing::warn!(missing, "recovering without the lists of files that removals erased");
+            let now = self.now();
+            let outputs = self.replica.recover_without_dropped(now)?;
+            self.carry_out(outputs);
+        }
+        Ok(())
+    }
+
+    /// Counts the published datasets that have a removal or a retraction, and whose list of files is
+    /// missing or still has the removed editions.
+    fn erased_lists(&self) -> Result<u64, StoreError> {
+        let Some(own) = self.replica.own_agency() else { return Ok(0) };
+        let Some(set) = self.reader.removals().of(&own) else { return Ok(0) };
+        let mut datasets: BTreeSet<_> = set.removals().map(|removal| removal.dataset).collect();
+        datasets.extend(set.retractions().map(|retraction| retraction.dataset));
+        let mut count = 0;
+        for dataset in &datasets {
+            let record = self.reader.newest_of(&own, dataset)?;
+            let is_published = record.is_some_and(|record| record.kind() == RecordKind::Dataset);
+            let list = self.reader.newest_of(&own, &EntityId::of(&own, &Editions::iri(dataset)))?;
+            let is_erased = list.is_none_or(|list| !set.exposure(&list).files.is_empty());
+            count += u64::from(is_published && is_erased);
+        }
+        Ok(count)
+    }
+}
