@@ -298,7 +298,9 @@ fn after_a_lost_store_files_wait_in_the_trash_and_the_backup_is_not_replaced() {
     scene.reset_catalogue();
     scene.wait_for_trash(1);
     assert_eq!(scene.file(&dataset, "prover.csv"), None);
+    assert!(!scene.delad("backup", &scene.tar).status.success(), "it has the lost dataset");
     // The trash is in a backup too.
+    scene.tar.set_file_name("after-reset.tar");
     scene.back_up();
     scene.restore();
     scene.start_ready();

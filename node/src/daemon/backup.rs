@@ -126,6 +126,17 @@ pub(super) enum BackupError {
          restore`, or choose another name"
     )]
     NewerKeys(PathBuf),
+    /// The file is a backup with entries that the node has lost.
+    #[error(
+        "{path} has entries that the node lacks, or has older versions of ({count}); the file was \
+         not changed. Restore it with `delad restore` to get them back, or move it away"
+    )]
+    NewerRecords {
+        /// The earlier backup.
+        path: PathBuf,
+        /// The number of those entries.
+        count: usize,
+    },
     /// The keys are unusable, and an earlier backup would be replaced.
     #[error(
         "the agency's keys are unusable: {why}. {path} was not changed; to save the records and \
@@ -234,7 +245,9 @@ fn make(
     }
     let records = exported.records.as_ref().ok();
     let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
-    let editions = read.map_err(at(data))?.unwrap_or_default().editions();
+    let read = read.map_err(at(data))?.unwrap_or_default();
+    earlier.map(|path| overwrite::check_records(path, &read, agency)).transpose()?;
+    let editions = read.editions();
     let receipt = BackupReceipt::new(data, agency, label.made_at);
     let parts = BackupContents {
         data,

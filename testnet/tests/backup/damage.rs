@@ -315,3 +315,22 @@ fn damage_during_a_change_of_keys_destroys_no_key() {
         scene.start_ready();
     }
 }
+
+#[test]
+fn a_catalogue_that_was_reset_does_not_replace_the_backup() {
+    let mut scene = released();
+    scene.start_ready();
+    let file = scene.cluster.folder().join("nightly.tar");
+    let mut backup = std::process::Command::new(env!("CARGO_BIN_EXE_dela-testnet"));
+    backup.args(["node", "--", "--data"]).arg(&scene.data).arg("backup").arg(&file);
+    assert!(backup.output().unwrap().status.success());
+    let good = fs::read(&file).unwrap();
+
+    scene.stop(0);
+    fs::remove_dir_all(scene.data.join("store")).unwrap();
+    scene.reset_catalogue();
+    let output = backup.output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("that the node lacks"), "{output:?}");
+    assert!(fs::read(&file).unwrap() == good);
+    assert!(scene.problems("backup").concat().contains("failed"));
+}

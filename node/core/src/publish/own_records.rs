@@ -92,6 +92,12 @@ impl BackupRecords {
     pub fn read(file: &File, agency: &Agency) -> io::Result<Self> {
         let mut input = BufReader::new(file);
         input.rewind()?;
+        Self::from_reader(input, agency)
+    }
+
+    /// Like [`Self::read`], from the present position of any reader.
+    #[doc(hidden)]
+    pub fn from_reader(mut input: impl io::BufRead, agency: &Agency) -> io::Result<Self> {
         let mut read = Self::default();
         while let Some((tag, content)) = read_frame(&mut input)? {
             if tag == format::END {
@@ -137,6 +143,31 @@ impl BackupRecords {
         signed
             .chain(self.unsigned.iter().map(|one| one.kind))
             .filter(|found| *found == kind)
+            .count()
+    }
+
+    /// Counts the datasets, notes and lists of files that an `earlier` backup has, and that this one
+    /// lacks or has an older version of. Withdrawn entries do not count.
+    #[doc(hidden)]
+    pub fn lost_since(&self, earlier: &Self) -> usize {
+        // A move carries no withdrawals over, and the positions start again.
+        if self.label.federation != earlier.label.federation {
+            return 0;
+        }
+        let floor = self.head.as_ref().map_or(0, |head| head.commitment().floor);
+        let positions: BTreeMap<_, _> =
+            self.records.iter().map(|record| (record.entity(), record.position())).collect();
+        let is_lost = |record: &&Record| match positions.get(&record.entity()) {
+            Some(position) => *position < record.position(),
+            // Files without a list are in the trash, and old withdrawals are pruned.
+            None => record.kind() != RecordKind::Editions && record.position().seq > floor,
+        };
+        let kinds = [RecordKind::Dataset, RecordKind::Note, RecordKind::Editions];
+        earlier
+            .records
+            .iter()
+            .filter(|record| kinds.contains(&record.kind()))
+            .filter(is_lost)
             .count()
     }
 

@@ -6,8 +6,9 @@ use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 
 use dela_core::identity;
+use dela_core::publish::own_records::BackupRecords;
 use dela_files::has_hash;
-use dela_os::data_folder::declaration_of;
+use dela_os::data_folder::{self, declaration_of};
 use dela_os::{atomic_file, state_file};
 use dela_protocol::agency::Agency;
 use dela_protocol::id::{AgencyId, FileId};
@@ -51,6 +52,26 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
         return Err(BackupError::NewerKeys(path.to_owned()));
     }
     Ok(true)
+}
+
+/// Fails if the earlier backup at a path has entries that `records` lack, as after a reset of the
+/// catalogue or the restore of a still older backup.
+pub(super) fn check_records(
+    path: &Path,
+    records: &BackupRecords,
+    agency: &Agency,
+) -> Result<(), BackupError> {
+    let mut archive = Archive::new(File::open(path).map_err(at(path))?);
+    let mut entries = archive.entries_with_seek().map_err(at(path))?.map_while(Result::ok);
+    let found =
+        entries.find(|entry| *entry.path_bytes() == *data_folder::RESTORED_RECORDS.as_bytes());
+    let Some(entry) = found else { return Ok(()) };
+    let earlier =
+        BackupRecords::from_reader(io::BufReader::new(entry), agency).map_err(at(path))?;
+    match records.lost_since(&earlier) {
+        0 => Ok(()),
+        count => Err(BackupError::NewerRecords { path: path.to_owned(), count }),
+    }
 }
 
 /// Reads the label and the key statements, with which a backup starts, as far as they are intact.
