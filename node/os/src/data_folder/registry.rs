@@ -302,6 +302,8 @@ pub const REGISTRY: &[Name] = &[
     .urgent("Poster som ingen annan nod har saknas. Återställ en annan säkerhetskopia.")
     .with_cells(Cells::Erased),
     Name::new("catalogue.ttl", "The descriptions in a restored backup", NONE).rebuilt().left_out(),
+    Name::new("before-damage", "Intact copies of damaged files, from a restored backup", NONE)
+        .rebuilt(),
     Name::new("*.restored", "Restored files whose names were taken", NONE).rebuilt(),
     // Status.
     Name::new("problems", "When each problem began", "Their times start again.")

@@ -146,7 +146,8 @@ impl BackupContents<'_> {
     /// Adds the earlier backup's copies of the damaged state files.
     fn rescue_state<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
         let damaged = &self.snapshot.damaged;
-        let rescued = self.earlier.map(|earlier| overwrite::rescue_state(earlier, damaged));
+        let names = [damaged.as_slice(), &self.snapshot.restarted].concat();
+        let rescued = self.earlier.map(|earlier| overwrite::rescue_state(earlier, &names));
         let rescued = rescued.transpose()?.unwrap_or_default();
         let mut warnings = String::new();
         for name in damaged {
@@ -156,6 +157,11 @@ impl BackupContents<'_> {
             let _ = writeln!(warnings, "warning: {} is damaged; {outcome}", name.display());
         }
         for name in &self.snapshot.restarted {
+            if let Some(bytes) = rescued.get(name) {
+                let place = Path::new(overwrite::BEFORE_DAMAGE).join(name);
+                archive.add(&place, bytes, 0o600)?;
+                let _ = writeln!(warnings, "note: {KEPT} as {}", place.display());
+            }
             let name = name.display();
             let _ = writeln!(
                 warnings,

@@ -20,6 +20,9 @@ use super::{BackupError, LABEL, at, is_backup, is_identity_file};
 /// The most bytes that are read of a label or a key statement. Both take less than a few kilobytes.
 const ENTRY_BYTES_MAX: u64 = 64 * 1024;
 
+/// The folder in a backup with the last intact copies of files that were damaged and started again.
+pub(super) const BEFORE_DAMAGE: &str = "before-damage";
+
 /// The part of a label that all versions have.
 #[derive(Deserialize)]
 struct BackupOwner {
@@ -141,8 +144,10 @@ pub(super) fn rescue_state(
     }
     let mut archive = Archive::new(File::open(earlier)?);
     for entry in archive.entries_with_seek()?.map_while(Result::ok) {
-        let Some(name) = damaged.iter().find(|name| entry.path().is_ok_and(|path| path == **name))
-        else {
+        let Ok(path) = entry.path() else { continue };
+        // A copy from before the damage comes later in the archive, and so takes precedence.
+        let path = path.strip_prefix(BEFORE_DAMAGE).unwrap_or(&path).to_owned();
+        let Some(name) = damaged.iter().find(|name| path == **name) else {
             continue;
         };
         let encoding = declaration_of(name).map(|declaration| declaration.encoding);

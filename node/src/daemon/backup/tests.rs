@@ -338,3 +338,18 @@ fn a_trash_on_its_own_volume_is_restored_in_place() {
     assert!(!new.path().join("trash.restored").exists());
     assert!(!volume.path().join("lost+found").exists());
 }
+
+#[test]
+fn the_intact_copy_of_a_log_that_was_started_again_outlasts_later_backups() {
+    let machine = Machine::new();
+    fs::write(machine.path("data/trace"), "{\"old\":1}\n").unwrap();
+    machine.back_up(None).unwrap();
+    fs::write(machine.path("data/trace.damaged"), "\0").unwrap();
+    fs::write(machine.path("data/trace"), "{\"new\":1}\n").unwrap();
+    for _ in 0..2 {
+        machine.back_up(None).unwrap();
+    }
+    machine.restore("new").unwrap();
+    assert_eq!(fs::read(machine.path("new/before-damage/trace")).unwrap(), b"{\"old\":1}\n");
+    assert_eq!(fs::read(machine.path("new/trace")).unwrap(), b"{\"new\":1}\n");
+}
