@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Seek as _, Write};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::Path;
 
 use dela_core::config;
@@ -39,11 +39,9 @@ impl BackupContents<'_> {
     pub(super) fn write_file(&self, file: &Path) -> Result<String, BackupError> {
         // Another agency may be writing to the same name, or have a backup called `FILE.new`.
         let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
-        let mut options = fs::OpenOptions::new();
-        options.write(true).create(true).truncate(true).mode(0o600);
+        let out = lock_draft(&draft).map_err(at(file))?;
         let write = || {
-            let (out, warnings) =
-                options.open(&draft).and_then(|out| self.write(out)).map_err(at(file))?;
+            let (_, warnings) = self.write(&out).map_err(at(file))?;
             out.sync_all().and_then(|()| archive::verify(&draft)).map_err(at(file))?;
             // Writing may have taken hours.
             overwrite::check(file, &self.keys.agency)?;
@@ -170,6 +168,20 @@ impl BackupContents<'_> {
         }
         Ok(warnings)
     }
+}
+
+/// Opens an empty draft, unless another backup is writing it.
+fn lock_draft(draft: &Path) -> io::Result<File> {
+    let file = File::options().write(true).create(true).truncate(false).mode(0o600).open(draft)?;
+    // Some network file systems have no locks. The verification then finds an overlap.
+    let is_taken = matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock));
+    // The other backup may have finished since the file was opened.
+    let present = unless_missing(fs::metadata(draft))?.map(|metadata| metadata.ino());
+    if is_taken || present != Some(file.metadata()?.ino()) {
+        return Err(io::Error::other("another backup is being written to it; wait for that one"));
+    }
+    file.set_len(0)?;
+    Ok(file)
 }
 
 const KEPT: &str = "the earlier backup's copy is kept";

@@ -58,10 +58,7 @@ impl Snapshot {
     pub(super) fn take(data: &Path, has_other_source: &dyn Fn(&Path) -> bool) -> io::Result<Self> {
         let mut snapshot = Self::default();
         for name in names(data)? {
-            // A backup that is stored here would make each contain the last, and double every night.
-            if !is_backup(&data.join(&name)) {
-                snapshot.add(data, name.into(), has_other_source)?;
-            }
+            snapshot.add(data, name.into(), has_other_source)?;
         }
         snapshot.hold_open(data)?;
         Ok(snapshot)
@@ -92,7 +89,10 @@ impl Snapshot {
     /// Returns the content of a file, or `None` if it is left out or gone.
     fn content(&mut self, data: &Path, name: &Path, bytes: u64) -> io::Result<Option<Content>> {
         let path = data.join(name);
-        let Some(declaration) = declaration_of(name) else { return Ok(Some(Content::Closed)) };
+        let Some(declaration) = declaration_of(name) else {
+            // A backup that is stored here would make each contain the last, with its removed files.
+            return Ok((!is_backup(&path)).then_some(Content::Closed));
+        };
         let text = name.to_string_lossy();
         if let Some(original) = text.strip_suffix(DAMAGED) {
             let list =

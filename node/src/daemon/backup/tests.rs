@@ -353,3 +353,22 @@ fn the_intact_copy_of_a_log_that_was_started_again_outlasts_later_backups() {
     assert_eq!(fs::read(machine.path("new/before-damage/trace")).unwrap(), b"{\"old\":1}\n");
     assert_eq!(fs::read(machine.path("new/trace")).unwrap(), b"{\"new\":1}\n");
 }
+
+#[test]
+fn a_backup_leaves_other_backups_alone() {
+    let machine = Machine::new();
+    machine.back_up(None).unwrap();
+    fs::create_dir(machine.path("data/backups")).unwrap();
+    fs::copy(machine.path("backup.tar"), machine.path("data/backups/old.tar")).unwrap();
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    assert!(!machine.path("new/backups/old.tar").exists());
+
+    let agency = identity::stated(&machine.path("data")).unwrap().id();
+    let draft = machine.path(&format!("backup.tar.{}.new", agency.short()));
+    fs::write(&draft, "half").unwrap();
+    let running = File::open(&draft).unwrap();
+    running.lock().unwrap();
+    assert!(machine.back_up(None).unwrap_err().to_string().contains("another backup"));
+    assert_eq!(fs::read(&draft).unwrap(), b"half");
+}
