@@ -34,6 +34,7 @@ mod command;
 mod decision;
 mod deliver;
 mod entry;
+mod erasure;
 mod error;
 mod fetch;
 mod folder;
@@ -108,6 +109,7 @@ impl Jobs {
             changed: watch::Sender::new(()),
         }));
         tasks.spawn_cancellable("job scheduler", jobs.clone().schedule());
+        tasks.spawn("job log erasure", jobs.clone().follow_removals());
         Ok(jobs)
     }
 

@@ -98,22 +98,27 @@ pub const JOBS: &str = "jobs";
 /// The last error output of each command that jobs run.
 pub const COMMAND_ERRORS: &str = "command-errors";
 
-/// Deletes the files that may hold cells of removed files and that no service can clean: those of
-/// [`Cells::Deleted`], and damaged files with cells that were set aside. The latter are only
-/// emptied, because their names are the record of their problems.
+/// Deletes the names of [`Cells::Deleted`], which no service can clean of removed files.
 pub fn delete_leftovers(data: &Path) -> io::Result<()> {
-    for entry in REGISTRY.iter().filter(|entry| entry.cells != Cells::None) {
+    for entry in REGISTRY.iter().filter(|entry| entry.cells == Cells::Deleted) {
         for path in entry.paths(data)? {
-            if entry.cells == Cells::Deleted || path.to_string_lossy().ends_with(damage::DAMAGED) {
-                let path = data.join(path);
-                let is_folder = path.is_dir();
-                unless_missing(if is_folder {
-                    fs::remove_dir_all(path)
-                } else if entry.cells == Cells::Deleted {
-                    fs::remove_file(path)
-                } else {
-                    fs::write(path, "")
-                })?;
+            let path = data.join(path);
+            let deleted =
+                if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
+            unless_missing(deleted)?;
+        }
+    }
+    Ok(())
+}
+
+/// Empties the damaged files that were set aside, and may hold cells of the agency's own files. Their
+/// names stay, as the record of their problems.
+pub fn empty_damaged_files(data: &Path) -> io::Result<()> {
+    for entry in REGISTRY.iter().filter(|entry| entry.cells == Cells::Erased) {
+        for path in entry.paths(data)? {
+            let path = data.join(path);
+            if path.to_string_lossy().ends_with(damage::DAMAGED) && path.is_file() {
+                fs::write(path, "")?;
             }
         }
     }

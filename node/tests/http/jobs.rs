@@ -359,3 +359,19 @@ async fn a_pause_cancels_the_current_run_and_outlasts_a_restart() {
     tokio::task::yield_now().await;
     assert_eq!(steward.jobs.get(&steward.id).unwrap().state, "paused");
 }
+
+#[tokio::test]
+async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
+    let steward = Steward::new().await;
+    let headerless = "Berit Zyx;Storgatan\nArne;Lillgatan\nBo;Nygatan\n";
+    steward.send("POST", "/files?name=natt.csv", headerless).await;
+    let (change, _) = only_waiting(&steward.node).await;
+    call(&steward.node, "POST", &format!("{change}/accept")).await;
+    assert_eq!(steward.export(&table(21, 0)).await, "held");
+    let path = steward.node.dir.path().join("jobs").join(&steward.id);
+    let has_cell = || std::fs::read_to_string(&path).unwrap().contains("Berit Zyx");
+    assert!(has_cell());
+
+    steward.send("DELETE", "/files?name=natt.csv&personal_data=true", "").await;
+    poll_until(|| !has_cell()).await;
+}

@@ -334,6 +334,9 @@ impl Driver {
         }
         let sets: Vec<&RemovalSet> = sets.iter().map(|set| &**set).collect();
         data_folder::delete_leftovers(removals.data_folder())?;
+        if erasure.agencies().any(|agency| self.replica.own_agency() == Some(*agency)) {
+            data_folder::empty_damaged_files(removals.data_folder())?;
+        }
         let left = LeftFederation::all(removals.data_folder());
         left.iter().try_for_each(|left| self.erase_in(left, &sets))
     }

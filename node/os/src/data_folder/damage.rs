@@ -165,7 +165,7 @@ mod tests {
         let data = tempfile::tempdir().unwrap();
         let path = data.path().join("restored-records.damaged");
         fs::write(&path, "cells").unwrap();
-        crate::data_folder::delete_leftovers(data.path()).unwrap();
+        crate::data_folder::empty_damaged_files(data.path()).unwrap();
         assert_eq!(fs::read(path).unwrap(), b"");
         assert_eq!(findings(data.path()), [("restored-records".to_owned(), true)]);
     }

@@ -97,6 +97,7 @@ pub const REGISTRY: &[Name] = &[
     // Unattended work.
     Name::new("jobs/*", "A job and its log", "The job does not run. Add it again.")
         .sealed("dela job 1")
+        .with_cells(Cells::Erased)
         .urgent("Ett jobb körs inte. Lägg till det igen.")
         .reviewed("jobs", "check each with `dela job list`, then `dela job set ID --resume`"),
     Name::new("command-errors", "The last error output of each job's command", NONE)
