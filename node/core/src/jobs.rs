@@ -259,6 +259,10 @@ impl Jobs {
             if change.is_paused == Some(false) {
                 entry.known_removal =
                     self.0.publisher.last_removal(entry.dataset, &entry.definition.file);
+                // Otherwise an unchanged source would replace a person's later correction.
+                if !self.is_delivery_listed(entry) {
+                    entry.delivered = None;
+                }
             }
             let before = entry.definition.clone();
             let is_outdated = entry.apply(change, now());
@@ -267,6 +271,14 @@ impl Jobs {
             }
             Ok(is_outdated)
         })
+    }
+
+    /// Returns whether the job's last delivery is still an edition of its file.
+    fn is_delivery_listed(&self, job: &JobEntry) -> bool {
+        let Some(delivery) = &job.delivered else { return false };
+        let files = self.0.index.public_files(&self.0.index.own(), &job.dataset);
+        let named = files.iter().flatten().filter(|file| file.name == job.definition.file);
+        named.flat_map(|file| &file.editions).any(|edition| edition.file == delivery.file)
     }
 
     /// Removes a job. Its file stays published. Writes to the disk.

@@ -375,3 +375,13 @@ async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
     steward.send("DELETE", "/files?name=natt.csv&personal_data=true", "").await;
     poll_until(|| !has_cell()).await;
 }
+
+#[tokio::test]
+async fn resuming_a_job_whose_source_is_unchanged_keeps_a_correction() {
+    let steward = Steward::new().await;
+    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    steward.change(json!({ "is_paused": true }));
+    steward.change(json!({ "is_paused": false }));
+    assert_eq!(steward.scheduled_run().await, "unchanged");
+    assert_eq!(steward.public().await, table(20, 1));
+}

@@ -142,7 +142,7 @@ impl JobEntry {
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
             self.is_restored = false;
-            self.delivered = None;
+            self.delivered.take_if(|_| has_new_source);
             self.next_at = now;
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
