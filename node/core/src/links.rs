@@ -179,6 +179,9 @@ impl Links {
     pub fn fetch_now(&self, is_meant: impl Fn(EntityId, &str) -> bool) -> LinkList {
         let mut list = LinkList { links: Vec::new(), ..self.list() };
         let mut state = self.state();
+        if state.is_restored {
+            return list;
+        }
         let State { entries, resting, .. } = &mut *state;
         for entry in entries.values_mut().filter(|it| list.is_on && it.is_checked()) {
             if is_meant(entry.wanted.dataset, &entry.wanted.address) {
@@ -345,8 +348,8 @@ impl Links {
         let State { is_on, is_restored, entries, resting, .. } = &mut *state;
         resting.retain(|_, until| *until > now);
         let mut next: Option<(Timestamp, &LinkEntry)> = None;
-        let checked = entries.values().filter(|entry| *is_on && entry.is_checked());
-        for entry in checked.filter(|entry| !*is_restored || entry.is_requested) {
+        for entry in entries.values().filter(|entry| *is_on && !*is_restored && entry.is_checked())
+        {
             let at = if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
             let at = resting.get(entry.host()).map_or(at, |until| at.max(*until));
             let order = |one: &LinkEntry| one.next_at;

@@ -10,7 +10,7 @@
 //!   block the next run.
 //! - A response with validation errors is imported like any other, unless the source is strict. It
 //!   is then rejected before planning.
-//! - A restored source is not scheduled until a person resumes it. It may have been removed since.
+//! - A restored source is not harvested until a person resumes it. It may have been removed since.
 //! - The reported status of a source is the result of its last run.
 //! - The entries that a source will manage are saved before they are published, so every harvested
 //!   entry has a source that can withdraw it.
@@ -118,6 +118,9 @@ pub enum SourceFault {
     Stopped,
 }
 
+/// The message for a restored source. The released [`SourceFault`] cannot get a variant for it.
+pub const RESTORED: &str = "the source comes from a backup, and its URL may be outdated";
+
 /// A blocking task panicked or the runtime is shutting down. Either way, the node is stopping.
 impl From<JoinError> for SourceFault {
     fn from(_: JoinError) -> Self {
@@ -211,6 +214,13 @@ impl Sources {
         let state = self.state();
         let waiting = state.entries.values().filter(|entry| entry.is_restored && !entry.paused);
         waiting.map(|entry| state.view(entry)).collect()
+    }
+
+    /// Fails if a source waits for a person after a restore. A script may request a harvest too.
+    #[doc(hidden)]
+    pub fn refuse_if_restored(&self, name: &str) -> Result<(), SourceFault> {
+        let is_restored = self.state().find(name)?.is_restored;
+        if is_restored { Err(SourceFault::BadAddress(RESTORED.to_owned())) } else { Ok(()) }
     }
 
     /// Returns one source by its id or URL.

@@ -56,7 +56,7 @@ fn shared(is_new: bool) -> CheckOutcome {
 }
 
 #[test]
-fn after_a_restore_only_requested_links_are_due_until_checking_is_turned_on() {
+fn after_a_restore_no_link_is_due_until_checking_is_turned_on() {
     let data = tempfile::tempdir().unwrap();
     let folder = data.path().join("links");
     see(&open(&folder, &["https://a.example/a.csv"]), shared(true), NOW);
@@ -64,8 +64,8 @@ fn after_a_restore_only_requested_links_are_due_until_checking_is_turned_on() {
     let later = NOW.after(48 * HOUR);
     let links = Links::open(&folder, 1_000).unwrap();
     assert!(links.is_on() && links.awaits_review() && links.due(later).is_err());
-    links.fetch_now(|_, _| true);
-    assert!(links.due(later).is_ok());
+    assert!(links.fetch_now(|_, _| true).links.is_empty());
+    assert!(links.due(later).is_err());
 
     links.turn(true, later).unwrap();
     let links = Links::open(&folder, 1_000).unwrap();

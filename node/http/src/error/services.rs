@@ -77,6 +77,9 @@ impl From<SourceFault> for ApiError {
                 let hint = format!("change it with PATCH /api/v1/sources/{id}, or remove it first");
                 return Self::new(Kind::Exists, detail, hint);
             }
+            SourceFault::BadAddress(why) if why == dela_core::harvest::source::RESTORED => {
+                (Kind::BadContent, "check it, and resume it with `dela sources set ID --resume`")
+            }
             SourceFault::BadAddress(_) => {
                 (Kind::BadContent, "use a URL such as https://data.example.org/catalogue.rdf")
             }

@@ -302,6 +302,7 @@ fn begin(app: &App, submitted: &Submitted, accepts: bool) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let scheduler = app.scheduler()?.clone();
     let source = scheduler.sources().source(fields.one("id"))?;
+    scheduler.sources().refuse_if_restored(&source.id)?;
     if accepts && source.waiting.is_none() {
         return Err(SourceFault::NothingWaits(source.id).into());
     }

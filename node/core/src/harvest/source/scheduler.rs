@@ -217,6 +217,9 @@ impl Scheduler {
     ) -> Result<RunOutcome, SourceFault> {
         // An unknown source fails at once, without waiting for a slot.
         self.sources.source(name)?;
+        if !dry_run {
+            self.sources.refuse_if_restored(name)?;
+        }
         let slot = Arc::clone(&self.slots).acquire_owned().await;
         let slot = slot.map_err(|_| SourceFault::Stopped)?;
         self.run_in(name, dry_run, true, uploads, slot).await
@@ -234,6 +237,7 @@ impl Scheduler {
         name: &str,
         uploads: UploadPolicy,
     ) -> Result<RunOutcome, SourceFault> {
+        self.sources.refuse_if_restored(name)?;
         let (sources, agreed) = (self.sources.clone(), name.to_owned());
         // This comes first, so that it applies to the entries that the user saw, and not to those
         // that a current run finds missing.

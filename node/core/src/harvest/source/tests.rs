@@ -141,9 +141,11 @@ fn a_restored_source_waits_across_restarts_until_it_is_resumed() {
     assert!(reopen().change(&id, &slower, NOW).unwrap().paused);
     assert!(reopen().due(NOW).is_empty());
     assert_eq!(reopen().awaiting_review().len(), 1);
+    assert!(reopen().refuse_if_restored(&id).is_err());
 
     let resume = SourceChange { paused: Some(false), ..SourceChange::default() };
     reopen().change(&id, &resume, NOW).unwrap();
+    reopen().refuse_if_restored(&id).unwrap();
     assert_eq!(reopen().due(NOW), [id]);
     assert!(reopen().awaiting_review().is_empty());
 }
