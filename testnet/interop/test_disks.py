@@ -10,7 +10,7 @@ SEQUENCES = Path(__file__).resolve().parent.parent / "model"
 NAMES = [
     "restriction-at-low-hub",
     "sum-at-low-node",
-    "withdrawal-on-full-disk",
+    "removal-after-withdrawal-on-full-disk",
     "separate-store",
 ]
 

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use dela_os::{atomic_file, disk};
 use dela_protocol::api::NodePolicy;
 use dela_protocol::replica::Policy;
 use serde::Serialize;
@@ -55,11 +56,15 @@ pub(crate) fn read_list<T: Default + DeserializeOwned>(
     })
 }
 
-/// Saves one of the operator's lists.
+/// Saves one of the operator's lists, also on a full disk.
 pub(crate) fn write_list(path: PathBuf, list: &impl Serialize) -> Result<(), PolicyFileError> {
     let bytes = serde_json::to_vec_pretty(list).map_err(io::Error::from);
     bytes
-        .and_then(|bytes| dela_os::atomic_file::replace(&path, &bytes))
+        .and_then(|bytes| {
+            disk::with_reserve(atomic_file::folder_of(&path), || {
+                atomic_file::replace(&path, &bytes)
+            })
+        })
         .map_err(|error| PolicyFileError { path, reason: error.to_string() })
 }
 

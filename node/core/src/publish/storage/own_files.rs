@@ -126,6 +126,22 @@ impl OwnFiles {
         Ok(all)
     }
 
+    /// Returns the files of withdrawn and restricted datasets that have yet to reach the trash, as on
+    /// a full disk.
+    pub(crate) fn awaiting_trash(&self) -> Result<Vec<(EntityId, DataFile)>, PublishError> {
+        let mut waiting = Vec::new();
+        for dataset in dataset_state::datasets(&self.manifests.0)? {
+            if matches!(
+                self.standing(&dataset)?,
+                DatasetVisibility::Withdrawn | DatasetVisibility::Restricted
+            ) {
+                let files = self.manifests.read(&dataset)?.files;
+                waiting.extend(files.into_iter().map(|file| (dataset, file)));
+            }
+        }
+        Ok(waiting)
+    }
+
     /// Returns the names of a dataset's signed files that a person uploaded.
     pub fn uploaded(&self, dataset: &EntityId) -> Result<Vec<String>, PublishError> {
         let signed = self.signed(dataset)?;

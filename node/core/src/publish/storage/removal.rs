@@ -217,7 +217,10 @@ impl Publisher {
             shared.extend(files.iter().flat_map(|file| placed(dataset, file)));
         }
         let entries = self.own_files.trash().entries()?;
-        let trashed: Vec<Placed> = entries.iter().flat_map(trashed_editions).collect();
+        let mut trashed: Vec<Placed> = entries.iter().flat_map(trashed_editions).collect();
+        for (dataset, file) in self.own_files.awaiting_trash()? {
+            trashed.extend(placed(dataset, &file));
+        }
         let mut chosen: Vec<Placed> =
             shared.iter().filter(|candidate| is_named(candidate)).cloned().collect();
         if chosen.is_empty() || *is_personal_data {
@@ -303,6 +306,11 @@ impl Publisher {
         let mut unused: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
         for files in self.own_files.all_signed()?.values() {
             unused = &unused - &hashes(files);
+        }
+        for (dataset, file) in self.own_files.awaiting_trash()? {
+            if !chosen.iter().any(|(of, name, _)| *of == dataset && *name == file.name) {
+                unused = &unused - &hashes(&[file]);
+            }
         }
         // While the catalogue is incomplete, a record that shares the bytes may be missing.
         if !self.is_incomplete() {
