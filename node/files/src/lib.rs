@@ -55,7 +55,7 @@ const SIDECARS: [&str; 3] = [TABLES, PIECES, NOTE];
 const DRAFT: &str = ".draft";
 
 /// The suffix of the file with the parsed tables.
-const TABLES: &str = ".tables";
+const TABLES: &str = dela_os::data_folder::damage::TABLES;
 
 /// A folder of content-addressed files. Clones share its caches.
 #[derive(Debug, Clone)]

@@ -14,6 +14,10 @@ use crate::state_file::{Encoding, StateFileError, is_json_line};
 /// The suffix of a file that is set aside.
 pub const DAMAGED: &str = ".damaged";
 
+/// The suffix of the tables beside an edition. The node deletes the two together, so in the trash
+/// they show that the edition must exist.
+pub const TABLES: &str = ".tables";
+
 /// A damaged or unreadable file that the node cannot rebuild.
 #[derive(Debug, Clone)]
 pub struct Damage {
@@ -58,15 +62,20 @@ pub fn repair_log(path: &Path) {
     }
 }
 
-/// Checks all state that cannot be rebuilt, except the editions that [`editions`] lists. Changes
-/// nothing.
+/// Checks all state that cannot be rebuilt, without hashing the editions that [`editions`] lists.
+/// Changes nothing.
 pub fn find(data: &Path) -> Vec<Damage> {
     let mut found: Vec<Damage> = Vec::new();
     for declaration in REGISTRY {
-        if declaration.on_damage == OnDamage::Rebuild || declaration.encoding == Encoding::Hashed {
+        if declaration.on_damage == OnDamage::Rebuild {
             continue;
         }
         match declaration.paths(data) {
+            Ok(paths) if declaration.encoding == Encoding::Hashed => {
+                let editions = paths.iter().filter_map(|path| expected_edition(path));
+                let missing = editions.filter(|path| !data.join(path).exists());
+                found.extend(missing.filter_map(|path| examine(data, path, declaration)));
+            }
             Ok(paths) => {
                 let originals = paths.iter().filter_map(|path| original(path));
                 found.extend(originals.filter_map(|path| examine(data, path, declaration)));
@@ -104,10 +113,21 @@ pub fn editions(data: &Path) -> io::Result<Vec<(PathBuf, &'static Declaration)>>
 pub fn examine(data: &Path, path: PathBuf, declaration: &'static Declaration) -> Option<Damage> {
     let file = data.join(&path);
     let error = match declaration.encoding.verify_file(&file) {
-        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => None,
+        Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
+            let tables = with_suffix(&path, TABLES);
+            let is_expected = expected_edition(&tables).is_some() && data.join(&tables).exists();
+            is_expected
+                .then(|| format!("it is missing; to give it up, delete {}", tables.display()))
+        }
         verified => verified.err().map(|error| error.to_string()),
     };
     (error.is_some() || is_set_aside(&file)).then_some(Damage { path, declaration, error })
+}
+
+/// Returns the path of the edition in the trash whose tables are at this path below the data folder.
+pub fn expected_edition(tables: &Path) -> Option<PathBuf> {
+    let edition = tables.to_str()?.strip_suffix(TABLES)?;
+    tables.starts_with(super::TRASH).then(|| edition.into())
 }
 
 /// Returns the path that a file had before it was set aside, or `None` for a review's marker.

@@ -10,7 +10,7 @@ use std::path::Path;
 use dela_core::config;
 use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_os::atomic_file::{self, unless_missing};
-use dela_os::data_folder;
+use dela_os::data_folder::{self, damage};
 use dela_protocol::id::FileId;
 
 use super::archive::{self, ArchiveWriter};
@@ -109,8 +109,12 @@ impl BackupContents<'_> {
     fn rescue_editions<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
         let mut intact = BTreeSet::new();
         let mut in_trash = BTreeMap::new();
+        let expected = archive.hashes.keys().filter_map(|name| damage::expected_edition(name));
+        for name in expected.filter(|name| !archive.hashes.contains_key(name)) {
+            in_trash.extend(hash_in_name(&name).map(|named| (named, name.display().to_string())));
+        }
         for (name, hash) in &archive.hashes {
-            let named = name.file_name().and_then(|name| name.to_str()?.parse::<FileId>().ok());
+            let named = hash_in_name(name);
             let is_in_trash = name.starts_with(data_folder::TRASH);
             if named == Some(*hash) && (is_in_trash || name.starts_with(data_folder::FILES)) {
                 intact.insert(*hash);
@@ -168,6 +172,10 @@ impl BackupContents<'_> {
         }
         Ok(warnings)
     }
+}
+
+fn hash_in_name(path: &Path) -> Option<FileId> {
+    path.file_name()?.to_str()?.parse().ok()
 }
 
 /// Opens an empty draft, unless another backup is writing it.

@@ -372,3 +372,22 @@ fn a_backup_leaves_other_backups_alone() {
     assert!(machine.back_up(None).unwrap_err().to_string().contains("another backup"));
     assert_eq!(fs::read(&draft).unwrap(), b"half");
 }
+
+#[test]
+fn an_edition_that_is_missing_from_the_trash_is_reported_and_stays_in_the_backup() {
+    let machine = Machine::new();
+    let data = machine.path("data");
+    let name = format!("trash/0123/{}", blake3::hash(b"1;2"));
+    atomic_file::replace(&data.join(&name), b"1;2").unwrap();
+    fs::write(data.join(format!("{name}.tables")), "").unwrap();
+    machine.back_up(None).unwrap();
+    let is_reported =
+        || data_folder::damage::find(&data).iter().any(|damage| damage.path == Path::new(&name));
+    assert!(!is_reported());
+
+    fs::remove_file(data.join(&name)).unwrap();
+    assert!(is_reported());
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    assert_eq!(fs::read(machine.path("new").join(&name)).unwrap(), b"1;2");
+}

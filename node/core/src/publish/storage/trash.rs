@@ -243,6 +243,9 @@ impl Publisher {
         let mut all = Vec::new();
         for hash in &entry.editions {
             let path = entry.path(hash);
+            if !path.exists() {
+                return Err(TrashError::Damaged(path));
+            }
             let received = self.blocking(move |this| Ok(this.files.receive_from(&path)?)).await?;
             if received.file != *hash {
                 return Err(TrashError::Damaged(entry.path(hash)));

@@ -11,6 +11,7 @@ use dela_files::{Files, contents_beside};
 use dela_os::atomic_file;
 use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_os::clock::now;
+use dela_os::data_folder::damage::TABLES;
 use dela_os::state_file::StateFile;
 use dela_protocol::api::TrashedFile;
 use dela_protocol::description::Description;
@@ -84,7 +85,8 @@ struct TrashMetadata {
 #[derive(Debug, Clone)]
 pub(crate) struct TrashEntry {
     pub(crate) id: String,
-    /// The editions whose bytes are in the entry, newest first.
+    /// The editions in the entry, newest first. One whose bytes are missing is listed too, so that
+    /// a removal reaches its tables.
     pub(crate) editions: Vec<FileId>,
     folder: PathBuf,
     label: TrashMetadata,
@@ -96,11 +98,13 @@ impl TrashEntry {
         let label = METADATA.load(&folder.join(LABEL)).unwrap_or_default();
         let mut editions = Vec::new();
         for entry in fs::read_dir(&folder)? {
-            editions.extend(entry?.file_name().to_string_lossy().parse::<FileId>().ok());
+            let name = entry?.file_name();
+            editions.extend(name.to_string_lossy().trim_end_matches(TABLES).parse::<FileId>().ok());
         }
         let listed = label.origin.as_ref().map(|origin| origin.file.editions.as_slice());
         let order = |file: &FileId| listed?.iter().position(|one| one.file == *file);
         editions.sort_by_key(|file| (order(file), *file));
+        editions.dedup();
         let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Self { id, editions, folder, label })
     }
