@@ -8,6 +8,7 @@ pub mod disk;
 pub mod panics;
 pub mod state_file;
 pub mod subprocess;
+pub mod transfer;
 
 /// The version of this software, with the commit that it was built from.
 pub const VERSION: &str = env!("VERSION_AND_COMMIT");

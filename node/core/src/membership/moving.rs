@@ -22,6 +22,7 @@ use std::{fs, io};
 
 use dela_os::data_folder;
 use dela_os::data_folder::{ELSEWHERE, HIGH_WATER, review};
+use dela_os::transfer::transfer;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::file_replicas::Offer;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -32,7 +33,6 @@ use dela_store::{Options, Reader, SledStore, StoreError};
 use super::{CurrentFederation, Membership, MembershipError, at};
 
 pub(crate) mod former;
-mod transfer;
 
 const MOVING: &str = "moving";
 const CARRY: &str = "carry";
@@ -168,7 +168,7 @@ fn move_parts(from: &Path, to: &Path) -> Result<(), MembershipError> {
     fs::create_dir_all(to).map_err(at(to))?;
     for part in federation_parts() {
         let here = from.join(&part);
-        transfer::transfer(&here, &to.join(&part)).map_err(at(&here))?;
+        transfer(&here, &to.join(&part)).map_err(at(&here))?;
     }
     Ok(())
 }

@@ -7,8 +7,8 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use dela_os::atomic_file::{self, list_folder, with_suffix};
-use dela_os::state_file;
+use crate::atomic_file::{self, list_folder, with_suffix};
+use crate::state_file;
 
 /// The suffix of a marker beside the destination, which is then an incomplete copy.
 const COPYING: &str = ".copying.partial";
@@ -18,7 +18,7 @@ const COPIED: &str = ".copied.partial";
 
 /// Moves `from` to `to`, unless `from` is missing or `to` is taken. An empty folder is not: locking
 /// a store creates one, and a mount point always exists.
-pub(super) fn transfer(from: &Path, to: &Path) -> io::Result<()> {
+pub fn transfer(from: &Path, to: &Path) -> io::Result<()> {
     let copying = with_suffix(to, COPYING);
     let copied = with_suffix(to, COPIED);
     if !copying.exists() && !copied.exists() {
