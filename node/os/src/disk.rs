@@ -7,6 +7,7 @@
 //!
 //! Invariant: a running node keeps at least half of the reserve for its next start.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{fs, io};
@@ -57,25 +58,36 @@ impl Disk {
         Self { folder: folder.to_owned(), measured: None }
     }
 
+    /// Returns the folder, and the store in it if that is on another volume. Each has a reserve.
+    fn folders(&self) -> impl Iterator<Item = PathBuf> {
+        let device = |path: &Path| fs::metadata(path).ok().map(|metadata| metadata.dev());
+        let store = self.folder.join(STORE);
+        let is_separate = device(&store).is_some_and(|own| Some(own) != device(&self.folder));
+        [self.folder.clone()].into_iter().chain(is_separate.then_some(store))
+    }
+
     /// Deletes the reserve file if the disk has too little space to start.
     pub fn make_room(&self) {
-        let Ok((free, total)) = space(&self.folder) else { return };
-        let path = self.folder.join(RESERVE);
-        if free < reserve_of(total) && fs::remove_file(&path).is_ok() {
-            tracing::warn!(free, "the disk is full; using the reserved space to start");
+        for folder in self.folders() {
+            let Ok((free, total)) = space(&folder) else { continue };
+            if free < reserve_of(total) && fs::remove_file(folder.join(RESERVE)).is_ok() {
+                tracing::warn!(free, "the disk is full; using the reserved space to start");
+            }
         }
     }
 
     /// Grows the reserve file to its full size, or as far as the free space allows.
     pub fn keep_reserve(&self) {
-        let Ok((free, total)) = space(&self.folder) else { return };
-        let path = self.folder.join(RESERVE);
-        let kept = fs::metadata(&path).map_or(0, |kept| kept.len());
-        let wanted = reserve_of(total).min(kept.saturating_add(free));
-        if kept < wanted
-            && let Err(error) = allocate(&path, wanted)
-        {
-            tracing::debug!(%error, "cannot reserve disk space for the next start");
+        for folder in self.folders() {
+            let Ok((free, total)) = space(&folder) else { continue };
+            let path = folder.join(RESERVE);
+            let kept = fs::metadata(&path).map_or(0, |kept| kept.len());
+            let wanted = reserve_of(total).min(kept.saturating_add(free));
+            if kept < wanted
+                && let Err(error) = allocate(&path, wanted)
+            {
+                tracing::debug!(%error, "cannot reserve disk space for the next start");
+            }
         }
     }
 
@@ -106,7 +118,7 @@ impl Disk {
     /// volume. If the space cannot be measured, a failing write will reveal a full disk.
     #[doc(hidden)]
     pub fn volumes(&self) -> impl Iterator<Item = (u64, u64)> {
-        [space(&self.folder), space(&self.folder.join(STORE))].into_iter().flatten()
+        self.folders().filter_map(|folder| space(&folder).ok())
     }
 
     /// Returns whether storing `bytes` of replicas would leave enough space for the node's own
@@ -180,13 +192,13 @@ fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the total length of the files in a folder and its subfolders.
+/// Returns the total length of the files in a folder and its subfolders, without a reserve.
 #[doc(hidden)]
 pub fn folder_bytes(folder: &Path) -> io::Result<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        if entry.file_name() == crate::atomic_file::LOST_AND_FOUND {
+        if entry.file_name() == crate::atomic_file::LOST_AND_FOUND || entry.file_name() == RESERVE {
             continue;
         }
         let metadata = entry.metadata()?;

@@ -19,6 +19,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use dela_os::atomic_file::{replace, sync_folder};
 use dela_os::atomic_file::{unless_missing, with_suffix};
+use dela_os::data_folder::RESERVE;
+use dela_os::transfer::transfer;
 
 use crate::error::StoreError;
 use crate::error::at;
@@ -194,7 +196,7 @@ impl Folder {
             .chain((2..=1_000).map(|again| named(&format!("-{again}"))))
             .find(|path| !path.exists())
             .unwrap_or_else(|| named("-more"));
-        let renamed = fs::rename(&self.dir, &aside).and_then(|()| fs::create_dir(&self.dir));
+        let renamed = transfer(&self.dir, &aside).and_then(|()| fs::create_dir_all(&self.dir));
         let synced = renamed.and_then(|()| match self.dir.parent() {
             Some(parent) => sync_folder(parent),
             None => Ok(()),
@@ -242,9 +244,12 @@ impl Folder {
     }
 
     fn names(&self) -> Result<Vec<String>, StoreError> {
-        let name =
-            |entry: io::Result<fs::DirEntry>| Ok(entry?.file_name().to_string_lossy().into());
-        fs::read_dir(&self.dir).and_then(|all| all.map(name).collect()).map_err(at(&self.dir))
+        let paths = dela_os::atomic_file::list_folder(&self.dir).map_err(at(&self.dir))?;
+        let names = paths.iter().filter_map(|path| path.file_name());
+        Ok(names
+            .filter(|name| *name != RESERVE)
+            .map(|name| name.to_string_lossy().into())
+            .collect())
     }
 
     /// Reads a marker file, or returns `None` if it is missing. Invalid UTF-8 is replaced, so that

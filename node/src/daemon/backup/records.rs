@@ -169,7 +169,7 @@ fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
         let target = to.join(path.file_name().unwrap_or_default());
         if path.is_dir() {
             copy_folder(&path, &target)?;
-        } else {
+        } else if !path.ends_with(data_folder::RESERVE) {
             fs::copy(path, target)?;
         }
     }
