@@ -284,3 +284,18 @@ async fn removing_a_file_deletes_the_edition_that_is_held_under_its_earlier_name
     remove(&node, dataset, "name=y.csv&personal_data=true").await;
     assert_eq!(super::held::waiting(&node).await.len(), 0);
 }
+
+#[tokio::test]
+async fn a_revert_at_the_limit_on_editions_deletes_none() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    for number in 0..12 {
+        put(&node, dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
+    }
+    let mut expected = editions(&node, dataset).await;
+    expected.swap(0, 1);
+    let path =
+        format!("/api/v1/datasets/{dataset}/files/current?name=x.csv&edition={}", expected[0]);
+    assert_eq!(call(&node, "POST", &path).await.status, StatusCode::OK);
+    assert_eq!(editions(&node, dataset).await, expected);
+}

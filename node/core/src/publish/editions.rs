@@ -143,6 +143,15 @@ pub(super) fn add(editions: &mut Editions, name: &str, new: Edition) -> Result<b
         former.tables.clear();
     }
     file.editions.insert(0, new);
+    // A revert lists the same bytes twice. That entry gives way before the only copy of others does.
+    if file.editions.len() > EDITIONS_PER_FILE_MAX {
+        let mut seen = std::collections::BTreeSet::new();
+        let is_repeated: Vec<_> =
+            file.editions.iter().map(|edition| !seen.insert(edition.file)).collect();
+        if let Some(oldest) = is_repeated.iter().rposition(|is_repeated| *is_repeated) {
+            file.editions.remove(oldest);
+        }
+    }
     file.editions.truncate(EDITIONS_PER_FILE_MAX);
     Ok(true)
 }
