@@ -104,8 +104,12 @@ async fn a_linked_file_is_shared_once_link_fetching_is_on() {
         assert_eq!(dataset(&node).await.files[0].editions.len(), editions, "{hour}");
     }
 
+    let files = dataset(&node).await.files;
+    let mut outdated = dela_protocol::edition::Editions { dataset: view.summary.id, files };
     publish(&node, &[]).await;
     read(&reader, again.after(DAY).after(DAY)).await;
+    node.index.reader().removals().of(&node.own).unwrap().strip(&mut outdated);
+    assert_eq!(outdated.files, [], "it also stops at nodes that get no new records");
     assert!(dataset(&node).await.files.is_empty(), "its link is no more");
     assert_eq!((reader.links().list().links.len(), node.files_in("files")), (0, 0));
     assert_eq!(node.publisher.trash().unwrap().files[0].editions.len(), 3);

@@ -299,3 +299,16 @@ async fn a_revert_at_the_limit_on_editions_deletes_none() {
     assert_eq!(call(&node, "POST", &path).await.status, StatusCode::OK);
     assert_eq!(editions(&node, dataset).await, expected);
 }
+
+#[tokio::test]
+async fn removing_one_edition_covers_it_in_a_list_from_before_a_rename() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    let mut outdated = Editions { dataset, files: view(&node, dataset).await.files };
+    put(&node, dataset, "y.csv&replaces=x.csv", RIGHT).await;
+    remove(&node, dataset, &format!("name=y.csv&edition={}", hash(WRONG))).await;
+    node.index.reader().removals().of(&node.own).unwrap().strip(&mut outdated);
+    assert_eq!(outdated.files, []);
+    assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
+}

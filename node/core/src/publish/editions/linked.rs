@@ -107,7 +107,11 @@ impl Publisher {
             let retired: Vec<DataFile> =
                 editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
             intent.released.extend(hashes(&retired));
-            self.blocking(move |this| this.own_files.trash_unlinked(&dataset, retired)).await?;
+            let retire = move |this: &Self| {
+                this.own_files.trash_unlinked(&dataset, retired.clone())?;
+                this.retract_files(dataset, &retired)
+            };
+            self.blocking(retire).await?;
             statements.push(without_files(&editions));
         }
         if statements.is_empty() {

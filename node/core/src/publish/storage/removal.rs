@@ -284,6 +284,15 @@ impl Publisher {
             let is_uploaded = uploaded.get(dataset).is_some_and(|names| names.contains(name));
             let mut removal = Removal::new(*dataset, name, edition, removed_at);
             removal.is_personal_data = is_personal_data;
+            if !retractions.iter().any(|retraction| {
+                retraction.dataset == *dataset && retraction.name() == Some(removal.name)
+            }) {
+                for former in self.former_names_of(*dataset, name, edition)? {
+                    let mut renamed = removal;
+                    renamed.name = name_hash(&former);
+                    removals.push(renamed);
+                }
+            }
             removal.is_linked = (is_shared && !is_uploaded)
                 || self.index.links().has_fetched(dataset, name, &edition.file);
             removals.push(removal);

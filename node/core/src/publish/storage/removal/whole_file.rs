@@ -4,6 +4,7 @@
 //! or in the trash.
 
 use dela_os::clock::now;
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::EntityId;
 use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::time::Timestamp;
@@ -54,6 +55,42 @@ impl Publisher {
         };
         let former_names = self.former_names(dataset, &request.name)?;
         Ok(former_names.iter().chain([&request.name]).map(retract).collect())
+    }
+
+    /// Retracts files that leave a dataset for the trash, as when their link is no longer public.
+    pub(in crate::publish) fn retract_files(
+        &self,
+        dataset: EntityId,
+        files: &[DataFile],
+    ) -> Result<(), PublishError> {
+        let mut retractions = Vec::new();
+        for file in files {
+            let Some(newest) = file.editions.iter().max_by_key(|edition| edition.issued_at) else {
+                continue;
+            };
+            let former_names = self.former_names_of(dataset, &file.name, newest)?;
+            for name in former_names.iter().chain([&file.name]) {
+                retractions.push(Retraction::of_file(dataset, name, newest.issued_at, false));
+            }
+        }
+        self.change_removals(|set| set.retract(&retractions, now()))
+    }
+
+    /// Returns the earlier names under which an outdated list may have an edition. A name that another
+    /// file had taken by then is not among them.
+    pub(super) fn former_names_of(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        edition: &Edition,
+    ) -> Result<Vec<String>, PublishError> {
+        let mut names = self.former_names(dataset, name)?;
+        for other in self.own_files.signed(&dataset)? {
+            if other.editions.iter().any(|listed| listed.issued_at <= edition.issued_at) {
+                names.retain(|name| *name != other.name);
+            }
+        }
+        Ok(names)
     }
 
     fn former_names(&self, dataset: EntityId, name: &str) -> Result<Vec<String>, PublishError> {
