@@ -312,3 +312,16 @@ async fn removing_one_edition_covers_it_in_a_list_from_before_a_rename() {
     assert_eq!(outdated.files, []);
     assert_eq!(editions(&node, dataset).await, [hash(RIGHT)]);
 }
+
+#[tokio::test]
+async fn a_removal_can_be_repeated_as_one_for_personal_data() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    for name in ["x.csv", "copy.csv"] {
+        put(&node, dataset, name, WRONG).await;
+    }
+    remove(&node, dataset, "name=x.csv").await;
+    remove(&node, dataset, "name=x.csv&personal_data=true").await;
+    assert!(node.publisher.is_removed_as_personal_data(&hash(WRONG)));
+    assert_eq!(editions(&node, dataset).await, []);
+}

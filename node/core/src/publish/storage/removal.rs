@@ -14,7 +14,7 @@ use std::sync::Arc;
 use dela_os::clock::now;
 use dela_protocol::api::{PausedLink, PausedLinkList, RemovalReport, RemovedEdition};
 use dela_protocol::edition::{DataFile, Edition, Editions};
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::{EntityId, FileId, Sha256};
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
@@ -226,6 +226,11 @@ impl Publisher {
         if chosen.is_empty() || *is_personal_data {
             chosen.extend(trashed.iter().filter(|candidate| is_named(candidate)).cloned());
         }
+        if chosen.is_empty() && *is_personal_data {
+            let removed = self.ordinarily_removed(dataset, name).into_iter().filter(is_named);
+            trashed.extend(removed.clone());
+            chosen.extend(removed);
+        }
         if chosen.is_empty() {
             let what =
                 edition.map_or_else(|| name.clone(), |hash| format!("{name}, edition {hash}"));
@@ -237,6 +242,26 @@ impl Publisher {
             chosen = all.filter(|(.., one)| files.contains(&one.file)).collect();
         }
         Ok(chosen)
+    }
+
+    /// Returns the editions of a file that were removed, but not as personal data. Only their ids and
+    /// times are still known.
+    fn ordinarily_removed(&self, dataset: EntityId, name: &str) -> Vec<Placed> {
+        let set = self.own_removals();
+        let removals = set.iter().flat_map(|set| set.removals()).filter(|removal| {
+            !removal.is_personal_data
+                && removal.dataset == dataset
+                && removal.name == name_hash(name)
+        });
+        let edition = |removal: &Removal| Edition {
+            file: removal.file,
+            issued_at: removal.through,
+            sha256: Sha256::from_bytes([0; 32]),
+            bytes: 0,
+            media_type: String::new(),
+            tables: Vec::new(),
+        };
+        removals.map(|removal| (dataset, name.to_owned(), edition(removal))).collect()
     }
 
     /// Finds one of the agency's datasets, also if it is withdrawn or hidden, or only the trash has it.
