@@ -273,6 +273,12 @@ async fn a_removal_from_a_fast_clock_counts_as_earlier_than_what_follows_it() {
     assert_eq!(super::held::waiting(&node).await.len(), 1);
     let set = removals.of(&node.own).unwrap();
     assert!(set.removals().any(|removal| removal.removed_at > misdated.removed_at));
+
+    let other = publish(&node, "b", "").await;
+    put(&node, other, "z.csv&anyway=true", WRONG).await;
+    withdraw(&node, other).await;
+    remove(&node, dataset, "name=x.csv").await;
+    assert_eq!(trashed(&node).await, 1, "a person has shared these bytes since");
 }
 
 #[tokio::test]

@@ -397,6 +397,12 @@ impl Publisher {
                 if let Some(removal) = set.covering(editions.dataset, name, edition) {
                     edition.issued_at = after(removal.through).max(now());
                 }
+                // The trash deletes all copies of personal data from before their removal.
+                for removal in set.removals().filter(|removal| removal.is_personal_data) {
+                    if removal.file == edition.file {
+                        edition.issued_at = edition.issued_at.max(after(removal.removed_at));
+                    }
+                }
                 let retractions = set.retracting(editions.dataset, name, edition.issued_at);
                 if let Some(through) = retractions.map(|retraction| retraction.through).max() {
                     edition.issued_at = after(through);
