@@ -49,6 +49,10 @@ const VERSION: u32 = 1;
 /// The agency's catalogue as RDF, for other tools. It is included when the node runs.
 const CATALOGUE: &str = "catalogue.ttl";
 
+/// The file with the time of the restored backup, and then that of the restore. Later backups contain
+/// it, which tells them from those that were made before the restore.
+const RESTORED_FROM: &str = "restored-from";
+
 /// The staging folder of a restore.
 const RESTORING: &str = "restoring";
 
@@ -126,6 +130,12 @@ pub(super) enum BackupError {
          restore`, or choose another name"
     )]
     NewerKeys(PathBuf),
+    /// The file is newer than the backup that the node was restored from.
+    #[error(
+        "{0} is newer than the backup that this node was restored from, so it may have the only copy \
+         of some data; it was not changed. Restore it with `delad restore`, or move it away"
+    )]
+    NotRestored(PathBuf),
     /// The file is a backup with entries that the node has lost.
     #[error(
         "{path} has entries that the node lacks, or has older versions of ({count}); the file was \
@@ -233,6 +243,7 @@ fn make(
     let target = Some(args.file.as_path()).filter(|file| *file != Path::new("-"));
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let earlier = target.filter(|_| replaces);
+    earlier.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
     if let (Some(why), Some(path)) = (&keys.fault, earlier) {
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
     }

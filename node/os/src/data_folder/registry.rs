@@ -303,6 +303,12 @@ pub const REGISTRY: &[Name] = &[
     .urgent("Poster som ingen annan nod har saknas. Återställ en annan säkerhetskopia.")
     .with_cells(Cells::Erased),
     Name::new("catalogue.ttl", "The descriptions in a restored backup", NONE).rebuilt().left_out(),
+    Name::new(
+        "restored-from",
+        "The times of the last restored backup, and of its restore",
+        "A newer backup from before the restore can be replaced.",
+    )
+    .rebuilt(),
     Name::new("before-damage", "Intact copies of damaged files, from a restored backup", NONE)
         .rebuilt(),
     Name::new("*.restored", "Restored files whose names were taken", NONE).rebuilt(),

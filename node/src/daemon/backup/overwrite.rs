@@ -15,7 +15,7 @@ use dela_protocol::id::{AgencyId, FileId};
 use serde::Deserialize;
 use tar::Archive;
 
-use super::{BackupError, LABEL, at, is_backup, is_identity_file};
+use super::{BackupError, BackupMetadata, LABEL, RESTORED_FROM, at, is_backup, is_identity_file};
 
 /// The most bytes that are read of a label or a key statement. Both take less than a few kilobytes.
 const ENTRY_BYTES_MAX: u64 = 64 * 1024;
@@ -57,20 +57,52 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
     Ok(true)
 }
 
+/// Fails if the data folder was restored from an older backup than the one at `path`, and so does not
+/// continue it.
+pub(super) fn check_ancestry(path: &Path, data: &Path) -> Result<(), BackupError> {
+    let marker = data.join(RESTORED_FROM);
+    let own = atomic_file::unless_missing(std::fs::read(&marker))
+        .map_err(at(&marker))?
+        .unwrap_or_default();
+    let restored =
+        String::from_utf8_lossy(&own).lines().next().and_then(|line| line.parse::<u64>().ok());
+    let Some(restored) = restored else { return Ok(()) };
+    let bytes_of = |name| {
+        let mut bytes = Vec::new();
+        read_entry(path, name, |entry| entry.take(ENTRY_BYTES_MAX).read_to_end(&mut bytes))?;
+        Ok::<_, BackupError>(bytes)
+    };
+    let label = serde_json::from_slice::<BackupMetadata>(&bytes_of(LABEL)?);
+    let is_newer = label.is_ok_and(|label| label.made_at.as_millis() > restored);
+    if is_newer && bytes_of(RESTORED_FROM)? != own {
+        return Err(BackupError::NotRestored(path.to_owned()));
+    }
+    Ok(())
+}
+
+/// Reads the entry with this name, if the intact part of a backup has one.
+fn read_entry<T>(
+    path: &Path,
+    name: &str,
+    read: impl FnOnce(tar::Entry<'_, File>) -> io::Result<T>,
+) -> Result<Option<T>, BackupError> {
+    let mut archive = Archive::new(File::open(path).map_err(at(path))?);
+    let mut entries = archive.entries_with_seek().map_err(at(path))?.map_while(Result::ok);
+    let found = entries.find(|entry| *entry.path_bytes() == *name.as_bytes());
+    found.map(read).transpose().map_err(at(path))
+}
+
 /// Fails if the earlier backup at a path has entries that `records` lack, as after a reset of the
-/// catalogue or the restore of a still older backup.
+/// catalogue.
 pub(super) fn check_records(
     path: &Path,
     records: &BackupRecords,
     agency: &Agency,
 ) -> Result<(), BackupError> {
-    let mut archive = Archive::new(File::open(path).map_err(at(path))?);
-    let mut entries = archive.entries_with_seek().map_err(at(path))?.map_while(Result::ok);
-    let found =
-        entries.find(|entry| *entry.path_bytes() == *data_folder::RESTORED_RECORDS.as_bytes());
-    let Some(entry) = found else { return Ok(()) };
-    let earlier =
-        BackupRecords::from_reader(io::BufReader::new(entry), agency).map_err(at(path))?;
+    let earlier = read_entry(path, data_folder::RESTORED_RECORDS, |entry| {
+        BackupRecords::from_reader(io::BufReader::new(entry), agency)
+    })?;
+    let Some(earlier) = earlier else { return Ok(()) };
     match records.lost_since(&earlier) {
         0 => Ok(()),
         count => Err(BackupError::NewerRecords { path: path.to_owned(), count }),

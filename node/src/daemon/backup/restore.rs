@@ -145,6 +145,8 @@ fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<
         &draft.join(data_folder::BACKED_UP),
         format!("{}\n", label.made_at).as_bytes(),
     )?;
+    let times = format!("{}\n{}\n", label.made_at.as_millis(), dela_os::clock::now().as_millis());
+    atomic_file::replace(&draft.join(super::RESTORED_FROM), times.as_bytes())?;
     let (path, mut text) = (draft.join(data_folder::RESTORED_RECORDS), String::new());
     if !path.exists() {
         text.push_str(

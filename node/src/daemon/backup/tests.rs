@@ -391,3 +391,19 @@ fn an_edition_that_is_missing_from_the_trash_is_reported_and_stays_in_the_backup
     machine.restore("new").unwrap();
     assert_eq!(fs::read(machine.path("new").join(&name)).unwrap(), b"1;2");
 }
+
+#[test]
+fn after_a_restore_a_newer_backup_from_before_it_is_not_replaced() {
+    let machine = Machine::new();
+    let back_up = |data: &str, name: &str| {
+        let args = BackupArgs { file: machine.path(name), new_passphrase_file: None };
+        backup(None, &machine.config(data), None, &args)
+    };
+    machine.back_up(None).unwrap();
+    machine.restore("new").unwrap();
+    back_up("data", "newer.tar").unwrap();
+    assert!(matches!(back_up("new", "newer.tar"), Err(BackupError::NotRestored(_))));
+    for _ in 0..2 {
+        back_up("new", "backup.tar").unwrap();
+    }
+}
