@@ -241,6 +241,13 @@ fn make(
     let (agency, software) = (&keys.agency, dela_os::VERSION.to_owned());
     let label = BackupMetadata { version: VERSION, agency: agency.id(), made_at: now(), software };
     let target = Some(args.file.as_path()).filter(|file| *file != Path::new("-"));
+    // A rename would replace a symbolic link, and leave its target outdated.
+    let linked = target
+        .filter(|file| file.is_symlink())
+        .map(follow_link)
+        .transpose()
+        .map_err(at(&args.file))?;
+    let target = linked.as_deref().or(target);
     let replaces = target.map_or(Ok(false), |file| overwrite::check(file, agency))?;
     let earlier = target.filter(|_| replaces);
     earlier.map(|path| overwrite::check_ancestry(path, data)).transpose()?;
@@ -410,6 +417,11 @@ impl Keys {
     fn contains(&self, name: &Path) -> bool {
         self.files.iter().any(|(known, _)| Path::new(known) == name)
     }
+}
+
+/// Returns the target of a symbolic link, which need not exist yet.
+fn follow_link(link: &Path) -> io::Result<PathBuf> {
+    link.canonicalize().or_else(|_| Ok(atomic_file::folder_of(link).join(link.read_link()?)))
 }
 
 fn is_key(name: &str) -> bool {

@@ -95,7 +95,8 @@ pub fn find(data: &Path) -> Vec<Damage> {
 pub fn unwritable_folders(data: &Path) -> Vec<(PathBuf, io::Error)> {
     let unwritable = super::folders(data).into_iter().filter_map(|folder| {
         let access = rustix::fs::access(&folder, rustix::fs::Access::WRITE_OK);
-        Some((folder, unless_missing(access.map_err(io::Error::from)).err()?))
+        let error = io::Error::from(access.err()?);
+        (error.kind() != io::ErrorKind::NotFound || folder.is_symlink()).then_some((folder, error))
     });
     unwritable.collect()
 }

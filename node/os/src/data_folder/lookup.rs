@@ -34,7 +34,9 @@ pub fn declaration_of(relative: &Path) -> Option<&'static Declaration> {
 pub fn folders(data: &Path) -> Vec<PathBuf> {
     let names: BTreeSet<&str> =
         REGISTRY.iter().filter_map(|entry| entry.pattern.split('/').next()).collect();
-    let inside = names.into_iter().map(|name| data.join(name)).filter(|path| path.is_dir());
+    // The target of a broken link may be on a disk that is not mounted.
+    let is_folder = |path: &PathBuf| path.is_dir() || (path.is_symlink() && !path.exists());
+    let inside = names.into_iter().map(|name| data.join(name)).filter(is_folder);
     [data.to_owned()].into_iter().chain(inside).collect()
 }
 

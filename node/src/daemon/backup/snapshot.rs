@@ -72,6 +72,12 @@ impl Snapshot {
         // The folders at the top may be links to another disk. Deeper links are not followed.
         let is_top = name.components().count() == 1;
         let found = if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) };
+        if found.is_err() && data_folder::folders(data).contains(&path) && path.is_symlink() {
+            let name = name.display();
+            return Err(io::Error::other(format!(
+                "{name} is a broken link; check that its disk is mounted"
+            )));
+        }
         // It may have been deleted after the folder was listed.
         let Some(metadata) = unless_missing(found)? else { return Ok(()) };
         if metadata.is_dir() {

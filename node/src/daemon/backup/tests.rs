@@ -407,3 +407,16 @@ fn after_a_restore_a_newer_backup_from_before_it_is_not_replaced() {
         back_up("new", "backup.tar").unwrap();
     }
 }
+
+#[test]
+fn links_are_followed_and_a_broken_one_is_not_taken_for_an_empty_folder() {
+    let machine = Machine::new();
+    std::os::unix::fs::symlink("real.tar", machine.path("backup.tar")).unwrap();
+    for _ in 0..2 {
+        machine.back_up(None).unwrap();
+        assert!(machine.path("backup.tar").is_symlink() && is_backup(&machine.path("real.tar")));
+    }
+    std::os::unix::fs::symlink("absent", machine.path("data/trash")).unwrap();
+    assert!(machine.back_up(None).unwrap_err().to_string().contains("trash is a broken link"));
+    assert_eq!(data_folder::damage::unwritable_folders(&machine.path("data")).len(), 1);
+}

@@ -93,9 +93,9 @@ fn unwritable(folder: &Path, error: &std::io::Error, say: Localiser) -> Problem 
         format!("The node cannot save or delete files in its folder {name}."),
     );
     let remedy = say.of(
-        "Be IT att kontrollera mappens ägare och rättigheter, och att disken inte är skrivskyddad.",
-        "Ask the operator to check the folder's owner and permissions, and that its disk is not \
-         read-only.",
+        "Be IT att kontrollera mappens ägare och rättigheter, och att disken är monterad och skrivbar.",
+        "Ask the operator to check the folder's owner and permissions, and that its disk is \
+         mounted and writable.",
     );
     let problem = Problem::new(KIND, &format!("unwritable-{name}"), cause, remedy);
     problem.urgent().with_detail(format!("{}: {error}", folder.display()))
