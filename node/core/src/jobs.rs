@@ -260,7 +260,9 @@ impl Jobs {
                 entry.known_removal =
                     self.0.publisher.last_removal(entry.dataset, &entry.definition.file);
                 // Otherwise an unchanged source would replace a person's later correction.
-                if !self.is_delivery_listed(entry) {
+                if self.delivery_age(entry).is_none()
+                    && !self.0.index.driver_status().is_recovering()
+                {
                     entry.delivered = None;
                 }
             }
@@ -273,12 +275,19 @@ impl Jobs {
         })
     }
 
-    /// Returns whether the job's last delivery is still an edition of its file.
-    fn is_delivery_listed(&self, job: &JobEntry) -> bool {
-        let Some(delivery) = &job.delivered else { return false };
+    /// Returns whether a restored job's source differs from the public file, and no person has chosen
+    /// between them.
+    pub(crate) fn has_diverged(&self, id: &str) -> bool {
+        self.read(id, Clone::clone)
+            .is_ok_and(|job| job.may_have_diverged && self.delivery_age(&job) != Some(0))
+    }
+
+    /// Returns how many editions are newer than the job's last delivery, if that is still listed.
+    fn delivery_age(&self, job: &JobEntry) -> Option<usize> {
+        let delivery = job.delivered.as_ref()?;
         let files = self.0.index.public_files(&self.0.index.own(), &job.dataset);
         let named = files.iter().flatten().filter(|file| file.name == job.definition.file);
-        named.flat_map(|file| &file.editions).any(|edition| edition.file == delivery.file)
+        named.flat_map(|file| &file.editions).position(|edition| edition.file == delivery.file)
     }
 
     /// Removes a job. Its file stays published. Writes to the disk.

@@ -385,3 +385,18 @@ async fn resuming_a_job_whose_source_is_unchanged_keeps_a_correction() {
     assert_eq!(steward.scheduled_run().await, "unchanged");
     assert_eq!(steward.public().await, table(20, 1));
 }
+
+#[tokio::test]
+async fn after_a_restore_a_person_chooses_between_the_source_and_a_later_edition() {
+    let mut steward = Steward::new().await;
+    steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
+    dela_os::data_folder::review::require(steward.node.dir.path()).unwrap();
+    steward.restart_overdue().await;
+    steward.change(json!({ "is_paused": false }));
+    poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "unchanged").await;
+    assert_eq!(steward.public().await, table(20, 1));
+    assert!(steward.only_problem().contains("differs from the job's source"));
+
+    assert_eq!(steward.run().await.state, "published");
+    assert!(steward.problems().is_empty());
+}

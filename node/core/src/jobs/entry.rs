@@ -28,6 +28,10 @@ pub(super) struct JobEntry {
     /// Whether it was restored from a backup, and no person has resumed it since.
     #[serde(skip)]
     pub(super) is_restored: bool,
+    /// Whether it was resumed after a restore, and its delivery has not been public since. The public
+    /// edition may then be a person's correction, or the job's own from after the backup.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(super) may_have_diverged: bool,
     /// The file's last removal when a person added or resumed the job.
     pub(super) known_removal: Option<Timestamp>,
     /// It changes only when a run ends, so an interrupted run is repeated after a restart.
@@ -87,6 +91,7 @@ impl JobEntry {
             title,
             is_paused: false,
             is_restored: false,
+            may_have_diverged: false,
             known_removal: None,
             next_at: Timestamp::default(),
             requests: 0,
@@ -141,7 +146,7 @@ impl JobEntry {
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
-            self.is_restored = false;
+            self.may_have_diverged = core::mem::take(&mut self.is_restored);
             self.delivered.take_if(|_| has_new_source);
             self.next_at = now;
         } else if self.definition != before {

@@ -44,6 +44,7 @@ pub enum Reason {
     TooLarge,
     Removed,
     Restored,
+    Diverged,
     Discarded,
     Dataset,
     Node,
@@ -155,6 +156,13 @@ impl Reason {
                  källan och återuppta jobbet, eller ta bort det.",
                 "The job comes from a backup, and may have been changed since. Check its source and \
                  resume it, or remove it. The command is `dela job set ID --resume`.",
+            ),
+            Self::Diverged => words(
+                "Efter återställningen skiljer sig filen från jobbets källa. Kör jobbet för att \
+                 publicera källan, eller pausa och återuppta det för att behålla filen.",
+                "Since the restore, the file differs from the job's source. Run the job to publish \
+                 the source, or pause and resume it to keep the file. The commands are `dela job \
+                 run ID` and `dela job set ID --resume`.",
             ),
             Self::Discarded => words(
                 "Jobbets senaste fil har kastats. Rätta källan och kör jobbet igen.",

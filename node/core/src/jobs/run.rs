@@ -104,6 +104,7 @@ impl Jobs {
             entry.delivered = job.delivered;
             entry.held = job.held;
             if error.is_none() {
+                entry.may_have_diverged &= self.delivery_age(&entry) != Some(0);
                 entry.title = self.0.publisher.dataset_title(entry.dataset);
             }
             entry.record(run, error);

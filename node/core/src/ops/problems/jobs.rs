@@ -19,6 +19,9 @@ pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
             JobState::Idle(JobOutcome::Held) if jobs.has_discarded_file(&job.id) => {
                 (Reason::Discarded, None)
             }
+            JobState::Idle(JobOutcome::Unchanged) if jobs.has_diverged(&job.id) => {
+                (Reason::Diverged, None)
+            }
             JobState::New | JobState::Running | JobState::Idle(_) => {
                 (Reason::from_code(&last.reason?)?, last.message)
             }
