@@ -400,3 +400,17 @@ async fn after_a_restore_a_person_chooses_between_the_source_and_a_later_edition
     assert_eq!(steward.run().await.state, "published");
     assert!(steward.problems().is_empty());
 }
+
+#[tokio::test]
+async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
+    let steward = Steward::new().await;
+    let Node { dir, publisher, stop, .. } = &steward.node;
+    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    std::fs::rename(dir.path().join("held"), dir.path().join("saved")).unwrap();
+    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    std::fs::rename(dir.path().join("saved"), dir.path().join("held")).unwrap();
+    only_waiting(&steward.node).await;
+
+    tokio::spawn(publisher.clone().tidy(stop.clone()));
+    poll_until(|| publisher.pending_editions().unwrap().is_empty()).await;
+}

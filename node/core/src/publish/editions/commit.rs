@@ -249,7 +249,7 @@ impl PublishGuard {
     ) -> Result<HeldEdition, PublishError> {
         let concerns = plan.all_concerns();
         let EditionPlan { file, options, joining, is_linked, .. } = plan;
-        let held = HeldEdition {
+        let mut held = HeldEdition {
             dataset,
             name: file.name,
             edition: file.edition.file,
@@ -260,6 +260,7 @@ impl PublishGuard {
             is_stored: true,
             concerns,
             since: file.edition.issued_at,
+            known_editions: Vec::new(),
             known_removal: Some(self.publisher.latest_removal()),
             is_paged: options.is_paged,
             schemas: options.file.schemas,
@@ -268,6 +269,7 @@ impl PublishGuard {
         };
         let upload = file.received.draft;
         self.blocking(move |this| {
+            held.known_editions = this.shared_editions(&held)?;
             let held = this.held.hold(held, upload.path())?;
             upload.forget();
             Ok(held)

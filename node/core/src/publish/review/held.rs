@@ -322,6 +322,26 @@ impl Publisher {
         .await
     }
 
+    /// Returns the shared editions of a held edition's file.
+    pub(crate) fn shared_editions(&self, held: &HeldEdition) -> Result<Vec<FileId>, IndexError> {
+        let files = self.own_files.signed(&held.dataset)?.into_iter();
+        let editions = files.filter(|file| file.name == held.name).flat_map(|file| file.editions);
+        Ok(editions.map(|edition| edition.file).collect())
+    }
+
+    /// Deletes the held editions that a later one has superseded, and that a restore has brought back.
+    pub(crate) fn drop_superseded_holds(&self) -> Result<(), PublishError> {
+        for held in self.held.all()? {
+            let known = &held.known_editions;
+            if !known.is_empty()
+                && self.shared_editions(&held)?.iter().any(|file| !known.contains(file))
+            {
+                self.held.delete(&held.dataset, &held.name)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns how sharp changes in a dataset's files are treated. Reads the disk.
     #[doc(hidden)]
     pub fn guard_settings(&self, dataset: &EntityId) -> Result<GuardSettings, PublishError> {

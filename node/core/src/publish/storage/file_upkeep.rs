@@ -80,6 +80,7 @@ impl Publisher {
         });
         let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
         self.blocking(Self::purge_trash).await?;
+        self.blocking(Self::drop_superseded_holds).await?;
         turn.retract_withdrawn_lists().await?;
         if !withdrawals.is_empty() {
             tracing::warn!(

@@ -57,6 +57,9 @@ pub struct HeldEdition {
     /// The time of the agency's latest removal when it was held. Release 0.3.0 did not record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) known_removal: Option<Timestamp>,
+    /// The editions that its file had then.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) known_editions: Vec<FileId>,
     /// Whether its URL is that of a paged API.
     pub(crate) is_paged: bool,
     /// The schemas that were supplied with it.
