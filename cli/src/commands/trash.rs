@@ -44,7 +44,8 @@ enum TrashSubcommand {
 
 /// Share a file again, with all its editions
 ///
-/// If its dataset is no longer published, the dataset is published again too.
+/// If its dataset is no longer published, the dataset is published again too, with the description
+/// that the trash has. After `delad restore`, check that it was not restricted later.
 #[derive(Debug, Args)]
 struct RestoreArgs {
     /// The file: its id in the trash, its name, or the hash of an edition

@@ -331,3 +331,18 @@ async fn a_removal_can_be_repeated_as_one_for_personal_data() {
     assert!(node.publisher.is_removed_as_personal_data(&hash(WRONG)));
     assert_eq!(editions(&node, dataset).await, []);
 }
+
+#[tokio::test]
+async fn the_trash_does_not_lift_a_restriction_from_after_the_file_came_there() {
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    withdraw(&node, dataset).await;
+    let restricted = "; <http://purl.org/dc/terms/accessRights> \
+                      <http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
+    publish(&node, "a", restricted).await;
+    withdraw(&node, dataset).await;
+    let answer = call(&node, "POST", "/api/v1/trash/x.csv/restore").await;
+    assert!(answer.text().contains("public"), "{}", answer.text());
+    assert_eq!(trashed(&node).await, 1);
+}

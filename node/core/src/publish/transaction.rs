@@ -191,6 +191,9 @@ impl PreparedPublication {
                 continue;
             }
             let dataset = statement.entity(&own);
+            if statement.kind == RecordKind::Withdrawal {
+                own_files.keep_restriction(&dataset)?;
+            }
             if own_files.signed(&dataset)?.is_empty() {
                 continue;
             }

@@ -177,6 +177,17 @@ impl OwnFiles {
             .map_err(PublishError::Disk)
     }
 
+    /// Records in the trash that a dataset is restricted, if it is, before a withdrawal ends that record.
+    pub(crate) fn keep_restriction(&self, dataset: &EntityId) -> Result<(), PublishError> {
+        let record = self.index.reader().newest_of(&self.index.own(), dataset)?;
+        if let Some(record) =
+            record.filter(|record| record.kind() == RecordKind::Dataset && restricts(record.body()))
+        {
+            self.trash.redescribe(dataset, record.body())?;
+        }
+        Ok(())
+    }
+
     /// Makes the manifest of these files, carrying over the origin of each known edition.
     fn manifest_of(&self, dataset: &EntityId, files: Vec<DataFile>, before: &Manifest) -> Manifest {
         let known = hashes(&before.files);

@@ -172,6 +172,20 @@ impl Trash {
         Ok(entries)
     }
 
+    /// Replaces the description with which a dataset's entries would publish it again.
+    pub(super) fn redescribe(&self, dataset: &EntityId, body: &[u8]) -> io::Result<()> {
+        let description = Some(data_encoding::BASE64.encode(body));
+        for TrashEntry { folder, mut label, .. } in self.entries()? {
+            let origin = label.origin.as_mut().filter(|origin| origin.dataset == *dataset);
+            if let Some(origin) = origin.filter(|origin| origin.description != description) {
+                origin.description.clone_from(&description);
+                let write = || METADATA.write(&folder.join(LABEL), &label);
+                dela_os::disk::with_reserve(atomic_file::folder_of(&self.0), write)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Adds the editions of one file, durably, and leaves them in `files` too. Repeating this
     /// after a crash completes the same entry.
     pub(super) fn add(
