@@ -245,11 +245,14 @@ async fn hold_edition(node: &Node, dataset: EntityId) {
 #[tokio::test]
 async fn removing_an_edition_from_a_fast_clock_does_not_misdate_later_uploads() {
     let node = empty_node();
-    let dataset = publish(&node, "a", "").await;
+    let daily = "; <http://purl.org/dc/terms/accrualPeriodicity> \
+                 <http://publications.europa.eu/resource/authority/frequency/DAILY>";
+    let dataset = publish(&node, "a", daily).await;
     put(&node, dataset, "x.csv", WRONG).await;
     let mut files = view(&node, dataset).await.files;
     files[0].editions[0].issued_at = now().after(YEAR);
     node.world.lock().unwrap().publish(true, &[Editions { dataset, files }.statement()]);
+    assert!(call(&node, "GET", "/api/v1/problems").await.text().contains("dated in the future"));
 
     remove(&node, dataset, "name=x.csv&personal_data=true").await;
     put(&node, dataset, "x.csv", RIGHT).await;

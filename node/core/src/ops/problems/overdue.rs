@@ -22,6 +22,8 @@ struct ScheduledDataset {
     id: EntityId,
     title: Vec<Text>,
     deadline: UpdateDeadline,
+    /// The time of its newest edition, or zero.
+    edition_at: Timestamp,
 }
 
 /// The deadlines of the agency's datasets, with the digest of the catalogue that they are from.
@@ -49,13 +51,15 @@ fn read_deadlines(index: &Index) -> Result<Vec<ScheduledDataset>, IndexError> {
         let id = record.entity();
         let files = index.recorded_files(&id)?;
         if let Some(deadline) = UpdateDeadline::of(&resource, &files) {
-            datasets.push(ScheduledDataset { id, title: resource.title, deadline });
+            let times = files.iter().filter_map(|file| Some(file.newest()?.issued_at));
+            let edition_at = times.max().unwrap_or_default();
+            datasets.push(ScheduledDataset { id, title: resource.title, deadline, edition_at });
         }
     }
     Ok(datasets)
 }
 
-/// Returns the agency's overdue datasets.
+/// Returns the agency's overdue datasets, and those whose deadline a wrong clock has moved.
 ///
 /// # Errors
 ///
@@ -68,13 +72,39 @@ pub(crate) fn find(
 ) -> Result<Vec<Problem>, IndexError> {
     index.ensure_recovered()?;
     let datasets = cache.get(index)?;
-    let overdue = datasets.iter().filter(|it| it.deadline.is_missed(now));
-    Ok(overdue.filter(|it| !index.hidden().hides(&it.id)).map(|it| problem(it, say)).collect())
+    let time = index.clock().bounds(now);
+    let shown = datasets.iter().filter(|dataset| !index.hidden().hides(&dataset.id));
+    let problems = shown.filter_map(|dataset| {
+        if time.is_future(dataset.edition_at) {
+            Some(misdated(dataset, say))
+        } else {
+            dataset.deadline.is_missed(now).then(|| problem(dataset, say))
+        }
+    });
+    Ok(problems.collect())
+}
+
+fn title_of(dataset: &ScheduledDataset, say: Localiser) -> String {
+    let title = Text::in_languages(&dataset.title, &say.0.preferred());
+    title.map_or_else(|| dataset.id.short(), quoted)
+}
+
+fn misdated(dataset: &ScheduledDataset, say: Localiser) -> Problem {
+    let title = title_of(dataset, say);
+    let date = day(dataset.edition_at);
+    let cause = say.of(
+        format!("En fil i ”{title}” är daterad i framtiden ({date}), så en försening märks inte."),
+        format!("A file in \"{title}\" is dated in the future ({date}), so a late update goes unnoticed."),
+    );
+    let remedy = say.of(
+        "Kontrollera klockan och publicera en ny utgåva, under ett annat namn om datumet står kvar.",
+        "Check the clock, and publish a new edition. If the date stays, give it another name.",
+    );
+    Problem::new(KIND, &dataset.id.to_string(), cause, remedy).about(dataset.id)
 }
 
 fn problem(dataset: &ScheduledDataset, say: Localiser) -> Problem {
-    let title = Text::in_languages(&dataset.title, &say.0.preferred());
-    let title = title.map_or_else(|| dataset.id.short(), quoted);
+    let title = title_of(dataset, say);
     let expected = day(dataset.deadline.expected_at);
     let cause = say.of(
         format!("Datamängden ”{title}” är försenad: en uppdatering väntades {expected}."),
