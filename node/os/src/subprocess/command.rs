@@ -4,29 +4,46 @@
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};
-use std::os::unix::process::CommandExt as _;
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
+use std::thread;
+use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process_group};
+use rustix::process::{Pid, Signal, getppid, kill_process_group};
 
 /// The exit code if the command could not be confined or started, as in a shell.
 pub const NOT_STARTED: u8 = 126;
 
-/// Becomes a command. The arguments are the canonical paths to hide, `--`, and the command.
+/// Runs a command. The arguments are the canonical paths to hide, `--`, and the command.
 pub fn serve(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     let hidden: Vec<PathBuf> =
         arguments.by_ref().take_while(|it| it != "--").map(PathBuf::from).collect();
     rustix::process::nice(10).ok();
-    // A node that is killed cannot end the command itself.
-    #[cfg(target_os = "linux")]
-    rustix::process::set_parent_process_death_signal(Some(Signal::KILL)).ok();
-    let error = match hide(&hidden) {
-        Ok(()) => Command::new(arguments.next().unwrap_or_default()).args(arguments).exec(),
-        Err(error) => io::Error::other(format!("commands need Linux with Landlock: {error}")),
-    };
-    drop(writeln!(io::stderr(), "cannot start the command: {error}"));
-    ExitCode::from(NOT_STARTED)
+    let node = getppid();
+    let started = hide(&hidden)
+        .map_err(|error| io::Error::other(format!("commands need Linux with Landlock: {error}")))
+        .and_then(|()| thread::Builder::new().spawn(move || end_with(node)))
+        .and_then(|_| Command::new(arguments.next().unwrap_or_default()).args(arguments).status());
+    match started {
+        Ok(status) => {
+            let code = status.code().or(status.signal().map(|signal| 128 + signal));
+            code.and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from)
+        }
+        Err(error) => {
+            drop(writeln!(io::stderr(), "cannot start the command: {error}"));
+            ExitCode::from(NOT_STARTED)
+        }
+    }
+}
+
+/// Kills the command and all that it has started once the node is gone. A node that is killed cannot
+/// do that itself.
+fn end_with(node: Option<Pid>) {
+    while getppid() == node {
+        thread::sleep(Duration::from_millis(200));
+    }
+    drop(ProcessGroup(std::process::id()));
 }
 
 /// Landlock can only allow, so this allows everything that lies beside the hidden paths.
