@@ -50,7 +50,7 @@ impl DoctorArgs {
             show_problems(problems, output)?;
             for part in report.all().filter(|part| part.state >= HealthState::Warning) {
                 let hint = part.hint.as_deref().unwrap_or_default();
-                if !problems.iter().any(|problem| problem.remedy == hint) {
+                if !hint.is_empty() && !problems.iter().any(|problem| problem.remedy == hint) {
                     output.suggest(hint);
                 }
             }
