@@ -251,11 +251,12 @@ impl Leak {
         self.scene.cluster.wait_for(index, "the node to be ready", is_ready).unwrap();
     }
 
-    fn delad(&self, verb: &str) {
+    fn delad(&self, verb: &str) -> String {
         let mut command = Command::new(PROGRAM);
         command.args(["node", "--", "--data"]).arg(self.data(1)).arg(verb);
         let output = command.arg(self.scene.cluster.folder().join("backup.tar")).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stderr).unwrap()
     }
 }
 
@@ -358,7 +359,10 @@ fn a_node_that_cannot_publish_stops_serving_and_publishes_the_removal_later() {
         leak.scene.cluster.wait_for(1, "the node to wait for a peer", waits).unwrap();
     };
     restart(&mut leak);
+    leak.delad("backup");
     leak.remove();
+    let warnings = leak.delad("backup");
+    assert!(warnings.contains("back up again") && !warnings.contains("copy is kept"), "{warnings}");
     restart(&mut leak);
     leak.assert_not_served(1);
     assert_eq!(holding(&leak.data(1).join("files")), Vec::<PathBuf>::new());

@@ -56,6 +56,9 @@ const RESTORED_FROM: &str = "restored-from";
 /// The staging folder of a restore.
 const RESTORING: &str = "restoring";
 
+const UNPUBLISHED_REMOVAL: &str = "warning: the node has not yet published a removal of personal data, \
+    so the backup still has the file's first rows; back up again when `dela status` shows `ready`\n";
+
 /// How often a snapshot is taken again if the agency publishes meanwhile. One takes about a second.
 const SNAPSHOTS_MAX: usize = 5;
 
@@ -265,7 +268,8 @@ fn make(
     let read = records.map(|file| BackupRecords::read(file, agency)).transpose();
     let read = read.map_err(at(data))?.unwrap_or_default();
     earlier.map(|path| overwrite::check_records(path, &read, agency)).transpose()?;
-    let editions = read.editions();
+    let removals = dela_store::Removals::peek(data, &agency.id()).map_err(at(data))?;
+    let editions = read.editions_without(removals.as_ref());
     let receipt = BackupReceipt::new(data, agency, label.made_at);
     let parts = BackupContents {
         data,
@@ -287,18 +291,24 @@ fn make(
     if let Some(why) = &keys.fault {
         return Err(BackupError::WithoutKeys(why.clone()));
     }
-    warnings += &passphrase_warnings(config, args);
-    if let Err(error) = receipt.save(data) {
-        let _ = writeln!(
-            warnings,
-            "warning: the backup is complete, but `dela doctor` will not know of it, because {} \
-             cannot be written: {error}",
-            data.display()
-        );
+    if removals.is_some_and(|removals| read.has_personal_data(&removals)) {
+        warnings += UNPUBLISHED_REMOVAL;
     }
+    warnings += &passphrase_warnings(config, args);
+    warnings += &save_receipt(&receipt, data);
     // If stderr is closed, `dela doctor` still reports the same files.
     drop(io::stderr().write_all(warnings.as_bytes()));
     Ok(target.map(|file| summary(file, &keys)).unwrap_or_default())
+}
+
+/// Records a complete backup. Returns a warning if that fails.
+fn save_receipt(receipt: &BackupReceipt, data: &Path) -> String {
+    let Err(error) = receipt.save(data) else { return String::new() };
+    format!(
+        "warning: the backup is complete, but `dela doctor` will not know of it, because {} cannot \
+         be written: {error}\n",
+        data.display()
+    )
 }
 
 /// Exports the records and takes a snapshot of the data folder, with no publication in between. If

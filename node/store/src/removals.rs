@@ -101,6 +101,19 @@ impl Removals {
         Ok(Self { folder, state: Mutex::new(state) })
     }
 
+    /// Reads one agency's set from a data folder without changing anything, as a process other than
+    /// the node must. A damaged file counts as missing; the node reports it.
+    pub fn peek(data: &Path, agency: &AgencyId) -> io::Result<Option<RemovalSet>> {
+        let read = |suffix: &str| {
+            let path = data.join(FOLDER).join(format!("{agency}{suffix}"));
+            atomic_file::unless_missing(read_checked(&path)).map(Option::flatten)
+        };
+        let removals = read("")?.and_then(|body| RemovalSet::decode(&body).ok());
+        let whole = read(RETRACTIONS)?
+            .and_then(|body| RemovalSet::decode_retractions(&body, removals.as_ref()).ok());
+        Ok(whole.or(removals))
+    }
+
     /// Returns the data folder.
     pub fn data_folder(&self) -> &Path {
         atomic_file::folder_of(&self.folder)

@@ -28,6 +28,7 @@ use dela_protocol::head::Head;
 use dela_protocol::id::{AgencyId, FederationId, FileId};
 use dela_protocol::limits::EPOCH_GAP;
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
+use dela_protocol::removal::RemovalSet;
 use dela_protocol::store::{Batch, HighWater, Standing, Store as _};
 use dela_store::{Reader, SledStore, StoreError};
 
@@ -173,10 +174,27 @@ impl BackupRecords {
 
     /// Returns the hash and the file name of every edition.
     pub fn editions(&self) -> BTreeMap<FileId, String> {
+        self.editions_without(None)
+    }
+
+    /// Returns whether a record has the first rows of a file that was removed as personal data.
+    #[doc(hidden)]
+    pub fn has_personal_data(&self, removals: &RemovalSet) -> bool {
+        let mut lists = self.records.iter().filter(|record| record.kind() == RecordKind::Editions);
+        lists.any(|list| removals.exposure(list).is_personal_data)
+    }
+
+    /// Like [`Self::editions`], without the removed ones that the records still list.
+    #[doc(hidden)]
+    pub fn editions_without(&self, removals: Option<&RemovalSet>) -> BTreeMap<FileId, String> {
         let records = self.records.iter().filter(|record| record.kind() == RecordKind::Editions);
-        let files = records
-            .filter_map(|record| Editions::decode(record.body()).ok())
-            .flat_map(|editions| editions.files);
+        let lists = records.filter_map(|record| Editions::decode(record.body()).ok());
+        let files = lists.flat_map(|mut list| {
+            if let Some(removals) = removals {
+                removals.strip(&mut list);
+            }
+            list.files
+        });
         let mut all = BTreeMap::new();
         for file in files {
             all.extend(file.editions.iter().map(|edition| (edition.file, file.name.clone())));
