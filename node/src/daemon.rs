@@ -427,7 +427,7 @@ async fn run_with_restarts(
         tracing::info!(begins_anew, "stopping");
         match node.stop().await {
             Ok(ExitReason::SetBack) => {
-                tracing::warn!("the clock was set back; restarting the node");
+                tracing::warn!("the data folder or the clock was set back; restarting the node");
             }
             Ok(ExitReason::Stopped) if begins_anew => {}
             Ok(ExitReason::Stopped) => return Ok(()),

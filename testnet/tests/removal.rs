@@ -516,3 +516,25 @@ fn a_restored_agency_recovers_although_its_withdrawal_has_erased_a_record_at_its
         assert_eq!(peers.iter().map(|peer| peer.strikes).collect::<Vec<_>>(), [0]);
     }
 }
+
+#[test]
+fn links_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_is_an_old_copy() {
+    let mut leak = Leak::new();
+    dela(&leak.scene.cluster, 1, &["links", "on"]);
+    let client = leak.scene.cluster.members[1].client.clone();
+    let is_waiting = || client.problems("en").is_ok_and(|list| list.json.contains("link-restored"));
+    leak.scene.cluster.members[1].stop().unwrap();
+    let copy = leak.scene.cluster.folder().join("copy");
+    assert!(Command::new("cp").arg("-a").arg(leak.data(1)).arg(&copy).status().unwrap().success());
+    leak.scene.cluster.launch(1).unwrap();
+    leak.wait_until_ready(1);
+    leak.share_beside("later.txt", "later");
+    assert!(!is_waiting());
+
+    leak.scene.cluster.members[1].stop().unwrap();
+    fs::remove_dir_all(leak.data(1)).unwrap();
+    fs::rename(copy, leak.data(1)).unwrap();
+    leak.scene.cluster.launch(1).unwrap();
+    leak.wait_until_ready(1);
+    assert!(is_waiting());
+}

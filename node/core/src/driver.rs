@@ -45,6 +45,7 @@ mod erased_records;
 mod erasure;
 mod failures;
 mod full_disk;
+mod rollback;
 pub mod startup_publish;
 
 /// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
@@ -94,7 +95,7 @@ pub enum ExitReason {
     /// The stop token was cancelled.
     Stopped,
     /// The system clock was set back. A replica's time never decreases, so the node must restart to
-    /// follow the clock.
+    /// follow the clock. It also restarts if its data folder was set back to an old copy.
     SetBack,
 }
 
@@ -134,6 +135,8 @@ pub struct Driver {
     failures: failures::DriverFailures,
     /// Since when a recovery has had all that the peers serve, without being complete.
     recovery_stalled_since: Option<Instant>,
+    /// Whether the node waits for a peer to confirm that its data folder is current.
+    is_confirming: bool,
     troubles: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
@@ -172,6 +175,7 @@ impl Driver {
             eraser: erasure::Eraser::new(),
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
+            is_confirming: false,
             troubles: Alerts::default(),
             is_status_stale: true,
             clock: (now(), Instant::now()),
@@ -215,7 +219,7 @@ impl Driver {
             if status_due_in.is_zero() {
                 self.send_status()?;
             }
-            if self.clock.0.since(now()) > CLOCK_SET_BACK {
+            if self.clock.0.since(now()) > CLOCK_SET_BACK || self.detect_rollback()? {
                 return Ok(ExitReason::SetBack);
             }
             let mut wait = self.replica.wake_at().since(self.now());

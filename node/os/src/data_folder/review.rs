@@ -17,7 +17,7 @@ pub const WAITING: &str = ".waiting";
 /// Marks everything that needs a review. Returns the entries concerned, with their counts.
 pub fn require(data: &Path) -> io::Result<Vec<(&'static Declaration, usize)>> {
     let mut marked = Vec::new();
-    for entry in REGISTRY.iter().filter(|entry| matches!(entry.backup, Backup::Reviewed { .. })) {
+    for entry in reviewed() {
         let mut paths = entry.paths(data)?;
         paths.retain(|path| {
             let name = path.to_string_lossy();
@@ -29,6 +29,19 @@ pub fn require(data: &Path) -> io::Result<Vec<(&'static Declaration, usize)>> {
         marked.extend((!paths.is_empty()).then_some((entry, paths.len())));
     }
     Ok(marked)
+}
+
+/// Like [`require`]. Returns whether that has marked anything new.
+pub fn require_anew(data: &Path) -> io::Result<bool> {
+    let count =
+        || -> io::Result<usize> { reviewed().map(|entry| Ok(entry.paths(data)?.len())).sum() };
+    let before = count()?;
+    require(data)?;
+    Ok(count()? > before)
+}
+
+fn reviewed() -> impl Iterator<Item = &'static Declaration> {
+    REGISTRY.iter().filter(|entry| matches!(entry.backup, Backup::Reviewed { .. }))
 }
 
 /// Returns whether a restored file waits for a review. It does if that cannot be determined.
