@@ -349,3 +349,22 @@ async fn the_trash_does_not_lift_a_restriction_from_after_the_file_came_there() 
     assert!(answer.text().contains("public"), "{}", answer.text());
     assert_eq!(trashed(&node).await, 1);
 }
+
+#[tokio::test]
+async fn an_expired_edition_is_removed_as_personal_data_by_its_hash_or_with_a_copy() {
+    for query in [format!("name=x.csv&edition={}", hash(WRONG)), "name=copy.csv".to_owned()] {
+        let node = empty_node();
+        let dataset = publish(&node, "a", "").await;
+        for name in ["x.csv", "copy.csv"] {
+            put(&node, dataset, name, WRONG).await;
+        }
+        let mut outdated = Editions { dataset, files: view(&node, dataset).await.files };
+        for number in 0..12 {
+            put(&node, dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
+        }
+        remove(&node, dataset, &format!("{query}&personal_data=true")).await;
+        node.index.reader().removals().of(&node.own).unwrap().strip(&mut outdated);
+        assert_eq!(outdated.files, [], "{query}");
+        assert_eq!(editions(&node, dataset).await.len(), 12);
+    }
+}

@@ -309,6 +309,13 @@ pub const REGISTRY: &[Name] = &[
         "A newer backup from before the restore can be replaced.",
     )
     .rebuilt(),
+    Name::new(
+        "expired/*",
+        "The names and hashes of a dataset's latest expired editions",
+        "They can be removed only with their whole file.",
+    )
+    .sealed("dela expired 1")
+    .rebuilt(),
     Name::new("before-damage", "Intact copies of damaged files, from a restored backup", NONE)
         .rebuilt(),
     Name::new("*.restored", "Restored files whose names were taken", NONE).rebuilt(),

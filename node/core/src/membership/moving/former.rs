@@ -99,6 +99,11 @@ impl LeftFederation {
         Some(FormerFederation::new(self.name(), Some(newest) <= self.departure.delivered))
     }
 
+    /// Returns the time of the move, if it was recorded.
+    pub(crate) const fn left_at(&self) -> Option<Timestamp> {
+        self.departure.left_at
+    }
+
     /// Returns the name of an open federation, or else its id.
     pub(crate) fn name(&self) -> String {
         self.departure.name.clone().unwrap_or_else(|| self.id.to_string())

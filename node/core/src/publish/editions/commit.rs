@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use dela_files::Condition;
 use dela_os::clock::now;
 use dela_protocol::api::{EditionReport, Extended, Finding, Severity, UploadNotices};
-use dela_protocol::edition::Editions;
+use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::record::{Position, Statement};
@@ -290,6 +290,9 @@ impl PublishGuard {
         file.enter(&mut editions)?;
         limit_editions(&mut editions, &signed, &file, kept);
         let expired: BTreeSet<FileId> = &hashes(&signed.files) - &hashes(&editions.files);
+        if let Some(dropped) = dropped_editions(&signed, &editions, &file) {
+            self.blocking(move |this| Ok(this.note_expired(dataset, &dropped)?)).await?;
+        }
         let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
         let intent = FileIntent { released: expired, uploaded };
         let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
@@ -311,6 +314,15 @@ impl PublishGuard {
         self.blocking(move |this| this.own_files.drop_recovered(&dataset)).await?;
         Ok(position)
     }
+}
+
+/// Returns a file with only the editions that it has lost to a new one, if there are any.
+fn dropped_editions(before: &Editions, after: &Editions, file: &ReadFile) -> Option<DataFile> {
+    let former_name = file.replaces.as_ref().unwrap_or(&file.name);
+    let mut dropped = before.files.iter().find(|listed| listed.name == *former_name)?.clone();
+    let kept = &after.files.iter().find(|listed| listed.name == file.name)?.editions;
+    dropped.editions.retain(|old| kept.iter().all(|edition| edition.file != old.file));
+    (!dropped.editions.is_empty()).then_some(dropped)
 }
 
 /// Drops the oldest editions of a file that exceed its limit, except the edition `kept`.

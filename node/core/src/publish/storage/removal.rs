@@ -14,7 +14,7 @@ use std::sync::Arc;
 use dela_os::clock::now;
 use dela_protocol::api::{PausedLink, PausedLinkList, RemovalReport, RemovedEdition};
 use dela_protocol::edition::{DataFile, Edition, Editions};
-use dela_protocol::id::{EntityId, FileId, Sha256};
+use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
@@ -30,6 +30,7 @@ use crate::publish::{
 };
 use crate::query::{DatasetName, IndexError};
 
+mod expired;
 pub(crate) mod former;
 mod settle;
 pub(crate) mod shared_edition;
@@ -230,6 +231,8 @@ impl Publisher {
             let removed = self.ordinarily_removed(dataset, name).into_iter().filter(is_named);
             trashed.extend(removed.clone());
             chosen.extend(removed);
+            let past = self.past_editions(|file| Some(file) == edition.as_ref())?;
+            chosen.extend(past.into_iter().filter(|(of, ..)| *of == dataset));
         }
         if chosen.is_empty() {
             let what =
@@ -238,14 +241,14 @@ impl Publisher {
         }
         if *is_personal_data {
             let files: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
-            let all = shared.into_iter().chain(trashed);
+            let past = self.past_editions(|file| files.contains(file))?;
+            let all = shared.into_iter().chain(trashed).chain(past);
             chosen = all.filter(|(.., one)| files.contains(&one.file)).collect();
         }
         Ok(chosen)
     }
 
-    /// Returns the editions of a file that were removed, but not as personal data. Only their ids and
-    /// times are still known.
+    /// Returns the editions of a file that were removed, but not as personal data.
     fn ordinarily_removed(&self, dataset: EntityId, name: &str) -> Vec<Placed> {
         let set = self.own_removals();
         let removals = set.iter().flat_map(|set| set.removals()).filter(|removal| {
@@ -253,14 +256,7 @@ impl Publisher {
                 && removal.dataset == dataset
                 && removal.name == name_hash(name)
         });
-        let edition = |removal: &Removal| Edition {
-            file: removal.file,
-            issued_at: removal.through,
-            sha256: Sha256::from_bytes([0; 32]),
-            bytes: 0,
-            media_type: String::new(),
-            tables: Vec::new(),
-        };
+        let edition = |removal: &Removal| expired::bare_edition(removal.file, removal.through);
         removals.map(|removal| (dataset, name.to_owned(), edition(removal))).collect()
     }
 

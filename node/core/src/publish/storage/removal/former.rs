@@ -34,6 +34,23 @@ impl SharedAtMove {
     }
 }
 
+/// Returns the editions that were shared at each move, by dataset.
+pub(super) fn left_behind(data: &Path) -> Vec<(EntityId, Vec<SharedEdition>)> {
+    let mut all = Vec::new();
+    for left in LeftFederation::all(data) {
+        let Some(mut list) = SHARED_AT_MOVE.load(&left.folder.join(data_folder::REMOVALS)) else {
+            continue;
+        };
+        for edition in list.shared.values_mut().flatten() {
+            if edition.issued_at.as_millis() == 0 {
+                edition.issued_at = left.left_at().unwrap_or_else(dela_os::clock::now);
+            }
+        }
+        all.extend(list.shared);
+    }
+    all
+}
+
 /// A federation that the agency has left, with the retractions that concern it.
 #[derive(Debug)]
 pub(crate) struct FormerHolder<'a> {
