@@ -368,3 +368,22 @@ async fn an_expired_edition_is_removed_as_personal_data_by_its_hash_or_with_a_co
         assert_eq!(editions(&node, dataset).await.len(), 12);
     }
 }
+
+#[tokio::test]
+async fn an_ordinary_removal_from_a_slow_clock_spares_an_older_file_in_the_trash() {
+    use dela_protocol::removal::retraction::Retraction;
+
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    withdraw(&node, dataset).await;
+    let retraction = Retraction::of_file(dataset, "x.csv", now(), false);
+    node.index.reader().removals().change(&agency_of(1).0, |set| {
+        *set = dela_protocol::removal::RemovalSet::new(agency_of(1).0);
+        set.retract(&[retraction], Timestamp::default());
+    });
+    publish(&node, "a", "").await;
+    put(&node, dataset, "y.csv", RIGHT).await;
+    remove(&node, dataset, "name=y.csv").await;
+    assert_eq!(trashed(&node).await, 1);
+}

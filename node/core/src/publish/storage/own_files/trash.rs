@@ -113,8 +113,9 @@ impl TrashEntry {
         self.label.origin.as_ref()
     }
 
-    pub(crate) const fn trashed_at(&self) -> Timestamp {
-        self.label.trashed_at
+    /// Returns when the entry was made, if that was only because the catalogue lacked its file.
+    pub(crate) fn unlisted_at(&self) -> Option<Timestamp> {
+        (self.label.reason == TrashReason::Unlisted).then_some(self.label.trashed_at)
     }
 
     /// Returns the path of one edition.

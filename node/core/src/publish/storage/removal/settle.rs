@@ -168,13 +168,14 @@ fn is_removed(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
 }
 
 /// Returns whether an edition in the trash belongs to the past of a removed file, as after a restore.
-/// An ordinary removal spares the entries that were in the trash before it.
+/// An ordinary removal covers only entries that lost their record after it. It spares those that a
+/// person has put there, whatever the clock showed.
 fn is_retracted(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
     let Some(origin) = entry.origin() else { return false };
     let editions = origin.file.editions.iter().filter(|edition| edition.file == *file);
     editions.map(|edition| edition.issued_at).max().is_some_and(|issued_at| {
         set.retracting(origin.dataset, &origin.file.name, issued_at).any(|retraction| {
-            retraction.is_personal_data() || retraction.stated_at < entry.trashed_at()
+            retraction.is_personal_data() || Some(retraction.stated_at) < entry.unlisted_at()
         })
     })
 }
