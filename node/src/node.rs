@@ -34,6 +34,7 @@ use dela_core::telemetry::{Counts, Metrics};
 use dela_core::usage::UsageCounter;
 use dela_http::{Access, App};
 use dela_os::clock::now;
+use dela_os::data_folder::restore_point::RestorePoint;
 use dela_os::disk::Disk;
 use dela_os::panics::OnPanic;
 use dela_os::subprocess::Program;
@@ -581,6 +582,10 @@ fn open_replica(
         replica.confirm();
     }
     if beginning == Beginning::Anew {
+        if replica.is_recovering() && !config.data.join(data_folder::RESTORED_RECORDS).exists() {
+            RestorePoint::record(&config.data, dela_protocol::time::Timestamp::default())
+                .map_err(system("recording the reset of the catalogue"))?;
+        }
         replica.begin_anew()?;
     }
     Ok(replica)

@@ -10,6 +10,7 @@ pub mod damage;
 mod declaration;
 mod lookup;
 mod registry;
+pub mod restore_point;
 pub mod review;
 
 pub use declaration::{Backup, Cells, Declaration, OnDamage};

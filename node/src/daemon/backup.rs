@@ -49,10 +49,6 @@ const VERSION: u32 = 1;
 /// The agency's catalogue as RDF, for other tools. It is included when the node runs.
 const CATALOGUE: &str = "catalogue.ttl";
 
-/// The file with the time of the restored backup, and then that of the restore. Later backups contain
-/// it, which tells them from those that were made before the restore.
-const RESTORED_FROM: &str = "restored-from";
-
 /// The staging folder of a restore.
 const RESTORING: &str = "restoring";
 
@@ -135,8 +131,8 @@ pub(super) enum BackupError {
     NewerKeys(PathBuf),
     /// The file is newer than the backup that the node was restored from.
     #[error(
-        "{0} is newer than the backup that this node was restored from, so it may have the only copy \
-         of some data; it was not changed. Restore it with `delad restore`, or move it away"
+        "{0} is newer than the state to which this node was restored or reset, so it may have data \
+         that the node lacks; it was not changed. Restore it with `delad restore`, or move it away"
     )]
     NotRestored(PathBuf),
     /// The file is a backup with entries that the node has lost.

@@ -331,6 +331,10 @@ fn a_catalogue_that_was_reset_does_not_replace_the_backup() {
     scene.reset_catalogue();
     let output = backup.output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("that the node lacks"), "{output:?}");
-    assert!(fs::read(&file).unwrap() == good);
     assert!(scene.problems("backup").concat().contains("failed"));
+
+    crate::governing::dela(&scene.cluster, 0, &["federation", "found", "--name", "Egen", "--yes"]);
+    let output = backup.output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("restored or reset"), "{output:?}");
+    assert!(fs::read(&file).unwrap() == good);
 }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use dela_core::identity;
 use dela_core::publish::own_records::BackupRecords;
 use dela_files::has_hash;
+use dela_os::data_folder::restore_point::{RESTORED_FROM, RestorePoint};
 use dela_os::data_folder::{self, declaration_of};
 use dela_os::{atomic_file, state_file};
 use dela_protocol::agency::Agency;
@@ -15,7 +16,7 @@ use dela_protocol::id::{AgencyId, FileId};
 use serde::Deserialize;
 use tar::Archive;
 
-use super::{BackupError, BackupMetadata, LABEL, RESTORED_FROM, at, is_backup, is_identity_file};
+use super::{BackupError, BackupMetadata, LABEL, at, is_backup, is_identity_file};
 
 /// The most bytes that are read of a label or a key statement. Both take less than a few kilobytes.
 const ENTRY_BYTES_MAX: u64 = 64 * 1024;
@@ -60,21 +61,15 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
 /// Fails if the data folder was restored from an older backup than the one at `path`, and so does not
 /// continue it.
 pub(super) fn check_ancestry(path: &Path, data: &Path) -> Result<(), BackupError> {
-    let marker = data.join(RESTORED_FROM);
-    let own = atomic_file::unless_missing(std::fs::read(&marker))
-        .map_err(at(&marker))?
-        .unwrap_or_default();
-    let restored =
-        String::from_utf8_lossy(&own).lines().next().and_then(|line| line.parse::<u64>().ok());
-    let Some(restored) = restored else { return Ok(()) };
+    let Some(own) = RestorePoint::read(data).map_err(at(data))? else { return Ok(()) };
     let bytes_of = |name| {
         let mut bytes = Vec::new();
         read_entry(path, name, |entry| entry.take(ENTRY_BYTES_MAX).read_to_end(&mut bytes))?;
         Ok::<_, BackupError>(bytes)
     };
     let label = serde_json::from_slice::<BackupMetadata>(&bytes_of(LABEL)?);
-    let is_newer = label.is_ok_and(|label| label.made_at.as_millis() > restored);
-    if is_newer && bytes_of(RESTORED_FROM)? != own {
+    let is_newer = label.is_ok_and(|label| label.made_at > own.state_at);
+    if is_newer && serde_json::from_slice(&bytes_of(RESTORED_FROM)?).ok() != Some(own) {
         return Err(BackupError::NotRestored(path.to_owned()));
     }
     Ok(())

@@ -15,6 +15,7 @@ use dela_core::identity::Identity;
 use dela_core::publish::own_records::BackupRecords;
 use dela_files::has_hash;
 use dela_os::atomic_file;
+use dela_os::data_folder::restore_point::RestorePoint;
 use dela_os::data_folder::{self, Backup, damage, review};
 use dela_protocol::agency::Agency;
 use dela_protocol::id::FileId;
@@ -145,8 +146,7 @@ fn prepare(draft: &Path, label: &BackupMetadata, agency: &Agency) -> io::Result<
         &draft.join(data_folder::BACKED_UP),
         format!("{}\n", label.made_at).as_bytes(),
     )?;
-    let times = format!("{}\n{}\n", label.made_at.as_millis(), dela_os::clock::now().as_millis());
-    atomic_file::replace(&draft.join(super::RESTORED_FROM), times.as_bytes())?;
+    RestorePoint::record(draft, label.made_at)?;
     let (path, mut text) = (draft.join(data_folder::RESTORED_RECORDS), String::new());
     if !path.exists() {
         text.push_str(
