@@ -387,3 +387,19 @@ async fn an_ordinary_removal_from_a_slow_clock_spares_an_older_file_in_the_trash
     remove(&node, dataset, "name=y.csv").await;
     assert_eq!(trashed(&node).await, 1);
 }
+
+#[tokio::test]
+async fn the_trash_says_that_a_restored_file_may_lack_later_changes() {
+    use dela_os::data_folder::restore_point::RestorePoint;
+
+    let node = empty_node();
+    let dataset = publish(&node, "a", "").await;
+    put(&node, dataset, "x.csv", WRONG).await;
+    for (backed_up_at, is_outdated) in [(Timestamp::default(), true), (now(), false)] {
+        withdraw(&node, dataset).await;
+        RestorePoint::record(node.dir.path(), backed_up_at).unwrap();
+        let answer = call(&node, "POST", "/api/v1/trash/x.csv/restore").await;
+        assert_eq!(answer.status, StatusCode::OK);
+        assert_eq!(answer.text().contains("from-backup"), is_outdated);
+    }
+}

@@ -106,6 +106,18 @@ pub(crate) fn not_compared(name: &str, language: Language) -> Finding {
     )
 }
 
+/// Reports that a file from the trash has missed changes that were made after a restored backup.
+pub(crate) fn from_backup(name: &str, language: Language) -> Finding {
+    let message = words(
+        "Filen kommer från en säkerhetskopia, och datamängden ändrades efter den. Senare rättelser \
+         och begränsningar av åtkomsten kan saknas.",
+        "The file comes from a backup, and its dataset was changed after that. Later corrections and \
+         restrictions of access may be missing.",
+    );
+    let remedy = words("kontrollera filen och beskrivningen", "check the file and the description");
+    finding("from-backup", name, message.text(language).to_owned(), words("", ""), remedy, language)
+}
+
 /// Reports a warning about a table. `source` names the table, if the file has several.
 pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Language) -> Finding {
     let message = in_language(&warning.message, language);

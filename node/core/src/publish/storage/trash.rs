@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
 use dela_files::{Contents, Instructions, contents_beside, has_hash};
+use dela_os::data_folder::restore_point::RestorePoint;
 use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, UploadNotices};
 use dela_protocol::edition::{Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
@@ -11,6 +12,7 @@ use dela_protocol::record::{RecordKind, Statement};
 
 use super::own_files::{DatasetVisibility, TrashEntry, TrashOrigin, hashes};
 use super::removal::trashed_editions;
+use crate::publish::editions::file_warnings;
 use crate::publish::editions::{UploadReport, add};
 use crate::publish::{PublishError, Publisher, ReadFile, blocking};
 use crate::query::{DatasetName, IndexError};
@@ -186,6 +188,10 @@ impl Publisher {
         let mut more = UploadNotices::default();
         more.repaired = present.is_some();
         more.warnings = newest.warnings(request.language);
+        let origin = entry.origin().map(|origin| origin.dataset);
+        if self.blocking(move |this| this.has_missed_changes(origin)).await? {
+            more.warnings.insert(0, file_warnings::from_backup(&name, request.language));
+        }
         let base = EditionReport {
             dataset,
             name: name.clone(),
@@ -211,6 +217,18 @@ impl Publisher {
         })
         .await?;
         Ok(Extended { base, more })
+    }
+
+    /// Returns whether a dataset or its files last changed between a restored backup and its restore.
+    fn has_missed_changes(&self, dataset: Option<EntityId>) -> Result<bool, PublishError> {
+        let reader = self.index.reader();
+        let point = RestorePoint::read(reader.removals().data_folder())?;
+        let Some((dataset, point)) = dataset.zip(point) else { return Ok(false) };
+        let own = self.index.own();
+        let list = EntityId::of(&own, &Editions::iri(&dataset));
+        let records = [reader.newest_of(&own, &dataset)?, reader.newest_of(&own, &list)?];
+        let missed = point.state_at..=point.restored_at;
+        Ok(records.iter().flatten().any(|record| missed.contains(&record.issued_at())))
     }
 
     /// Returns the dataset to recover a file to, and its description if that must be published.
