@@ -338,3 +338,24 @@ fn a_catalogue_that_was_reset_does_not_replace_the_backup() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("restored or reset"), "{output:?}");
     assert!(fs::read(&file).unwrap() == good);
 }
+
+#[test]
+fn a_backup_keeps_a_lost_edition_of_the_trash_and_a_damaged_held_one() {
+    let mut scene = released();
+    scene.start_ready();
+    let dataset = scene.publish("Badvatten");
+    scene.put(&dataset, "prover.csv", "Plats;Halt\nAlsjön;2\n");
+    scene.client.withdraw(&dataset, "Fel").unwrap();
+    scene.wait_for_trash(1);
+    scene.back_up();
+    for name in files(&scene.data).iter().filter(|name| !name.ends_with("label")) {
+        if name.starts_with("trash") {
+            fs::remove_file(scene.data.join(name)).unwrap();
+        } else if name.starts_with("held") {
+            fs::write(scene.data.join(name), "damaged").unwrap();
+        }
+    }
+    assert_eq!(data_folder::damage::find(&scene.data).len(), 1);
+    let warnings = scene.back_up();
+    assert_eq!(warnings.matches("copy is kept").count(), 2, "{warnings}");
+}

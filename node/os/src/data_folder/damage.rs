@@ -3,13 +3,16 @@
 //! Invariant: a damaged file that cannot be rebuilt is kept under another name, so that no later
 //! write destroys it. It remains a finding until a person deletes or restores it.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use dela_protocol::id::FileId;
+
 use super::review::WAITING;
-use super::{Declaration, OnDamage, REGISTRY};
+use super::{Declaration, OnDamage, REGISTRY, TRASH};
 use crate::atomic_file::{self, unless_missing, with_suffix};
-use crate::state_file::{Encoding, StateFileError, is_json_line};
+use crate::state_file::{Encoding, StateFile, StateFileError, is_json_line};
 
 /// The suffix of a file that is set aside.
 pub const DAMAGED: &str = ".damaged";
@@ -70,12 +73,12 @@ pub fn find(data: &Path) -> Vec<Damage> {
         if declaration.on_damage == OnDamage::Rebuild {
             continue;
         }
-        match declaration.paths(data) {
-            Ok(paths) if declaration.encoding == Encoding::Hashed => {
-                let editions = paths.iter().filter_map(|path| expected_edition(path));
-                let missing = editions.filter(|path| !data.join(path).exists());
-                found.extend(missing.filter_map(|path| examine(data, path, declaration)));
-            }
+        let paths = match declaration.encoding {
+            Encoding::Hashed if declaration.pattern.starts_with(TRASH) => missing_editions(data),
+            Encoding::Hashed => continue,
+            _ => declaration.paths(data),
+        };
+        match paths {
             Ok(paths) => {
                 let originals = paths.iter().filter_map(|path| original(path));
                 found.extend(originals.filter_map(|path| examine(data, path, declaration)));
@@ -115,20 +118,43 @@ pub fn examine(data: &Path, path: PathBuf, declaration: &'static Declaration) ->
     let file = data.join(&path);
     let error = match declaration.encoding.verify_file(&file) {
         Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => {
-            let tables = with_suffix(&path, TABLES);
-            let is_expected = expected_edition(&tables).is_some() && data.join(&tables).exists();
-            is_expected
-                .then(|| format!("it is missing; to give it up, delete {}", tables.display()))
+            let is_expected = path.starts_with(TRASH)
+                && expected_editions(atomic_file::folder_of(&file))
+                    .is_ok_and(|all| all.iter().any(|edition| path.ends_with(edition.to_string())));
+            is_expected.then(|| "it is missing; to give it up, use `dela trash empty` or `dela put --remove --edition`".to_owned())
         }
         verified => verified.err().map(|error| error.to_string()),
     };
     (error.is_some() || is_set_aside(&file)).then_some(Damage { path, declaration, error })
 }
 
-/// Returns the path of the edition in the trash whose tables are at this path below the data folder.
-pub fn expected_edition(tables: &Path) -> Option<PathBuf> {
-    let edition = tables.to_str()?.strip_suffix(TABLES)?;
-    tables.starts_with(super::TRASH).then(|| edition.into())
+/// The part of a label in the trash that lists the editions beside it. Releases up to 0.3.0 lack it.
+#[derive(serde::Deserialize)]
+struct TrashLabel {
+    #[serde(default)]
+    stored: Vec<FileId>,
+}
+
+/// Returns the editions that an entry of the trash has, or should have by its label or its tables.
+pub fn expected_editions(entry: &Path) -> io::Result<BTreeSet<FileId>> {
+    const LABEL: StateFile<TrashLabel> = StateFile::declared("trash/*/label");
+    // A damaged label is a finding of its own.
+    let listed = LABEL.peek(&entry.join("label")).map(|label| label.stored).unwrap_or_default();
+    let present = atomic_file::list_folder(entry)?.into_iter().filter_map(|path| {
+        path.file_name()?.to_str()?.trim_end_matches(TABLES).parse::<FileId>().ok()
+    });
+    Ok(present.chain(listed).collect())
+}
+
+/// Returns the paths, below the data folder, of the editions that are missing from the trash.
+pub fn missing_editions(data: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut missing = Vec::new();
+    for entry in atomic_file::list_folder(&data.join(TRASH))?.iter().filter(|path| path.is_dir()) {
+        let folder = Path::new(TRASH).join(entry.file_name().unwrap_or_default());
+        let paths = expected_editions(entry)?.into_iter().map(|file| folder.join(file.to_string()));
+        missing.extend(paths.filter(|path| !data.join(path).exists()));
+    }
+    Ok(missing)
 }
 
 /// Returns the path that a file had before it was set aside, or `None` for a review's marker.

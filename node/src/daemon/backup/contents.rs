@@ -10,7 +10,7 @@ use std::path::Path;
 use dela_core::config;
 use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_os::atomic_file::{self, unless_missing};
-use dela_os::data_folder::{self, damage};
+use dela_os::data_folder;
 use dela_protocol::id::FileId;
 
 use super::archive::{self, ArchiveWriter};
@@ -108,31 +108,30 @@ impl BackupContents<'_> {
     /// Adds the earlier backup's copies of the editions that the archive has no intact bytes of.
     fn rescue_editions<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
         let mut intact = BTreeSet::new();
-        let mut in_trash = BTreeMap::new();
-        let expected = archive.hashes.keys().filter_map(|name| damage::expected_edition(name));
-        for name in expected.filter(|name| !archive.hashes.contains_key(name)) {
-            in_trash.extend(hash_in_name(&name).map(|named| (named, name.display().to_string())));
+        let mut unshared = BTreeMap::new();
+        for name in &self.snapshot.missing {
+            unshared.extend(hash_in_name(name).map(|named| (named, name.display().to_string())));
         }
         for (name, hash) in &archive.hashes {
             let named = hash_in_name(name);
             let is_in_trash = name.starts_with(data_folder::TRASH);
             if named == Some(*hash) && (is_in_trash || name.starts_with(data_folder::FILES)) {
                 intact.insert(*hash);
-            } else if is_in_trash {
-                in_trash.extend(named.map(|named| (named, name.display().to_string())));
+            } else if is_in_trash || (name.starts_with(data_folder::HELD) && named != Some(*hash)) {
+                unshared.extend(named.map(|named| (named, name.display().to_string())));
             }
         }
         let mut lost = self.editions.clone();
         lost.retain(|hash, _| !intact.contains(hash));
         let signed: BTreeSet<FileId> = lost.keys().copied().collect();
-        for (hash, path) in &in_trash {
+        for (hash, path) in &unshared {
             lost.entry(*hash).or_insert_with(|| path.clone());
         }
         let mut warnings = String::new();
         let rescued = self.earlier.map(|earlier| overwrite::rescue(earlier, &mut lost));
         for RescuedEdition { hash, name, bytes } in rescued.transpose()?.unwrap_or_default() {
             let shared = signed.contains(&hash).then(|| format!("{}/{hash}", data_folder::FILES));
-            for place in shared.iter().chain(in_trash.get(&hash)) {
+            for place in shared.iter().chain(unshared.get(&hash)) {
                 archive.add_file(place, &bytes.reopen()?)?;
             }
             let _ =

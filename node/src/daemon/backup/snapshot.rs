@@ -48,6 +48,8 @@ pub(super) struct Snapshot {
     pub(super) damaged: Vec<PathBuf>,
     /// The files that have been set aside and written again, perhaps with less in them.
     pub(super) restarted: Vec<PathBuf>,
+    /// The editions that are missing from the trash.
+    pub(super) missing: Vec<PathBuf>,
     /// How many held editions are left out for their privacy findings.
     pub(super) private_editions: usize,
     read_bytes: u64,
@@ -61,6 +63,7 @@ impl Snapshot {
             snapshot.add(data, name.into(), has_other_source)?;
         }
         snapshot.hold_open(data)?;
+        snapshot.missing = data_folder::damage::missing_editions(data)?;
         Ok(snapshot)
     }
 
@@ -82,7 +85,15 @@ impl Snapshot {
         let Some(metadata) = unless_missing(found)? else { return Ok(()) };
         if metadata.is_dir() {
             self.items.push(Item { name: name.clone(), metadata, content: Content::Folder });
-            for inside in unless_missing(names(&path))?.unwrap_or_default() {
+            let names = unless_missing(names(&path))?.unwrap_or_default();
+            let is_trash_entry = name.parent() == Some(Path::new(data_folder::TRASH));
+            if is_trash_entry
+                && !names.is_empty()
+                && !names.iter().any(|name| name.starts_with("label"))
+            {
+                self.damaged.push(name.join("label"));
+            }
+            for inside in names {
                 self.add(data, name.join(inside), skip)?;
             }
         } else if metadata.is_file() {

@@ -11,7 +11,7 @@ use dela_files::{Files, contents_beside};
 use dela_os::atomic_file;
 use dela_os::atomic_file::{list_folder, unless_missing};
 use dela_os::clock::now;
-use dela_os::data_folder::damage::TABLES;
+use dela_os::data_folder::damage::expected_editions;
 use dela_os::state_file::StateFile;
 use dela_protocol::api::TrashedFile;
 use dela_protocol::description::Description;
@@ -79,6 +79,9 @@ struct TrashMetadata {
     origin: Option<TrashOrigin>,
     reason: TrashReason,
     trashed_at: Timestamp,
+    /// The editions that were put beside it and not deleted since.
+    #[serde(default)]
+    stored: Vec<FileId>,
 }
 
 /// One file in the trash.
@@ -96,15 +99,10 @@ impl TrashEntry {
     fn read(folder: PathBuf) -> io::Result<Self> {
         // Without a readable label the bytes are still listed, as of unknown origin.
         let label = METADATA.load(&folder.join(LABEL)).unwrap_or_default();
-        let mut editions = Vec::new();
-        for entry in fs::read_dir(&folder)? {
-            let name = entry?.file_name();
-            editions.extend(name.to_string_lossy().trim_end_matches(TABLES).parse::<FileId>().ok());
-        }
+        let mut editions = Vec::from_iter(expected_editions(&folder)?);
         let listed = label.origin.as_ref().map(|origin| origin.file.editions.as_slice());
         let order = |file: &FileId| listed?.iter().position(|one| one.file == *file);
         editions.sort_by_key(|file| (order(file), *file));
-        editions.dedup();
         let id = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Self { id, editions, folder, label })
     }
@@ -127,6 +125,25 @@ impl TrashEntry {
     pub(crate) fn delete(&self) -> io::Result<()> {
         fs::remove_dir_all(&self.folder)?;
         atomic_file::sync_folder(atomic_file::folder_of(&self.folder))
+    }
+
+    /// Deletes some of its editions, with the files that are derived from them.
+    pub(crate) fn delete_editions(&self, editions: &[FileId]) -> io::Result<()> {
+        for edition in editions.iter().map(FileId::to_string) {
+            for path in list_folder(&self.folder)? {
+                if path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&edition))
+                {
+                    fs::remove_file(path)?;
+                }
+            }
+        }
+        let mut label = self.label.clone();
+        label.stored.retain(|stored| !editions.contains(stored));
+        if label.stored == self.label.stored {
+            return Ok(());
+        }
+        let data = atomic_file::folder_of(atomic_file::folder_of(&self.folder));
+        dela_os::disk::with_reserve(data, || METADATA.write(&self.folder.join(LABEL), &label))
     }
 
     /// Returns the size of all its editions.
@@ -202,11 +219,13 @@ impl Trash {
         let folder = self.0.join(id_of(editions, origin.as_ref()));
         create_private(&folder)?;
         let name = origin.as_ref().map(|origin| origin.file.name.clone());
-        METADATA
-            .write(&folder.join(LABEL), &TrashMetadata { origin, reason, trashed_at: now() })?;
+        let mut label = TrashMetadata { origin, reason, trashed_at: now(), stored: Vec::new() };
+        METADATA.write(&folder.join(LABEL), &label)?;
         for edition in editions {
             files.link_into(edition, &folder)?;
         }
+        label.stored.extend(expected_editions(&folder)?);
+        METADATA.write(&folder.join(LABEL), &label)?;
         for made in [&folder, &self.0, atomic_file::folder_of(&self.0)] {
             atomic_file::sync_folder(made)?;
         }

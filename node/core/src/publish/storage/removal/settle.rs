@@ -5,8 +5,8 @@
 //! removal.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::time::Duration;
-use std::{fs, io};
 
 use dela_catalogue::language::words;
 use dela_protocol::id::{EntityId, FileId};
@@ -97,7 +97,7 @@ impl Publisher {
                 if removed.len() == entry.editions.len() {
                     entry.delete()?;
                 } else {
-                    removed.iter().try_for_each(|edition| delete_edition(&entry, edition))?;
+                    entry.delete_editions(&removed)?;
                 }
             }
             for held in self.held.all()? {
@@ -178,17 +178,4 @@ fn is_retracted(set: &RemovalSet, entry: &TrashEntry, file: &FileId) -> bool {
             retraction.is_personal_data() || Some(retraction.stated_at) < entry.unlisted_at()
         })
     })
-}
-
-/// Deletes one edition of an entry, with the files that are derived from it.
-fn delete_edition(entry: &TrashEntry, edition: &FileId) -> io::Result<()> {
-    let path = entry.path(edition);
-    let prefix = edition.to_string();
-    for found in fs::read_dir(dela_os::atomic_file::folder_of(&path))? {
-        let found = found?;
-        if found.file_name().to_string_lossy().starts_with(&prefix) {
-            fs::remove_file(found.path())?;
-        }
-    }
-    Ok(())
 }
