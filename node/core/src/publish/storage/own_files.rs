@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use dela_catalogue::vocabulary::is_restricted;
 use dela_files::{Condition, Files};
-use dela_os::{atomic_file, data_folder};
+use dela_os::{atomic_file, data_folder, disk};
 use dela_protocol::description::Description;
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{EntityId, FileId};
@@ -266,7 +266,9 @@ impl OwnFiles {
             let lost: Vec<FileId> = file.editions.iter().map(|edition| edition.file).collect();
             let description = before.description.clone();
             let origin = TrashOrigin { dataset: *dataset, description, file };
-            self.trash.add(&self.files, &lost, Some(origin), reason)?;
+            // The editions become hard links, so on a full disk only the label needs room.
+            let add = || self.trash.add(&self.files, &lost, Some(origin.clone()), reason);
+            disk::with_reserve(atomic_file::folder_of(&self.trash.0), add)?;
         }
         Ok(())
     }
