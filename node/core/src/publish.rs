@@ -377,7 +377,9 @@ impl Publisher {
         let private =
             spawn_blocking(move || identity_numbers::warnings(&reading.statements, language));
         let later = planned.report.warnings.len();
-        let about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
+        let mut about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
+        let trashed = planned.files.trashed_files.iter().map(|dataset| dataset.id).collect();
+        about_files.extend(self.missing_warnings(trashed, language).await?);
         planned.report.warnings.splice(..0, about_files);
         if planned.left > 0 {
             planned.report.warnings.insert(0, messages::left_to_sources(planned.left, language));
@@ -465,7 +467,7 @@ impl Publisher {
             plan.as_ref().and_then(|plan| plan.file.no_table_warning(options.language)),
         );
         if entry.as_ref().is_some_and(transaction::ends_files) {
-            about_files.extend(self.trash_warning(id, &description, options.language).await?);
+            about_files.extend(self.trash_warnings(id, &description, options.language).await?);
         }
         let position = match (plan, entry) {
             (Some(plan), entry) => {
@@ -510,7 +512,7 @@ impl Publisher {
             return Err(PublishError::NotOwn(id));
         }
         let iri = described.description.iri();
-        let trashed = self.trash_warning(id, &described.description, language).await?;
+        let trashed = self.trash_warnings(id, &described.description, language).await?;
         let published = turn.send(vec![Statement::withdraw(iri, &reason)]).await?;
         let kept = self.shares.keeper(&id).map(|source| messages::kept(&source, iri, language));
         Ok(PublishReport {
@@ -540,17 +542,18 @@ impl Publisher {
         Ok(outcome)
     }
 
-    /// Returns a warning that the uploaded files of a dataset move to the trash, if it has any.
-    async fn trash_warning(
+    /// Returns the warnings about moving a dataset's uploaded files to the trash, if it has any.
+    async fn trash_warnings(
         &self,
         id: EntityId,
         description: &Description,
         language: Language,
-    ) -> Result<Option<Finding>, PublishError> {
+    ) -> Result<Vec<Finding>, PublishError> {
         let files = self.blocking(move |this| this.own_files.uploaded(&id)).await?;
         let named =
             (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
-        Ok(named.map(|named| file_warnings::trashed(&named, false, language)))
+        let trashed = named.map(|named| file_warnings::trashed(&named, false, language));
+        Ok(trashed.into_iter().chain(self.missing_warnings(vec![id], language).await?).collect())
     }
 
     /// Fails while the agency's catalogue is being recovered. A plan based on an incomplete

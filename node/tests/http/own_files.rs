@@ -276,6 +276,43 @@ async fn a_file_that_is_repaired_while_a_visitor_waits_for_peers_is_served() {
 }
 
 #[tokio::test]
+async fn a_dataset_is_not_taken_away_while_its_only_copy_is_being_fetched_back() {
+    let node = super::fixture::node();
+    import(&node, "add_only", &turtle("bad", "")).await;
+    assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
+    fs::remove_file(stored(&node, FIRST)).unwrap();
+    let (commands, mut sent) = mpsc::channel(8);
+    let copies = Files::copies(node.dir.path()).unwrap();
+    let cache = FileCache::new(copies, node.index.clone(), Readers::in_this_process(), commands);
+    let stop = tokio_util::sync::CancellationToken::new();
+    tokio::spawn(node.publisher.clone().tidy_with(cache, stop));
+    let _unanswered = sent.recv().await;
+
+    let withdrawal = format!("/api/v1/datasets/{}?reason=Fel", id(&node, "bad"));
+    let restricted = turtle("bad", NON_PUBLIC);
+    for answer in [
+        call(&node, "DELETE", &withdrawal).await,
+        write(&node, "POST", "/api/v1/imports?add_only", "text/turtle", &restricted).await,
+    ] {
+        assert_eq!(answer.status, StatusCode::SERVICE_UNAVAILABLE, "{}", answer.text());
+        assert!(answer.text().contains("only copy"), "{}", answer.text());
+    }
+    assert_eq!(put(&node, "bad", "name=prover.csv", FIRST).await.status, StatusCode::OK);
+    assert_eq!(call(&node, "DELETE", &withdrawal).await.status, StatusCode::OK);
+    assert_eq!(call(&node, "GET", "/api/v1/trash").await.json::<TrashList>().files.len(), 1);
+}
+
+#[tokio::test]
+async fn a_withdrawal_names_the_files_whose_editions_cannot_reach_the_trash() {
+    let node = with_file().await;
+    fs::remove_file(stored(&node, FIRST)).unwrap();
+    let planned = import(&node, "add_only&dry_run", &turtle("bad", NON_PUBLIC)).await;
+    assert!(format!("{:?}", planned.warnings).contains("editions-missing"));
+    let path = format!("/api/v1/datasets/{}?reason=Fel", id(&node, "bad"));
+    assert!(call(&node, "DELETE", &path).await.text().contains("editions-missing"));
+}
+
+#[tokio::test]
 async fn lost_tables_are_rebuilt_from_the_file() {
     let node = with_file().await;
     fs::write(stored(&node, SECOND).with_extension("tables"), "").unwrap();

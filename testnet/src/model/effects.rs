@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use super::edition::{Edition, EditionId, Shape};
 use super::operation::{DATASETS, FILES, Kind, Operation};
 use super::state::{
-    Access, Disk, EDITIONS_KEPT, File, HUB, Harvested, Held, Job, Model, Node, Process, Reason,
-    Secret, Source, Standing, Store,
+    Access, Catalogue, Disk, EDITIONS_KEPT, File, HUB, Harvested, Held, Job, Model, Node, Process,
+    Reason, Secret, Source, Standing, Store,
 };
 
 impl Model {
@@ -43,7 +43,8 @@ impl Model {
             node.current_at = BTreeSet::from([index]);
         }
         // No other node holds replicas of the hub's files, so a restore would lose the later ones.
-        let has_new_edition = !kept_editions(node).is_subset(&kept_editions(before));
+        let has_new_edition =
+            !kept_editions(&node.catalogue).is_subset(&kept_editions(&before.catalogue));
         let is_hub = index == HUB && self.nodes.len() > 1;
         if is_hub && has_new_edition && kind != Kind::Restore {
             self.nodes[index].backup = None;
@@ -380,6 +381,8 @@ impl Model {
             return;
         }
         node.local.job = node.local.job.map(|_| Job::Doubtful);
+        self.is_fetching_back =
+            !kept_editions(&node.catalogue).is_subset(&kept_editions(&catalogue));
         // The trash is as old as the backup.
         for (dataset, saved) in node.catalogue.datasets.iter_mut().zip(&catalogue.datasets) {
             if dataset.is_closed() && dataset != saved {
@@ -413,7 +416,7 @@ impl Node {
     }
 }
 
-fn kept_editions(node: &Node) -> BTreeSet<EditionId> {
-    let files = node.catalogue.datasets.iter().flat_map(|dataset| &dataset.files);
+fn kept_editions(catalogue: &Catalogue) -> BTreeSet<EditionId> {
+    let files = catalogue.datasets.iter().flat_map(|dataset| &dataset.files);
     files.flat_map(|file| file.editions.iter().copied()).collect()
 }

@@ -22,6 +22,10 @@ impl Model {
         match operation.kind {
             Kind::Settle => true,
             Kind::Start => !node.is_running(),
+            // Which editions had returned by then would depend on timing.
+            Kind::Stop | Kind::Kill | Kind::LowDisk | Kind::FullDisk if self.is_fetching_back => {
+                false
+            }
             Kind::Stop | Kind::Kill => node.is_running(),
             Kind::LowDisk | Kind::FullDisk | Kind::DamageCaches => is_idle,
             Kind::FreeDisk => !is_ample,

@@ -23,6 +23,8 @@ pub struct Model {
     /// The number of titles and submissions so far, which makes each unique.
     pub serial: usize,
     pub has_changed_month: bool,
+    /// Whether a restored node may still be fetching editions that its backup lacks.
+    pub is_fetching_back: bool,
 }
 
 /// An agency and its node.
@@ -209,7 +211,13 @@ impl Model {
                 file.name = format!("{name}.csv");
             }
         }
-        Self { nodes: vec![node; count], editions: Vec::new(), serial: 0, has_changed_month: false }
+        Self {
+            nodes: vec![node; count],
+            editions: Vec::new(),
+            serial: 0,
+            has_changed_month: false,
+            is_fetching_back: false,
+        }
     }
 
     /// Returns whether a node is the only one in its federation.
@@ -244,6 +252,7 @@ impl Model {
 
     /// Records what must have arrived once the nodes have settled.
     pub fn spread(&mut self) {
+        self.is_fetching_back = false;
         // The hub comes first, so that the leaves get what it has just received.
         for node in 0..self.nodes.len() {
             if self.nodes[node].is_running() && self.can_confirm(node) {

@@ -200,6 +200,7 @@ impl PreparedPublication {
             datasets.insert(dataset);
             is_redescribed = true;
             if ends_files(statement) {
+                publisher.refuse_while_fetching(&dataset)?;
                 withdrawals.push(withdraw_editions(&dataset));
             }
         }

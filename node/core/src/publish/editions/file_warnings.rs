@@ -72,6 +72,23 @@ pub(crate) fn trashed(dataset: &DatasetFiles, dry_run: bool, language: Language)
     )
 }
 
+/// Returns the warning that the trash does not get all editions of these files.
+pub(crate) fn not_trashed(dataset: EntityId, names: &[String], language: Language) -> Finding {
+    let files = names.join(", ");
+    finding(
+        "editions-missing",
+        &dataset.to_string(),
+        localised(
+            language,
+            format!("utgåvor som saknas på noden hamnar inte i papperskorgen: {files}"),
+            format!("editions that are missing from this node do not reach the trash: {files}"),
+        ),
+        words("andra noder raderar sina kopior", "other nodes delete their copies"),
+        words("spara originalen om de behövs igen", "keep the originals if you need them again"),
+        language,
+    )
+}
+
 /// Returns the warning that a file, or a part of it, could not be checked for personal data.
 pub(crate) fn unchecked(name: &str, warning: &Sentence, language: Language) -> Finding {
     finding(

@@ -1,0 +1,96 @@
+//! Protects uploaded editions that this node lacks, as after a restore, when their dataset is
+//! withdrawn or restricted.
+//!
+//! Other nodes delete their replicas then, and those may be the only copies. The publication is
+//! therefore refused while the editions can be expected back, and warns of those that cannot.
+
+use std::time::Duration;
+
+use dela_catalogue::language::Language;
+use dela_os::clock::now;
+use dela_os::data_folder::restore_point::RestorePoint;
+use dela_protocol::api::Finding;
+use dela_protocol::id::{EntityId, FileId};
+
+use super::own_files::{DatasetVisibility, RecoveryState};
+use crate::control::command::PublishRefused;
+use crate::publish::editions::file_warnings;
+use crate::publish::{PublishError, Publisher};
+
+/// How long after a restore a failed fetch is not final. The node has yet to find the holders.
+const EXPECTED_AFTER_RESTORE: Duration = Duration::from_secs(60 * 60);
+
+impl Publisher {
+    /// Returns the uploaded editions of a public dataset that are not on the disk, with their names.
+    fn missing_editions(&self, dataset: &EntityId) -> Result<Vec<(String, FileId)>, PublishError> {
+        let mut missing = Vec::new();
+        if !matches!(self.own_files.standing(dataset)?, DatasetVisibility::Public(_)) {
+            return Ok(missing);
+        }
+        for file in self.own_files.signed(dataset)? {
+            for hash in file.editions.iter().map(|edition| edition.file) {
+                if self.files.find(&hash).is_none() && !self.own_files.is_linked(dataset, &hash)? {
+                    missing.push((file.name.clone(), hash));
+                }
+            }
+        }
+        Ok(missing)
+    }
+
+    /// Fails if another node may still return one of a dataset's missing editions.
+    pub(in crate::publish) fn refuse_while_fetching(
+        &self,
+        dataset: &EntityId,
+    ) -> Result<(), PublishError> {
+        let missing = self.missing_editions(dataset)?;
+        let reader = self.index.reader();
+        let is_alone =
+            || self.index.driver_status().peers.is_empty() && reader.catalogues().len() <= 1;
+        if missing.is_empty() || is_alone() {
+            return Ok(());
+        }
+        let is_just_restored =
+            RestorePoint::read(reader.removals().data_folder())?.is_some_and(|point| {
+                (point.restored_at..point.restored_at.after(EXPECTED_AFTER_RESTORE))
+                    .contains(&now())
+            });
+        let damage = self.own_files.damage();
+        for (name, hash) in missing {
+            match damage.recovery_of(&hash) {
+                RecoveryState::InProgress => {}
+                RecoveryState::Failed(_) if is_just_restored => {}
+                RecoveryState::Failed(_) | RecoveryState::Off => continue,
+            }
+            damage.track([hash]);
+            damage.report(&hash);
+            let reason = format!(
+                "\"{name}\" in dataset {dataset} is being fetched back from other nodes, which \
+                 would delete what may be its only copy; try again shortly, or give the edition up \
+                 with `dela put --remove --edition {hash}`"
+            );
+            return Err(PublishRefused::Recovering { reason }.into());
+        }
+        Ok(())
+    }
+
+    /// Returns a warning for each of these datasets that has editions which cannot reach the trash.
+    pub(in crate::publish) async fn missing_warnings(
+        &self,
+        datasets: Vec<EntityId>,
+        language: Language,
+    ) -> Result<Vec<Finding>, PublishError> {
+        self.blocking(move |this| {
+            let mut warnings = Vec::new();
+            for dataset in datasets {
+                let mut names: Vec<String> =
+                    this.missing_editions(&dataset)?.into_iter().map(|(name, _)| name).collect();
+                names.dedup();
+                if !names.is_empty() {
+                    warnings.push(file_warnings::not_trashed(dataset, &names, language));
+                }
+            }
+            Ok(warnings)
+        })
+        .await
+    }
+}
