@@ -308,14 +308,15 @@ pub const REGISTRY: &[Name] = &[
         "The times of the last restored backup, and of its restore",
         "A newer backup from before the restore can be replaced.",
     )
-    .rebuilt(),
+    .encoded(Json)
+    .warns("En nyare säkerhetskopia från före återställningen kan skrivas över."),
     Name::new(
         "expired/*",
         "The names and hashes of a dataset's latest expired editions",
         "They can be removed only with their whole file.",
     )
     .sealed("dela expired 1")
-    .rebuilt(),
+    .warns("Utgångna utgåvor kan bara tas bort tillsammans med hela filen."),
     Name::new("before-damage", "Intact copies of damaged files, from a restored backup", NONE)
         .rebuilt(),
     Name::new("*.restored", "Restored files whose names were taken", NONE).rebuilt(),
