@@ -334,7 +334,9 @@ impl Driver {
         }
         let sets: Vec<&RemovalSet> = sets.iter().map(|set| &**set).collect();
         data_folder::delete_leftovers(removals.data_folder())?;
-        if erasure.agencies().any(|agency| self.replica.own_agency() == Some(*agency)) {
+        // A damaged job may be the only record of its source, so only personal data justify this.
+        let own_urgency = self.replica.own_agency().and_then(|own| removals.marked().remove(&own));
+        if own_urgency == Some(Urgency::Prompt) {
             data_folder::empty_damaged_files(removals.data_folder())?;
         }
         let left = LeftFederation::all(removals.data_folder());
