@@ -141,19 +141,37 @@ impl Disk {
 /// Runs a small write that must succeed on a full disk too, such as revoking a token. If there is
 /// no space, it frees a part of the reserve in the data folder `data`, and tries once more.
 pub fn with_reserve<T>(data: &Path, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    with_reserve_leaving(0, data, write)
+}
+
+/// Like [`with_reserve`], for writes that can be many and can wait for room. They leave enough of
+/// the reserve for four of the others.
+pub fn with_spare_reserve<T>(data: &Path, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    with_reserve_leaving(4 * URGENT_WRITE_BYTES, data, write)
+}
+
+fn with_reserve_leaving<T>(
+    left_bytes: u64,
+    data: &Path,
+    write: impl Fn() -> io::Result<T>,
+) -> io::Result<T> {
     write().or_else(|error| {
         let is_full =
             matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
-        if is_full && shrink_reserve(data).unwrap_or(false) { write() } else { Err(error) }
+        if is_full && shrink_reserve(data, left_bytes).unwrap_or(false) {
+            write()
+        } else {
+            Err(error)
+        }
     })
 }
 
 /// Frees room for one urgent write, and returns whether the reserve could spare it.
-fn shrink_reserve(data: &Path) -> io::Result<bool> {
+fn shrink_reserve(data: &Path, left_bytes: u64) -> io::Result<bool> {
     let reserve = fs::OpenOptions::new().write(true).open(data.join(RESERVE))?;
     let rest = reserve.metadata()?.len().saturating_sub(URGENT_WRITE_BYTES);
     let (_, total) = space(data)?;
-    if rest < reserve_of(total) / 2 {
+    if rest < reserve_of(total) / 2 + left_bytes {
         return Ok(false);
     }
     reserve.set_len(rest)?;
@@ -221,7 +239,12 @@ mod tests {
         let fail = |kind: io::ErrorKind| with_reserve(folder.path(), || Err::<(), _>(kind.into()));
         assert!(fail(io::ErrorKind::PermissionDenied).is_err());
         assert_eq!(size(), whole);
-        let write = || if size() < whole { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) };
+        for _ in 0..100 {
+            let full = || Err::<(), _>(io::ErrorKind::StorageFull.into());
+            assert!(with_spare_reserve(folder.path(), full).is_err());
+        }
+        let left = size();
+        let write = || if size() < left { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) };
         with_reserve(folder.path(), write).unwrap();
         for _ in 0..100 {
             assert!(fail(io::ErrorKind::StorageFull).is_err());

@@ -268,7 +268,7 @@ impl OwnFiles {
             let origin = TrashOrigin { dataset: *dataset, description, file };
             // The editions become hard links, so on a full disk only the label needs room.
             let add = || self.trash.add(&self.files, &lost, Some(origin.clone()), reason);
-            disk::with_reserve(atomic_file::folder_of(&self.trash.0), add)?;
+            disk::with_spare_reserve(atomic_file::folder_of(&self.trash.0), add)?;
         }
         Ok(())
     }
