@@ -403,3 +403,22 @@ async fn the_trash_says_that_a_restored_file_may_lack_later_changes() {
         assert_eq!(answer.text().contains("from-backup"), is_outdated);
     }
 }
+
+#[tokio::test]
+async fn personal_data_is_removed_from_copies_of_expired_editions_but_not_of_an_earlier_file() {
+    for (is_replaced, copies_left) in [(false, 0), (true, 1)] {
+        let node = empty_node();
+        let (dataset, other) = (publish(&node, "a", "").await, publish(&node, "b", "").await);
+        put(&node, dataset, "x.csv", WRONG).await;
+        put(&node, other, "copy.csv", WRONG).await;
+        for number in 0..12 {
+            put(&node, dataset, "x.csv", &format!("{RIGHT}2026-03;Rum {number}\n")).await;
+        }
+        if is_replaced {
+            remove(&node, dataset, "name=x.csv").await;
+            put(&node, dataset, "x.csv", RIGHT).await;
+        }
+        remove(&node, dataset, "name=x.csv&personal_data=true").await;
+        assert_eq!(editions(&node, other).await.len(), copies_left);
+    }
+}

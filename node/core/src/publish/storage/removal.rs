@@ -240,12 +240,25 @@ impl Publisher {
             return Err(PublishError::NoFile(what));
         }
         if *is_personal_data {
-            let files: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
+            let mut files: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
+            let kept: BTreeSet<FileId> =
+                shared.iter().chain(&trashed).map(|(.., one)| one.file).collect();
+            // Other files may have the bytes of this file's expired editions.
+            let copied = self.past_editions(|file| kept.contains(file))?.into_iter();
+            let copied = copied.filter(|past| is_named(past) && !self.is_of_removed_file(past));
+            files.extend(copied.map(|(.., one)| one.file));
             let past = self.past_editions(|file| files.contains(file))?;
             let all = shared.into_iter().chain(trashed).chain(past);
             chosen = all.filter(|(.., one)| files.contains(&one.file)).collect();
         }
         Ok(chosen)
+    }
+
+    /// Returns whether an edition belongs to an earlier file of its name, which was removed.
+    fn is_of_removed_file(&self, (dataset, name, edition): &Placed) -> bool {
+        self.own_removals().is_some_and(|set| {
+            set.retracting(*dataset, name, edition.issued_at).any(|found| found.name().is_some())
+        })
     }
 
     /// Returns the editions of a file that were removed, but not as personal data.
