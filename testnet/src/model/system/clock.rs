@@ -75,8 +75,11 @@ impl System {
 
     /// Waits until no job or source of a node is running or due.
     pub(super) fn wait_for_schedule(&self, node: usize) -> anyhow::Result<()> {
+        // A time that is further ahead than any interval came from a wrong clock, and is due too.
         let is_due = |next: &str| {
-            Timestamp::parse_rfc3339(next).is_some_and(|next| next <= time(self.elapsed))
+            Timestamp::parse_rfc3339(next).is_some_and(|next| {
+                next <= time(self.elapsed) || next > time(self.elapsed + 14 * DAY)
+            })
         };
         self.wait(|| {
             for job in items(&self.apis[node].read("/api/v1/jobs")?["jobs"]) {
