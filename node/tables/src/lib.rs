@@ -63,6 +63,8 @@
 mod about;
 mod chart;
 pub mod combine;
+#[doc(hidden)]
+pub mod contract;
 pub mod diff;
 pub mod exchange;
 #[cfg(feature = "fuzz")]

@@ -385,3 +385,18 @@ pub(crate) const HANDMADE_ROWS_MAX: usize = 100_000;
 
 /// The most columns whose labels are filled down. Each takes memory for every row.
 pub(crate) const FILLED_COLUMNS_MAX: usize = 8;
+
+/// The most editions whose figures a contract remembers: over a month of nights, in about 100 kB.
+pub const REMEMBERED_EDITIONS_MAX: usize = 40;
+
+/// The most columns of a file whose magnitudes, values and dates a contract follows. Each takes about
+/// 700 bytes. The other rules cover all columns.
+pub const PROFILED_COLUMNS_MAX: usize = 1_000;
+
+/// The most distinct values of a table whose hashes are in memory while it is measured: 32 MB. In a
+/// larger table, an old edition may be recognised only by its dates, or if it is identical.
+pub const PROFILED_VALUES_MAX: usize = 8_000_000;
+
+/// The most identity numbers in an edition that a contract remembers as accepted, in about 200 kB.
+/// With more, every edition needs a review.
+pub const ACCEPTED_FINDINGS_MAX: usize = 10_000;

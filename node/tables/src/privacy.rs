@@ -167,6 +167,11 @@ pub fn has_identity_number(text: &str) -> bool {
     !tally.finish().is_empty()
 }
 
+/// Returns every valid identity number in a text, including those that are valid by chance.
+pub(crate) fn identity_numbers(text: &str) -> impl Iterator<Item = u64> {
+    candidates(text).filter(identity_number::Candidate::is_valid).map(|candidate| candidate.number)
+}
+
 /// Replaces the digits of a name with asterisks if they could be an identity number.
 ///
 /// ```

@@ -6,6 +6,7 @@ mod archives;
 mod calamine_cells;
 mod charts;
 mod column_types;
+mod contracts;
 mod dialects;
 mod differences;
 mod exchange;

@@ -23,6 +23,10 @@ use crate::schema::Dialect;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use sample::Sheet;
 
+/// The beginnings of the English notes that quote the text around a table.
+pub(crate) const ABOVE: &str = "Above the table";
+pub(crate) const BELOW: &str = "Below the table";
+
 /// Information about a sheet besides its cells.
 #[derive(Debug, Default)]
 pub(crate) struct SheetContext {
@@ -128,8 +132,8 @@ fn title_and_notes(
     let text = |row: usize| comments.get(row).cloned().unwrap_or_else(|| line(grid, row));
     let above = (0..comments.len().min(layout.top())).chain(titles).chain(layout.skipped());
     let above = above.filter(|row| comments.get(*row).is_none_or(|comment| !comment.is_empty()));
-    let mut notes = quote(above, text, "Ovanför tabellen står", "Above the table");
-    notes.extend(quote(layout.data.end..grid.rows, text, "Under tabellen står", "Below the table"));
+    let mut notes = quote(above, text, "Ovanför tabellen står", ABOVE);
+    notes.extend(quote(layout.data.end..grid.rows, text, "Under tabellen står", BELOW));
     (title, notes)
 }
 

@@ -1,0 +1,168 @@
+//! A file's contract: the structure that a person approved, and the behaviour of accepted editions.
+//!
+//! [`Profile::measure`] summarises an edition, [`Contract::check`] lists how it deviates, and
+//! [`Contract::learn`] records an edition that was published. The rules are few and wide, because
+//! statistical bounds hold many healthy editions; decision 0031 has the figures.
+//!
+//! Invariants:
+//! - A contract and its findings have column names, units and figures. Other text is only hashed.
+//! - No rule depends on the order of rows, except the one about a file's last row.
+
+mod cells;
+mod history;
+mod patterns;
+mod periods;
+mod profile;
+mod rows;
+mod rule;
+mod sketch;
+mod structure;
+mod terms;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use self::history::{Habits, TableHistory};
+pub use self::profile::Profile;
+pub use self::rule::Rule;
+use crate::limits::{ACCEPTED_FINDINGS_MAX, NOTES_MAX};
+use crate::text::sentence::{Sentence, say};
+
+/// A difference between an edition and its contract.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Deviation {
+    /// The rule that it breaks.
+    pub rule: Rule,
+    /// One sentence with the figures.
+    pub message: Sentence,
+}
+
+/// How an edition came to be published.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Approval {
+    /// It had no deviation.
+    Automatic,
+    /// A person accepted it, with any deviations.
+    Reviewed,
+    /// It is the last edition again, read by another schema.
+    Reread,
+}
+
+/// What the editions of one file are compared with. The default accepts any first edition.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Contract {
+    /// The rules that a person has turned off.
+    pub relaxed: BTreeSet<Rule>,
+    tables: Vec<TableHistory>,
+    habits: Habits,
+    /// The hashes of the privacy findings that were published.
+    accepted_findings: BTreeSet<u64>,
+}
+
+impl Contract {
+    /// Returns how an edition deviates from the rules that are not relaxed.
+    pub fn check(&self, edition: &Profile) -> Vec<Deviation> {
+        if self.tables.is_empty() {
+            return Vec::new();
+        }
+        let pairs = structure::pair_tables(&self.tables, &edition.tables);
+        let mut found = structure::check_tables(&self.tables, edition, &pairs);
+        if edition.tables.is_empty() {
+            found.extend(self.tables.first().and_then(|main| rows::check_count(main, 0)));
+        }
+        for (table, pair) in edition.tables.iter().zip(pairs) {
+            let Some(known) = pair.and_then(|index| self.tables.get(index)) else { continue };
+            let mut of_table = structure::check(known, table);
+            of_table.extend(rows::check(known, table, self.habits));
+            of_table.extend(cells::check(known, table));
+            if edition.tables.len() > 1 {
+                for Deviation { message, .. } in &mut of_table {
+                    let prefixed = |text: &str| format!("{}: {text}", table.source);
+                    *message = say(prefixed(&message.swedish), prefixed(&message.english));
+                }
+            }
+            found.extend(of_table);
+        }
+        found.retain(|deviation| !self.relaxed.contains(&deviation.rule));
+        found.sort_by_key(|deviation| deviation.rule);
+        found.truncate(NOTES_MAX);
+        found
+    }
+
+    /// Records a published edition. One without a table leaves the approved structure as it is.
+    pub fn learn(&mut self, edition: &Profile, approval: Approval) {
+        if self.accepted_findings.len() > ACCEPTED_FINDINGS_MAX {
+            self.accepted_findings.clear();
+        }
+        self.accepted_findings.extend(edition.privacy_findings.iter().flatten());
+        if edition.tables.is_empty() {
+            self.tables.iter_mut().for_each(TableHistory::learn_absence);
+            return;
+        }
+        let pairs = structure::pair_tables(&self.tables, &edition.tables);
+        let mut before = core::mem::take(&mut self.tables);
+        for (table, pair) in edition.tables.iter().zip(pairs) {
+            let known = pair.and_then(|index| before.get_mut(index));
+            let mut known = known.map(core::mem::take).unwrap_or_default();
+            if approval == Approval::Reviewed {
+                self.habits.learn(&known, table);
+            }
+            known.learn(table, approval);
+            self.tables.push(known);
+        }
+    }
+
+    /// Returns whether all of an edition's privacy findings were in editions that were published.
+    pub fn accepts_privacy_findings(&self, edition: &Profile) -> bool {
+        let findings = edition.privacy_findings.as_ref();
+        findings.is_some_and(|findings| findings.is_subset(&self.accepted_findings))
+    }
+
+    /// Forgets which personal data were accepted, because a person may just have taken them out.
+    pub fn forget_personal_data(&mut self) {
+        self.accepted_findings.clear();
+        for column in self.tables.iter_mut().flat_map(|table| &mut table.columns) {
+            column.contacts.clear();
+        }
+    }
+
+    /// Forgets everything that came from the content of editions.
+    pub fn forget_content(&mut self) {
+        self.tables.clear();
+        self.accepted_findings.clear();
+    }
+
+    /// Returns whether a table has been approved.
+    pub const fn has_table(&self) -> bool {
+        !self.tables.is_empty()
+    }
+
+    /// Returns the names that the main table's columns have in the file.
+    pub fn column_names(&self) -> impl Iterator<Item = &str> {
+        self.tables.iter().take(1).flat_map(|main| &main.columns).map(|column| &*column.name)
+    }
+}
+
+/// Returns `part` as a share of `whole`, or zero if that is zero.
+#[expect(clippy::cast_precision_loss, reason = "a share needs few digits")]
+fn share(part: usize, whole: usize) -> f32 {
+    part as f32 / whole.max(1) as f32
+}
+
+fn percent(share: f32) -> String {
+    format!("{:.0} %", share * 100.0)
+}
+
+/// Joins the first few names.
+fn list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    const NAMED_MAX: usize = 8;
+    let mut names = names.into_iter();
+    let mut named: Vec<&str> = names.by_ref().take(NAMED_MAX).collect();
+    named.extend(names.next().map(|_| "…"));
+    named.join(", ")
+}

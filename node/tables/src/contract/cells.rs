@@ -1,0 +1,164 @@
+//! The rules about the cells of a column: blanks, magnitudes, swaps, letters and contact details.
+
+use super::history::{ColumnHistory, TableHistory};
+use super::patterns::Contact;
+use super::profile::{ColumnProfile, TableProfile};
+use super::{Deviation, Rule, percent, share};
+use crate::text::sentence::sentence;
+
+/// Shares and medians of fewer cells vary too much for the usual bounds.
+const CELLS_MIN: usize = 10;
+
+/// How many times a median may be outside its recent range. It is about halfway to a thousand.
+pub(super) const MAGNITUDE_FACTOR: f64 = 30.0;
+
+/// The same for a median of fewer than [`CELLS_MIN`] numbers.
+const SMALL_SAMPLE_FACTOR: f64 = 300.0;
+
+/// By how much two columns must each resemble the other's past more than their own, of at most 2.
+const SWAP_MARGIN: f64 = 0.2;
+
+/// The most changed columns that are compared with each other.
+const SWAP_CANDIDATES_MAX: usize = 100;
+
+type Pair<'a> = (&'a ColumnHistory, &'a ColumnProfile);
+
+pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
+    let pairs = known.pair_columns(table);
+    let mut found = Vec::from_iter(check_encoding(&pairs));
+    for column in &table.columns {
+        if !column.contacts.is_empty() {
+            let old = pairs.iter().find(|(_, new)| new.name == column.name).map(|(old, _)| *old);
+            found.extend(check_contacts(old, column));
+        }
+    }
+    // The first few rows of a new year are not a fair sample.
+    let (fewer, more) = (table.rows.min(known.rows()), table.rows.max(known.rows()));
+    if table.rows == 0 || (table.rows < CELLS_MIN && fewer * 2 < more) {
+        return found;
+    }
+    for (old, new) in &pairs {
+        found.extend(check_fill(old, new, table.rows, fewer));
+        found.extend(check_magnitude(old, new));
+    }
+    found.extend(check_swaps(&pairs).filter(|_| fewer >= CELLS_MIN / 2));
+    found
+}
+
+fn check_contacts(old: Option<&ColumnHistory>, new: &ColumnProfile) -> Option<Deviation> {
+    let is_new = |contact: &&Contact| old.is_none_or(|old| !old.contacts.contains(contact));
+    let (swedish, english) = match new.contacts.iter().find(is_new)? {
+        Contact::Email => ("e-postadresser", "e-mail addresses"),
+        Contact::Phone => ("telefonnummer", "phone numbers"),
+    };
+    let name = &new.name;
+    Some(Rule::Contacts.broken(sentence!(
+        "Kolumnen ”{name}” har {swedish}, vilket den inte har haft förut.",
+        "The column “{name}” has {english}, which it did not have before."
+    )))
+}
+
+fn check_encoding(pairs: &[Pair<'_>]) -> Option<Deviation> {
+    // A source that has some garbled values gets a few more over time.
+    let is_worse = |(old, new): &&Pair<'_>| {
+        new.garbled > old.garbled.max(old.was_garbled.into()).saturating_mul(3)
+    };
+    let (_, ColumnProfile { name, garbled, .. }) = pairs.iter().find(is_worse)?;
+    Some(Rule::Encoding.broken(sentence!(
+        "Kolumnen ”{name}” har förvanskade bokstäver, som ”Ã¥” för ”å”, i {garbled} av sina värden.",
+        "The column “{name}” has garbled letters, such as “Ã¥” for “å”, in {garbled} of its values."
+    )))
+}
+
+/// `fewest_rows` is the smaller row count of this edition and the last.
+fn check_fill(
+    old: &ColumnHistory,
+    new: &ColumnProfile,
+    rows: usize,
+    fewest_rows: usize,
+) -> Option<Deviation> {
+    let (usual, fill) = (old.lowest_fill(), share(new.filled, rows));
+    let is_halved = old.is_well_filled() && fill <= usual / 2.0 && fewest_rows >= CELLS_MIN;
+    let is_emptied = new.filled == 0 && usual >= share(2 * CELLS_MIN, fewest_rows).clamp(0.1, 0.9);
+    let (name, usual, fill) = (&new.name, percent(usual), percent(fill));
+    (is_halved || is_emptied).then(|| {
+        Rule::EmptyCells.broken(sentence!(
+            "Kolumnen ”{name}” har ett värde i {fill} av raderna, mot minst {usual} tidigare.",
+            "The column “{name}” has a value in {fill} of the rows, compared with at least {usual} \
+             before."
+        ))
+    })
+}
+
+pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
+    let median = new.size.filter(|_| new.amounts > 0)?;
+    let is_small = old.amounts.min(new.amounts) < CELLS_MIN;
+    // One or two numbers among zeros and blanks are no measure of the column.
+    if old.amounts.min(new.amounts) < 3 && (new.amounts < new.filled || !old.is_well_filled()) {
+        return None;
+    }
+    let factor =
+        if is_small || !old.is_well_filled() { SMALL_SAMPLE_FACTOR } else { MAGNITUDE_FACTOR };
+    let (name, usual) = (&new.name, *old.medians.first()?);
+    let message = if old.medians.iter().all(|earlier| median > earlier * factor) {
+        let times = rounded(median / usual);
+        sentence!(
+            "Talen i ”{name}” är ungefär {times} gånger större än vanligt.",
+            "The numbers in “{name}” are about {times} times larger than usual."
+        )
+    } else if old.medians.iter().all(|earlier| median < earlier / factor) {
+        let times = rounded(usual / median);
+        sentence!(
+            "Talen i ”{name}” är ungefär {times} gånger mindre än vanligt.",
+            "The numbers in “{name}” are about {times} times smaller than usual."
+        )
+    } else {
+        return None;
+    };
+    Some(Rule::Magnitudes.broken(message))
+}
+
+/// Rounds a factor to one significant digit.
+fn rounded(factor: f64) -> String {
+    let step = 10_f64.powf(factor.log10().floor());
+    format!("{:.0}", (factor / step).round() * step)
+}
+
+/// Returns how alike two columns are: up to 1 for their values, and up to 1 for their sizes.
+fn likeness(old: &ColumnHistory, new: &ColumnProfile) -> f64 {
+    let sizes = old.size.zip(new.size).map(|(old, new)| old.min(new) / old.max(new));
+    f64::from(old.values.overlap(&new.values).similarity()) + sizes.unwrap_or_default()
+}
+
+fn check_swaps(pairs: &[Pair<'_>]) -> Option<Deviation> {
+    let filled = pairs.iter().filter(|(old, new)| old.is_well_filled() && new.is_sampled);
+    let scored = filled.map(|(old, new)| (*old, *new, likeness(old, new) + SWAP_MARGIN));
+    let changed: Vec<_> = scored.filter(|(.., bar)| *bar < 2.0).take(SWAP_CANDIDATES_MAX).collect();
+    // Sizes alone can cross by chance, so the evidence must be clear in values or in sizes.
+    let has_moved = |from: &ColumnHistory, own: &ColumnHistory, new: &ColumnProfile, bar: f64| {
+        let values = |old: &ColumnHistory| old.values.overlap(&new.values);
+        let has_values = values(from).similarity() > 0.6
+            && values(from).similarity() > values(own).similarity()
+            && (new.amounts == 0 || values(from).sampled >= CELLS_MIN);
+        let is_resized = |size: f64| {
+            let sizes = || own.medians.iter().chain(&own.size);
+            sizes().all(|usual| size > usual * 2.0) || sizes().all(|usual| size < usual / 2.0)
+        };
+        likeness(from, new) > bar
+            && (has_values || (new.filled >= CELLS_MIN && new.size.is_some_and(is_resized)))
+    };
+    for (index, (first_old, first_new, first_bar)) in changed.iter().enumerate() {
+        for (second_old, second_new, second_bar) in changed.iter().skip(index + 1) {
+            if has_moved(second_old, first_old, first_new, *first_bar)
+                && has_moved(first_old, second_old, second_new, *second_bar)
+            {
+                let (first, second) = (&first_new.name, &second_new.name);
+                return Some(Rule::Swaps.broken(sentence!(
+                    "Kolumnerna ”{first}” och ”{second}” verkar ha bytt värden med varandra.",
+                    "The columns “{first}” and “{second}” seem to have exchanged their values."
+                )));
+            }
+        }
+    }
+    None
+}

@@ -1,0 +1,200 @@
+//! What a contract remembers of each table and column, and how an edition updates it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::patterns::Contact;
+use super::periods::{self, Period};
+use super::profile::{ColumnProfile, RowSketch, TableProfile, ValueSketch};
+use super::{Approval, cells, rows, share, structure};
+use crate::limits::{COLUMNS_MAX, REMEMBERED_EDITIONS_MAX};
+use crate::model::table::fold_name;
+use crate::text::kind::Kind;
+
+/// How many editions decide what is usual for a column.
+pub(super) const RECENT: usize = 10;
+
+/// The recurring changes that a person has accepted.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Habits {
+    pub(super) restarts_yearly: bool,
+    pub(super) replaces_periods: bool,
+    /// How often the rows have returned to an earlier state.
+    returns: u8,
+}
+
+impl Habits {
+    pub(super) fn learn(&mut self, known: &TableHistory, table: &TableProfile) {
+        if periods::is_restart(known, table) {
+            self.restarts_yearly = true;
+        } else if periods::check_replacement(known, table).is_some() {
+            self.replaces_periods = true;
+        } else if rows::check_age(known, table).is_some() {
+            self.returns = self.returns.saturating_add(1);
+        }
+    }
+
+    /// Returns whether earlier states are normal, as in a list of closed roads. One return may be a
+    /// correction.
+    pub(super) const fn may_return(self) -> bool {
+        self.returns >= 2
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct TableHistory {
+    pub(super) source: String,
+    pub(super) columns: Vec<ColumnHistory>,
+    pub(super) wording: u64,
+    /// Newest first.
+    pub(super) editions: Vec<EditionFigures>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct EditionFigures {
+    pub(super) rows: usize,
+    pub(super) repeats: f32,
+    pub(super) digest: u64,
+    pub(super) sketch: RowSketch,
+    pub(super) day: i64,
+    pub(super) period: Option<Period>,
+    pub(super) ends_with_newline: Option<bool>,
+    /// The hashes of the reader's warnings.
+    pub(super) warnings: BTreeSet<u64>,
+    pub(super) is_reviewed: bool,
+    /// Whether it began a new year.
+    pub(super) is_restart: bool,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ColumnHistory {
+    pub(super) name: String,
+    pub(super) kind: Option<Kind>,
+    pub(super) unit: String,
+    pub(super) contacts: BTreeSet<Contact>,
+    /// The number of garbled values in the last edition, and whether any edition had one.
+    pub(super) garbled: usize,
+    pub(super) was_garbled: bool,
+    /// The share of rows with a value in recent editions, newest first.
+    pub(super) fills: Vec<f32>,
+    /// The median sizes of its numbers in recent editions, newest first.
+    pub(super) medians: Vec<f64>,
+    pub(super) values: ValueSketch,
+    pub(super) size: Option<f64>,
+    pub(super) amounts: usize,
+}
+
+impl TableHistory {
+    /// Returns each column of a table that is known, with its history.
+    pub(super) fn pair_columns<'a>(
+        &'a self,
+        table: &'a TableProfile,
+    ) -> Vec<(&'a ColumnHistory, &'a ColumnProfile)> {
+        let exact: BTreeMap<_, _> = self.columns.iter().map(|old| (&old.name, old)).collect();
+        let folded: BTreeMap<_, _> =
+            self.columns.iter().map(|old| (fold_name(&old.name), old)).collect();
+        let pair = |new: &'a ColumnProfile| {
+            Some((*exact.get(&new.name).or_else(|| folded.get(&fold_name(&new.name)))?, new))
+        };
+        table.columns.iter().filter_map(pair).collect()
+    }
+
+    pub(super) fn learn(&mut self, table: &TableProfile, approval: Approval) {
+        if approval == Approval::Reread && !self.editions.is_empty() {
+            self.editions.remove(0);
+        }
+        let is_reviewed = approval != Approval::Automatic;
+        let known: BTreeMap<_, _> =
+            self.pair_columns(table).into_iter().map(|(old, new)| (&new.name, old)).collect();
+        let mut columns = Vec::new();
+        for new in &table.columns {
+            let mut column = known.get(&new.name).copied().cloned().unwrap_or_default();
+            column.learn(new, table.rows, is_reviewed);
+            columns.push(column);
+        }
+        if !is_reviewed {
+            let absent = structure::absent_columns(self, table);
+            columns.extend(absent.filter(|old| old.is_optional_in(table)).cloned());
+            columns.truncate(COLUMNS_MAX);
+        }
+        self.columns = columns;
+        self.source.clone_from(&table.source);
+        self.wording = table.wording;
+        self.add(EditionFigures {
+            rows: table.rows,
+            repeats: table.repeats,
+            digest: table.digest,
+            sketch: table.sketch.clone(),
+            day: table.day,
+            period: table.period.clone(),
+            ends_with_newline: table.ends_with_newline,
+            warnings: table.warnings.iter().map(structure::warning_hash).collect(),
+            is_reviewed,
+            is_restart: periods::is_restart(self, table),
+        });
+    }
+
+    /// Records an edition that had no table.
+    pub(super) fn learn_absence(&mut self) {
+        self.add(EditionFigures::default());
+    }
+
+    fn add(&mut self, edition: EditionFigures) {
+        self.editions.insert(0, edition);
+        self.editions.truncate(REMEMBERED_EDITIONS_MAX);
+    }
+
+    /// Returns the number of rows in the last edition.
+    pub(super) fn rows(&self) -> usize {
+        self.editions.first().map_or(0, |last| last.rows)
+    }
+}
+
+impl ColumnHistory {
+    fn learn(&mut self, new: &ColumnProfile, rows: usize, is_reviewed: bool) {
+        self.name.clone_from(&new.name);
+        self.contacts.extend(&new.contacts);
+        self.garbled = new.garbled;
+        self.was_garbled |= new.garbled > 0;
+        if new.kind.is_some() {
+            self.unit.clone_from(&new.unit);
+            // A column that was accepted as text may happen to have only numbers for a while.
+            if is_reviewed || self.kind != Some(Kind::Text) {
+                self.kind = new.kind;
+            }
+        }
+        if rows == 0 {
+            return;
+        }
+        self.fills.insert(0, share(new.filled, rows));
+        self.fills.truncate(if new.is_sampled { RECENT } else { 1 });
+        // After an accepted change of scale, the old scale is the wrong one.
+        if cells::check_magnitude(self, new).is_some() {
+            self.medians.clear();
+        }
+        self.medians.splice(..0, new.size.filter(|_| new.amounts > 0));
+        self.medians.truncate(RECENT);
+        self.values = new.values.clone();
+        self.size = new.size;
+        self.amounts = new.amounts;
+    }
+
+    /// Returns the lowest share of rows that had a value in a recent edition.
+    pub(super) fn lowest_fill(&self) -> f32 {
+        self.fills.iter().copied().reduce(f32::min).unwrap_or_default()
+    }
+
+    pub(super) fn is_well_filled(&self) -> bool {
+        self.lowest_fill() >= 0.5
+    }
+
+    /// Returns whether a table can lack it merely because no row has a value.
+    pub(super) fn is_optional_in(&self, table: &TableProfile) -> bool {
+        table.has_optional_columns && !self.is_well_filled()
+    }
+}

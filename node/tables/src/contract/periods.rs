@@ -1,0 +1,130 @@
+//! The period that a table covers, and how it moves from one edition to the next.
+
+use serde::{Deserialize, Serialize};
+
+use super::history::{RECENT, TableHistory};
+use super::profile::TableProfile;
+use super::{Deviation, Rule};
+use crate::store::scan::Cells;
+use crate::text::date::{self, DAY, year_month_day};
+use crate::text::kind::Kind;
+use crate::text::period::year;
+use crate::text::sentence::sentence;
+
+/// A new year's ledger can begin with invoices that are this many days old.
+const LATE_ENTRY_DAYS: i64 = 45;
+
+/// A table that moves on by fewer days than this is a snapshot, which is meant to be replaced.
+const PERIOD_DAYS_MIN: i64 = 14;
+
+/// The dates in one column, in days since 1970.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Period {
+    column: String,
+    /// The first decile, the median and the last decile, which a few stray dates do not move.
+    early: i64,
+    middle: i64,
+    late: i64,
+    last: i64,
+    /// Whether every row has the same day, which is then the date of the export.
+    is_snapshot: bool,
+}
+
+/// Returns the period of a column of dates or years, from the sorted codes of some rows.
+pub(super) fn measure(cells: &Cells<'_>, name: &str, codes: &[u32]) -> Option<Period> {
+    let column = cells.column;
+    cells.field().filter(|field| field.facts.is_time)?;
+    let span = |code: u32| date::span(&cells.text(code), column.writing.month_first);
+    let day = |code: u32| match span(code) {
+        Some(span) if column.kind == Kind::Date => Some(span.start.div_euclid(DAY)),
+        _ => date::days(year(&cells.text(code))?, 1, 1),
+    };
+    let decile = |number: usize| day(*codes.get(codes.len() * number / 10)?);
+    let last = day(column.ranked.checked_sub(1)?)?;
+    Some(Period {
+        column: name.to_owned(),
+        early: decile(1)?,
+        middle: decile(5)?,
+        late: decile(9)?,
+        last,
+        is_snapshot: day(0)? == last && span(0).is_some_and(|span| span.length <= DAY),
+    })
+}
+
+/// Chooses the column that dates the rows: the first one whose dates vary.
+pub(super) fn choose(periods: Vec<Period>) -> Option<Period> {
+    periods.into_iter().min_by_key(|period| period.early == period.last)
+}
+
+pub(super) fn day_text(day: i64) -> String {
+    let (year, month, day) = year_month_day(day);
+    format!("{year}-{month:02}-{day:02}")
+}
+
+/// Returns the periods of the last edition and of a new one, if the same column has both.
+fn pair<'a>(known: &'a TableHistory, table: &'a TableProfile) -> Option<(&'a Period, &'a Period)> {
+    let periods = known.editions.first()?.period.as_ref().zip(table.period.as_ref());
+    periods.filter(|(old, new)| old.column == new.column)
+}
+
+/// Returns whether a table has dropped last year's rows, and begun again.
+pub(super) fn is_restart(known: &TableHistory, table: &TableProfile) -> bool {
+    let Some(last) = known.editions.first().filter(|last| table.rows * 2 < last.rows) else {
+        return false;
+    };
+    let year = |day: i64| year_month_day(day).0;
+    let month = |day: i64| year_month_day(day).1;
+    if let Some((old, new)) = last.period.as_ref().zip(table.period.as_ref()) {
+        return year(new.last) > year(old.middle)
+            && new.middle >= old.late - LATE_ENTRY_DAYS
+            && matches!(month(new.middle), 12 | 1..=3);
+    }
+    // Without dates, as in an empty table, the evidence is the calendar and the growth before.
+    let counts: Vec<usize> =
+        known.editions.iter().take(RECENT).map(|edition| edition.rows).collect();
+    let has_grown = counts.len() > 2
+        && counts.is_sorted_by(|later, earlier| later >= earlier)
+        && counts.first() > counts.last();
+    let restart = known.editions.iter().find(|edition| edition.is_restart);
+    has_grown
+        && month(table.day) == 1
+        && restart.is_none_or(|last| year(last.day) < year(table.day))
+}
+
+/// Finds that a later period has taken the place of the published one, as April's file does March's.
+pub(super) fn check_replacement(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let (old, new) = pair(known, table)?;
+    let is_replaced = new.early > old.late
+        && new.middle - old.middle >= PERIOD_DAYS_MIN
+        // A young ledger can grow tenfold and still have its first rows.
+        && table.rows < known.rows().saturating_mul(5);
+    if !is_replaced || old.is_snapshot {
+        return None;
+    }
+    let (name, day) = (&new.column, day_text(old.last));
+    Some(Rule::Period.broken(sentence!(
+        "Filen gäller en senare period, och ersätter raderna med ”{name}” till och med {day}.",
+        "The file covers a later period, and replaces the rows with “{name}” up to {day}."
+    )))
+}
+
+/// Finds that the newest date has gone back, in a table where that is not just a deleted row.
+pub(super) fn check_newest(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let (old, new) = pair(known, table).filter(|(old, new)| new.last < old.last)?;
+    let periods = known.editions.iter().take(RECENT).filter_map(|edition| edition.period.as_ref());
+    let newest: Vec<i64> = periods.map(|period| period.last).collect();
+    let has_always_advanced =
+        newest.len() > 3 && newest.is_sorted_by(|later, earlier| later > earlier);
+    let is_far_back = new.last < old.late && new.middle < old.middle;
+    // A mistyped date that is corrected leaves the table no older than the edition before.
+    let is_correction =
+        table.rows >= known.rows() && newest.get(1).is_some_and(|day| new.last > *day);
+    if !(has_always_advanced || is_far_back) || is_correction {
+        return None;
+    }
+    let (name, before, after) = (&new.column, day_text(old.last), day_text(new.last));
+    Some(Rule::Outdated.broken(sentence!(
+        "Det senaste datumet i ”{name}” har gått tillbaka från {before} till {after}.",
+        "The newest date in “{name}” has gone back from {before} to {after}."
+    )))
+}

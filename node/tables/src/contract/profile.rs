@@ -1,0 +1,326 @@
+//! Measures an edition from its stored tables.
+//!
+//! Invariant: no table is loaded. The memory is bounded, whatever the size of the tables.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::patterns::{self, Contact};
+use super::periods::{self, Period};
+use super::share;
+use super::sketch::{Sketch, hash, shorten};
+use crate::limits::{ACCEPTED_FINDINGS_MAX, PROFILED_COLUMNS_MAX, PROFILED_VALUES_MAX};
+use crate::model::role::{Dictionary as _, Role};
+use crate::model::table::{Table, fold_name};
+use crate::privacy::{self, Finding, mask_identity_numbers};
+use crate::read::layout::{ABOVE, BELOW};
+use crate::schema::{ColumnSchema, Status};
+use crate::store::scan::{BLOCK, Cells, Scan};
+use crate::store::{QueryError, TableFile};
+use crate::text::kind::Kind;
+use crate::text::sentence::excerpt;
+use crate::text::warning::Warning;
+
+/// How many distinct rows are sampled. A share is then known to about one percentage point.
+const SAMPLED_ROWS: usize = 2_048;
+
+pub(super) type RowSketch = Sketch<256>;
+pub(super) type ValueSketch = Sketch<32>;
+
+/// The measurements of one edition.
+#[derive(Debug, Clone, Default)]
+pub struct Profile {
+    pub(super) tables: Vec<TableProfile>,
+    /// The hashes of its privacy findings. `None` if one could not be told from another like it.
+    pub(super) privacy_findings: Option<BTreeSet<u64>>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct TableProfile {
+    pub(super) source: String,
+    pub(super) status: Status,
+    /// Whether a column exists only if some row has it, as in JSON.
+    pub(super) has_optional_columns: bool,
+    pub(super) columns: Vec<ColumnProfile>,
+    /// A hash of the text around it.
+    pub(super) wording: u64,
+    pub(super) warnings: Vec<Warning>,
+    pub(super) rows: usize,
+    /// The share of rows that repeat another.
+    pub(super) repeats: f32,
+    /// A hash of all rows, in any order.
+    pub(super) digest: u64,
+    /// Empty except for the main table.
+    pub(super) sketch: RowSketch,
+    /// The day of the edition, since 1970.
+    pub(super) day: i64,
+    pub(super) period: Option<Period>,
+    /// `None` unless it is a text file.
+    pub(super) ends_with_newline: Option<bool>,
+    pub(super) is_last_cell_empty: bool,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct ColumnProfile {
+    /// Its name in the file.
+    pub(super) name: String,
+    /// `None` if it has no values.
+    pub(super) kind: Option<Kind>,
+    /// The unit that the file states.
+    pub(super) unit: String,
+    pub(super) contacts: BTreeSet<Contact>,
+    /// How many distinct cells have garbled letters.
+    pub(super) garbled: usize,
+    /// How many rows have a value of its type.
+    pub(super) filled: usize,
+    /// Whether the following fields were measured.
+    pub(super) is_sampled: bool,
+    pub(super) values: ValueSketch,
+    /// The median size of its numbers other than zero, or else the median length of its cells.
+    pub(super) size: Option<f64>,
+    /// For a measure, how many of the sampled rows that size is based on.
+    pub(super) amounts: usize,
+}
+
+impl Profile {
+    /// Measures the tables of an edition. `findings` are those of its privacy check, `ending` is the
+    /// last bytes of its file, and `day` is its date in days since 1970.
+    pub fn measure(
+        tables: &[TableFile],
+        findings: &[Finding],
+        ending: &[u8],
+        day: i64,
+    ) -> Result<Self, QueryError> {
+        let mut profile = Self { tables: Vec::new(), privacy_findings: identify(tables, findings) };
+        let mut columns_left = PROFILED_COLUMNS_MAX;
+        // A single line of text is read as a header.
+        for file in tables.iter().filter(|file| file.rows() > 0 || file.fields().len() > 1) {
+            let mut table = TableProfile::measure(file, columns_left)?;
+            columns_left = columns_left.saturating_sub(table.columns.len());
+            table.day = day;
+            if file.schema().dialect.delimiter.is_some() && table.source.is_empty() {
+                table.ends_with_newline = ends_with_newline(ending);
+            }
+            if !profile.tables.is_empty() {
+                table.sketch = Sketch::default();
+            }
+            profile.tables.push(table);
+        }
+        Ok(profile)
+    }
+}
+
+impl TableProfile {
+    fn measure(file: &TableFile, sampled_columns: usize) -> Result<Self, QueryError> {
+        let schema = file.schema();
+        let scan = file.scan();
+        let mut table = Self {
+            source: safe_name(&schema.source),
+            status: schema.status,
+            has_optional_columns: schema.dialect.header_rows.is_none()
+                && schema.status != Status::Declared,
+            wording: wording(file.outline()),
+            warnings: schema.warnings.clone(),
+            rows: file.rows(),
+            ..Self::default()
+        };
+        let mut values_left = PROFILED_VALUES_MAX;
+        let mut hashes = Vec::new();
+        for (cells, stated) in scan.columns().zip(&schema.columns) {
+            let mut column = ColumnProfile::new(&cells, stated, cells.index < sampled_columns);
+            let left = values_left.checked_sub(cells.len() as usize);
+            values_left = left.unwrap_or(values_left);
+            let values = column.read_values(&cells, left.is_some());
+            table.digest = table.digest.wrapping_add(values.sum);
+            hashes.push(values);
+            table.columns.push(column);
+        }
+        let sample = table.read_rows(&scan, &hashes);
+        let mut dates = Vec::new();
+        for (cells, column) in scan.columns().zip(&mut table.columns).take(sampled_columns) {
+            let mut codes = cells.codes_at(&sample);
+            codes.retain(|code| *code < cells.column.ranked);
+            codes.sort_unstable();
+            column.measure_size(&cells, &codes);
+            if column.filled * 2 > table.rows {
+                dates.extend(periods::measure(&cells, &column.name, &codes));
+            }
+        }
+        table.period = periods::choose(dates);
+        let last_row = u32::try_from(table.rows).ok().and_then(|rows| rows.checked_sub(1));
+        table.is_last_cell_empty =
+            scan.columns().last().zip(last_row).is_some_and(|(cells, row)| {
+                cells.codes_at(&[row]).iter().all(|code| *code >= cells.column.ranked)
+            });
+        match scan.finish(Ok(())) {
+            // A cell that is too large to read must not prevent the upload. It counts as empty.
+            Ok(()) | Err(QueryError::Refused(_)) => Ok(table),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Hashes every row and counts its cells. Returns a sample of rows, in order, which is chosen by
+    /// their content.
+    fn read_rows(&mut self, scan: &Scan<'_>, values: &[ValueHashes]) -> Vec<u32> {
+        // The smallest hashes, each with its first row and its number of rows.
+        let mut sample: BTreeMap<u64, (usize, usize)> = BTreeMap::new();
+        let mut bound = u64::MAX;
+        let mut codes = Vec::new();
+        for start in (0..self.rows).step_by(BLOCK) {
+            let block = start..self.rows.min(start + BLOCK);
+            let mut sums = vec![0_u64; block.len()];
+            for ((cells, column), values) in scan.columns().zip(&mut self.columns).zip(values) {
+                // The rows after these are empty.
+                let (stored_rows, _) = cells.sizes();
+                if start >= stored_rows {
+                    continue;
+                }
+                cells.codes(block.clone(), &mut codes);
+                column.filled += codes.iter().filter(|code| **code < cells.column.ranked).count();
+                let present = cells.column.odd_codes().end;
+                for (sum, code) in sums.iter_mut().zip(&codes).filter(|(_, code)| **code < present)
+                {
+                    *sum = sum.wrapping_add(values.of(*code));
+                }
+            }
+            for (row, sum) in block.zip(sums) {
+                let row_hash = hash(0, sum.to_le_bytes());
+                self.digest = self.digest.wrapping_add(row_hash);
+                if row_hash < bound {
+                    sample.entry(row_hash).or_insert((row, 0)).1 += 1;
+                    if sample.len() > SAMPLED_ROWS {
+                        bound = sample.pop_last().map_or(bound, |(largest, _)| largest);
+                    }
+                }
+            }
+        }
+        let sampled: usize = sample.values().map(|(_, count)| count).sum();
+        self.repeats = share(sampled - sample.len(), sampled);
+        for row_hash in sample.keys() {
+            self.sketch.insert(*row_hash);
+        }
+        let rows = sample.values().filter_map(|(row, _)| u32::try_from(*row).ok());
+        Vec::from_iter(rows.collect::<BTreeSet<u32>>())
+    }
+}
+
+/// The hashes of a column's distinct values.
+struct ValueHashes {
+    /// An odd number that stands for the column.
+    factor: u64,
+    /// Empty if there was no room. Codes then stand in, which tell rows apart within one edition.
+    by_code: Vec<u32>,
+    sum: u64,
+}
+
+impl ValueHashes {
+    fn of(&self, code: u32) -> u64 {
+        let value = self.by_code.get(code as usize).copied().unwrap_or(code);
+        (u64::from(value) + 1).wrapping_mul(self.factor)
+    }
+}
+
+impl ColumnProfile {
+    fn new(cells: &Cells<'_>, stated: &ColumnSchema, is_sampled: bool) -> Self {
+        Self {
+            name: safe_name(stated.header.as_ref().unwrap_or(&stated.name)),
+            kind: (cells.column.ranked > 0).then_some(cells.column.kind),
+            unit: safe_name(stated.file_unit.as_deref().unwrap_or_default()),
+            is_sampled,
+            ..Self::default()
+        }
+    }
+
+    /// Examines each distinct value.
+    fn read_values(&mut self, cells: &Cells<'_>, keeps_hashes: bool) -> ValueHashes {
+        let factor = hash(0, fold_name(&self.name)) | 1;
+        let mut hashes = ValueHashes { factor, by_code: Vec::new(), sum: 0 };
+        let is_text = matches!(cells.column.kind, Kind::Text | Kind::Code);
+        cells.each(0..cells.column.odd_codes().end, |code, text| {
+            let value = hash(0, text);
+            hashes.sum = hashes.sum.wrapping_add(value);
+            if keeps_hashes {
+                hashes.by_code.push(shorten(value));
+            }
+            if self.is_sampled {
+                self.values.insert(value);
+            }
+            if is_text || code >= cells.column.ranked || text.starts_with("+46") {
+                self.contacts.extend(patterns::contacts(text));
+                self.garbled += usize::from(patterns::is_garbled(text));
+            }
+        });
+        hashes
+    }
+
+    /// Finds the median size among the sorted codes of the sampled rows.
+    fn measure_size(&mut self, cells: &Cells<'_>, codes: &[u32]) {
+        let column = cells.column;
+        let mut distinct = codes.to_vec();
+        distinct.dedup();
+        let distinct_sizes = cells.map(&distinct, |_, text| match column.kind {
+            Kind::Number => column.parse(text, column.writing).map(f64::abs),
+            _ => u32::try_from(text.len()).ok().map(f64::from),
+        });
+        let runs = codes.chunk_by(|one, other| one == other).zip(distinct_sizes);
+        let sizes = runs.flat_map(|(run, size)| core::iter::repeat_n(size, run.len()));
+        let mut sizes: Vec<f64> = sizes.flatten().filter(|size| size.is_normal()).collect();
+        sizes.sort_by(f64::total_cmp);
+        self.size = sizes.get(sizes.len() / 2).copied();
+        if column.kind == Kind::Number && cells.role() != Role::Time {
+            self.amounts = sizes.len();
+        }
+    }
+}
+
+/// Returns a name that may be stored. In a file without a header, it is a cell.
+fn safe_name(name: &str) -> String {
+    if privacy::has_identity_number(name) {
+        return excerpt(&mask_identity_numbers(name));
+    }
+    excerpt(name)
+}
+
+fn wording(outline: &Table) -> u64 {
+    // The title of a sheet is its name, which often changes.
+    let title = outline.title().filter(|_| outline.source().is_empty());
+    let remarks = outline.remarks().map(|remark| remark.english.as_str());
+    let around = remarks.filter(|remark| remark.starts_with(ABOVE) || remark.starts_with(BELOW));
+    title.into_iter().chain(around).flat_map(patterns::lasting_words).fold(0, hash)
+}
+
+/// Returns `None` for compressed text.
+fn ends_with_newline(ending: &[u8]) -> Option<bool> {
+    // UTF-16 has zeros, and DOS ends a file with 0x1a.
+    let mut bytes = ending.iter().filter(|byte| ![0, 0x1a].contains(*byte));
+    let is_text = bytes.clone().all(|byte| !byte.is_ascii_control() || byte.is_ascii_whitespace());
+    bytes.next_back().filter(|_| is_text).map(|last| b"\r\n".contains(last))
+}
+
+/// Hashes each identity number in the columns that have findings, and each hidden part. Returns
+/// `None` if there is any other finding, or too many, or a column cannot be read.
+fn identify(tables: &[TableFile], findings: &[Finding]) -> Option<BTreeSet<u64>> {
+    let mut hashes = BTreeSet::new();
+    for finding in findings {
+        let file = tables.get(finding.table)?;
+        let Some(key) = &finding.column else {
+            let hidden = privacy::findings(core::slice::from_ref(file.outline()));
+            if hidden.iter().all(|part| part.message != finding.message) {
+                return None;
+            }
+            hashes.insert(hash(0, &finding.message.english));
+            continue;
+        };
+        let scan = file.scan();
+        let cells = scan.named(key).ok()?;
+        let seed = hash(0, key);
+        cells.each(0..cells.len(), |_, text| {
+            for number in privacy::identity_numbers(text) {
+                if hashes.len() <= ACCEPTED_FINDINGS_MAX {
+                    hashes.insert(hash(seed, number.to_le_bytes()));
+                }
+            }
+        });
+        scan.finish(Ok(())).ok()?;
+    }
+    (hashes.len() <= ACCEPTED_FINDINGS_MAX).then_some(hashes)
+}

@@ -1,0 +1,221 @@
+//! The rules about whole rows: their number, repeats, age, and the end of the file.
+
+use super::history::{EditionFigures, Habits, RECENT, TableHistory};
+use super::periods::{self, day_text};
+use super::profile::TableProfile;
+use super::structure::warning_hash;
+use super::{Deviation, Rule, percent, share};
+use crate::text::sentence::{say, sentence};
+use crate::text::warning::WarningCode;
+
+/// The fall that is allowed until a table has [`SETTLED_EDITIONS`].
+const DEFAULT_FALL: f32 = 0.26;
+const SETTLED_EDITIONS: usize = 5;
+
+/// The fall that is allowed in the steadiest table.
+const FALL_MIN: f32 = 0.05;
+
+/// A fall may be this many times the largest earlier change.
+const SWING_FACTOR: f32 = 1.5;
+
+/// A list with at most this many rows changes by large shares, if it changes at all.
+const SHORT_LIST_ROWS: usize = 20;
+
+/// So few rows can leave any table, unless they are half of it.
+const FEW_ROWS: usize = 3;
+
+/// How far the share of repeated rows may exceed its highest.
+const REPEATS_MARGIN: f32 = 0.25;
+
+/// A return to one of this many last editions is an ordinary correction.
+const CORRECTED_EDITIONS: usize = 3;
+
+/// The reader's warnings that indicate damage. Their own messages may quote cells.
+const DAMAGE: [(WarningCode, &str, &str); 7] = [
+    (
+        WarningCode::RowsUneven,
+        "Raderna har olika många celler.",
+        "The rows have different numbers of cells.",
+    ),
+    (
+        WarningCode::QuoteUnclosed,
+        "Ett citattecken avslutas aldrig.",
+        "A quotation mark is never closed.",
+    ),
+    (
+        WarningCode::DuplicateKey,
+        "Nyckeln är inte längre unik.",
+        "The primary key is no longer unique.",
+    ),
+    (WarningCode::RowsLeftOut, "Alla rader gick inte att läsa.", "Not all rows could be read."),
+    (WarningCode::SheetCutOff, "Bladet verkar vara avklippt.", "The sheet seems to be cut off."),
+    (
+        WarningCode::MemberUnreadable,
+        "En fil i arkivet går inte att läsa.",
+        "A file in the archive cannot be read.",
+    ),
+    (
+        WarningCode::FormulasWithoutResult,
+        "Formler saknar sina värden.",
+        "Formulas lack their results.",
+    ),
+];
+
+pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) -> Vec<Deviation> {
+    let mut found = Vec::new();
+    let is_restart = periods::is_restart(known, table);
+    if is_restart && !habits.restarts_yearly {
+        let (before, after) = (known.rows(), table.rows);
+        let is_dated = table.period.is_some();
+        found.extend(check_count(known, after).filter(|_| !is_dated));
+        found.extend(is_dated.then(|| {
+            Rule::Rows.broken(sentence!(
+                "Tabellen börjar om för ett nytt år, med {after} rader i stället för {before}.",
+                "The table starts again for a new year, with {after} rows instead of {before}."
+            ))
+        }));
+    } else if !is_restart {
+        found.extend(check_count(known, table.rows));
+        found.extend(periods::check_replacement(known, table).filter(|_| !habits.replaces_periods));
+        found.extend(check_age(known, table).filter(|_| !habits.may_return()));
+    }
+    found.extend(check_repeats(known, table));
+    found.extend(check_ending(known, table).or_else(|| check_warnings(known, table)));
+    found
+}
+
+/// Returns the fewest rows that the next edition may have.
+pub(super) fn rows_min(known: &TableHistory) -> usize {
+    let last = known.rows();
+    let mut falls = Vec::new();
+    let mut largest_rise = 0_f32;
+    for (later, earlier) in known.editions.iter().zip(known.editions.iter().skip(1)) {
+        if later.rows >= earlier.rows {
+            largest_rise = largest_rise.max(share(later.rows - earlier.rows, later.rows));
+        } else if !later.is_restart {
+            falls.push(share(earlier.rows - later.rows, earlier.rows));
+        }
+    }
+    falls.sort_by(|one, other| other.total_cmp(one));
+    let fall = |rank: usize| falls.get(rank).copied().unwrap_or_default();
+    let least = if known.editions.len() < SETTLED_EDITIONS { DEFAULT_FALL } else { FALL_MIN };
+    // Growth and a single accepted fall say little about the next fall.
+    let by_any_change = (SWING_FACTOR * largest_rise.max(fall(0))).clamp(least, DEFAULT_FALL);
+    let mut allowed = by_any_change.max(SWING_FACTOR * fall(1));
+    if last <= SHORT_LIST_ROWS && !falls.is_empty() {
+        allowed = allowed.max(0.5);
+    }
+    #[expect(
+        clippy::cast_precision_loss,
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the bound is approximate and not negative"
+    )]
+    let lost_max = (allowed * last as f32) as usize;
+    let by_share = last.saturating_sub(lost_max.max(FEW_ROWS));
+    let is_volatile = fall(1) > DEFAULT_FALL;
+    let floor = if is_volatile { last / 10 } else { peak(known) / 2 };
+    by_share.max(floor + 1).min(last)
+}
+
+/// Returns the number of rows when the table last grew or was reviewed, so that small falls add up.
+fn peak(known: &TableHistory) -> usize {
+    let steps = known.editions.iter().zip(known.editions.iter().skip(1));
+    let falling = steps.take_while(|(later, earlier)| {
+        later.rows <= earlier.rows && !later.is_reviewed && !later.is_restart
+    });
+    falling.last().map_or(known.rows(), |(_, earlier)| earlier.rows)
+}
+
+pub(super) fn check_count(known: &TableHistory, rows: usize) -> Option<Deviation> {
+    let (before, peak) = (known.rows(), peak(known));
+    if rows >= rows_min(known) {
+        return None;
+    }
+    Some(Rule::Rows.broken(if rows <= peak / 2 && rows > before / 2 {
+        sentence!(
+            "Antalet rader har steg för steg minskat från {peak} till {rows}.",
+            "The number of rows has dropped step by step from {peak} to {rows}."
+        )
+    } else {
+        sentence!(
+            "Antalet rader har minskat från {before} till {rows}.",
+            "The number of rows has dropped from {before} to {rows}."
+        )
+    }))
+}
+
+fn highest_repeats(known: &TableHistory) -> f32 {
+    known.editions.iter().map(|edition| edition.repeats).fold(0.0, f32::max)
+}
+
+/// Returns the largest share of rows that may repeat another. Doubling a table always exceeds it.
+pub(super) fn repeats_max(known: &TableHistory) -> f32 {
+    let highest = highest_repeats(known);
+    highest + REPEATS_MARGIN * (1.0 - highest)
+}
+
+fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let (now, usual) = (percent(table.repeats), percent(highest_repeats(known)));
+    (table.rows > FEW_ROWS && table.repeats > repeats_max(known)).then(|| {
+        Rule::Repeats.broken(sentence!(
+            "{now} av raderna upprepar en annan rad, mot högst {usual} tidigare.",
+            "{now} of the rows repeat another row, compared with at most {usual} before."
+        ))
+    })
+}
+
+/// Finds that an old export has come back.
+pub(super) fn check_age(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    periods::check_newest(known, table).or_else(|| {
+        let day = day_text(resembled_edition(known, table)?.day);
+        Some(Rule::Outdated.broken(sentence!(
+            "Raderna liknar en äldre utgåva, från {day}, mer än de senaste.",
+            "The rows resemble an older edition, of {day}, more than the latest ones."
+        )))
+    })
+}
+
+/// Returns the old edition that a table is clearly closer to than to the last ones.
+fn resembled_edition<'a>(
+    known: &'a TableHistory,
+    table: &TableProfile,
+) -> Option<&'a EditionFigures> {
+    let (recent, old) = known.editions.split_at_checked(CORRECTED_EDITIONS)?;
+    let overlap = |edition: &EditionFigures| edition.sketch.overlap(&table.sketch);
+    let is_same = |edition: &EditionFigures| edition.digest == table.digest;
+    if table.rows <= FEW_ROWS || recent.iter().any(is_same) {
+        return None;
+    }
+    let from_recent = recent.iter().map(|edition| overlap(edition).differing).min()?;
+    let closest =
+        old.iter().min_by_key(|edition| (!is_same(edition), overlap(edition).differing))?;
+    let from_old = overlap(closest);
+    let is_closer = from_old.similarity() > 0.5 && 2 * from_old.differing + FEW_ROWS <= from_recent;
+    (is_same(closest) || is_closer).then_some(closest)
+}
+
+fn check_ending(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let endings =
+        known.editions.iter().take(RECENT).filter_map(|edition| edition.ends_with_newline);
+    let had_newline = endings.min() == Some(true);
+    let is_short = table.is_last_cell_empty
+        && known.columns.last().is_some_and(|column| column.lowest_fill() >= 1.0)
+        && table.columns.last().is_some_and(|column| column.filled + 1 == table.rows);
+    let row = table.rows;
+    (table.ends_with_newline == Some(false) && row > 0 && (had_newline || is_short)).then(|| {
+        Rule::Damage.broken(sentence!(
+            "Filen kan vara avklippt: den sista raden, nummer {row}, slutar inte som den brukar.",
+            "The file may be cut off: its last row, number {row}, does not end as usual."
+        ))
+    })
+}
+
+fn check_warnings(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let mut new = table.warnings.iter().filter(|warning| {
+        known.editions.iter().all(|edition| !edition.warnings.contains(&warning_hash(warning)))
+    });
+    let (_, swedish, english) =
+        new.find_map(|warning| DAMAGE.iter().find(|(code, ..)| warning.is(*code)))?;
+    Some(Rule::Damage.broken(say(*swedish, *english)))
+}

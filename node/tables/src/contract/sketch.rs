@@ -1,0 +1,59 @@
+//! Bottom-k sketches, which estimate how alike two sets are from their smallest hashes.
+//!
+//! Invariant: hashes are stored, so the hash function never changes.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use twox_hash::XxHash64;
+
+pub(super) fn hash(seed: u64, bytes: impl AsRef<[u8]>) -> u64 {
+    XxHash64::oneshot(seed, bytes.as_ref())
+}
+
+/// Returns the upper half of a hash, which keeps the order of hashes.
+pub(super) const fn shorten(hash: u64) -> u32 {
+    (hash >> 32) as u32
+}
+
+/// The `K` smallest hashes of a set, in order.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Sketch<const K: usize>(Vec<u32>);
+
+/// A comparison of two sets, by a sample of their union.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Overlap {
+    pub(super) sampled: usize,
+    /// How many of the sampled items only one set has.
+    pub(super) differing: usize,
+}
+
+impl<const K: usize> Sketch<K> {
+    pub(super) fn insert(&mut self, hash: u64) {
+        let hash = shorten(hash);
+        if self.0.get(K - 1).is_none_or(|largest| hash < *largest)
+            && let Err(position) = self.0.binary_search(&hash)
+        {
+            self.0.insert(position, hash);
+            self.0.truncate(K);
+        }
+    }
+
+    pub(super) fn overlap(&self, other: &Self) -> Overlap {
+        let union: BTreeSet<u32> = self.0.iter().chain(&other.0).copied().collect();
+        let differs = |hash: &&u32| {
+            self.0.binary_search(hash).is_err() || other.0.binary_search(hash).is_err()
+        };
+        Overlap {
+            sampled: union.len().min(K),
+            differing: union.iter().take(K).filter(differs).count(),
+        }
+    }
+}
+
+impl Overlap {
+    /// Returns the Jaccard similarity, from 0 to 1.
+    pub(super) fn similarity(self) -> f32 {
+        super::share(self.sampled - self.differing, self.sampled)
+    }
+}

@@ -1,0 +1,191 @@
+//! The rules about structure: tables, columns, types, units and the text around a table.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::history::{ColumnHistory, TableHistory};
+use super::profile::{ColumnProfile, Profile, TableProfile};
+use super::sketch::hash;
+use super::{Deviation, Rule, list};
+use crate::model::table::fold_name;
+use crate::privacy::mask_identity_numbers;
+use crate::schema::Status;
+use crate::text::kind::Kind;
+use crate::text::period::Dated;
+use crate::text::sentence::{say, sentence};
+use crate::text::warning::{Warning, WarningCode};
+
+/// Returns the index of each table's history. Sheets are often renamed, so the tables whose names are
+/// unknown take the remaining histories in order.
+pub(super) fn pair_tables(known: &[TableHistory], tables: &[TableProfile]) -> Vec<Option<usize>> {
+    let mut free: Vec<_> = known.iter().enumerate().collect();
+    let mut pairs = Vec::new();
+    for table in tables {
+        let named = free.iter().position(|(_, old)| old.source == table.source);
+        pairs.push(named.map(|position| free.remove(position).0));
+    }
+    for (pair, (index, _)) in pairs.iter_mut().filter(|pair| pair.is_none()).zip(free) {
+        *pair = Some(index);
+    }
+    pairs
+}
+
+/// Finds the tables that are missing or new.
+pub(super) fn check_tables(
+    known: &[TableHistory],
+    edition: &Profile,
+    pairs: &[Option<usize>],
+) -> Vec<Deviation> {
+    let mut found = Vec::new();
+    if edition.tables.len() > known.len() {
+        let new = edition.tables.iter().zip(pairs).filter(|(_, pair)| pair.is_none());
+        let names = list(new.map(|(table, _)| &*table.source));
+        found.push(Rule::NewColumns.broken(sentence!(
+            "Filen har tabeller som ingen har granskat: {names}.",
+            "The file has tables that nobody has reviewed: {names}."
+        )));
+    } else if (1..known.len()).contains(&edition.tables.len()) {
+        let missing = known.iter().enumerate().filter(|(index, _)| !pairs.contains(&Some(*index)));
+        let names = list(missing.map(|(_, table)| &*table.source));
+        let message = sentence!("Tabeller saknas: {names}.", "Tables are missing: {names}.");
+        found.push(Rule::Columns.broken(message));
+    }
+    found
+}
+
+pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
+    let mut found = check_columns(known, table);
+    let is_changed = !found.is_empty() || absent_columns(known, table).next().is_some();
+    let mut unchanged = BTreeSet::new();
+    for (old, new) in known.pair_columns(table) {
+        match check_type(old, new).or_else(|| check_unit(old, new)) {
+            Some(deviation) => found.push(deviation),
+            None => drop(unchanged.insert(&new.name)),
+        }
+    }
+    // The reader also reports the differences above as misfits.
+    let is_explained = |warning: &Warning| {
+        (is_changed || !found.is_empty())
+            && warning.column.as_ref().is_none_or(|name| !unchanged.contains(name))
+    };
+    let accepted = known.editions.iter().find(|edition| edition.rows > 0);
+    let misfit = table.warnings.iter().rfind(|warning| {
+        warning.is(WarningCode::SchemaMisfit)
+            && table.rows > 0
+            && !is_explained(warning)
+            && accepted.is_none_or(|last| !last.warnings.contains(&warning_hash(warning)))
+    });
+    found.extend(misfit.map(|Warning { message, .. }| {
+        let swedish = mask_identity_numbers(&message.swedish);
+        Rule::Types.broken(say(swedish, mask_identity_numbers(&message.english)))
+    }));
+    if known.wording != table.wording {
+        found.push(Rule::Wording.broken(say(
+            "Texten ovanför eller under tabellen har ändrats. Kontrollera enheten och de sista raderna.",
+            "The text above or below the table has changed. Check the unit and the last rows.",
+        )));
+    }
+    found
+}
+
+/// Identifies a warning across editions. Only a misfit's message is free of counts and examples.
+pub(super) fn warning_hash(warning: &Warning) -> u64 {
+    if warning.is(WarningCode::SchemaMisfit) {
+        return hash(0, &warning.message.english);
+    }
+    hash(0, &warning.code)
+}
+
+/// Returns the known columns that a table lacks.
+pub(super) fn absent_columns<'a>(
+    known: &'a TableHistory,
+    table: &TableProfile,
+) -> impl Iterator<Item = &'a ColumnHistory> {
+    let present: BTreeSet<_> = table.columns.iter().map(|new| fold_name(&new.name)).collect();
+    known.columns.iter().filter(move |old| !present.contains(&fold_name(&old.name)))
+}
+
+/// Finds missing and new columns. In a table with a column for each period, the next period's numbers
+/// are expected, and may take the place of an old period.
+fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
+    let series_of = |name| Dated::parse(name).map(|dated| (dated.subject, dated.form));
+    let mut lengths = BTreeMap::<_, usize>::new();
+    for series in known.columns.iter().filter_map(|old| series_of(&old.name)) {
+        *lengths.entry(series).or_default() += 1;
+    }
+    let length_min = if table.status == Status::Confirmed { 1 } else { 2 };
+    let names: BTreeSet<_> = known.columns.iter().map(|old| fold_name(&old.name)).collect();
+    let mut added_periods = BTreeMap::<_, usize>::new();
+    let mut new = Vec::new();
+    for column in table.columns.iter().filter(|column| !names.contains(&fold_name(&column.name))) {
+        let series = series_of(&column.name).filter(|series| {
+            lengths.get(series) >= Some(&length_min) && column.kind != Some(Kind::Text)
+        });
+        match series {
+            Some(series) => *added_periods.entry(series).or_default() += 1,
+            None => new.push(column.name.as_str()),
+        }
+    }
+    let mut missing = Vec::new();
+    for old in absent_columns(known, table).filter(|old| !old.is_optional_in(table)) {
+        match series_of(&old.name).and_then(|series| added_periods.get_mut(&series)) {
+            Some(added) if *added > 0 => *added -= 1,
+            _ => missing.push(old.name.as_str()),
+        }
+    }
+    let mut found = Vec::new();
+    if !missing.is_empty() {
+        let names = list(missing);
+        let message = sentence!("Kolumner saknas: {names}.", "Columns are missing: {names}.");
+        found.push(Rule::Columns.broken(message));
+    }
+    if !new.is_empty() {
+        let names = list(new);
+        found.push(Rule::NewColumns.broken(sentence!(
+            "Filen har kolumner som ingen har granskat: {names}.",
+            "The file has columns that nobody has reviewed: {names}."
+        )));
+    }
+    found
+}
+
+fn check_type(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
+    let (before, after) = old.kind.zip(new.kind)?;
+    // Text and codes can look like anything, and a few cells say little about a type.
+    let is_open =
+        matches!((before, after), (Kind::Text | Kind::Code, _) | (Kind::Number, Kind::Code));
+    if before == after || is_open || !old.is_well_filled() {
+        return None;
+    }
+    let name = &new.name;
+    let (swedish_before, before) = kind_words(before);
+    let (swedish_after, after) = kind_words(after);
+    Some(Rule::Types.broken(sentence!(
+        "Kolumnen ”{name}” har {swedish_after} i stället för {swedish_before}.",
+        "The column “{name}” has {after} instead of {before}."
+    )))
+}
+
+fn check_unit(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
+    if old.unit == new.unit || old.kind.and(new.kind).is_none() {
+        return None;
+    }
+    let name = &new.name;
+    let [before, after] =
+        [&old.unit, &new.unit].map(|unit| if unit.is_empty() { "–" } else { unit });
+    Some(Rule::Types.broken(sentence!(
+        "Kolumnen ”{name}” har enheten ”{after}” i stället för ”{before}”.",
+        "The column “{name}” has the unit “{after}” instead of “{before}”."
+    )))
+}
+
+/// Returns the Swedish and English words for the values of a type.
+const fn kind_words(kind: Kind) -> (&'static str, &'static str) {
+    match kind {
+        Kind::Number => ("tal", "numbers"),
+        Kind::Date => ("datum", "dates"),
+        Kind::Boolean => ("ja eller nej", "yes or no"),
+        Kind::Geometry => ("geometrier", "geometries"),
+        Kind::Code => ("koder", "codes"),
+        Kind::Text => ("text", "text"),
+    }
+}

@@ -1,0 +1,234 @@
+//! Contracts: each rule finds its fault, and lets the healthy changes near it pass.
+
+use dela_tables::contract::{Approval, Contract, Profile, Rule};
+use dela_tables::{Hint, TableFile, check_privacy, read};
+
+/// A day in June 2025, and one in January 2026.
+const JUNE: i64 = 20_250;
+const JANUARY: i64 = 20_455;
+
+fn profile_on(text: &str, day: i64) -> Profile {
+    let tables = read(text.as_bytes(), Hint::default());
+    let findings = check_privacy(text.as_bytes(), "a.csv", &tables).findings;
+    let files: Vec<_> = tables.iter().flatten().map(TableFile::of).collect();
+    Profile::measure(&files, &findings, text.as_bytes(), day).unwrap()
+}
+
+fn profile(text: &str) -> Profile {
+    profile_on(text, JUNE)
+}
+
+/// Publishes an edition, after a review if it needs one. Returns whether it did.
+fn publish(contract: &mut Contract, edition: &Profile) -> bool {
+    let is_held = !contract.check(edition).is_empty();
+    contract.learn(edition, if is_held { Approval::Reviewed } else { Approval::Automatic });
+    is_held
+}
+
+/// Returns the contract after some editions, and the positions of those that were held.
+fn replay(editions: impl IntoIterator<Item = String>) -> (Contract, Vec<usize>) {
+    let mut contract = Contract::default();
+    let held = editions.into_iter().enumerate();
+    let held = held.filter(|(_, text)| publish(&mut contract, &profile(text)));
+    let held = held.map(|(position, _)| position).collect();
+    (contract, held)
+}
+
+fn broken(contract: &Contract, text: &str) -> Vec<Rule> {
+    contract.check(&profile(text)).iter().map(|deviation| deviation.rule).collect()
+}
+
+fn broken_after(first: &str, next: &str) -> Vec<Rule> {
+    broken(&replay([first.to_owned()]).0, next)
+}
+
+/// Returns a ledger with 20 invoices a month from January 2020, whose cells `change` can alter.
+fn ledger_with(rows: impl Iterator<Item = usize>, change: impl Fn(&mut [String; 5])) -> String {
+    let line = |row: usize| {
+        let mut cells = [
+            format!("F{row}"),
+            format!("Åkeri {} AB", row % 7),
+            ["Skola", "Omsorg", "Gata"][row % 3].to_owned(),
+            format!("{}-{:02}-{:02}", 2020 + row / 240, row / 20 % 12 + 1, row % 20 + 1),
+            format!("{} {:03},50", 1 + row % 9, row * 37 % 1000),
+        ];
+        change(&mut cells);
+        cells.join(";") + "\n"
+    };
+    format!("nr;bolag;enhet;datum;belopp\n{}", rows.map(line).collect::<String>())
+}
+
+fn ledger(rows: impl Iterator<Item = usize>) -> String {
+    ledger_with(rows, |_| {})
+}
+
+fn register(rows: impl Iterator<Item = usize>) -> String {
+    let lines: Vec<_> = rows.map(|row| format!("Plats {row};{}\n", 10 + row % 50)).collect();
+    format!("plats;antal\n{}", lines.concat())
+}
+
+#[test]
+fn each_rule_finds_its_fault_and_can_be_relaxed() {
+    let (contract, held) = replay((0..8).map(|night| ledger(0..100 + night)));
+    assert!(held.is_empty());
+    let next = ledger(0..110);
+    let changed = |change: fn(&mut [String; 5])| ledger_with(0..110, change);
+    let faults = [
+        (next.replace("belopp", "summa"), Rule::Columns, "missing: belopp"),
+        (next.replace("50\n", "50;x\n").replace("pp\n", "pp;not\n"), Rule::NewColumns, ": not"),
+        (next.replacen("Gata", "Ring 070-174 06 05", 1), Rule::Contacts, "phone numbers"),
+        (ledger(12..110), Rule::Rows, "from 107 to 98"),
+        (ledger((0..110).chain(0..110)), Rule::Repeats, "50 % of the rows"),
+        (changed(|cells| cells.swap(1, 2)), Rule::Swaps, "“bolag” and “enhet”"),
+        (
+            changed(|cells| cells[4].insert_str(0, "se bilaga ")),
+            Rule::Types,
+            "text instead of numbers",
+        ),
+        (format!("Belopp i tkr\n\n{next}"), Rule::Wording, "above or below"),
+        (changed(|cells| cells[4].clear()), Rule::EmptyCells, "in 0 % of the rows"),
+        (next.replace(",50", " 500,00"), Rule::Magnitudes, "about 1000 times larger"),
+        (next.replace('Å', "Ã…"), Rule::Encoding, "in 7 of its values"),
+        (next[..next.len() - 2].to_owned(), Rule::Damage, "cut off"),
+        (ledger(0..103), Rule::Outdated, "from 2020-06-07 to 2020-06-03"),
+        (ledger(120..230), Rule::Period, "up to 2020-06-07"),
+    ];
+    assert_eq!(faults.each_ref().map(|(_, rule, _)| *rule), Rule::ALL);
+    for (text, rule, words) in faults {
+        let found = contract.check(&profile(&text));
+        let is_first = found
+            .first()
+            .is_some_and(|first| first.rule == rule && first.message.english.contains(words));
+        assert!(is_first, "{rule:?}: {found:#?}");
+        let mut relaxed = contract.clone();
+        relaxed.relaxed.insert(rule);
+        assert!(!broken(&relaxed, &text).contains(&rule));
+        assert_eq!(serde_json::to_value(rule).unwrap(), rule.name());
+    }
+}
+
+#[test]
+fn another_way_to_save_the_same_table_is_no_deviation() {
+    let first = ledger(0..60);
+    let reordered =
+        ledger_with(0..60, |cells| cells.swap(1, 2)).replace("bolag;enhet", "enhet;bolag");
+    for next in [
+        ledger((0..60).rev()),
+        ledger(0..900),
+        reordered,
+        format!("\u{feff}{}\r\n", first.replace('\n', "\r\n")),
+        first.replace(';', "\t").replace(',', "."),
+        first.replace("belopp", " Belopp "),
+    ] {
+        assert_eq!(broken_after(&first, &next), [], "{next:.200}");
+    }
+}
+
+#[test]
+fn a_ledger_that_starts_again_each_january_is_held_only_the_first_time() {
+    for first_rows in [1, 4, 20] {
+        let year = |year: usize| {
+            (0..12).map(move |month| ledger(year * 240..year * 240 + month * 20 + first_rows))
+        };
+        let (contract, held) = replay((0..4).flat_map(year));
+        assert_eq!(held, [12], "{first_rows}");
+        for truncated in [ledger(720..740), ledger(920..941), ledger(0..0)] {
+            assert_eq!(broken(&contract, &truncated).first(), Some(&Rule::Rows));
+        }
+    }
+}
+
+#[test]
+fn a_table_without_dates_starts_again_by_the_calendar() {
+    let mut contract = Contract::default();
+    for year in 0..3 {
+        let first = usize::try_from(year * 1000).unwrap();
+        let empty = profile_on(&register(0..0), JANUARY + 365 * year);
+        assert_eq!(publish(&mut contract, &empty), year == 1);
+        for month in 1..12 {
+            assert!(!publish(&mut contract, &profile(&register(first..first + 20 * month))));
+        }
+    }
+    assert_eq!(broken(&contract, &register(0..0)), [Rule::Rows]);
+}
+
+#[test]
+fn small_falls_add_up_and_one_accepted_fall_does_not_open_the_bound() {
+    let (_, held) = replay([1000, 850, 720, 610, 520, 440].map(|rows| register(0..rows)));
+    assert_eq!(held, [5]);
+    let (contract, _) = replay([1000, 300, 301].map(|rows| register(0..rows)));
+    assert_eq!(broken(&contract, &register(0..200)), [Rule::Rows]);
+    let counts = [100, 40, 120, 50, 130, 45, 90, 30, 0].into_iter().enumerate();
+    let (_, held) = replay(counts.map(|(night, rows)| register(night * 200..night * 200 + rows)));
+    assert_eq!(held, [1, 3, 8], "a volatile list is learnt, but may not vanish");
+}
+
+#[test]
+fn an_old_export_is_recognised_without_dates_and_in_any_order() {
+    let (contract, _) = replay((0..20).map(|night| register(night * 3..night * 3 + 100)));
+    assert_eq!(broken(&contract, &register((7..106).rev())), [Rule::Outdated]);
+    assert_eq!(broken(&contract, &register(54..154)), [], "the last change is undone");
+}
+
+#[test]
+fn an_accepted_change_is_not_found_again_but_its_reversal_is() {
+    let scaled = |rows| ledger(0..rows).replace(",50", " 500,00");
+    assert_eq!(replay([ledger(0..50), scaled(51), scaled(52), ledger(0..53)]).1, [1, 3]);
+    assert_eq!(replay((0..5).map(|month| ledger(month * 20..month * 20 + 20))).1, [1]);
+    let garbled = |rows| ledger(0..rows).replace('Å', "Ã…");
+    assert_eq!(replay([garbled(50), garbled(51), ledger(0..52), garbled(53)]).1, [3]);
+}
+
+#[test]
+fn dates_around_a_table_and_a_column_for_the_next_period_are_expected() {
+    let report =
+        |title: &str, years: &str| format!("{title}\n\nNämnd;{years}\nSkola;5;6\nGata;7;8\n");
+    let first = report("Kostnad i kr, tisdag 3 mars 2025", "2023;2024");
+    assert_eq!(
+        broken_after(&first, &report("Kostnad i kr, fredag 17 april 2026", "2024;2025")),
+        []
+    );
+    for title in ["Kostnad i tkr", "Kostnad i 1 000 kr"] {
+        assert_eq!(broken_after(&first, &report(title, "2023;2024")), [Rule::Wording]);
+    }
+}
+
+#[test]
+fn only_contact_details_count_as_such() {
+    let first = register(0..20);
+    let has_contact =
+        |cell| broken_after(&first, &first.replace("Plats 7", cell)) == [Rule::Contacts];
+    for cell in [
+        "eva@post.example",
+        "Tel. 0701740605.",
+        "+46 70 174 06 05",
+        "08-465 004 00",
+        "tel.070-1740605",
+    ] {
+        assert!(has_contact(cell), "{cell}");
+    }
+    for cell in ["556036-0793", "2025-07-01 07:30", "0180-2024-1234", "18.0701740605", "3 @ 5 kr"] {
+        assert!(!has_contact(cell), "{cell}");
+    }
+}
+
+#[test]
+fn an_identity_number_is_accepted_only_in_its_column_and_no_cell_is_stored() {
+    let first = ledger(0..20).replace("Åkeri 3 AB", "121212-1212");
+    let (contract, _) = replay([format!("{first}\nKontakt: 101010-1010\n"), first.clone()]);
+    let accepts = |text: &str| contract.accepts_privacy_findings(&profile(text));
+    assert!(accepts(&first.replace("Åkeri 4 AB", "19121212-1212")));
+    assert!(!accepts(&first.replace("Åkeri 4 AB", "101010-1010")));
+    assert!(!accepts(&first.replace("Gata", "121212-1212")));
+    assert!(!accepts(&format!("{first}\nKontakt: 101010-1010\n")));
+    let stored = serde_json::to_string(&contract).unwrap();
+    assert!(["121212", "Åkeri", "Kontakt"].iter().all(|cell| !stored.contains(cell)));
+    assert_eq!(serde_json::from_str::<Contract>(&stored).unwrap(), contract);
+}
+
+#[test]
+fn a_table_of_many_blocks_is_measured_whole() {
+    let first = register(0..40_000);
+    assert_eq!(broken_after(&first, &register((0..40_000).chain(0..40_000))), [Rule::Repeats]);
+    assert_eq!(broken_after(&first, &format!("{first}eva@post.example;1\n")), [Rule::Contacts]);
+}
