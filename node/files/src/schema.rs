@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// The version of the table reader. Stored tables of another version are read again, so raise it
 /// whenever the reader gives another result for the same file and instructions.
-const READER_VERSION: u32 = 7;
+const READER_VERSION: u32 = 8;
 
 /// The description of one edition's tables that its publisher signs.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

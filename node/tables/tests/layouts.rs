@@ -288,7 +288,11 @@ fn stated_rows_are_used_and_misfits_reported() {
         (r#"{"header_rows":[6,5]}"#, "Ort|Temp °C / A|18 / B|19", ""),
         (r#"{"header_rows":[2],"first_row":8}"#, "# a|b / A|18 / B|19", ""),
         (r#"{"header_rows":[],"first_row":8}"#, "column_1|column_2 / A|18 / B|19", ""),
-        (r#"{"unit_row":6,"footer_rows":0}"#, "Ort|Temp / A|18 / B|19 / Källa: X|", "rows-uneven"),
+        (
+            r#"{"unit_row":6,"footer_rows":0}"#,
+            "Ort|Temp / A|18 / B|19 / Källa: X|",
+            "rows-uneven footer-guessed",
+        ),
         (r#"{"unit_row":6,"footer_rows":2}"#, "Ort|Temp / A|18", "rows-skipped"),
         (r#"{"header_rows":[5],"first_row":9}"#, "Ort|Temp / B|19", "rows-skipped"),
         (r#"{"header_rows":[5],"unit_row":8}"#, "Ort|Temp / B|19", "rows-skipped"),
@@ -358,4 +362,13 @@ fn a_code_fence_around_pasted_text_is_no_part_of_the_table() {
         ("```\r\nBad;Prov\r\nA;1\r\nB;3\r\n```", "Bad|Prov / A|1 / B|3", ""),
         ("```json\n[{\"Bad\":\"A\",\"Prov\":1}]\n```\n", "Bad|Prov / A|1", ""),
     ]);
+}
+
+#[test]
+fn a_stated_footer_does_not_silently_take_a_row_with_an_empty_cell() {
+    let file = b"Namn;Adress;Typ;Not\nA;Gata 1;Hav;Kiosk\nB;Gata 2;Hav;Torn\nC;Gata 3;Hav;\n";
+    let schema =
+        serde_json::from_str(r#"{"dialect":{"header_rows":[1],"footer_rows":1}}"#).unwrap();
+    let tables = dela_tables::read_with(file, dela_tables::Hint::default(), &[schema]).unwrap();
+    assert_eq!(tables[0].warnings()[0].code, "rows-skipped");
 }

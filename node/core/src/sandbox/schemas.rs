@@ -46,7 +46,11 @@ fn carried(
     old: &[TableSchema],
 ) -> Result<Vec<Table>, Unreadable> {
     let mut tables = read_input(file, hint, old)?;
-    let moved: Vec<bool> = tables.iter().zip(old).map(|(new, old)| skips_data(new, old)).collect();
+    let moved: Vec<bool> = tables
+        .iter()
+        .zip(old)
+        .map(|(new, old)| skips_data(new, old) || takes_notes(new, old))
+        .collect();
     if moved.contains(&true) {
         drop(tables);
         tables = with_inferred_rows(file, hint, old, &moved)?;
@@ -98,6 +102,13 @@ fn skips_data(table: &Table, old: &TableSchema) -> bool {
     skips(table.warnings()) && (!skips(&old.warnings) || is_unlabelled())
 }
 
+/// Returns whether notes have appeared where an earlier edition had data.
+fn takes_notes(table: &Table, old: &TableSchema) -> bool {
+    let takes =
+        |warnings: &[Warning]| warnings.iter().any(|one| one.is(WarningCode::FooterGuessed));
+    old.status == Status::Confirmed && takes(table.warnings()) && !takes(&old.warnings)
+}
+
 /// Reads a file by schemas, but infers where the rows are in the tables that have `moved`.
 fn with_inferred_rows(
     file: &Input<'_>,
@@ -114,9 +125,8 @@ fn with_inferred_rows(
     let mut tables = read_input(file, hint, &schemas)?;
     for (table, _) in tables.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
         let message = Sentence {
-            swedish: "Rader som tidigare inte hörde till tabellen ser nu ut att ha data."
-                .to_owned(),
-            english: "Rows that were not part of the table now seem to hold data.".to_owned(),
+            swedish: "Tabellen börjar eller slutar inte där den gjorde tidigare.".to_owned(),
+            english: "The table does not begin or end where it did before.".to_owned(),
         };
         table.set_warnings(
             [&[Warning::from_code(WarningCode::SchemaMisfit, message)], table.warnings()].concat(),

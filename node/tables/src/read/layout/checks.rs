@@ -4,7 +4,7 @@
 //! carried over to later files that nobody has looked at.
 
 use super::doubt::Doubt;
-use super::footer::{is_total, looks_like_data};
+use super::footer::{is_marked, is_total, looks_like_data, may_be_note};
 use super::sample::{Look, Profile, Row, Sheet};
 use super::{Layout, SheetContext};
 use crate::limits::{FOOT_ROWS, LAYOUT_SAMPLE_ROWS};
@@ -49,6 +49,13 @@ pub(super) fn doubts(
     let above = titles.chain(layout.skipped()).rev().take(LAYOUT_SAMPLE_ROWS).find(is_lost);
     let units = layout.units.filter(|row| sheet.row(*row).has(Look::Number) && is_lost(row));
     let below = (layout.data.end..sheet.grid.rows).take(FOOT_ROWS).find(is_lost);
+    // If a note has gone, the stated number of notes takes the last row, which may have empty cells.
+    let continues_table = |index: &usize| {
+        let row = sheet.row(*index);
+        let is_apart = row.is_below_gap || may_be_note(&row, &profile);
+        row.count * 2 > profile.count && !(is_apart || is_total(&row) || is_dashes(&row))
+    };
+    let below = below.or_else(|| (layout.data.end..sheet.grid.rows).next().filter(continues_table));
     let mut doubts: Vec<Doubt> =
         above.or(units).into_iter().chain(below).map(Doubt::Skipped).collect();
     let other = other_table(sheet, layout, repeated).or_else(|| {
@@ -66,6 +73,11 @@ pub(super) fn doubts(
         doubts.extend(uneven_row(sheet, layout, around));
     }
     let last = layout.data.end - 1;
+    let last_block = sheet.gaps().iter().rfind(|row| (layout.data.start + 1..=last).contains(row));
+    let is_new_note = |row: &&usize| last - **row < FOOT_ROWS && is_marked(&sheet.row(**row));
+    if around.dialect.footer_rows.is_some() && !around.dialect.keeps_places {
+        doubts.extend(last_block.filter(is_new_note).copied().map(Doubt::DataMayBeNotes));
+    }
     // A series may be called "Summa …" in all its rows.
     if layout.data.len() > 1
         && is_total(&sheet.row(last))

@@ -23,7 +23,7 @@ fn begins_with_note_word(text: &str) -> bool {
 }
 
 /// Returns whether a row begins as only notes do: with `Source:`, a star or a footnote number.
-fn is_marked(row: &Row<'_>) -> bool {
+pub(super) fn is_marked(row: &Row<'_>) -> bool {
     let text = row.label();
     let after_number = text.trim_start_matches(|mark: char| mark.is_ascii_digit());
     let is_footnote =
@@ -62,7 +62,7 @@ pub(super) fn looks_like_data(row: &Row<'_>, profile: &Profile) -> bool {
 }
 
 /// Returns whether a row has the shape of a note: one cell, or text where the table has amounts.
-fn may_be_note(row: &Row<'_>, profile: &Profile) -> bool {
+pub(super) fn may_be_note(row: &Row<'_>, profile: &Profile) -> bool {
     let values = || profile.amounts().filter(|column| *column > profile.first());
     let has_value =
         values().any(|column| !matches!(row.cell(column).look, Look::Blank | Look::Words));
