@@ -113,7 +113,7 @@ pub(crate) struct PutArgs {
     /// or can check only part of it, or if it looks like a failed export
     #[arg(long, alias = "anyway")]
     force: bool,
-    /// Hold the file for review, and exit with 1, if it has lost confirmed columns or half its rows
+    /// Hold the file for review, and exit with 1, if it breaks its contract, such as by losing its rows
     #[arg(long, conflicts_with_all = ["new", "remove"])]
     guard: bool,
     /// Make the earlier edition --edition of the shared file with this name current again

@@ -75,6 +75,7 @@ pub use editions::reading::{FileOptions, ReadFile};
 pub use editions::{UploadReport, earlier_with_findings, in_language};
 pub use released::NewEdition;
 pub use review::concerns::{Concern, ConcernKind};
+pub use review::contracts::ContractTerm;
 pub use review::guards::GuardSettings;
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use storage::removal::RemovalRequest;

@@ -46,6 +46,8 @@ pub const TRASH: &str = "trash";
 pub const HELD: &str = "held";
 /// Each dataset's settings for sharp changes, and the last good editions of its files.
 pub const GUARDS: &str = "guards";
+/// The contract of each of the agency's files.
+pub const CONTRACTS: &str = "contracts";
 /// The agency's records from a backup, until they are back in the store.
 pub const RESTORED_RECORDS: &str = "restored-records";
 /// The address at which the running node serves HTTP.

@@ -167,18 +167,18 @@ async fn a_guarded_upload_is_held_until_it_is_accepted_discarded_or_superseded()
         assert_eq!(nightly.rows().await, Some(50));
     }
     let (superseded, _) = only_waiting(node).await;
-    assert_eq!(nightly.put(&table(26, 0), "&guard=true").await.status, 200);
+    assert_eq!(nightly.put(&table(46, 0), "&guard=true").await.status, 200);
     assert_eq!((waiting(node).await.len(), node.files_in("held")), (0, 0));
     assert_eq!(write(node, "POST", &format!("{superseded}/accept"), JSON, "").await.status, 404);
 
     nightly.put(&table(1, 0), "&guard=true").await;
     assert_eq!(write(node, "DELETE", &only_waiting(node).await.0, JSON, "").await.status, 200);
-    assert_eq!((nightly.rows().await, node.files_in("held")), (Some(26), 0));
+    assert_eq!((nightly.rows().await, node.files_in("held")), (Some(46), 0));
 
     nightly.put(&table(2, 0), "&guard=true").await;
     let (path, _) = only_waiting(node).await;
     let compared: Value = write(node, "GET", &path, JSON, "").await.json();
-    assert_eq!(compared["difference"]["counts"]["removed"], 24, "{compared}");
+    assert_eq!(compared["difference"]["counts"]["removed"], 44, "{compared}");
     assert_eq!(write(node, "POST", &format!("{path}/accept"), JSON, "").await.status, 200);
     assert_eq!((nightly.rows().await, waiting(node).await.len()), (Some(2), 0));
 }

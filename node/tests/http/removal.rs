@@ -216,7 +216,8 @@ async fn an_ordinary_removal_spares_an_earlier_file_of_that_name_in_the_trash() 
 async fn removing_a_file_deletes_its_held_edition_but_removing_one_edition_does_not() {
     let node = empty_node();
     let dataset = publish(&node, "a", "").await;
-    let long = format!("{RIGHT}{}", "2026-03;Öppet\n".repeat(50));
+    let later: Vec<_> = (3..=9).map(|month| format!("2026-0{month};Öppet\n")).collect();
+    let long = format!("{RIGHT}{}", later.concat());
     for content in [WRONG, &long] {
         put(&node, dataset, "x.csv", content).await;
     }

@@ -162,6 +162,11 @@ impl Networks {
         self.setting
     }
 
+    /// Returns whether only public addresses are allowed.
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.listed.is_empty()
+    }
+
     /// Returns whether an address is listed.
     pub fn contains(&self, address: IpAddr) -> bool {
         self.listed.iter().any(|network| network.contains(unwrap_ipv4(address)))

@@ -294,7 +294,10 @@ impl LinkChecker {
             }
             Ok(Ok(LinkContent::File(file))) => {
                 let validators = file.validators.clone();
-                let shared = Box::pin(share(&self.publisher, &self.links, entry, *file, now)).await;
+                let is_public = self.access.networks.is_empty();
+                let shared =
+                    Box::pin(share(&self.publisher, &self.links, entry, *file, is_public, now))
+                        .await;
                 shared.or_else(|error| not_shared(error, validators)).map_err(LocalFailure::new)?
             }
             Ok(Err(FetchError::TooLong { .. })) => {

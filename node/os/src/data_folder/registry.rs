@@ -71,6 +71,14 @@ pub const REGISTRY: &[Name] = &[
     .sealed("dela guard 1")
     .warns("Ställ in datamängdens skydd igen. Tills dess stoppas filer med stora ändringar."),
     Name::new(
+        "contracts/*",
+        "A file's contract",
+        "It is learnt again from the kept editions. Relax its rules again, and check its schema.",
+    )
+    .sealed("dela contract 1")
+    .with_cells(Cells::Erased)
+    .warns("Kontraktet lärs in igen från de sparade utgåvorna. Se över dess regler och enheter."),
+    Name::new(
         "withdrawals",
         "Withdrawals that can still be undone",
         "Their datasets stay published. Withdraw them again.",

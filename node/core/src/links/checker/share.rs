@@ -43,6 +43,7 @@ pub(super) async fn share(
     links: &Links,
     entry: &LinkEntry,
     fetched: FetchedFile,
+    is_public: bool,
     now: Timestamp,
 ) -> Result<CheckOutcome, CommitError> {
     let FetchedFile { received, media_type, validators, joined } = fetched;
@@ -51,6 +52,7 @@ pub(super) async fn share(
     let mut options = EditionOptions::new(Some(dataset), &name, Submitter::Link, Language::English);
     (options.media_type, options.is_paged) = (media_type, joined.is_none() && is_paged(&address));
     options.declared = joined;
+    options.is_public_link = is_public;
     let mut own = LinkedFile { dataset, name: name.clone(), editions: entry.ours.clone() };
     let was_shared = entry.shared_at.is_some();
     if was_shared && entry.ours.first() == Some(&file) {

@@ -82,7 +82,7 @@ impl EditionPlan {
         let privacy = if self.is_submitted { self.file.contents.findings.as_slice() } else { &[] };
         let is_refused = match options.submitter {
             Submitter::Link | Submitter::Job => {
-                let is_private = !privacy.is_empty() && !self.comparison.is_same;
+                let is_private = self.is_submitted && self.has_new_privacy_findings();
                 let is_held = is_private || !self.comparison.concerns.is_empty();
                 return Ok(if is_held { Verdict::Hold } else { Verdict::Publish });
             }
@@ -110,7 +110,12 @@ impl EditionPlan {
     }
 
     fn all_concerns(&self) -> Vec<Concern> {
-        [concerns::privacy(&self.file.contents.findings), self.concerns()].concat()
+        let mut all = [concerns::privacy(&self.file.contents.findings), self.concerns()];
+        // The reason for a hold comes first.
+        if self.options.submitter.is_unattended() && !self.has_new_privacy_findings() {
+            all.reverse();
+        }
+        all.concat()
     }
 
     fn errors(&self) -> Vec<Finding> {
@@ -162,7 +167,7 @@ impl PublishGuard {
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         let plan = self.blocking(move |this| {
-            plan.comparison = this.compare_plan(&plan, Some(dataset))?;
+            *plan.comparison = this.compare_plan(&plan, Some(dataset))?;
             Ok(plan)
         });
         let plan = plan.await?;
@@ -175,6 +180,7 @@ impl PublishGuard {
         if plan.options.dry_run {
             return Ok((report, self.position().await?));
         }
+        let contract = plan.next_contract();
         let EditionPlan { file, options, comparison, is_submitted, is_linked, .. } = plan;
         let name = file.name.clone();
         let former = file.replaces.clone();
@@ -201,6 +207,8 @@ impl PublishGuard {
                 guard.doubtful.remove(former.as_ref().unwrap_or(&name));
                 guard.doubtful.extend(doubtful.map(|doubtful| (name.clone(), doubtful)));
             })?;
+            publisher.save_contract(dataset, &name, contract)?;
+            former.iter().try_for_each(|former| publisher.delete_contract(dataset, former))?;
             if is_accepted_link {
                 let links = publisher.index.links();
                 links.update_file(&dataset, &name, |entry| entry.accept(hash, bytes, now()))?;

@@ -6,12 +6,13 @@
 use dela_catalogue::language::Language;
 use dela_files::Received;
 use dela_protocol::id::{EntityId, FileId};
+use dela_tables::contract::Profile;
 use dela_tables::schema::{Status, TableSchema};
 
 use crate::publish::community::specifications::Joining;
-use crate::publish::review::concerns::{self, Intended, Shape};
+use crate::publish::review::comparison::Comparison;
+use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
-use crate::publish::review::guards::{Baseline, DoubtfulFile};
 use crate::publish::{Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile};
 
 /// The bytes of an edition.
@@ -45,13 +46,14 @@ pub enum Submitter {
 }
 
 impl Submitter {
-    const fn is_unattended(self) -> bool {
+    pub(crate) const fn is_unattended(self) -> bool {
         matches!(self, Self::Link | Self::Job)
     }
 }
 
 /// The options for an edition.
 #[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent options")]
 pub struct EditionOptions {
     /// One of the agency's datasets, or `None` for one that is yet to be published.
     pub dataset: Option<EntityId>,
@@ -61,7 +63,7 @@ pub struct EditionOptions {
     pub media_type: Option<String>,
     /// Its schemas, and the file that it replaces.
     pub file: FileOptions,
-    /// The layout and types that its source declares. A confirmed schema takes precedence.
+    /// The layout and types that its source declares. A confirmed schema adds meaning to them.
     pub declared: Option<TableSchema>,
     /// How many of the schemas it must fit. `None` if a misfit is only a warning.
     pub must_fit: Option<usize>,
@@ -73,6 +75,12 @@ pub struct EditionOptions {
     pub anyway: bool,
     /// Whether it came from the URL of a paged API.
     pub is_paged: bool,
+    /// Whether it was fetched from a link that anybody can read.
+    pub is_public_link: bool,
+    /// The job's own last edition. If another is public, this one needs a review.
+    pub succeeds: Option<FileId>,
+    /// A reason to review it, whatever it contains.
+    pub review: Option<Concern>,
     /// Whether committing only reports the result.
     pub dry_run: bool,
     /// The language of findings and warnings.
@@ -98,6 +106,9 @@ impl EditionOptions {
             submitter,
             anyway: false,
             is_paged: false,
+            is_public_link: false,
+            succeeds: None,
+            review: None,
             dry_run: false,
             language,
         }
@@ -113,24 +124,14 @@ pub struct EditionPlan {
     pub joining: Joining,
     pub(crate) options: EditionOptions,
     pub(crate) content: ContentKind,
-    pub(crate) comparison: Comparison,
+    pub(crate) profile: Profile,
+    pub(crate) comparison: Box<Comparison>,
+    /// Whether the bytes are those of the file's held edition.
+    pub(crate) is_held: bool,
     /// Whether the bytes are not already public as an edition of the file.
     pub(crate) is_submitted: bool,
     /// Whether the bytes were fetched from a link.
     pub(crate) is_linked: bool,
-}
-
-/// The result of comparing a file with its public editions.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Comparison {
-    /// All concerns except those about privacy.
-    pub(crate) concerns: Vec<Concern>,
-    /// Whether the file has the bytes of the newest edition.
-    pub(crate) is_same: bool,
-    /// Whether the dataset's guard holds uploads.
-    pub(crate) holds_uploads: bool,
-    /// The state of the guard if the file is published without a review of its concerns.
-    pub(crate) doubtful: Option<DoubtfulFile>,
 }
 
 impl EditionPlan {
@@ -150,7 +151,7 @@ impl EditionPlan {
 }
 
 impl Publisher {
-    /// Reads a file, and compares it with its public editions.
+    /// Reads a file, and compares it with its contract.
     #[doc(hidden)]
     pub async fn prepare(
         &self,
@@ -207,10 +208,12 @@ impl Publisher {
                     return Err(PublishError::Sensitive { findings, language });
                 }
             }
+            let mut is_held = false;
             if let Some(dataset) = options.dataset {
                 // Held bytes keep their origin, however they are submitted again.
                 let held = this.held.find(&dataset, &file.name);
                 if let Some(held) = held.filter(|held| held.edition == hash) {
+                    is_held = true;
                     is_linked |= held.is_linked;
                     options.is_paged |= held.is_paged;
                 }
@@ -225,8 +228,10 @@ impl Publisher {
             }
             file.is_uploaded &= !is_linked;
             let dataset = options.dataset;
-            let comparison = Comparison::default();
+            let comparison = Box::default();
             let mut plan = EditionPlan {
+                profile: file.profile()?,
+                is_held,
                 file,
                 joining,
                 options,
@@ -235,74 +240,13 @@ impl Publisher {
                 is_submitted,
                 is_linked,
             };
-            plan.comparison = this.compare_plan(&plan, dataset)?;
+            *plan.comparison = this.compare_plan(&plan, dataset)?;
             Ok(plan)
         })
         .await
     }
 
-    /// Compares a planned edition with the public editions of its file. Reads the disk.
-    pub(crate) fn compare_plan(
-        &self,
-        plan: &EditionPlan,
-        dataset: Option<EntityId>,
-    ) -> Result<Comparison, PublishError> {
-        let file = &plan.file;
-        let is_unattended = plan.options.submitter.is_unattended();
-        let new = Shape { outlines: &file.edition.tables, schemas: file.schemas() };
-        let name = file.replaces.as_ref().unwrap_or(&file.name);
-        let signed = dataset.map(|dataset| self.own_files.signed(&dataset)).transpose()?;
-        let signed = signed.into_iter().flatten().find(|signed| signed.name == *name);
-        let mut result = Comparison::default();
-        let failure = concerns::failure(plan.content).filter(|_| is_unattended);
-        let failure = failure.or_else(|| concerns::misnamed_page(&file.name, &new, plan.content));
-        let (Some(dataset), Some(signed), Some(newest)) =
-            (dataset, &signed, signed.as_ref().and_then(|signed| signed.newest()))
-        else {
-            result.concerns.extend(failure.or_else(|| concerns::partial(None, &new)));
-            return Ok(result);
-        };
-        result.is_same = newest.file == file.edition.file;
-        let guard = self.guards.read(&dataset)?;
-        result.holds_uploads = guard.settings.holds_uploads;
-        result.doubtful = guard.doubtful.get(name).cloned();
-        if result.is_same || !plan.is_submitted {
-            return Ok(result);
-        }
-        let schemas = self.signed_schemas(dataset, name, &newest.file)?;
-        let old = Shape { outlines: &newest.tables, schemas: &schemas };
-        let is_replacement = file.replaces.is_some() && !is_unattended;
-        let failed = || concerns::failed_export(&old, &new, plan.content, is_replacement);
-        result.concerns.extend(failure.or_else(failed));
-        result.concerns.extend(concerns::partial(Some(&old), &new));
-        result.concerns.extend(concerns::broken_off(&new, plan.content));
-
-        let mut baseline = result.doubtful.as_ref().and_then(|doubtful| doubtful.baseline.clone());
-        let tables =
-            baseline.as_ref().map(|baseline| self.baseline_tables(dataset, signed, baseline));
-        let tables = tables.transpose()?.flatten();
-        baseline.take_if(|_| tables.is_none());
-        let before = tables.as_ref().map_or(old, |(outlines, schemas)| Shape { outlines, schemas });
-        let is_stated =
-            plan.options.submitter == Submitter::Person && plan.options.file.schemas.is_some();
-        let intended = Intended { fewer_rows: guard.settings.may_shrink, other_columns: is_stated };
-        let specifications = &plan.joining.specifications;
-        result.concerns.extend(concerns::sharp_changes(&before, &new, specifications, intended));
-
-        let is_signed = |hash: &FileId| signed.editions.iter().any(|edition| edition.file == *hash);
-        let last_good = result.doubtful.take().map(|doubtful| doubtful.last_good).filter(is_signed);
-        if result.concerns.iter().any(|concern| concern.kind != ConcernKind::PartialTable) {
-            let rows = newest.tables.iter().map(|table| table.rows).collect();
-            let first = Baseline { edition: newest.file, rows, since: file.edition.issued_at };
-            result.doubtful = Some(DoubtfulFile {
-                last_good: last_good.unwrap_or(newest.file),
-                baseline: baseline.or(Some(first)),
-            });
-        }
-        Ok(result)
-    }
-
-    /// Reads an earlier edition of a file, by the schemas that were confirmed for it.
+    /// Reads an earlier edition of a file, by the schemas that were confirmed or declared for it.
     async fn read_earlier(
         &self,
         dataset: EntityId,
@@ -319,7 +263,7 @@ impl Publisher {
             Ok((edition.media_type, this.signed_schemas(dataset, &wanted, &hash)?))
         });
         let (media_type, mut schemas) = found.await?;
-        schemas.retain(|schema| schema.status == Status::Confirmed);
+        schemas.retain(|schema| schema.status != Status::Inferred);
         let options = FileOptions { schemas: Some(schemas), replaces: None };
         let received = self.stored_bytes(name, hash).await?;
         let kind = (name, Some(media_type.as_str()));

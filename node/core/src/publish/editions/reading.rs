@@ -3,6 +3,7 @@
 //! Invariant: sending the bytes of the newest edition again changes how they are read only if a
 //! schema is supplied.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::sync::Arc;
@@ -230,10 +231,7 @@ impl Publisher {
                 let mut schemas =
                     previous.as_ref().map(|earlier| earlier.confirmed.clone()).unwrap_or_default();
                 match (schemas.first_mut(), declared) {
-                    // An uploaded edition may have had another delimiter, or a title.
-                    (Some(main), Some(declared)) if declared.dialect != Dialect::default() => {
-                        main.dialect = declared.dialect;
-                    }
+                    (Some(main), Some(declared)) => follow_source(main, declared),
                     (None, declared) => schemas.extend(declared),
                     _ => {}
                 }
@@ -377,12 +375,11 @@ impl Publisher {
                 .flat_map(|schemas| schemas.editions);
             let signed = signed.filter_map(|(_, json)| EditionSchema::decode(&json));
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
-            Ok(Some(PreviousEdition {
-                name,
-                edition,
-                how,
-                confirmed: confirmed.unwrap_or_default(),
-            }))
+            let confirmed = match confirmed {
+                Some(confirmed) => confirmed,
+                None => this.stored_contract(dataset, &name)?.confirmed,
+            };
+            Ok(Some(PreviousEdition { name, edition, how, confirmed }))
         })
         .await
     }
@@ -411,6 +408,27 @@ impl Publisher {
             Ok(file)
         })
         .await
+    }
+}
+
+/// Makes a confirmed schema read cells as their source writes them. It may have been confirmed for an
+/// upload with another delimiter, title or decimal mark, or while a column was empty.
+fn follow_source(confirmed: &mut TableSchema, declared: TableSchema) {
+    if declared.dialect != Dialect::default() {
+        confirmed.dialect = declared.dialect;
+    }
+    let stated: BTreeMap<_, _> =
+        declared.columns.iter().map(|column| (column.name.to_lowercase(), column)).collect();
+    for column in &mut confirmed.columns {
+        let mut names = column.header.iter().chain([&column.name]);
+        let Some(stated) = names.find_map(|name| stated.get(&name.to_lowercase())) else {
+            continue;
+        };
+        column.kind = column.kind.or(stated.kind);
+        if stated.decimal_comma.is_some() {
+            column.decimal_comma = stated.decimal_comma;
+            column.file_mark = None;
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Compares a new edition with an earlier one, and lists the reasons to doubt it.
+//! The reasons to doubt a new edition.
 //!
 //! Invariant: a concern names columns and counts rows, but never repeats a cell.
 
@@ -8,7 +8,8 @@ use std::sync::Arc;
 use dela_catalogue::language::{Language, words};
 use dela_protocol::api::Finding;
 use dela_protocol::edition::TableOutline;
-use dela_tables::schema::{Status, TableSchema};
+use dela_tables::contract::{Deviation, Rule};
+use dela_tables::schema::TableSchema;
 use dela_tables::{PARTIAL_TABLE, Sentence, WarningCode};
 use serde::{Deserialize, Serialize};
 
@@ -16,9 +17,6 @@ use super::content_kind::ContentKind;
 use crate::publish::descriptions::messages::finding;
 use crate::publish::in_language;
 use crate::query::specifications::Specification;
-
-/// How many missing columns a message names.
-const COLUMNS_NAMED: usize = 8;
 
 /// How many privacy findings are kept with a held edition.
 const PRIVACY_FINDINGS_MAX: usize = 20;
@@ -34,7 +32,7 @@ pub enum ConcernKind {
     FailedExport,
     /// The file is one page of an API.
     PartialTable,
-    /// Columns or most rows are gone, or the file no longer fits its specification.
+    /// The file breaks its contract or its specification, or would undo a person's change.
     SharpChange,
 }
 
@@ -46,11 +44,24 @@ pub struct Concern {
     pub kind: ConcernKind,
     /// Its description.
     pub message: Sentence,
+    /// The rule of the file's contract that it concerns, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule: Option<Rule>,
+}
+
+impl From<Deviation> for Concern {
+    fn from(Deviation { rule, message, .. }: Deviation) -> Self {
+        Self { kind: ConcernKind::SharpChange, message, rule: Some(rule) }
+    }
 }
 
 impl Concern {
     fn new(kind: ConcernKind, swedish: impl Into<String>, english: impl Into<String>) -> Self {
-        Self { kind, message: Sentence { swedish: swedish.into(), english: english.into() } }
+        Self {
+            kind,
+            message: Sentence { swedish: swedish.into(), english: english.into() },
+            rule: None,
+        }
     }
 
     /// Returns it as a warning about the file `name`.
@@ -90,23 +101,21 @@ pub(crate) struct Shape<'a> {
 
 impl Shape<'_> {
     /// Returns the column names of a table, in lower case.
-    fn columns(&self, table: usize) -> BTreeSet<String> {
+    pub(super) fn columns(&self, table: usize) -> BTreeSet<String> {
         let outlined = self.outlines.get(table).into_iter().flat_map(|outline| &outline.columns);
         let described = self.schemas.get(table).into_iter().flat_map(|schema| &schema.columns);
         let described = described.flat_map(|column| column.header.iter().chain([&column.name]));
         outlined.map(|column| &column.name).chain(described).map(|name| folded(name)).collect()
     }
 
-    fn rows(&self, table: usize) -> Option<u64> {
-        self.outlines.get(table).map(|outline| outline.rows)
+    pub(super) fn has_rows(&self) -> bool {
+        self.outlines.iter().any(|table| table.rows > 0)
     }
 
-    /// Returns the index of the table that succeeds a table of `old`.
-    fn successor(&self, old: &Shape<'_>, table: usize) -> Option<usize> {
-        let source = old.schemas.get(table).map(|schema| &schema.source);
-        let same = self.schemas.iter().position(|schema| Some(&schema.source) == source);
-        // Sheets are often renamed each month.
-        same.or(Some(table).filter(|_| table < self.schemas.len().max(self.outlines.len())))
+    /// Returns whether some table has one of these columns.
+    pub(super) fn has_any_column(&self, names: &BTreeSet<String>) -> bool {
+        let mut tables = 0..self.schemas.len().max(self.outlines.len());
+        tables.any(|table| !self.columns(table).is_disjoint(names))
     }
 
     /// Returns the warning that one of the tables is only a page of an API.
@@ -123,7 +132,7 @@ impl Shape<'_> {
     }
 }
 
-fn folded(name: &str) -> String {
+pub(super) fn folded(name: &str) -> String {
     name.trim().to_lowercase()
 }
 
@@ -132,6 +141,7 @@ pub(crate) fn privacy(findings: &[dela_tables::Finding]) -> Vec<Concern> {
     let concern = |found: &dela_tables::Finding| Concern {
         kind: ConcernKind::Privacy,
         message: found.message.clone(),
+        rule: None,
     };
     findings.iter().take(PRIVACY_FINDINGS_MAX).map(concern).collect()
 }
@@ -184,31 +194,22 @@ pub(crate) fn misnamed_page(name: &str, new: &Shape<'_>, content: ContentKind) -
     failure(content).filter(|_| promises_data && is_page)
 }
 
-/// Returns a concern if a file that succeeds a table looks like the result of a failed export.
-/// `is_replacement` is true if the publisher stated that it replaces a file with another name.
-pub(crate) fn failed_export(
-    old: &Shape<'_>,
-    new: &Shape<'_>,
-    content: ContentKind,
-    is_replacement: bool,
-) -> Option<Concern> {
-    let before = old.columns(0);
-    let mut tables = 0..new.schemas.len().max(new.outlines.len());
-    // Some systems export their tables as HTML.
-    if before.is_empty() || tables.any(|table| !new.columns(table).is_disjoint(&before)) {
-        return None;
-    }
-    let has_rows = new.outlines.iter().any(|table| table.rows > 0);
-    let is_intended = has_rows || is_replacement || content == ContentKind::EmptyList;
-    failure(content).or_else(|| {
-        (!is_intended).then(|| {
-            Concern::new(
-                ConcernKind::FailedExport,
-                "Filen har inga rader och ingen av den förra utgåvans kolumner.",
-                "The file has no rows, and none of the previous edition's columns.",
-            )
-        })
-    })
+/// Returns the concern about a file that has nothing of the expected table.
+pub(super) fn nothing_left() -> Concern {
+    Concern::new(
+        ConcernKind::FailedExport,
+        "Filen har inga rader och ingen av den förra utgåvans kolumner.",
+        "The file has no rows, and none of the previous edition's columns.",
+    )
+}
+
+/// Returns the concern about a first edition that may be an error message.
+pub(super) fn only_a_line() -> Concern {
+    Concern::new(
+        ConcernKind::FailedExport,
+        "Filen har bara en rad text, som kan vara ett felmeddelande.",
+        "The file has only a line of text, which may be an error message.",
+    )
 }
 
 /// Returns a concern if a table ends with an error message.
@@ -225,69 +226,78 @@ pub(crate) fn broken_off(new: &Shape<'_>, content: ContentKind) -> Option<Concer
 /// Returns a concern if a file is a page of an API, unless the previous edition was one too.
 pub(crate) fn partial(old: Option<&Shape<'_>>, new: &Shape<'_>) -> Option<Concern> {
     let message = new.partial().filter(|_| old.and_then(Shape::partial).is_none())?;
-    Some(Concern { kind: ConcernKind::PartialTable, message: message.clone() })
+    Some(Concern { kind: ConcernKind::PartialTable, message: message.clone(), rule: None })
 }
 
-/// The changes that the publisher is known to intend.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Intended {
-    /// The dataset's tables may lose most of their rows.
-    pub(crate) fewer_rows: bool,
-    /// A person has stated a new schema in place of the confirmed one.
-    pub(crate) other_columns: bool,
-}
-
-/// Returns the sharp changes from `old` to `new` that are not intended.
-pub(crate) fn sharp_changes(
+/// Returns a concern for each specification that the file has stopped following.
+pub(super) fn left_specifications(
     old: &Shape<'_>,
     new: &Shape<'_>,
     specifications: &[Arc<Specification>],
-    intended: Intended,
 ) -> Vec<Concern> {
-    let mut found = Vec::new();
-    for table in 0..old.outlines.len() {
-        let next = new.successor(old, table);
-        let rows = next.map_or(Some(0), |next| new.rows(next));
-        let counts = old.rows(table).zip(rows).filter(|_| !intended.fewer_rows);
-        if let Some((before, after)) = counts.filter(|(old, new)| *old > 0 && *new <= old / 2) {
-            found.push(Concern::new(
-                ConcernKind::SharpChange,
-                format!("Antalet rader har minskat från {before} till {after}."),
-                format!("The number of rows has dropped from {before} to {after}."),
-            ));
-        }
-        let is_confirmed =
-            old.schemas.get(table).is_some_and(|schema| schema.status == Status::Confirmed);
-        let next = next.filter(|_| !(is_confirmed && intended.other_columns));
-        found.extend(next.and_then(|next| missing_columns(old, table, &new.columns(next))));
-    }
     let left = specifications.iter().filter(|one| old.follows(one) && !new.follows(one));
-    found.extend(left.filter(|_| !new.schemas.is_empty()).map(|left| {
+    let concern = |left: &Arc<Specification>| {
         Concern::new(
             ConcernKind::SharpChange,
             format!("Filen följer inte längre specifikationen ”{}”.", left.title),
             format!("The file no longer fits the specification \"{}\".", left.title),
         )
-    }));
-    found
+    };
+    left.filter(|_| !new.schemas.is_empty()).map(concern).collect()
 }
 
-/// Returns a concern if a table has lost a confirmed column, or all its columns.
-fn missing_columns(old: &Shape<'_>, table: usize, now: &BTreeSet<String>) -> Option<Concern> {
-    let schema = old.schemas.get(table).filter(|_| !now.is_empty())?;
-    let missing = schema.columns.iter().filter(|column| {
-        !column.header.iter().chain([&column.name]).any(|name| now.contains(&folded(name)))
-    });
-    let missing: Vec<&str> = missing.map(|column| column.name.as_str()).collect();
-    let is_sharp = schema.status == Status::Confirmed || missing.len() == schema.columns.len();
-    if missing.is_empty() || !is_sharp {
-        return None;
-    }
-    let more = if missing.len() > COLUMNS_NAMED { ", …" } else { "" };
-    let names = missing.into_iter().take(COLUMNS_NAMED).collect::<Vec<_>>().join(", ");
-    Some(Concern::new(
+/// Returns the concern about a table whose contract has none.
+pub(super) fn not_comparable() -> Concern {
+    Concern::new(
         ConcernKind::SharpChange,
-        format!("Kolumner saknas: {names}{more}."),
-        format!("Columns are missing: {names}{more}."),
-    ))
+        "Det finns ingen godkänd tabell att jämföra filen med.",
+        "There is no approved table to compare the file with.",
+    )
+}
+
+/// Returns the concern about a published change whose details were not kept, as in release 0.3.0.
+pub(super) fn unspecified_change() -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        "Filen skiljer sig mycket från den senast godkända utgåvan.",
+        "The file differs sharply from the last approved edition.",
+    )
+}
+
+/// Returns the concern about a job's file that would replace somebody else's edition.
+pub(crate) fn overruled() -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        "Någon har ändrat eller tagit bort filen sedan jobbet publicerade den. Den nya utgåvan \
+         kan göra ändringen ogjord.",
+        "Somebody has changed or removed the file since its job published it. The new edition \
+         may undo that.",
+    )
+}
+
+/// Returns the concern about a job's file after a removal for personal data.
+pub(crate) fn after_personal_data() -> Concern {
+    Concern::new(
+        ConcernKind::Privacy,
+        "En tidigare utgåva togs bort på grund av personuppgifter. Kontrollera att de är borta.",
+        "An earlier edition was removed because of personal data. Check that they are gone.",
+    )
+}
+
+/// Returns the concern about a job's first new file after a restore.
+pub(crate) fn after_restore() -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        "Jobbet kommer från en säkerhetskopia. Den nya utgåvan kan göra senare rättelser ogjorda.",
+        "The job comes from a backup. The new edition may undo later corrections.",
+    )
+}
+
+/// Returns the concern about a folder's file that is older than the published one.
+pub(crate) fn older_file() -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        "Den nyaste filen i mappen är äldre än den som publicerades senast.",
+        "The newest file in the folder is older than the one that was last published.",
+    )
 }

@@ -1,6 +1,6 @@
 //! The guard of each dataset: its settings, and the last good edition of each doubtful file.
 //!
-//! Invariant: the state has hashes and row counts only, so a removed file leaves no cell here.
+//! Invariant: the state has hashes only, so a removed file leaves no cell here.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -8,8 +8,10 @@ use std::path::PathBuf;
 
 use dela_os::data_folder::damage;
 use dela_os::state_file::{self, StateFile, Stored};
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
+use dela_tables::contract::Rule;
 use serde::{Deserialize, Serialize};
 
 const GUARD: StateFile<Guard> = StateFile::declared("guards/*");
@@ -24,12 +26,17 @@ pub struct GuardSettings {
     pub may_shrink: bool,
 }
 
+impl GuardSettings {
+    /// Returns whether they turn off a rule in the contracts of all the dataset's files.
+    pub(crate) fn relaxes(self, rule: Rule) -> bool {
+        self.may_shrink && rule == Rule::Rows
+    }
+}
+
 /// An edition that later ones are compared with, until a person has seen their sharp change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Baseline {
     pub(crate) edition: FileId,
-    /// The number of rows in each of its tables.
-    pub(crate) rows: Vec<u64>,
     /// When the first edition with a sharp change was published.
     pub(crate) since: Timestamp,
 }
@@ -48,6 +55,21 @@ pub(crate) struct Guard {
     pub(crate) settings: GuardSettings,
     /// By file name.
     pub(crate) doubtful: BTreeMap<String, DoubtfulFile>,
+}
+
+impl Guard {
+    /// Returns a file's baseline, unless its edition was removed.
+    pub(crate) fn baseline(&self, file: &DataFile) -> Option<&Baseline> {
+        let baseline = self.doubtful.get(&file.name)?.baseline.as_ref()?;
+        file.editions.iter().any(|edition| edition.file == baseline.edition).then_some(baseline)
+    }
+
+    /// Returns a file's editions without those that await a review, newest first.
+    pub(crate) fn approved_editions<'a>(&self, file: &'a DataFile) -> &'a [Edition] {
+        let baseline = self.baseline(file).map(|baseline| baseline.edition);
+        let first = file.editions.iter().position(|edition| Some(edition.file) == baseline);
+        &file.editions[first.unwrap_or(0)..]
+    }
 }
 
 /// The folder of guards. A dataset with the default state has no file there.

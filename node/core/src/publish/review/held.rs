@@ -6,12 +6,12 @@
 use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
-use dela_protocol::edition::{DataFile, TableOutline};
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
 
-use super::concerns::{self, Intended, Shape};
+use super::concerns;
 use super::guards::{Baseline, GuardSettings};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
@@ -21,7 +21,6 @@ use crate::publish::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
     Publisher, Submitter, UploadReport, blocking, refused, title_of,
 };
-use crate::query::specifications::conforms_to;
 use crate::query::{DatasetName, IndexError};
 
 mod folder;
@@ -107,8 +106,7 @@ impl Publisher {
         for dataset in dataset_state::datasets(&self.guards.0)? {
             let guard = self.guards.read(&dataset)?;
             for file in self.own_files.signed(&dataset)? {
-                let doubtful = guard.doubtful.get(&file.name);
-                if let Some(baseline) = doubtful.and_then(|doubtful| doubtful.baseline.as_ref()) {
+                if let Some(baseline) = guard.baseline(&file) {
                     let change = self.unreviewed(dataset, &file, baseline, guard.settings)?;
                     all.extend(change.map(PendingEdition::Published));
                 }
@@ -117,7 +115,7 @@ impl Publisher {
         Ok(all)
     }
 
-    /// Compares the newest edition of a file with its baseline, if that is still an edition.
+    /// Returns how the newest edition of a file differs from its baseline.
     fn unreviewed(
         &self,
         dataset: EntityId,
@@ -125,21 +123,16 @@ impl Publisher {
         baseline: &Baseline,
         settings: GuardSettings,
     ) -> Result<Option<UnreviewedChange>, PublishError> {
-        let (Some(newest), Some((outlines, schemas))) =
-            (file.newest(), self.baseline_tables(dataset, file, baseline)?)
-        else {
+        let Some(newest) = file.newest().filter(|newest| newest.file != baseline.edition) else {
             return Ok(None);
         };
-        let described = self.index.described(&DatasetName::Id(dataset)).ok();
-        let iris = described.map(|entry| conforms_to(&entry.description)).unwrap_or_default();
-        let specifications = self.index.specifications_claiming(&iris)?;
-        let signed = self.signed_schemas(dataset, &file.name, &newest.file)?;
-        let concerns = concerns::sharp_changes(
-            &Shape { outlines: &outlines, schemas: &schemas },
-            &Shape { outlines: &newest.tables, schemas: &signed },
-            &specifications,
-            Intended { fewer_rows: settings.may_shrink, other_columns: false },
-        );
+        let stored = self.stored_contract(dataset, &file.name)?;
+        let mut concerns = stored.unreviewed;
+        if concerns.is_empty() {
+            concerns.push(concerns::unspecified_change());
+        }
+        let is_relaxed = |rule| settings.relaxes(rule) || stored.contract.relaxed.contains(&rule);
+        concerns.retain(|concern| !concern.rule.is_some_and(is_relaxed));
         Ok((!concerns.is_empty()).then(|| UnreviewedChange {
             dataset,
             name: file.name.clone(),
@@ -150,19 +143,19 @@ impl Publisher {
         }))
     }
 
-    /// Returns the outlines and schemas of a baseline, unless its edition was removed.
-    pub(crate) fn baseline_tables(
-        &self,
-        dataset: EntityId,
-        file: &DataFile,
-        baseline: &Baseline,
-    ) -> Result<Option<Tables>, IndexError> {
-        if file.editions.iter().all(|edition| edition.file != baseline.edition) {
-            return Ok(None);
-        }
-        let outline = |rows: &u64| TableOutline { rows: *rows, ..TableOutline::default() };
-        let schemas = self.signed_schemas(dataset, &file.name, &baseline.edition)?;
-        Ok(Some((baseline.rows.iter().map(outline).collect(), schemas)))
+    /// Makes a published change part of its file's contract, unless another edition has come since.
+    fn approve(&self, change: &UnreviewedChange) -> Result<(), PublishError> {
+        let UnreviewedChange { dataset, name, edition, .. } = change;
+        let file = self.signed_file(*dataset, name)?;
+        let newest = file.newest().filter(|newest| newest.file == *edition).ok_or_else(|| {
+            refused(format!("\"{name}\" was replaced meanwhile"), "look at the file again")
+        })?;
+        let mut stored = self.current_contract(*dataset, &file, &self.guards.read(dataset)?)?;
+        self.learn_shared(&mut stored, *dataset, name, newest)?;
+        self.save_contract(*dataset, name, stored)?;
+        Ok(self.guards.update(dataset, |guard| {
+            guard.doubtful.entry(name.clone()).and_modify(|file| file.baseline = None);
+        })?)
     }
 
     /// Returns the signed schemas of an edition of one of the agency's files.
@@ -255,15 +248,10 @@ impl Publisher {
             PendingEdition::Held(_) => {
                 self.commit(self.prepare_held(id, anyway, language).await?).await?;
             }
-            PendingEdition::Published(UnreviewedChange { dataset, name, .. }) => {
-                let dataset = *dataset;
-                let name = name.clone();
-                self.locked(move |publisher| {
-                    publisher.guards.update(&dataset, |guard| {
-                        guard.doubtful.entry(name).and_modify(|file| file.baseline = None);
-                    })
-                })
-                .await?;
+            PendingEdition::Published(change) => {
+                let change = change.clone();
+                let _lock = self.lock().await;
+                self.blocking(move |this| this.approve(&change)).await?;
             }
         }
         Ok(pending)
@@ -376,9 +364,6 @@ impl Publisher {
         self.blocking(move |this| work(this).map_err(PublishError::Disk)).await
     }
 }
-
-/// The outlines and the schemas of an edition's tables.
-pub(crate) type Tables = (Vec<TableOutline>, Vec<TableSchema>);
 
 fn not_stored(name: &str) -> PublishError {
     refused(

@@ -83,7 +83,8 @@ impl Publisher {
         self.purge_trash()
     }
 
-    /// Deletes the removed editions in the trash, and the held editions that would bring them back.
+    /// Deletes the removed editions in the trash, the held editions that would bring them back, and
+    /// their traces in contracts.
     pub(in crate::publish) fn purge_trash(&self) -> Result<(), PublishError> {
         let Some(set) = self.own_removals() else { return Ok(()) };
         let purge = || -> io::Result<()> {
@@ -109,7 +110,7 @@ impl Publisher {
         };
         let purged = purge();
         self.own_files.forget_check();
-        purged.map_err(PublishError::Disk)
+        purged.map_err(PublishError::Disk).and(self.purge_contracts())
     }
 }
 

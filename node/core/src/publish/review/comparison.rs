@@ -1,0 +1,218 @@
+//! Compares a planned edition with its file's contract, and works out the contract after it.
+
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::contract::{Approval, Profile, Rule};
+
+use super::concerns::{self, Shape};
+use super::content_kind::ContentKind;
+use super::contracts::FileContract;
+use super::guards::{Baseline, DoubtfulFile, Guard};
+use crate::publish::{Concern, ConcernKind, EditionPlan, PublishError, Publisher, Submitter};
+
+/// The result of comparing a file with its contract and its public editions.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Comparison {
+    /// All concerns except the findings of the privacy check.
+    pub(crate) concerns: Vec<Concern>,
+    /// Whether the file has the bytes of the newest edition.
+    pub(crate) is_same: bool,
+    /// Whether the dataset's guard holds uploads.
+    pub(crate) holds_uploads: bool,
+    /// The state of the guard if the file is published without a review of its concerns.
+    pub(crate) doubtful: Option<DoubtfulFile>,
+    pub(crate) contract: FileContract,
+}
+
+impl Publisher {
+    /// Compares a planned edition with the contract of its file. Reads the disk.
+    pub(crate) fn compare_plan(
+        &self,
+        plan: &EditionPlan,
+        dataset: Option<EntityId>,
+    ) -> Result<Comparison, PublishError> {
+        let mut result = Comparison::default();
+        let Some(dataset) = dataset else {
+            result.concerns = plan.first_concerns(&result.contract);
+            return Ok(result);
+        };
+        let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
+        let guard = self.guards.read(&dataset)?;
+        let signed = self.own_files.signed(&dataset)?.into_iter().find(|file| file.name == *name);
+        let public = signed.as_ref().and_then(DataFile::newest).map(|newest| newest.file);
+        result.is_same = public == Some(plan.file.edition.file);
+        result.holds_uploads = guard.settings.holds_uploads;
+        if let Some(signed) = &signed {
+            result.contract = self.current_contract(dataset, signed, &guard)?;
+            result.doubtful = guard.doubtful.get(name).cloned();
+            if result.is_same || !plan.is_submitted {
+                return Ok(result);
+            }
+            result.concerns =
+                self.later_concerns(plan, dataset, signed, &guard, &result.contract)?;
+            let is_doubtful =
+                result.concerns.iter().any(|concern| concern.kind != ConcernKind::PartialTable);
+            result.doubtful =
+                public.filter(|_| is_doubtful).map(|public| plan.doubtful(signed, public, &guard));
+        } else {
+            result.contract = self.stored_contract(dataset, name)?;
+            result.concerns = plan.first_concerns(&result.contract);
+            // The file may have left with its dataset, which a job must not use to change it.
+            if plan.options.submitter.is_unattended() {
+                result.concerns.extend(plan.deviations(&result.contract, &guard));
+            }
+        }
+        let is_overruled = plan.options.succeeds.is_some_and(|own| public != Some(own));
+        let reason = plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
+        result.concerns.extend(reason);
+        Ok(result)
+    }
+
+    /// Returns the concerns about the next edition of a shared file.
+    fn later_concerns(
+        &self,
+        plan: &EditionPlan,
+        dataset: EntityId,
+        signed: &DataFile,
+        guard: &Guard,
+        contract: &FileContract,
+    ) -> Result<Vec<Concern>, PublishError> {
+        let Some((newest, approved)) = signed.newest().zip(guard.approved_editions(signed).first())
+        else {
+            return Ok(Vec::new());
+        };
+        let schemas = self.signed_schemas(dataset, &signed.name, &newest.file)?;
+        let old = Shape { outlines: &newest.tables, schemas: &schemas };
+        let new = plan.shape();
+        let mut found = Vec::from_iter(plan.failure(Some(&old), contract));
+        found.extend(concerns::partial(Some(&old), &new));
+        found.extend(concerns::broken_off(&new, plan.content));
+        let schemas = self.signed_schemas(dataset, &signed.name, &approved.file)?;
+        let approved = Shape { outlines: &[], schemas: &schemas };
+        found.extend(concerns::left_specifications(&approved, &new, &plan.joining.specifications));
+        found.extend(plan.deviations(contract, guard));
+        let is_unapproved = !contract.contract.has_table() && new.has_rows();
+        if is_unapproved && plan.options.submitter.is_unattended() && !plan.options.is_public_link {
+            found.push(concerns::not_comparable());
+        }
+        Ok(found)
+    }
+}
+
+impl EditionPlan {
+    fn shape(&self) -> Shape<'_> {
+        Shape { outlines: &self.file.edition.tables, schemas: self.file.schemas() }
+    }
+
+    /// Returns the concerns about a file that has no public edition.
+    fn first_concerns(&self, contract: &FileContract) -> Vec<Concern> {
+        let failure = self.failure(None, contract);
+        Vec::from_iter(failure.or_else(|| concerns::partial(None, &self.shape())))
+    }
+
+    /// Returns a concern if the file looks like the result of a failed export.
+    fn failure(&self, old: Option<&Shape<'_>>, contract: &FileContract) -> Option<Concern> {
+        let new = self.shape();
+        let is_unattended = self.options.submitter.is_unattended();
+        let mut expected = old.map(|old| old.columns(0)).unwrap_or_default();
+        expected.extend(contract.contract.column_names().map(concerns::folded));
+        let failure = concerns::failure(self.content);
+        if new.has_any_column(&expected) {
+            // Some systems export their tables as HTML.
+            return failure.filter(|_| is_unattended && self.content != ContentKind::WebPage);
+        }
+        if !expected.is_empty() {
+            let is_replacement = self.file.replaces.is_some() && !is_unattended;
+            let is_intended =
+                new.has_rows() || is_replacement || self.content == ContentKind::EmptyList;
+            return failure.or_else(|| (!is_intended).then(concerns::nothing_left));
+        }
+        let is_exported =
+            self.options.submitter == Submitter::Job && self.options.declared.is_none();
+        let is_one_line =
+            self.content == ContentKind::Other && !new.outlines.is_empty() && !new.has_rows();
+        let is_message =
+            is_one_line && (is_exported || (contract.is_table && new.columns(0).len() == 1));
+        let is_html_table = self.content == ContentKind::WebPage && new.has_rows();
+        failure
+            .filter(|_| is_unattended || (contract.is_table && !is_html_table))
+            .or_else(|| concerns::misnamed_page(&self.file.name, &new, self.content))
+            .or_else(|| is_message.then(concerns::only_a_line))
+    }
+
+    /// Returns the deviations from a contract that are not known to be intended.
+    fn deviations(&self, contract: &FileContract, guard: &Guard) -> Vec<Concern> {
+        let options = &self.options;
+        let is_restated = options.submitter == Submitter::Person
+            && options.file.schemas.is_some()
+            && !contract.confirmed.is_empty();
+        let is_intended = |rule: Rule| match rule {
+            Rule::Columns | Rule::Types | Rule::Wording => is_restated,
+            Rule::NewColumns => is_restated || options.is_public_link,
+            Rule::Contacts => options.is_public_link,
+            _ => guard.settings.relaxes(rule),
+        };
+        let found = contract.contract.check(&self.profile).into_iter();
+        found.filter(|deviation| !is_intended(deviation.rule)).map(Concern::from).collect()
+    }
+
+    /// Returns the state of a file's guard if this edition is published despite a concern.
+    fn doubtful(&self, signed: &DataFile, public: FileId, guard: &Guard) -> DoubtfulFile {
+        let is_signed = |hash: &FileId| signed.editions.iter().any(|edition| edition.file == *hash);
+        let earlier = guard.doubtful.get(&signed.name).map(|doubtful| doubtful.last_good);
+        let first = Baseline { edition: public, since: self.file.edition.issued_at };
+        DoubtfulFile {
+            last_good: earlier.filter(is_signed).unwrap_or(public),
+            baseline: Some(guard.baseline(signed).cloned().unwrap_or(first)),
+        }
+    }
+
+    /// Returns whether it has privacy findings that no published edition had.
+    pub(crate) fn has_new_privacy_findings(&self) -> bool {
+        !self.comparison.is_same
+            && !self.file.contents.findings.is_empty()
+            && !self.comparison.contract.contract.accepts_privacy_findings(&self.profile)
+    }
+
+    /// Returns the file's contract once this edition is published.
+    pub(crate) fn next_contract(&self) -> FileContract {
+        let Comparison { concerns, is_same, doubtful, contract, .. } = &*self.comparison;
+        let mut next = contract.clone();
+        let hash = self.file.edition.file;
+        if self.options.file.schemas.is_some() {
+            next.confirmed.clear();
+        }
+        next.keep_confirmed(self.file.schemas());
+        let is_program = matches!(self.options.submitter, Submitter::Program { .. });
+        if *is_same {
+            if self.file.has_new_schema && next.approved == Some(hash) {
+                next.learn(hash, &self.profile, Approval::Reread);
+            }
+        } else if is_program && doubtful.as_ref().is_some_and(|file| file.baseline.is_some()) {
+            next.unreviewed = self.concerns();
+        } else if next.approved == Some(hash) {
+            next.unreviewed.clear();
+        } else if self.has(ConcernKind::FailedExport)
+            && self.content.is_failure()
+            && !self.shape().has_rows()
+        {
+            // Later editions are compared with the last real table.
+            next.learn(hash, &Profile::default(), Approval::Reviewed);
+        } else {
+            let is_other_format =
+                self.file.edition.tables.is_empty() && self.content != ContentKind::EmptyList;
+            // Going back disowns the editions in between.
+            if is_other_format || !self.is_submitted {
+                next.contract.forget_content();
+                next.is_table = false;
+            }
+            if !self.options.submitter.is_unattended() && !self.is_held {
+                next.contract.forget_personal_data();
+            }
+            let approval =
+                if concerns.is_empty() { Approval::Automatic } else { Approval::Reviewed };
+            next.learn(hash, &self.profile, approval);
+        }
+        next
+    }
+}

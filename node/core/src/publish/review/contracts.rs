@@ -1,0 +1,292 @@
+//! The stored contract of each of the agency's files.
+//!
+//! Invariants:
+//! - A contract learns only from approved editions: those without a concern, and those that a person
+//!   has accepted.
+//! - One that is behind its file, as after an upgrade, a restore or a crash, catches up from the kept
+//!   editions whenever it is read.
+//! - A removal erases everything that it has learnt from the file's content.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::PathBuf;
+
+use dela_os::state_file::{self, StateFile};
+use dela_os::{data_folder, disk};
+use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::{Digest, EntityId, FileId};
+use dela_protocol::removal::name_hash;
+use dela_protocol::time::Timestamp;
+use dela_tables::Sentence;
+use dela_tables::contract::{Approval, Contract, Profile, Rule};
+use dela_tables::schema::{Status, TableSchema};
+use serde::{Deserialize, Serialize};
+
+use super::guards::Guard;
+use crate::publish::{Concern, PublishError, Publisher, refused};
+
+const CONTRACT: StateFile<FileContract> = StateFile::declared("contracts/*");
+
+/// A contract, with what the node needs to keep it in step with its file.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct FileContract {
+    pub(crate) contract: Contract,
+    /// The last edition that it has learnt from.
+    pub(crate) approved: Option<FileId>,
+    /// The schemas that a person last confirmed, which outlive their edition.
+    pub(crate) confirmed: Vec<TableSchema>,
+    /// The concerns about a public edition that no person has seen.
+    pub(crate) unreviewed: Vec<Concern>,
+    /// Whether the file is meant to be a table. A removal does not change that.
+    pub(crate) is_table: bool,
+    /// The time of the last removal that has been applied to it.
+    known_removal: Option<Timestamp>,
+}
+
+/// One rule of a file's contract, for people.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct ContractTerm {
+    /// The rule.
+    pub rule: Rule,
+    /// What it demands of the next edition.
+    pub text: Sentence,
+    /// Whether it is turned off for this file.
+    pub is_relaxed: bool,
+    /// Whether the dataset's guard turns it off for all its files.
+    pub is_relaxed_by_guard: bool,
+}
+
+impl FileContract {
+    pub(crate) fn learn(&mut self, edition: FileId, profile: &Profile, approval: Approval) {
+        self.contract.learn(profile, approval);
+        self.approved = Some(edition);
+        self.is_table |= self.contract.has_table();
+        self.unreviewed.clear();
+    }
+
+    /// Keeps the confirmed ones among an edition's schemas, if there are any.
+    pub(crate) fn keep_confirmed(&mut self, schemas: &[TableSchema]) {
+        let mut confirmed = schemas.to_vec();
+        confirmed.retain(|schema| schema.status == Status::Confirmed);
+        // A message may quote a cell.
+        for warning in confirmed.iter_mut().flat_map(|schema| &mut schema.warnings) {
+            warning.message = Sentence::default();
+        }
+        if !confirmed.is_empty() {
+            self.confirmed = confirmed;
+        }
+    }
+}
+
+impl Publisher {
+    fn contract_path(&self, dataset: EntityId, name: Digest) -> PathBuf {
+        let folder = self.index.reader().removals().data_folder().join(data_folder::CONTRACTS);
+        folder.join(format!("{dataset}-{name}"))
+    }
+
+    /// Reads a file's contract, without catching up.
+    pub(crate) fn stored_contract(
+        &self,
+        dataset: EntityId,
+        name: &str,
+    ) -> Result<FileContract, PublishError> {
+        let path = self.contract_path(dataset, name_hash(name));
+        let mut stored = CONTRACT.read(&path)?.present().unwrap_or_default();
+        self.apply_removals(&mut stored, dataset, name_hash(name))?;
+        Ok(stored)
+    }
+
+    /// Applies the removals that a contract does not know yet. Returns whether there were any.
+    fn apply_removals(
+        &self,
+        stored: &mut FileContract,
+        dataset: EntityId,
+        name: Digest,
+    ) -> Result<bool, PublishError> {
+        let set = self.index.reader().removals().of(&self.index.own());
+        let removals = set.iter().flat_map(|set| set.removals()).filter(|removal| {
+            (removal.dataset, removal.name) == (dataset, name)
+                && Some(removal.removed_at) > stored.known_removal
+        });
+        let removals: Vec<_> = removals.collect();
+        if removals.is_empty() {
+            return Ok(false);
+        }
+        let remains =
+            self.own_files.signed(&dataset)?.iter().any(|file| name_hash(&file.name) == name);
+        if !remains || removals.iter().any(|removal| removal.is_personal_data) {
+            stored.confirmed.clear();
+        }
+        stored.contract.forget_content();
+        stored.approved = None;
+        stored.unreviewed.clear();
+        stored.known_removal = removals.iter().map(|removal| removal.removed_at).max();
+        Ok(true)
+    }
+
+    /// Erases removed content from the stored contracts. The caller holds the publishing lock.
+    pub(in crate::publish) fn purge_contracts(&self) -> Result<(), PublishError> {
+        let removals = self.index.reader().removals();
+        let Some(set) = removals.of(&self.index.own()) else { return Ok(()) };
+        let files: BTreeSet<_> =
+            set.removals().map(|removal| (removal.dataset, removal.name)).collect();
+        for (dataset, name) in files {
+            let path = self.contract_path(dataset, name);
+            let Some(mut stored) = CONTRACT.read(&path)?.present() else { continue };
+            if self.apply_removals(&mut stored, dataset, name)? {
+                match disk::with_spare_reserve(removals.data_folder(), || {
+                    CONTRACT.write(&path, &stored)
+                }) {
+                    // Erasing matters more than the relaxed rules.
+                    Err(error) if error.kind() == io::ErrorKind::StorageFull => {
+                        state_file::remove(&path)?;
+                    }
+                    written => written?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the contract of a shared file, after it has learnt from all approved editions.
+    pub(crate) fn current_contract(
+        &self,
+        dataset: EntityId,
+        file: &DataFile,
+        guard: &Guard,
+    ) -> Result<FileContract, PublishError> {
+        let mut stored = self.stored_contract(dataset, &file.name)?;
+        let approved = guard.approved_editions(file).iter();
+        let missed: Vec<_> =
+            approved.take_while(|edition| Some(edition.file) != stored.approved).collect();
+        for edition in missed.into_iter().rev() {
+            self.learn_shared(&mut stored, dataset, &file.name, edition)?;
+        }
+        Ok(stored)
+    }
+
+    /// Learns from a shared edition, unless its tables are missing.
+    pub(super) fn learn_shared(
+        &self,
+        stored: &mut FileContract,
+        dataset: EntityId,
+        name: &str,
+        edition: &Edition,
+    ) -> Result<(), PublishError> {
+        stored.keep_confirmed(&self.signed_schemas(dataset, name, &edition.file)?);
+        if let Some(profile) = self.shared_profile(edition) {
+            // The edition may have been a correction.
+            stored.contract.forget_personal_data();
+            stored.learn(edition.file, &profile, Approval::Reviewed);
+        }
+        Ok(())
+    }
+
+    /// Stores a contract. The caller holds the publishing lock, and has done so since it was read.
+    pub(crate) fn save_contract(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        mut contract: FileContract,
+    ) -> io::Result<()> {
+        contract.known_removal = self.last_removal(dataset, name);
+        CONTRACT.write(&self.contract_path(dataset, name_hash(name)), &contract)
+    }
+
+    /// Deletes the contract under a file's former name.
+    pub(crate) fn delete_contract(&self, dataset: EntityId, name: &str) -> io::Result<()> {
+        state_file::remove(&self.contract_path(dataset, name_hash(name)))
+    }
+
+    pub(super) fn signed_file(
+        &self,
+        dataset: EntityId,
+        name: &str,
+    ) -> Result<DataFile, PublishError> {
+        let found = self.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
+        found.ok_or_else(|| PublishError::NoFile(name.to_owned()))
+    }
+
+    /// Returns `name`, or without one the name of the dataset's only file.
+    #[doc(hidden)]
+    pub async fn name_or_only_file(
+        &self,
+        dataset: EntityId,
+        name: Option<String>,
+    ) -> Result<String, PublishError> {
+        self.blocking(move |this| match (name, this.own_files.signed(&dataset)?.as_slice()) {
+            (Some(name), _) => Ok(name),
+            (None, [only]) => Ok(only.name.clone()),
+            (None, []) => Err(refused(
+                "the dataset has no files",
+                "a file gets its contract when it is shared",
+            )),
+            (None, files) => {
+                let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
+                Err(refused(
+                    "the dataset has several files",
+                    format!("name one of {}", names.join(", ")),
+                ))
+            }
+        })
+        .await
+    }
+
+    /// Returns the rules of a shared file's contract. Reads the disk.
+    #[doc(hidden)]
+    pub fn contract_terms(
+        &self,
+        dataset: EntityId,
+        name: &str,
+    ) -> Result<Vec<ContractTerm>, PublishError> {
+        let guard = self.guards.read(&dataset)?;
+        let contract =
+            self.current_contract(dataset, &self.signed_file(dataset, name)?, &guard)?.contract;
+        let term = |(rule, text)| ContractTerm {
+            rule,
+            text,
+            is_relaxed: contract.relaxed.contains(&rule),
+            is_relaxed_by_guard: guard.settings.relaxes(rule),
+        };
+        Ok(contract.terms().into_iter().map(term).collect())
+    }
+
+    /// Turns the named rules of a shared file's contract off and on, and returns all rules.
+    #[doc(hidden)]
+    pub async fn change_contract(
+        &self,
+        dataset: EntityId,
+        name: String,
+        relax: &[String],
+        enforce: &[String],
+    ) -> Result<Vec<ContractTerm>, PublishError> {
+        let (relax, enforce) = (parse_rules(relax)?, parse_rules(enforce)?);
+        if let Some(both) = relax.intersection(&enforce).next() {
+            let message = format!("the rule `{}` is to be both relaxed and enforced", both.name());
+            return Err(refused(message, "name each rule once"));
+        }
+        let lock = self.lock().await;
+        self.blocking(move |this| {
+            let _lock = lock;
+            let file = this.signed_file(dataset, &name)?;
+            let mut stored = this.current_contract(dataset, &file, &this.guards.read(&dataset)?)?;
+            stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
+            this.save_contract(dataset, &name, stored)?;
+            this.contract_terms(dataset, &name)
+        })
+        .await
+    }
+}
+
+fn parse_rules(names: &[String]) -> Result<BTreeSet<Rule>, PublishError> {
+    let unknown = |name: &str| {
+        let all: Vec<_> = Rule::ALL.iter().map(|rule| rule.name()).collect();
+        refused(
+            format!("a contract has no rule `{name:.40}`"),
+            format!("the rules are {}", all.join(", ")),
+        )
+    };
+    names.iter().map(|name| Rule::from_name(name).ok_or_else(|| unknown(name))).collect()
+}
