@@ -6,6 +6,7 @@
 
 mod address;
 mod agencies;
+mod contract;
 mod datasets;
 mod decode;
 mod error;
@@ -39,6 +40,7 @@ use std::io::{self, Read};
 use std::time::Duration;
 
 pub use address::NodeAddress;
+pub(crate) use contract::{ContractChange, FileContract};
 pub use datasets::{Rdf, SearchQuery};
 pub use decode::UnknownValue;
 use dela_outbound::{ConnectError, Policy, Proxy, ProxyError, Roots};

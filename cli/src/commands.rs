@@ -8,6 +8,7 @@ mod audit_log;
 mod campaign;
 mod check;
 mod completions;
+mod contract;
 mod doctor;
 mod export;
 mod federation;
@@ -68,6 +69,7 @@ pub(crate) enum Command {
     #[command(alias = "jobs")]
     Job(job::JobArgs),
     Held(held::HeldArgs),
+    Contract(contract::ContractArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
     Replicas(replicas::ReplicasArgs),
@@ -113,6 +115,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Publish(args) => args.run(global, output),
         Command::Put(args) => args.run(global, output),
         Command::Job(args) => args.run(global, output),
+        Command::Contract(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),
         Command::Report(args) => args.run(global, output),

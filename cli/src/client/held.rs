@@ -26,6 +26,8 @@ pub(crate) struct WaitingEdition {
     pub(crate) is_published: bool,
     pub(crate) since: Timestamp,
     pub(crate) findings: Vec<Finding>,
+    #[serde(default)]
+    pub(crate) broken_rules: Vec<String>,
 }
 
 /// The settings of a dataset's guard. In a request, `None` keeps a setting.

@@ -15,8 +15,8 @@ use crate::output::{Output, clean, moment};
 
 /// Review the editions that the node has held back
 ///
-/// A file from a link is held if it has a privacy finding, looks like a failed export, is only one
-/// page of an API, or has changed sharply. An upload with `dela put --guard` is held for a sharp
+/// A file from a job or a link is held if it has a privacy finding, looks like a failed export, is only one
+/// page of an API, or breaks its contract (a sharp change). An upload with `dela put --guard` is held for a sharp
 /// change. The previous edition stays public, and a later good edition replaces the held one.
 /// Without a subcommand, lists them, and the sharp changes that a script has published.
 #[derive(Debug, Args)]
@@ -77,7 +77,7 @@ struct GuardArgs {
     #[arg(long, value_name = "YES|NO", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     hold_uploads: Option<bool>,
-    /// Let its tables lose half or more of their rows without a finding: yes or no
+    /// Let its tables lose any number of rows without a finding: yes or no
     #[arg(long, value_name = "YES|NO", value_parser = BoolishValueParser::new())]
     #[arg(hide_possible_values = true)]
     allow_shrink: Option<bool>,
@@ -133,6 +133,9 @@ fn list(held: &WaitingEditions, output: &mut Output) -> Result<(), Error> {
         let state = if edition.is_published { "published" } else { "held" };
         output.field(state, &format!("since {}", moment(edition.since)))?;
         edition.findings.iter().try_for_each(|one| output.field("reason", &clean(&one.message)))?;
+        if !edition.broken_rules.is_empty() {
+            output.field("broken rules", &clean(&edition.broken_rules.join(", ")))?;
+        }
     }
     output.suggest("`dela held show ID` compares an edition; then `accept ID` or `discard ID`");
     Ok(())

@@ -58,7 +58,7 @@ const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// dataset.
 ///
 /// An empty file, a web page or an error message does not replace a table unless you pass --force.
-/// A sharp change, such as the loss of confirmed columns or of half the rows, needs confirmation at
+/// A sharp change, which is mostly a breach of the file's contract, needs confirmation at
 /// a terminal. In a script, it is published with a warning, or with --guard held for review.
 ///
 /// A file can be up to 1 GiB. An interrupted upload resumes automatically, or when you repeat the
@@ -113,7 +113,7 @@ pub(crate) struct PutArgs {
     /// or can check only part of it, or if it looks like a failed export
     #[arg(long, alias = "anyway")]
     force: bool,
-    /// Hold the file for review, and exit with 1, if it breaks its contract, such as by losing its rows
+    /// Hold the file for review, and exit with 1, if it has a sharp change; see `dela contract`
     #[arg(long, conflicts_with_all = ["new", "remove"])]
     guard: bool,
     /// Make the earlier edition --edition of the shared file with this name current again

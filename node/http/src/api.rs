@@ -6,6 +6,7 @@ pub(crate) mod agencies;
 pub(crate) mod campaigns;
 pub(crate) mod check;
 pub(crate) mod combined;
+pub(crate) mod contracts;
 pub(crate) mod council;
 pub(crate) mod dataset_table;
 pub(crate) mod datasets;

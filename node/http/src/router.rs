@@ -56,6 +56,7 @@ fn slow_routes() -> OpenApiRouter<App> {
         .merge(campaigns::routes())
         .merge(report::routes())
         .merge(crate::api::held::routes())
+        .merge(crate::api::contracts::routes())
         .merge(crate::api::jobs::routes())
         .routes(routes!(health::test_mail))
         .merge(crate::api::specifications::routes())

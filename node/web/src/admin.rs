@@ -25,6 +25,7 @@ mod ask;
 mod auth;
 mod campaigns;
 mod confirm;
+mod contract;
 mod dataset;
 mod dataset_form;
 mod datasets;
@@ -209,6 +210,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route("/share/trash/restore", post(trash::restore))
         .route(editions::CURRENT_PATH, post(editions::make_current))
         .merge(held::routes())
+        .merge(contract::routes())
         .route(health::MAIL_PATH, post(health::test_mail))
         .route("/share/dataset/publish", post(dataset::publish))
         .route(review::PATH, get(review::page).post(review::change))

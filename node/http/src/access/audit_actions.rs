@@ -112,6 +112,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "went|go back to an earlier edition of {file} in {dataset}",
     ),
     (
+        &["POST /share/files/contract", "PATCH /api/v1/datasets/{id}/contract"],
+        "ändrade|ändra kontraktet för {file} i {dataset}",
+        "changed|change the contract of {file} in {dataset}",
+    ),
+    (
         &["POST /share/files/guard", "PATCH /api/v1/datasets/{id}/guard"],
         "ändrade|ändra kontrollen av nya utgåvor i {dataset}",
         "changed|change how new editions of {dataset} are checked",

@@ -49,7 +49,7 @@ mod content;
 ///
 /// A file that follows a table is rejected as a failed export if it is empty, a web page or an error
 /// document, or has no rows and none of the previous columns, unless `anyway` is set. A sharp
-/// change, such as the loss of confirmed columns or of half the rows, is published with a warning.
+/// change, which is mostly a breach of the file's contract, is published with a warning.
 /// With `guard`, or if the dataset's guard is on, it is held for review instead.
 ///
 /// A file can have at most 1 GiB. A larger `Content-Length` gets status 413 at once.

@@ -3,6 +3,8 @@
 //!
 //! Every endpoint needs a token, because a held edition is not public.
 
+use std::collections::BTreeSet;
+
 use axum::Json;
 use axum::extract::{Extension, Request};
 use axum::response::Response;
@@ -63,6 +65,8 @@ struct WaitingEdition {
     since: Timestamp,
     /// The reasons: `file-content`, `failed-export`, `partial-table` or `sharp-change`.
     findings: Vec<Finding>,
+    /// The rules of the file's contract that it breaks.
+    broken_rules: BTreeSet<&'static str>,
 }
 
 impl WaitingEdition {
@@ -80,6 +84,11 @@ impl WaitingEdition {
             is_linked: matches!(pending, PendingEdition::Held(held) if held.is_linked),
             since: pending.since(),
             findings: pending.concerns().iter().map(finding).collect(),
+            broken_rules: pending
+                .concerns()
+                .iter()
+                .filter_map(|concern| Some(concern.rule?.name()))
+                .collect(),
         }
     }
 }
@@ -264,7 +273,7 @@ async fn make_current(
 struct GuardChange {
     /// Whether every program's upload is held for a sharp change, as if it had `guard`.
     hold_uploads: Option<bool>,
-    /// Whether a table may lose half or more of its rows without a finding.
+    /// Whether a table may lose any number of rows without a finding.
     allow_shrink: Option<bool>,
 }
 
@@ -273,7 +282,7 @@ struct GuardChange {
 struct DatasetGuard {
     /// Whether every program's upload is held for a sharp change, as if it had `guard`.
     hold_uploads: bool,
-    /// Whether a table may lose half or more of its rows without a finding.
+    /// Whether a table may lose any number of rows without a finding.
     allow_shrink: bool,
 }
 

@@ -14,6 +14,7 @@ use maud::{Markup, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
+use super::contract;
 use super::files::{self, begin_review, own_dataset};
 use super::layout::redirect;
 use super::waiting::{Arrival, Placement, WaitingFile};
@@ -63,8 +64,8 @@ const SUPERSEDED: Words = words(
 );
 const GUARD: Words = words("Kontroll av nya utgåvor", "Checks on new editions");
 const GUARD_TEXT: Words = words(
-    "En fil från en länk stoppas om bekräftade kolumner eller minst hälften av raderna saknas.",
-    "A file from a link is held if confirmed columns, or half or more of the rows, are missing.",
+    "En fil från ett jobb eller en länk stoppas om den bryter mot sitt kontrakt.",
+    "A file from a job or a link is held if it breaks its contract.",
 );
 const HOLD_UPLOADS: Words = words(
     "Stoppa också sådana filer när ett program laddar upp dem",
@@ -190,6 +191,7 @@ pub(super) fn of_dataset(
             summary { (ui.text(GUARD)) }
             (ui.form("/share/files/guard", &[("dataset", &dataset)], &html! {
                 p { (ui.text(GUARD_TEXT)) }
+                ul { @for file in &view.files { li { (contract::link(ui, dataset, &file.name)) } } }
                 @for (name, label, is_on) in choices {
                     (ui.checkbox(&format!("guard-{name}"), name, label, is_on))
                 }
