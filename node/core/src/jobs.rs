@@ -2,7 +2,8 @@
 //!
 //! `source` parses where a job fetches from, `settings` has the operator's definitions, and `run`
 //! starts the jobs that are due. `deliver` gets the bytes from `fetch`, and submits them if `decision`
-//! finds a change. `entry` has a job's stored state, its schedule and its retries.
+//! finds a change. `entry` has a job's stored state, its schedule and its retries, and `interruption`
+//! keeps a job from undoing a person's change.
 //!
 //! Invariants:
 //! - A run that fails or has a finding leaves the previous edition public.
@@ -24,7 +25,8 @@ use dela_protocol::id::EntityId;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
-use self::entry::JobEntry;
+use self::entry::{Delivery, JobEntry};
+use self::interruption::Interruption;
 use self::source::Source;
 use crate::publish::Publisher;
 use crate::query::Index;
@@ -38,6 +40,7 @@ mod erasure;
 mod error;
 mod fetch;
 mod folder;
+mod interruption;
 mod postgres;
 mod run;
 mod settings;
@@ -132,17 +135,18 @@ impl Jobs {
     /// Returns whether the file that a job last fetched was held and then discarded, so that the
     /// public one is outdated. Reads the disk.
     pub(crate) fn has_discarded_file(&self, id: &str) -> bool {
-        let Ok(job) = self.read(id, Clone::clone) else { return false };
-        let name = &job.definition.file;
-        if job.held.is_none() || self.0.publisher.has_held_edition(&job.dataset, name) {
+        let Ok(mut job) = self.read(id, Clone::clone) else { return false };
+        let Ok(editions) = self.editions(&job) else { return false };
+        job.note_acceptance(&editions);
+        if job.held.is_none()
+            || self.0.publisher.has_held_edition(&job.dataset, &job.definition.file)
+        {
             return false;
         }
-        let Ok(files) = self.0.index.public_files(&self.0.index.own(), &job.dataset) else {
-            return false;
-        };
-        let public = files.iter().find(|file| file.name == *name).and_then(|file| file.newest());
-        // Any other edition was accepted or uploaded by a person.
-        public.is_none_or(|edition| job.delivered.is_some_and(|last| last.file == edition.file))
+        // Any other edition was uploaded by a person.
+        editions
+            .first()
+            .is_none_or(|public| job.delivered.is_some_and(|last| last.file == public.file))
     }
 
     /// Returns a job.
@@ -213,7 +217,11 @@ impl Jobs {
             let publisher = &jobs.0.publisher;
             jobs.check(&new, Some(dataset))?;
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
-            entry.known_removal = publisher.last_removal(dataset, &entry.definition.file);
+            jobs.acknowledge_removals(&mut entry);
+            if is_published {
+                entry.delivered = jobs.editions(&entry)?.first().map(Delivery::reviewed);
+                entry.interruption = None;
+            }
             entry.next_at = if is_published { entry.next_regular(now()) } else { now() };
             JOB.write(&jobs.0.folder.join(&entry.id), &entry)?;
             Ok(jobs.insert(entry))
@@ -256,10 +264,12 @@ impl Jobs {
     /// Changes a job. A pause or another source cancels its current run. Writes to the disk.
     pub fn change(&self, id: &str, change: JobChange) -> Result<Job, JobError> {
         self.update(id, |entry| {
+            // A pause must work while the catalogue is unavailable. The job then counts as overruled.
+            entry.note_acceptance(&self.editions(entry).unwrap_or_default());
+            let is_overruled = entry.delivered.is_some() && self.delivery_age(entry) != Some(0);
             if change.is_paused == Some(false) {
-                entry.known_removal =
-                    self.0.publisher.last_removal(entry.dataset, &entry.definition.file);
-                // Otherwise an unchanged source would replace a person's later correction.
+                self.acknowledge_removals(entry);
+                // A file that is gone is fetched again, even from an unchanged source.
                 if self.delivery_age(entry).is_none()
                     && !self.0.index.driver_status().is_recovering()
                 {
@@ -268,6 +278,9 @@ impl Jobs {
             }
             let before = entry.definition.clone();
             let is_outdated = entry.apply(change, now());
+            if is_overruled && entry.delivered.is_none() {
+                entry.interruption = entry.interruption.max(Some(Interruption::Change));
+            }
             if entry.definition != before {
                 Source::parse(&entry.definition, &self.0.access)?;
             }

@@ -16,6 +16,8 @@ use super::requests::call;
 use super::site::Site;
 use super::{get, write};
 
+mod contracts;
+
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -62,6 +64,17 @@ impl Steward {
     async fn export(&self, content: &str) -> String {
         self.site.serve("/export", "text/csv", content);
         self.run().await.state
+    }
+
+    /// Accepts the held edition, and returns the reasons why it was held.
+    async fn accept(&self) -> String {
+        let reasons = waiting(&self.node).await[0]["findings"].to_string();
+        let (held, _) = only_waiting(&self.node).await;
+        assert_eq!(
+            call(&self.node, "POST", &format!("{held}/accept?anyway=true")).await.status,
+            200
+        );
+        reasons
     }
 
     /// Runs the job, which must fail, and returns the reason.
@@ -181,14 +194,17 @@ async fn a_return_to_the_old_rows_replaces_an_accepted_hold() {
 }
 
 #[tokio::test]
-async fn a_correction_outlasts_the_schedule_but_not_a_request() {
+async fn a_correction_outlasts_the_schedule_and_a_request() {
     let mut steward = Steward::new().await;
     steward.send("POST", "/files?name=natt.csv", &table(20, 1)).await;
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
     assert_eq!(steward.public().await, table(20, 1));
-    assert_eq!(steward.run().await.state, "published");
+    assert_eq!(steward.run().await.state, "held");
+    assert_eq!(steward.public().await, table(20, 1));
+    assert!(steward.accept().await.contains("may undo"));
     assert_eq!(steward.public().await, table(20, 0));
+    assert_eq!(steward.export(&table(21, 0)).await, "published");
 }
 
 #[tokio::test]
@@ -205,7 +221,8 @@ async fn a_restored_job_fetches_nothing_until_a_person_resumes_it() {
         assert!(steward.only_problem().contains("comes from a backup"));
     }
     steward.change(json!({ "is_paused": false }));
-    poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "published").await;
+    poll_until(|| steward.jobs.get(&steward.id).unwrap().state == "held").await;
+    assert!(steward.accept().await.contains("comes from a backup"));
     assert_eq!(steward.public().await, table(21, 0));
     steward.restart_overdue().await;
     assert_eq!(steward.scheduled_run().await, "unchanged");
@@ -323,7 +340,8 @@ async fn a_removal_stops_the_job_until_a_person_resumes_it() {
 
     steward.send("DELETE", "/files?name=natt.csv", "").await;
     steward.change(json!({ "is_paused": false }));
-    assert_eq!(steward.scheduled_run().await, "published");
+    assert_eq!(steward.scheduled_run().await, "held");
+    steward.accept().await;
     assert_eq!(steward.public().await, table(20, 2));
 }
 
@@ -374,6 +392,7 @@ async fn a_removal_for_personal_data_erases_the_messages_in_the_log() {
 
     steward.send("DELETE", "/files?name=natt.csv&personal_data=true", "").await;
     poll_until(|| !has_cell()).await;
+    assert!(!steward.stored_contract().contains("Berit Zyx"));
 }
 
 #[tokio::test]
@@ -397,7 +416,8 @@ async fn after_a_restore_a_person_chooses_between_the_source_and_a_later_edition
     assert_eq!(steward.public().await, table(20, 1));
     assert!(steward.only_problem().contains("differs from the job's source"));
 
-    assert_eq!(steward.run().await.state, "published");
+    assert_eq!(steward.run().await.state, "held");
+    steward.accept().await;
     assert!(steward.problems().is_empty());
 }
 

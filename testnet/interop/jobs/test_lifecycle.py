@@ -62,6 +62,8 @@ def test_a_removal_stops_the_job_until_a_person_resumes_it(trial, node, job):
     node.token = (node.data / "token").read_text().strip()
     assert job.state() == "removed", "also after a restore"
     require(node.dela("job", "set", job.id, "--resume"))
+    assert job.run().matches("held for review")
+    require(job.node.dela("held", "accept", job.node.api("held")["editions"][0]["id"]))
     require(job.run())
 
 

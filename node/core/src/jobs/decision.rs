@@ -1,7 +1,6 @@
 //! Decides whether a job's source has changed, so that its file must be submitted.
 //!
-//! Invariant: an edition that a person has chosen stays public until the source changes, or a person
-//! requests a run.
+//! Invariant: while a person's edition is public, an unchanged source is submitted only on request.
 
 use std::time::Duration;
 
@@ -58,10 +57,6 @@ impl<'a> Baseline<'a> {
     }
 
     pub(super) fn decide(self, fetched: &Delivery) -> Decision {
-        // If a person has accepted the held file, a return to the one before is a change.
-        if self.held.is_some() && self.held == self.public {
-            return Decision::Submit;
-        }
         match self.valid_delivery() {
             Some(delivery) if delivery.has_same_rows(fetched) => Decision::SameAs(delivery.file),
             _ => Decision::Submit,
@@ -80,7 +75,13 @@ mod tests {
     const START: Timestamp = Timestamp::from_millis(0);
 
     fn delivery(file: FileId, digest: Option<u64>) -> Delivery {
-        Delivery { file, digest, validators: Validators::default(), fetched_at: START }
+        Delivery {
+            file,
+            digest,
+            validators: Validators::default(),
+            fetched_at: START,
+            modified_at: None,
+        }
     }
 
     fn scheduled(delivered: &Delivery) -> Baseline<'_> {
@@ -112,7 +113,6 @@ mod tests {
             ("a lost file", Baseline { public: None, ..usual }, SameAs(OLD)),
             ("a lost file and a request", Baseline { public: None, ..requested }, Submit),
             ("a hold", Baseline { held: Some(NEW), ..usual }, SameAs(OLD)),
-            ("an accepted hold", Baseline { held: Some(NEW), public: Some(NEW), ..usual }, Submit),
         ] {
             assert_eq!(baseline.decide(&old), expected, "{case}");
         }

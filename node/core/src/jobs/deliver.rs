@@ -8,9 +8,12 @@ use dela_protocol::edition::Edition;
 use super::decision::{Baseline, Decision};
 use super::entry::{Delivery, JobEntry};
 use super::fetch::{Previous, cancelled};
+use super::interruption::Interruption;
 use super::{Fetched, JobError, Jobs, Reason, RunHandle};
-use crate::publish::{self, CommitError, EditionOptions, EditionSource, PublishError, Submitter};
+use crate::publish::review::concerns;
+use crate::publish::{CommitError, EditionOptions, EditionSource, PublishError, Submitter};
 use crate::query::DatasetName;
+use crate::tasks::blocking;
 
 impl Jobs {
     /// Fetches and submits the file. Updates the job's last delivery and its held file.
@@ -35,6 +38,7 @@ impl Jobs {
             digest: fetched.digest,
             validators: fetched.validators.clone(),
             fetched_at: now(),
+            modified_at: fetched.modified_at,
         };
         if let Decision::SameAs(file) = self.baseline(job, public.as_ref()).decide(&delivery) {
             self.discard_held(job).await?;
@@ -46,15 +50,15 @@ impl Jobs {
             job.held = Some(delivery.file);
         } else {
             job.held = None;
+            job.interruption = None;
             job.delivered = Some(delivery);
         }
         Ok(outcome)
     }
 
     /// Returns the public edition of a job's file. Fails if the job may not publish.
-    async fn public_edition(&self, job: &JobEntry) -> Result<Option<Edition>, JobError> {
+    async fn public_edition(&self, job: &mut JobEntry) -> Result<Option<Edition>, JobError> {
         let publisher = &self.0.publisher;
-        let index = self.0.index.clone();
         let dataset = job.dataset;
         publisher.refuse_while_recovering().map_err(PublishError::from)?;
         if publisher.own_dataset(DatasetName::Id(dataset)).await.is_err()
@@ -62,14 +66,14 @@ impl Jobs {
         {
             return Err(Reason::Dataset.because("the dataset is withdrawn or not public"));
         }
-        let files =
-            publish::blocking(move || Ok(index.public_files(&index.own(), &dataset)?)).await?;
-        let file = files.into_iter().find(|file| file.name == job.definition.file);
-        let has_vanished = file.is_none() && job.delivered.is_some();
+        let (jobs, entry) = (self.clone(), job.clone());
+        let editions = blocking(move || jobs.editions(&entry)).await?;
+        job.note_acceptance(&editions);
+        let has_vanished = editions.is_empty() && job.delivered.is_some();
         if has_vanished || self.is_removed(job) {
             return Err(Reason::Removed.because("the job's file was removed or renamed"));
         }
-        Ok(file.and_then(|file| file.editions.into_iter().next()))
+        Ok(editions.into_iter().next())
     }
 
     fn baseline<'a>(&self, job: &'a JobEntry, public: Option<&Edition>) -> Baseline<'a> {
@@ -104,6 +108,12 @@ impl Jobs {
             EditionOptions::new(Some(job.dataset), name, Submitter::Job, Language::English);
         options.declared = fetched.declared;
         options.is_paged = fetched.is_paged;
+        let delivered = job.delivered.as_ref();
+        options.succeeds = delivered.map(|last| last.file);
+        let times = fetched.modified_at.zip(delivered.and_then(|last| last.modified_at));
+        let is_older = times.is_some_and(|(new, last)| new < last);
+        let interruption = job.interruption.map(Interruption::concern);
+        options.review = interruption.or_else(|| is_older.then(concerns::older_file));
         let reading = Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
         let plan = handle.stop.run_until_cancelled(reading).await.ok_or_else(cancelled)??;
         run.rows = plan.file.edition.tables.first().map(|table| table.rows);

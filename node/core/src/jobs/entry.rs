@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use dela_catalogue::fetch::Validators;
 use dela_protocol::api::{Job, JobChange, JobProgress, JobRun, JobState, NewJob};
+use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::interruption::Interruption;
 use super::source::masked;
 use super::{JobError, Reason};
 use crate::fetch::backoff::{self, RunResult};
@@ -32,6 +34,9 @@ pub(super) struct JobEntry {
     /// edition may then be a person's correction, or the job's own from after the backup.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub(super) may_have_diverged: bool,
+    /// Why its next new file waits for a person, until one of its files is public again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) interruption: Option<Interruption>,
     /// The file's last removal when a person added or resumed the job.
     pub(super) known_removal: Option<Timestamp>,
     /// It changes only when a run ends, so an interrupted run is repeated after a restart.
@@ -51,9 +56,23 @@ pub(super) struct Delivery {
     pub(super) digest: Option<u64>,
     pub(super) validators: Validators,
     pub(super) fetched_at: Timestamp,
+    /// When the file in a folder was last modified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) modified_at: Option<Timestamp>,
 }
 
 impl Delivery {
+    /// Returns the delivery of a file that a person has reviewed and published.
+    pub(super) fn reviewed(edition: &Edition) -> Self {
+        Self {
+            file: edition.file,
+            digest: None,
+            validators: Validators::default(),
+            fetched_at: edition.issued_at,
+            modified_at: None,
+        }
+    }
+
     /// Returns whether it has the same bytes, or the same rows in another order.
     pub(super) fn has_same_rows(&self, other: &Self) -> bool {
         self.file == other.file || (self.digest.is_some() && self.digest == other.digest)
@@ -92,6 +111,7 @@ impl JobEntry {
             is_paused: false,
             is_restored: false,
             may_have_diverged: false,
+            interruption: None,
             known_removal: None,
             next_at: Timestamp::default(),
             requests: 0,
@@ -146,6 +166,8 @@ impl JobEntry {
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
+            self.interruption =
+                self.interruption.max(self.is_restored.then_some(Interruption::Restore));
             self.may_have_diverged = core::mem::take(&mut self.is_restored);
             self.delivered.take_if(|_| has_new_source);
             self.next_at = now;

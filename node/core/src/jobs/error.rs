@@ -159,8 +159,8 @@ impl Reason {
             ),
             Self::Diverged => words(
                 "Efter återställningen skiljer sig filen från jobbets källa. Kör jobbet för att \
-                 publicera källan, eller pausa och återuppta det för att behålla filen.",
-                "Since the restore, the file differs from the job's source. Run the job to publish \
+                 granska källan, eller pausa och återuppta det för att behålla filen.",
+                "Since the restore, the file differs from the job's source. Run the job to review \
                  the source, or pause and resume it to keep the file. The commands are `dela job \
                  run ID` and `dela job set ID --resume`.",
             ),

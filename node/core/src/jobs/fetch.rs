@@ -7,6 +7,7 @@ use dela_catalogue::fetch::{Answer, Request, Validators};
 use dela_files::Received;
 use dela_protocol::api::{JobProgress, NewJob};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
+use dela_protocol::time::Timestamp;
 use dela_tables::collect::{Collected, Task};
 use dela_tables::schema::TableSchema;
 use tokio_util::sync::CancellationToken;
@@ -45,6 +46,8 @@ pub struct Fetched {
     pub is_paged: bool,
     pub(super) validators: Validators,
     pub(super) digest: Option<u64>,
+    /// When a folder's file was last modified.
+    pub(super) modified_at: Option<Timestamp>,
 }
 
 impl Fetched {
@@ -55,6 +58,7 @@ impl Fetched {
             is_paged: false,
             validators: Validators::default(),
             digest: None,
+            modified_at: None,
         }
     }
 
@@ -174,7 +178,8 @@ impl Jobs {
                 Fetched::from_table(spool, &table, schema)?
             }
             Source::Folder { root, pattern } => {
-                Fetched::new(folder::copy(&root, &pattern, access, spool).await?)
+                let (received, modified_at) = folder::copy(&root, &pattern, access, spool).await?;
+                Fetched { modified_at: Some(modified_at), ..Fetched::new(received) }
             }
             Source::Command(name, command) => {
                 Fetched::new(command::run(&name, &command, access, spool).await?)

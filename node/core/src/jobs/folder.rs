@@ -11,6 +11,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use dela_files::Received;
 use dela_os::atomic_file::open_beneath;
+use dela_protocol::time::Timestamp;
 use glob::{MatchOptions, Pattern};
 
 use super::{JobAccess, JobError, Reason};
@@ -23,12 +24,13 @@ fn state(file: &Metadata) -> (u64, i64, i64) {
     (file.len(), file.ctime(), file.ctime_nsec())
 }
 
+/// Returns the bytes, and when they were last modified.
 pub(super) async fn copy(
     root: &Path,
     pattern: &Path,
     access: &JobAccess,
     mut spool: Spool,
-) -> Result<Received, JobError> {
+) -> Result<(Received, Timestamp), JobError> {
     let (name, mut file) = newest(root, pattern, access)?;
     let before = file.metadata()?;
     let is_settled = |file: &File| {
@@ -44,7 +46,8 @@ pub(super) async fn copy(
     is_settled(&file)?;
     io::copy(&mut file, &mut spool)?;
     is_settled(&file)?;
-    Ok(spool.finish()?)
+    let modified = before.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+    Ok((spool.finish()?, Timestamp::default().after(modified)))
 }
 
 fn newest(root: &Path, pattern: &Path, access: &JobAccess) -> Result<(String, File), JobError> {

@@ -103,6 +103,7 @@ impl Jobs {
             entry.requests = entry.requests.saturating_sub(job.requests);
             entry.delivered = job.delivered;
             entry.held = job.held;
+            entry.interruption = job.interruption;
             if error.is_none() {
                 entry.may_have_diverged &= self.delivery_age(&entry) != Some(0);
                 entry.title = self.0.publisher.dataset_title(entry.dataset);
