@@ -27,6 +27,8 @@ pub enum Shape {
     Whole,
     /// A table of two rows, which is a sharp change.
     Short,
+    /// A whole table with every row twice.
+    Doubled,
     /// A whole table with a personal identity number.
     Private,
     /// A login page.
@@ -67,7 +69,8 @@ impl Edition {
             1 if self.shape == Shape::Private => format!("121212-1212;{amount}\n"),
             _ => format!("Plats {row};{amount}\n"),
         });
-        ["name;amount\n".to_owned()].into_iter().chain(rows).collect()
+        let copies = if self.shape == Shape::Doubled { 2 } else { 1 };
+        format!("name;amount\n{}", rows.collect::<String>().repeat(copies))
     }
 
     /// Returns the hash by which the API names the edition.

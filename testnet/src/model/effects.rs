@@ -103,6 +103,7 @@ impl Model {
                 }
                 let edition = self.make_edition(operation, Shape::Whole);
                 self.share(operation, edition, true);
+                self.file(operation).is_corrected = true;
             }
             Kind::UploadPage => {
                 let edition = self.make_edition(operation, Shape::Page);
@@ -151,10 +152,13 @@ impl Model {
                     self.nodes[index].backup = None;
                 }
             }
-            Kind::RunShort | Kind::RunPrivate => {
-                let is_short = operation.kind == Kind::RunShort;
-                let edition =
-                    self.write_export(index, if is_short { Shape::Short } else { Shape::Private });
+            Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate => {
+                let shape = match operation.kind {
+                    Kind::RunShort => Shape::Short,
+                    Kind::RunDoubled => Shape::Doubled,
+                    _ => Shape::Private,
+                };
+                let edition = self.write_export(index, shape);
                 self.keep_private(index, edition, Reason::Unpublished);
                 self.file(operation).past.insert(edition);
                 self.nodes[index].local.held = Some(Held::Waiting(edition));
@@ -168,6 +172,7 @@ impl Model {
             Kind::Accept => {
                 if let Some(Held::Waiting(edition)) = self.nodes[index].local.held {
                     self.nodes[index].catalogue.secrets.remove(&edition);
+                    self.nodes[index].accepted_holds += 1;
                     self.share(operation, edition, true);
                 }
             }
@@ -263,6 +268,7 @@ impl Model {
     fn share(&mut self, target: Operation, edition: EditionId, is_chosen: bool) {
         let file = self.file(target);
         file.is_chosen = is_chosen;
+        file.is_corrected = false;
         file.past.insert(edition);
         file.editions.push(edition);
         if file.editions.len() > EDITIONS_KEPT {
@@ -270,6 +276,7 @@ impl Model {
         }
         if target.dataset == 0 && target.file == 0 {
             self.nodes[target.node].drop_held();
+            self.nodes[target.node].local.may_need_review = is_chosen;
         }
     }
 
@@ -292,6 +299,7 @@ impl Model {
         if target.dataset == 0 && target.file == 0 {
             node.drop_held();
             node.doubt_job();
+            node.local.may_need_review = true;
         }
         // A former federation may or may not return the removal to a restored node.
         if node.standing == Standing::Moved {
@@ -362,6 +370,7 @@ impl Model {
         let node = &mut self.nodes[index];
         let Some((catalogue, local)) = node.backup.clone() else { return };
         node.local = local;
+        node.local.may_need_review = true;
         node.drop_held();
         node.may_need_person |= node.local.job.is_some() || node.local.source.is_some();
         if node.store == Store::Separate {

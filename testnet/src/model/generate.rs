@@ -66,7 +66,9 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Reopen | Kind::EmptyTrash => &[Kind::Withdraw, Kind::Reopen],
         Kind::Restrict | Kind::Withdraw => &[Kind::Reopen],
         Kind::UploadPage => &[Kind::Remove],
-        Kind::Run | Kind::RunShort | Kind::RunPrivate | Kind::RunMissing => &[Kind::Run],
+        Kind::Run | Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing => {
+            &[Kind::Run]
+        }
         Kind::Repoint | Kind::NextHour => &[Kind::Run, Kind::NextHour],
         Kind::DamageJob => &[Kind::Run, Kind::BackUp],
         Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],

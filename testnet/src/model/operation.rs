@@ -61,6 +61,8 @@ pub enum Kind {
     Run,
     /// Run the job on an export that has lost most rows
     RunShort,
+    /// Run the job on an export that has every row twice, which breaks its contract
+    RunDoubled,
     /// Run the job on an export with an identity number
     RunPrivate,
     /// Run the job without an export

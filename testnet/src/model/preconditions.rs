@@ -101,7 +101,9 @@ impl Model {
                 is_public && !is_job_busy && file.editions.len() > 1
             }
             Kind::Run => is_public && node.local.job != Some(Job::Damaged),
-            Kind::RunShort | Kind::RunPrivate => self.has_whole_job_file(node),
+            // A contract learns that a table often shrinks.
+            Kind::RunShort if node.accepted_holds > 1 => false,
+            Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate => self.has_whole_job_file(node),
             Kind::RunMissing | Kind::Repoint => is_working(node),
             Kind::BackUpDuringRun => is_working(node) && !node.is_damaged() && !file.is_chosen,
             Kind::Accept => matches!(node.local.held, Some(Held::Waiting(edition))

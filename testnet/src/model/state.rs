@@ -35,6 +35,7 @@ pub struct Node {
     pub backup: Option<(Catalogue, LocalState)>,
     /// The files that the job can read, of which it should use the last. `None` is a missing file.
     pub exports: Vec<Option<EditionId>>,
+    pub accepted_holds: usize,
     pub standing: Standing,
     pub process: Process,
     pub disk: Disk,
@@ -61,6 +62,8 @@ pub struct Catalogue {
 /// The state that only a backup returns.
 #[derive(Debug, Clone, Default)]
 pub struct LocalState {
+    /// Whether a person has changed the job's file since one of the job's editions was published.
+    pub may_need_review: bool,
     pub job: Option<Job>,
     pub held: Option<Held>,
     pub source: Option<Source>,
@@ -96,6 +99,8 @@ pub struct File {
     pub past: BTreeSet<EditionId>,
     /// Whether a person, and not the job, chose the newest edition.
     pub is_chosen: bool,
+    /// Whether its newest edition is an upload, which a job must not replace unasked.
+    pub is_corrected: bool,
 }
 
 #[derive(Debug, Clone)]

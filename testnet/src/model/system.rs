@@ -143,7 +143,12 @@ impl System {
             Kind::Revert => self.revert(step)?,
             Kind::Remove | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
             Kind::EmptyTrash => self.empty_trash(node)?,
-            Kind::Run | Kind::RunShort | Kind::RunPrivate | Kind::RunMissing | Kind::Repoint => {
+            Kind::Run
+            | Kind::RunShort
+            | Kind::RunDoubled
+            | Kind::RunPrivate
+            | Kind::RunMissing
+            | Kind::Repoint => {
                 self.run_job(step)?;
             }
             Kind::Accept | Kind::Discard => self.review(step)?,

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::{Step, System, items, text};
 use crate::model::operation::Kind;
 use crate::model::state::{Job, Model};
+use crate::model::violation::Invariant;
 
 impl System {
     /// Makes a node's exports equal to the model's.
@@ -71,12 +72,15 @@ impl System {
             ensure!(!matches!(text(&job["state"]), "new" | "running"), "the run goes on: {job}");
             Ok(job)
         })?;
-        let is_resumed = step.before.nodes[node].local.job.is_some_and(|job| job != Job::Active);
+        let before = &step.before.nodes[node];
+        let is_overruled = before.local.job == Some(Job::Active) && before.job_file().is_corrected;
+        let may_be_held =
+            before.local.may_need_review || before.local.job.is_some_and(|job| job != Job::Active);
         match (step.operation.kind, text(&job["state"])) {
-            (Kind::RunShort | Kind::RunPrivate | Kind::RunMissing, _)
-            | (_, "published" | "unchanged") => Ok(()),
-            // The first edition after an interruption may have to be reviewed.
-            (_, "held") if is_resumed => self.decide_on_held(node, "POST", "/accept"),
+            (Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing, _) => Ok(()),
+            (_, "published" | "unchanged") => Invariant::LastWord
+                .require(!is_overruled, || format!("a job has replaced a person's edition: {job}")),
+            (_, "held") if may_be_held => self.decide_on_held(node, "POST", "/accept"),
             _ => anyhow::bail!("a good export was not published: {job}"),
         }
     }
