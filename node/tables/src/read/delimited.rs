@@ -43,8 +43,12 @@ pub(crate) fn delimiter(text: &str) -> Option<u8> {
             even_share(sample, syntax, best.1.map(char::from))
         });
         let share = shares.max().unwrap_or(0);
-        // A later one must be clearly better.
-        if share > best.0 + 10 || (best.0 == 0 && share > 0) {
+        // A later one must be clearly better, unless it alone splits the header as it does every row.
+        let header = sample.lines().next().unwrap_or_default();
+        let has_header = share == 100
+            && best.1.is_some_and(|rival| !header.as_bytes().contains(&rival))
+            && are_names(&header.split(char::from(delimiter)).map(Cow::from).collect::<Vec<_>>());
+        if share > best.0 + 10 || (best.0 == 0 && share > 0) || has_header {
             best = (share, Some(delimiter));
         }
     }
@@ -607,5 +611,11 @@ mod tests {
         ] {
             assert_eq!(delimiter(text), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn a_list_in_every_row_does_not_outvote_the_header() {
+        let rows = "7,Aby skola,Aby,17.1; 59.2; 17.2; 59.3\n".repeat(30);
+        assert_eq!(delimiter(&format!("nr,namn,ort,ruta\n{rows}")), Some(b','));
     }
 }
