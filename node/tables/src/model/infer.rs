@@ -307,7 +307,7 @@ impl Tally {
     pub(crate) fn infer(&self, heading: &Heading, clues: Clues, stated: Stated) -> Typing {
         // Typed formats often hold dates and geometries in columns of strings.
         let is_more_than_text =
-            self.numbers == 0 && (self.is_all(self.dates) || self.is_all(self.geometries));
+            self.numbers == 0 && (self.is_all(self.dates) || self.is_most(self.geometries));
         let declared = heading.declared.filter(|kind| *kind != Kind::Text || !is_more_than_text);
         if let Some(typing) = declared.and_then(|kind| self.fit(kind, clues, stated)) {
             return typing;
@@ -334,7 +334,7 @@ impl Tally {
             Typing::in_doubt(Doubt::Currency)
         } else if self.is_all(self.booleans) {
             Typing::of(Kind::Boolean)
-        } else if self.is_all(self.geometries) {
+        } else if self.is_most(self.geometries) {
             Typing::of(Kind::Geometry)
         } else {
             Typing::of(Kind::Text)
@@ -533,6 +533,11 @@ mod tests {
         assert_eq!(kind("Belopp", &["20240131", "20240201", "20249999"]), Kind::Number);
         assert_eq!(kind("Klar", &["Ja", "NEJ", ""]), Kind::Boolean);
         assert_eq!(kind("Plats", &["POINT (13.1 55.6)", "Polygon((0 0,1 1))"]), Kind::Geometry);
+        assert_eq!(
+            kind("Plats", &["POINT (1 2)", "POINT EMPTY", "CURVEPOLYGON()"]),
+            Kind::Geometry
+        );
+        assert_eq!(kind("Dag", &["2025-03-01Z", "2025-03-02+01:00"]), Kind::Date);
         assert_eq!(kind("Plats", &["Pointe (norr)"]), Kind::Text);
         assert_eq!(kind("Antal", &["1", "2", "två"]), Kind::Number);
         assert_eq!(kind("Antal", &["1", "två"]), Kind::Text);

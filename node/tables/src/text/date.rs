@@ -66,7 +66,19 @@ pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
         return compact(whole)
             .and_then(|(year, month, day)| Some(Span::of_days(days(year, month, day)?, 1)));
     }
-    iso(text).or_else(|| numeric(text, month_first)).or_else(|| names::span(text))
+    iso(text)
+        .or_else(|| numeric(text, month_first))
+        .or_else(|| zoned_day(text))
+        .or_else(|| names::span(text))
+}
+
+/// Parses a day of XML Schema that has a time zone, such as `2024-03-31Z` or `2024-03-31+02:00`.
+fn zoned_day(text: &str) -> Option<Span> {
+    let (day, zone) = text.split_at_checked(10)?;
+    match zone.as_bytes() {
+        [b'Z'] | [b'+' | b'-', b'0' | b'1', b'0'..=b'9', b':', b'0' | b'3', b'0'] => iso(day),
+        _ => None,
+    }
 }
 
 /// Parses `2024-03-31`, `2024-03-31 11:22:33` and `2024-03-31T11:22:33Z` quickly. The result is

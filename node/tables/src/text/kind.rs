@@ -96,7 +96,8 @@ pub(crate) fn is_geometry(text: &str) -> bool {
     };
     let end = text.find(|character: char| !character.is_ascii_alphabetic()).unwrap_or(0);
     let name = text.get(..end).unwrap_or_default();
-    SHAPES.iter().any(|shape| name.eq_ignore_ascii_case(shape)) && text.contains('(')
+    SHAPES.iter().any(|shape| name.eq_ignore_ascii_case(shape))
+        && (text.contains('(') || text.ends_with(" EMPTY"))
 }
 
 impl Kind {
