@@ -293,3 +293,13 @@ fn numbers_that_a_float_cannot_tell_apart_keep_their_order() {
     assert_eq!(rows(&file, "Tal__lt=-12345678901234.567891"), ["-12345678901234,567892|B"]);
     assert_eq!(rows(&file, "Tal=0.1"), ["0,10000000000000001|C"]);
 }
+
+#[test]
+fn a_schema_that_declares_only_types_does_not_forbid_a_sum() {
+    let schema = serde_json::from_str(r#"{"status":"declared"}"#).unwrap();
+    let tables =
+        dela_tables::read_with(b"ort,belopp\nA,1\nB,5\n", Hint::default(), &[schema]).unwrap();
+    let file = TableFile::of(&tables[0]);
+    let sums = file.run(&file.request([("belopp__sum", "")]).unwrap()).unwrap();
+    assert_eq!(sums.warnings()[0].code, "sum-unconfirmed");
+}

@@ -172,8 +172,11 @@ impl<'s> Checks<'s> {
     ) -> Vec<(WarningCode, Sentence)> {
         let Some(Input { field, .. }) = accumulator.input else { return Vec::new() };
         let (name, mut found) = (excerpt(field.key()), Vec::new());
+        // A source that declares only types says nothing about sums.
+        let is_unstated = self.table.status == Status::Inferred
+            || (self.table.status == Status::Declared && field.column().meaning().role.is_none());
         match (summing(self.table, accumulator), time) {
-            (Some((_, Summing::Never)), _) if self.table.status == Status::Inferred => {
+            (Some((_, Summing::Never)), _) if is_unstated => {
                 found.push((WarningCode::SumUnconfirmed, unconfirmed(&name)));
             }
             (Some((_, Summing::Never)), _) => {
