@@ -76,9 +76,12 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
         |word: &str| requested.as_ref().is_some_and(|(_, it)| it.eq_ignore_ascii_case(word));
     let service = SERVICES.iter().find(|(word, _)| has(word) || is_requested(word));
     let is_download = has("nedladdning") || has("download") || function == "download";
-    let of_file = parts
-        .origin_and_segments()
-        .and_then(|(_, segments)| media_type(segments.last()?.rsplit_once('.')?.1));
+    let exported = export_format(&parts).filter(|_| is_download);
+    let service = service.filter(|_| exported.is_none());
+    let of_file = exported.or_else(|| {
+        let (_, segments) = parts.origin_and_segments()?;
+        media_type(segments.last()?.rsplit_once('.')?.1)
+    });
     let is_data = of_file.as_deref().is_some_and(|it| ![HTML, "application/pdf"].contains(&it));
     // `WWW:LINK` is the default of many editors, so it does not overrule a data file's extension.
     let is_page = ["link", "doi", "html"].into_iter().any(has)
@@ -99,6 +102,19 @@ fn link(record: &Record<'_>, resource: &Element, url: String, stated: Option<&st
     let title = record.texts_at(resource, "name");
     let description = record.texts_at(resource, "description");
     Link { url, title, description, format, is_file, is_information }
+}
+
+/// Returns the media type of the file that a WFS request for features asks for.
+fn export_format(url: &Url<'_>) -> Option<String> {
+    let parameter = |wanted: &str| {
+        let found = url.parameters().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+        found.map(|(_, value)| value.to_lowercase())
+    };
+    parameter("request").filter(|request| request == "getfeature")?;
+    let format = parameter("outputFormat")?;
+    media_type(
+        ["csv", "geojson", "json", "zip", "gpkg"].into_iter().find(|name| format.contains(name))?,
+    )
 }
 
 /// Returns the media type for the name or the extension of a file format.

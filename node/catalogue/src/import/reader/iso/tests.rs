@@ -207,3 +207,13 @@ fn a_licence_keeps_its_version_and_its_conditions() {
         assert!(format!("{:?}", licence(link, "Terms")).contains(path), "{link}");
     }
 }
+
+#[test]
+fn a_wfs_request_for_a_file_stays_a_download() {
+    let url =
+        "https://www.aby.example/ows?service=WFS&request=GetFeature&typeName=a&outputFormat=csv";
+    let listed = DATASET.replace("www.aby.example/alla prover.csv", &url.replace('&', "&amp;")); // typos: svenska
+    let dataset = resource(&listed);
+    let files: Vec<_> = dataset.distribution.iter().flat_map(|one| &one.download_url).collect();
+    assert_eq!(files, [url]);
+}
