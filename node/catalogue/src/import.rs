@@ -32,6 +32,8 @@ mod url;
 
 pub use form::Form;
 pub(crate) use harvest::harvest_annotated;
+#[doc(hidden)]
+pub use harvest::link_header::adjacent_pages;
 pub use harvest::{
     Harvest, HarvestError, HarvestOptions, Harvested, harvest, is_unfiltered_geodata, with_owner,
 };

@@ -3,6 +3,7 @@
 use dela_catalogue::fetch::FetchError;
 
 pub(crate) mod backoff;
+mod explanation;
 mod identity_provider;
 mod local_node;
 mod networks;
@@ -19,6 +20,7 @@ pub use networks::{Network, Networks, ParseNetworkError, is_public};
 pub use outbound::{CredentialSettings, Outbound, OutboundSettings, ProxyUrl};
 pub(crate) use outbound::{is_proxy_down, read_secret};
 pub(crate) use robots::{Robots, RobotsCache, has_unknown_rules};
+pub(crate) use web::PageLinks;
 pub use web::{Limits, Web};
 
 /// Rejects a URL that is not HTTP or HTTPS, or that contains credentials. Private addresses are

@@ -69,13 +69,16 @@ pub fn table_pages(data: &[u8]) {
             requests_max: 8,
             format: Some(format),
         };
-        let task =
-            APIS.get(usize::from(first % 8)).map_or(pxweb, |it| Task::Pages(*it, url(), format));
+        let task = APIS
+            .get(usize::from(first % 8))
+            .or((first % 8 == 7).then_some(&Api::Linked))
+            .map_or(pxweb, |it| Task::Pages(*it, url(), format));
         let (mut responses, mut spool, mut file) = (parts(data), Vec::new(), Vec::new());
         let mut server = |request: &PageRequest| {
             let host = url::Url::parse(&request.url).map(|it| it.origin().ascii_serialization());
             assert_eq!(host.as_deref(), Ok("https://a.example"), "a link left the server");
-            Ok((request.url.clone(), responses.next().ok_or(Failure::Request(Some(404)))?.to_vec()))
+            let body = responses.next().ok_or(Failure::Request(Some(404)))?;
+            Ok(collect::PageResponse::new(request.url.clone(), None, body.to_vec()))
         };
         let Ok(table) = collect::collect(&task, &mut server, &mut spool) else { continue };
         assert!(table.assemble(&mut &*spool, &mut file).is_ok(), "the spool is unreadable");

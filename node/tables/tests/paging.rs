@@ -2,7 +2,10 @@
 //!
 //! Each case is a dialogue. It lists the end of every URL that must be requested, and the response.
 
-use dela_tables::collect::{Api, Collected, Failure, FileFormat, PageRequest, Task, collect};
+use dela_tables::collect::{
+    Api, Collected, Failure, FileFormat, PageRequest, PageResponse, Task, collect,
+};
+use dela_tables::{Hint, Kind, read_with};
 use serde_json::{Value, json};
 
 const HOST: &str = "https://provby.example";
@@ -11,7 +14,8 @@ const ITEMS: &str = "/collections/bad/items";
 const ROWSTORE: &str = "/rowstore/dataset/bad";
 const LAYER: &str = "/FeatureServer/0";
 
-/// A response is JSON, a string with any other body, or the number of an HTTP error.
+/// A response is JSON, a string with any other body, the number of an HTTP error, or a pair of such a
+/// string and the next page in the `Link` header.
 type Dialogue<'a> = &'a [(&'a str, Value)];
 
 #[track_caller]
@@ -20,10 +24,14 @@ fn play(api: Api, path: &str, dialogue: Dialogue<'_>) -> Result<(Collected, Stri
     let mut server = |PageRequest { url, .. }: &PageRequest| {
         let (end, response) = steps.next().unwrap_or_else(|| panic!("unexpected request: {url}"));
         assert!(url.ends_with(end), "{url} does not end with {end}");
+        let respond = |body: &str, next: Option<&str>| {
+            Ok(PageResponse::new(url.clone(), next.map(str::to_owned), body.into()))
+        };
         match response {
             Value::Number(status) => Err(Failure::Request(status.to_string().parse().ok())),
-            Value::String(body) => Ok((url.clone(), body.clone().into_bytes())),
-            json => Ok((url.clone(), json.to_string().into_bytes())),
+            Value::String(body) => respond(body, None),
+            Value::Array(pair) => respond(pair[0].as_str().unwrap(), pair[1].as_str()),
+            json => respond(&json.to_string(), None),
         }
     };
     let mut spool = Vec::new();
@@ -85,6 +93,11 @@ fn layer() -> (&'static str, Value) {
 
 fn layer_count(count: u32) -> (&'static str, Value) {
     ("outSR=4326&returnCountOnly=true&f=json", json!({ "count": count }))
+}
+
+/// The request with which the pager finds out that a WFS can page.
+fn second_row() -> (&'static str, Value) {
+    ("=1&startIndex=1", features(&[2], json!({})))
 }
 
 fn hits(count: u32) -> (&'static str, Value) {
@@ -266,6 +279,7 @@ fn the_count_of_a_wfs_is_a_lower_bound() {
     let page = |ids: &[u32]| features(ids, json!({ "numberMatched": "unknown" }));
     let dialogue = |count| {
         [
+            second_row(),
             hits(count),
             (
                 "?service=WFS&version=2.0.0&request=GetFeature&typeNames=bad&count=1000&startIndex=0",
@@ -279,16 +293,25 @@ fn the_count_of_a_wfs_is_a_lower_bound() {
     assert_eq!(lines(Api::Wfs, &format!("{WFS}&MAXFEATURES=1"), &dialogue(2)), "nr 1 2 3");
     assert_refused(Api::Wfs, WFS, &dialogue(4), "states 4 rows, but returned 3");
 
-    let capped = features(&[1], json!({ "numberMatched": 1, "next": "/2" }));
-    let dialogue = [hits(1), ("=0", capped), ("=1", page(&[2])), hits(1)];
-    assert_refused(Api::Wfs, WFS, &dialogue, "states 1 rows, but returned 2");
+    // GeoServer states a layer's limit as its total, until the second page.
+    let counted = |ids: &[u32], total: u32| features(ids, json!({ "numberMatched": total }));
+    let dialogue =
+        [second_row(), hits(2), ("=0", counted(&[1, 2], 2)), ("=2", counted(&[3], 3)), hits(2)];
+    assert_eq!(lines(Api::Wfs, WFS, &dialogue), "nr 1 2 3");
 }
 
 #[test]
 fn the_ids_that_geoserver_invents_are_left_out() {
     let feature = json!({ "id": "bad.fid-1f", "properties": { "nr": 1 } });
     let page = json!({ "totalFeatures": 1, "features": [feature] });
-    assert_eq!(lines(Api::Wfs, WFS, &[hits(1), ("=0", page), hits(1)]), "nr 1");
+    assert_eq!(
+        lines(
+            Api::Wfs,
+            WFS,
+            &[second_row(), hits(1), ("=0", page), ("=1", features(&[], json!({}))), hits(1)]
+        ),
+        "nr 1"
+    );
 }
 
 #[test]
@@ -339,4 +362,159 @@ fn cells_that_could_be_misread_are_quoted() {
     let page = json!({ "value": [{ "a": "1,5", "b": "ett \"ord\"", "c": "x;y", "d": "x\ny", "e": null }] });
     let (_, file) = play(Api::OData, "/", &[("", page)]).unwrap();
     assert_eq!(file, "a,b,c,d,e\n\"1,5\",\"ett \"\"ord\"\"\",\"x;y\",\"x\ny\",\n");
+}
+
+fn plain(ids: &[u32]) -> Value {
+    features(ids, json!({}))
+}
+
+#[test]
+fn a_wfs_is_sorted_or_asked_in_its_own_version_if_it_must_be() {
+    let refused = ("typeNames=bad&count=1&startIndex=1", json!(400));
+    let schema = r#"<schema><sequence><element name="nr" type="xsd:int"/>
+        <element name="geom" type="gml:PointPropertyType"/></sequence></schema>"#;
+    for (description, first_page) in [
+        (json!(schema), "&sortBy=nr&count=1000&startIndex=0"),
+        (json!(400), "version=1.1.0&request=GetFeature&typeName=bad&maxFeatures=1000&startIndex=0"),
+    ] {
+        let dialogue = [
+            refused.clone(),
+            ("DescribeFeatureType", description),
+            second_row(),
+            hits(2),
+            (first_page, plain(&[1, 2])),
+            ("=2", plain(&[])),
+            hits(2),
+        ];
+        assert_eq!(lines(Api::Wfs, WFS, &dialogue), "nr 1 2");
+    }
+}
+
+#[test]
+fn a_box_keeps_the_version_that_decides_its_axes() {
+    let gml = "<FeatureCollection><featureMember><bad><nr>1</nr><geom><Point>\
+        <coordinates>18.5,59.5</coordinates></Point></geom></bad></featureMember></FeatureCollection>";
+    let first = "BBOX=1,2,3,4&service=WFS&version=1.0.0&request=GetFeature&typeName=bad&maxFeatures=1000&startIndex=0";
+    let path = format!("{WFS}&version=1.0.0&BBOX=1,2,3,4");
+    let dialogue = |last| [second_row(), (first, json!(gml)), ("=1", last)];
+    assert!(lines(Api::Wfs, &path, &dialogue(plain(&[]))).contains("[18.5,59.5]"));
+    assert_refused(Api::Wfs, &path, &dialogue(json!(gml)), "neither pages nor counts");
+}
+
+#[test]
+fn a_wfs_that_ignores_the_offset_must_deliver_its_count() {
+    let dialogue = |count| {
+        [second_row(), hits(count), ("=0", plain(&[1, 2])), ("=2", plain(&[1, 2])), hits(count)]
+    };
+    assert_eq!(lines(Api::Wfs, WFS, &dialogue(2)), "nr 1 2");
+    assert_refused(Api::Wfs, WFS, &dialogue(3), "states 3 rows");
+}
+
+#[test]
+fn a_first_page_of_ogc_features_without_a_link_is_not_taken_for_the_last() {
+    let page = |ids: &[u32]| features(ids, json!({ "numberMatched": ids.len() }));
+    let start = [("limit=1000", page(&[1, 2])), ("limit=1", page(&[1]))];
+    let rest =
+        [("offset=1", page(&[2])), ("limit=1000&offset=2", page(&[3])), ("offset=3", page(&[]))];
+    assert_eq!(lines(Api::Features, ITEMS, &[&start[..], &rest].concat()), "nr 1 2 3");
+    let unable = [("offset=1", page(&[1])), ("startindex=1", json!(400))];
+    assert_refused(Api::Features, ITEMS, &[start.clone(), unable].concat(), "neither pages");
+    let counted = [start[0].clone(), ("limit=1", features(&[1], json!({ "numberMatched": 2 })))];
+    assert_eq!(lines(Api::Features, ITEMS, &counted), "nr 1 2");
+}
+
+#[test]
+fn arcgis_must_describe_and_count_its_layer() {
+    let error = json!({ "error": { "code": 500, "message": "Timed out" } });
+    assert_refused(Api::ArcGis, LAYER, &[("f=json", error.clone())], "Timed out");
+    assert_refused(Api::ArcGis, LAYER, &[layer(), ("f=json", error)], "Timed out");
+    let path = format!("{LAYER}?token=abc");
+    assert_refused(Api::ArcGis, &path, &[("/0?token=abc&f=json", json!({}))], "does not describe");
+}
+
+#[test]
+fn arcgis_without_paging_is_read_by_ids() {
+    let mut described = layer();
+    described.1["advancedQueryCapabilities"] = json!({ "supportsPagination": false });
+    let dialogue = [
+        described,
+        layer_count(3),
+        ("returnIdsOnly=true&f=json", json!({ "objectIds": [9, 1, 4] })),
+        ("orderByFields=nr&f=geojson&objectIds=1%2C4", plain(&[1, 4])),
+        ("objectIds=9", plain(&[9])),
+        layer_count(3),
+    ];
+    assert_eq!(lines(Api::ArcGis, LAYER, &dialogue), "nr 1 4 9");
+}
+
+#[test]
+fn arcgis_times_keep_the_day_of_the_layers_zone() {
+    const NEW_YEAR: u64 = 1_735_686_000_000;
+    const JULY: u64 = 1_751_320_800_000;
+    let windows = "W. Europe Standard Time";
+    let mut described = layer();
+    for (zone, time, expected) in [
+        (json!({ "timeZoneIANA": "Europe/Stockholm" }), NEW_YEAR, "2025-01-01T00:00:00+01:00"),
+        (json!({ "timeZone": windows }), JULY, "2025-07-01T00:00:00+02:00"),
+        (
+            json!({ "timeZone": windows, "respectsDaylightSaving": false }),
+            JULY,
+            "2025-06-30T23:00:00+01:00",
+        ),
+        (json!({ "timeZone": "UTC" }), NEW_YEAR, "2024-12-31T23:00:00Z"),
+    ] {
+        described.1["dateFieldsTimeReference"] = zone;
+        for cells in ["properties", "attributes"] {
+            let page = json!({ "fields": (cells == "attributes").then(|| &described.1["fields"]), "features": [{ cells: { "tid": time } }] });
+            let dialogue = [described.clone(), layer_count(1), ("=0", page), layer_count(1)];
+            assert_eq!(lines(Api::ArcGis, LAYER, &dialogue), format!("tid {expected}"));
+        }
+    }
+    described.1["dateFieldsTimeReference"] = json!({ "timeZone": "Provby Standard Time" });
+    assert_refused(Api::ArcGis, LAYER, &[described], "time zone is unknown");
+}
+
+#[test]
+fn odata_may_cap_its_count_and_its_strings_stay_text() {
+    let page = json!({ "@odata.count": 1, "value": [{ "del": "1.1", "ton": 1.125 }, { "del": "1.10", "ton": 2.125 }] });
+    let (table, file) = play(Api::OData, "/", &[("", page)]).unwrap();
+    let tables = read_with(file.as_bytes(), Hint::default(), &[table.schema()]).unwrap();
+    let kinds: Vec<_> = tables[0].columns().iter().map(dela_tables::Column::kind).collect();
+    assert_eq!((kinds, tables[0].warnings()), (vec![Kind::Text, Kind::Number], &[][..]));
+}
+
+#[test]
+fn a_link_header_is_followed_for_json_and_csv() {
+    for [first, second] in [
+        [r#"[{"nr":1,"ort":"A"}]"#, r#"[{"nr":2,"ort":"B"}]"#],
+        [r#"{"links":[],"data":[{"nr":1,"ort":"A"}]}"#, r#"{"data":[{"nr":2,"ort":"B"}]}"#],
+        ["nr;ort\n1;A\n", "nr;ort\n2;B\n"],
+    ] {
+        let dialogue = |last| [("/bad", json!([first, "?sida=2"])), ("/bad?sida=2", json!(last))];
+        assert_eq!(lines(Api::Linked, "/bad", &dialogue(second)), "nr,ort 1,A 2,B");
+        for failed in ["", "Logga in", "<html></html>", r#"[{"nr":2"#, r#"{"a":[],"b":[]}"#] {
+            assert_refused(Api::Linked, "/bad", &dialogue(failed), "not a page of rows");
+        }
+    }
+}
+
+#[test]
+fn a_pxweb_table_may_repeat_a_label_and_keeps_its_total_as_csv() {
+    let description = json!({ "title": "Prov", "variables": [
+        { "code": "post", "text": "post", "values": ["0", "1", "2"], "valueTexts": ["Provby", "varav", "varav"] },
+        { "code": "tid", "text": "tid", "values": ["0", "1"], "valueTexts": ["2024", "2025"] },
+    ] }).to_string();
+    let numbers = r#"CHARSET="ANSI";DECIMALS=0;MATRIX="P1";TITLE="Prov";CONTENTS="Antal";STUB="post";HEADING="tid";VALUES("post")="Provby","varav","varav";VALUES("tid")="2024","2025";ELIMINATION("post")="Provby";UNITS="antal";DATA=4 6 1 2 3 4;"#;
+    let mut responses = ["{}".to_owned(), description, numbers.replace(';', ";\r\n")].into_iter();
+    let mut server = |_: &PageRequest| {
+        Ok(PageResponse::new(HOST.to_owned(), None, responses.next().unwrap().into()))
+    };
+    let task = Task::PxWeb {
+        urls: [HOST; 4].map(str::to_owned),
+        requests_max: 1,
+        format: Some(FileFormat::Csv),
+    };
+    let table = collect(&task, &mut server, &mut Vec::new()).unwrap();
+    assert_eq!(table.rows, 6);
+    assert_eq!(table.schema().columns[0].meaning.totals, ["Provby"]);
 }

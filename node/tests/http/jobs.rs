@@ -434,3 +434,33 @@ async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
     tokio::spawn(publisher.clone().tidy(stop.clone()));
     poll_until(|| publisher.pending_editions().unwrap().is_empty()).await;
 }
+
+#[tokio::test]
+async fn a_link_header_gives_the_whole_table_or_a_failure() {
+    let steward = Steward::new().await;
+    let first = table(20, 0);
+    let respond = |status: u16, link: &str, body: &str| {
+        let head = format!("HTTP/1.1 {status} X\r\nConnection: close\r\nLink: </rest>; rel={link}");
+        let response = format!("{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        steward.site.raw("/export", response, false);
+    };
+    steward.site.serve("/rest", "text/csv", "id;badplats;besok\n21;Strand 21;121\n");
+    respond(200, "next", &first);
+    assert_eq!(steward.run().await.state, "published");
+    assert_eq!(steward.public().await, table(21, 0).replace(';', ","));
+    respond(200, "prev", &first);
+    assert_eq!(steward.failure().await, "incomplete");
+    respond(400, "help", "<Report>No such layer</Report>");
+    let message = steward.run().await.last_run.unwrap().message.unwrap();
+    assert!(message.ends_with("the server says: No such layer"), "{message}");
+}
+
+#[tokio::test]
+async fn any_url_can_be_fetched_as_it_is() {
+    let steward = Steward::new().await;
+    let path = "/wfs?service=WFS&request=GetFeature&typeName=bad&outputFormat=csv";
+    steward.site.serve(path, "text/csv", table(21, 0));
+    steward.change(json!({ "from": format!("download:{}", steward.site.address(path)) }));
+    steward.run().await;
+    assert_eq!(steward.public().await, table(21, 0));
+}

@@ -24,7 +24,7 @@ mod ckan;
 mod csw;
 mod error;
 mod feed;
-mod link_header;
+pub(super) mod link_header;
 mod merge;
 mod pages;
 mod unlinked;

@@ -20,14 +20,16 @@ use std::sync::OnceLock;
 use std::time::{Instant, SystemTime};
 
 use dela_catalogue::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
+use dela_catalogue::import::adjacent_pages;
 use dela_outbound::{ConnectError, Credential, Guard};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use ureq::http::{HeaderMap, Response, StatusCode, header};
 use ureq::{Agent, Body, Timeout};
 
 use super::robots::Robots;
 use super::url_check::CheckedUrl;
-use super::{Networks, Outbound, is_public, outbound, rate_limit, robots};
+use super::{Networks, Outbound, explanation, is_public, outbound, rate_limit, robots};
 
 /// The most redirects. Browsers follow 20, but catalogues need 2: to HTTPS, and to a new location.
 const REDIRECTS_MAX: usize = 5;
@@ -89,6 +91,15 @@ pub struct Web {
     limits: Limits,
     deadline: Instant,
     stop: CancellationToken,
+    /// The released [`FetchError`] has no room for it.
+    explanation: Mutex<Option<String>>,
+}
+
+/// What the `Link` headers of a response say about other pages.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct PageLinks {
+    pub(crate) next: Option<String>,
+    pub(crate) has_previous: bool,
 }
 
 /// The kind of the requests, which decides the rules that apply to them.
@@ -127,6 +138,7 @@ impl Web {
             limits,
             deadline,
             stop,
+            explanation: Mutex::default(),
         }
     }
 
@@ -171,6 +183,23 @@ impl Web {
         to: &mut dyn Write,
     ) -> Result<Answer, FetchError> {
         Ok(self.follow_patiently(request, json_body, to)?.0)
+    }
+
+    /// Like [`Self::save`], and also returns the response's place among pages.
+    pub(crate) fn save_page(
+        &self,
+        request: &Request<'_>,
+        json_body: Option<&str>,
+        to: &mut dyn Write,
+    ) -> Result<(Answer, PageLinks), FetchError> {
+        let (answer, links) = self.follow_patiently(request, json_body, to)?;
+        let (next, has_previous) = adjacent_pages(&links);
+        Ok((answer, PageLinks { next, has_previous }))
+    }
+
+    /// Returns the server's own words about the last response, if that was a source's error.
+    pub(crate) fn explanation(&self) -> Option<String> {
+        self.explanation.lock().clone()
     }
 
     /// Like [`Self::follow`], but waits out a source's rate limit. An error response writes nothing.
@@ -289,20 +318,21 @@ impl Web {
         json_body: Option<&str>,
         left: Duration,
     ) -> Result<Response<Body>, ureq::Error> {
+        let source = self.named.as_ref().filter(|_| matches!(self.purpose, Purpose::Source));
+        let credential = source.and_then(|source| {
+            Credential::header_for(&self.outbound.credentials, source.as_str(), address.as_str())
+        });
         if let Some(json_body) = json_body {
             let builder = self.agent().post(address.uri().clone()).content_type("application/json");
-            let builder = builder.header(header::ACCEPT, request.accept);
+            let mut builder = builder.header(header::ACCEPT, request.accept);
+            if let Some((name, value)) = credential {
+                builder = builder.header(name, value);
+            }
             return builder.config().timeout_global(Some(left)).build().send(json_body);
         }
         let mut builder =
             self.agent().get(address.uri().clone()).header(header::ACCEPT, request.accept);
-        if let (Purpose::Source, Some(source)) = (&self.purpose, &self.named)
-            && let Some((name, value)) = Credential::header_for(
-                &self.outbound.credentials,
-                source.as_str(),
-                address.as_str(),
-            )
-        {
+        if let Some((name, value)) = credential {
             builder = builder.header(name, value);
         }
         if let Some(known) = request.known {
@@ -325,6 +355,7 @@ impl Web {
         deadline: Instant,
         to: &mut dyn Write,
     ) -> Result<RequestOutcome, FetchError> {
+        *self.explanation.lock() = None;
         let left = self.left(address, deadline)?;
         let mut response = self
             .send(address, request, json_body, left)
@@ -341,7 +372,12 @@ impl Web {
                 };
                 return Ok(RequestOutcome::Redirect(address.redirect_to(location.as_bytes())?));
             }
-            _ => return Err(self.refusal(address, status, response.headers())),
+            _ => {
+                if matches!(self.purpose, Purpose::Source) {
+                    *self.explanation.lock() = explanation::read(&mut response, address.as_str());
+                }
+                return Err(self.refusal(address, status, response.headers()));
+            }
         }
         let headers = response.headers();
         let document = Document {

@@ -182,6 +182,14 @@ impl Reason {
     }
 }
 
+impl JobError {
+    /// Adds the server's own explanation.
+    pub(super) fn quoting(mut self, explanation: Option<String>) -> Self {
+        self.message.extend(explanation.map(|text| format!("; the server says: {text}")));
+        self
+    }
+}
+
 impl From<FetchError> for JobError {
     fn from(error: FetchError) -> Self {
         let reason = match &error {

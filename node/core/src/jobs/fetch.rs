@@ -12,12 +12,12 @@ use dela_tables::collect::{Collected, Task};
 use dela_tables::schema::TableSchema;
 use tokio_util::sync::CancellationToken;
 
-use super::source::{Source, format_of};
+use super::source::{Source, format_of, url_of};
 use super::{JobError, Jobs, Reason, command, folder, postgres};
 use crate::fetch::spool::{Progress, Spool};
 use crate::fetch::{Limits, Web};
 use crate::links::paging::is_paged;
-use crate::sandbox::collect::api_of_download;
+use crate::sandbox::collect::{api_of_download, require_only_page};
 use crate::sandbox::on_thread;
 
 /// Follows or stops a run. Clones share it.
@@ -138,38 +138,46 @@ impl Jobs {
         let deadline = Instant::now() + self.timeout();
         let contact = access.contact.as_deref();
         let web = Web::new(
-            &job.from,
+            url_of(&job.from),
             access.networks.clone(),
             limits,
             deadline,
             run.stop.clone(),
             contact,
         );
-        let web = web.with_outbound(&access.outbound_for(&job.from)?).for_source();
+        let web = web.with_outbound(&access.outbound_for(url_of(&job.from))?).for_source();
         let collect = |task: &Task, mut spool: Spool| {
-            let mut table = publisher.readers().collect(task, &web, Duration::ZERO, &mut spool)?;
+            let collected = publisher.readers().collect(task, &web, Duration::ZERO, &mut spool);
+            let mut table =
+                collected.map_err(|error| JobError::from(error).quoting(web.explanation()))?;
             table.or_columns(&previous.columns);
             Fetched::from_table(spool, &table, table.schema())
         };
         let mut spool = new_spool()?;
-        Ok(Some(match Source::parse(job, access)? {
+        let source = Source::parse(job, access)?;
+        let may_collect = matches!(source, Source::File(_));
+        Ok(Some(match source {
             Source::Pages(task) => collect(&task, spool)?,
-            Source::File(url) => {
+            Source::File(url) | Source::Download(url) => {
                 let known = previous.validators.as_ref().filter(|_| !is_paged(&url));
                 let bytes_max = usize::try_from(SHARED_FILE_BYTES_MAX).unwrap_or(usize::MAX);
                 let request = Request { address: &url, accept: "*/*", bytes_max, known };
-                let answer = web.save(&request, None, &mut spool);
+                let answer = web.save_page(&request, None, &mut spool);
                 spool.flush()?;
-                let Answer::Found(document) = answer? else { return Ok(None) };
-                match api_of_download(&url, spool.draft.path())? {
-                    Some(api) => {
-                        collect(&Task::Pages(api, url, format_of(&job.file)?), new_spool()?)?
-                    }
-                    None => Fetched {
+                let answer =
+                    answer.map_err(|error| JobError::from(error).quoting(web.explanation()))?;
+                let (Answer::Found(document), links) = answer else { return Ok(None) };
+                if may_collect && let Some(api) = api_of_download(&url, spool.draft.path(), &links)?
+                {
+                    collect(&Task::Pages(api, url, format_of(&job.file)?), new_spool()?)?
+                } else {
+                    require_only_page(&links)?;
+                    let validators = document.validators;
+                    Fetched {
                         is_paged: is_paged(&url),
-                        validators: document.validators,
+                        validators,
                         ..Fetched::new(spool.finish()?)
-                    },
+                    }
                 }
             }
             Source::Database { database, is_defined, query, format } => {

@@ -18,8 +18,14 @@ const TEXT_BYTES_MAX: usize = 16 * 1024;
 /// The most requests for a PxWeb table: ten million cells at the default limit of version 2.
 const BLOCKS_MAX: usize = 1_500;
 
+/// The prefix of a URL that is not to be paged or rewritten.
+const DOWNLOAD: &str = "download";
+
 pub(super) enum Source {
+    /// A URL that may turn out to be a paged API.
     File(String),
+    /// A URL whose response is published as it is.
+    Download(String),
     Pages(Task),
     /// `is_defined` is false if staff gave the URL.
     Database {
@@ -79,6 +85,7 @@ impl Source {
         let settings = &access.settings;
         let source = match &*scheme.to_ascii_lowercase() {
             "http" | "https" => Self::from_url(from, &job.file)?,
+            DOWNLOAD => Self::Download(checked_url(url_of(from))?),
             "database" => {
                 database(settings.databases.get(name).ok_or_else(unknown)?.clone(), true)?
             }
@@ -110,19 +117,33 @@ impl Source {
     }
 
     fn from_url(url: &str, file: &str) -> Result<Self, JobError> {
-        check_address(url).map_err(|error| Reason::Source.because(error.to_string()))?;
-        if url.split(['?', '&']).skip(1).any(|pair| is_named(pair, &["password", "passwd", "pwd"]))
-        {
-            return Err(Reason::Source.because("the URL contains a password"));
-        }
-        Ok(match Api::of_url(url) {
-            Some(api) => Self::Pages(Task::Pages(api, url.to_owned(), format_of(file)?)),
-            None if is_pxweb(url) => {
-                Self::Pages(pxweb_task(url, BLOCKS_MAX, FileFormat::of_name(file)))
+        let url = checked_url(url)?;
+        let is_export =
+            FileFormat::of_name(file).is_none() && url.to_lowercase().contains("outputformat=");
+        Ok(match Api::of_url(&url) {
+            Some(Api::Wfs) if is_export => Self::Download(url),
+            Some(api) => Self::Pages(Task::Pages(api, url, format_of(file)?)),
+            None if is_pxweb(&url) => {
+                Self::Pages(pxweb_task(&url, BLOCKS_MAX, FileFormat::of_name(file)))
             }
-            None => Self::File(url.to_owned()),
+            None => Self::File(url),
         })
     }
+}
+
+fn checked_url(url: &str) -> Result<String, JobError> {
+    check_address(url).map_err(|error| Reason::Source.because(error.to_string()))?;
+    if url.split(['?', '&']).skip(1).any(|pair| is_named(pair, &["password", "passwd", "pwd"])) {
+        return Err(Reason::Source.because("the URL contains a password"));
+    }
+    Ok(url.to_owned())
+}
+
+/// Returns a source without the prefix `download:`.
+pub(super) fn url_of(from: &str) -> &str {
+    let prefixed =
+        from.trim().split_once(':').filter(|(prefix, _)| prefix.eq_ignore_ascii_case(DOWNLOAD));
+    prefixed.map_or(from, |(_, url)| url).trim()
 }
 
 fn is_named(pair: &str, ends: &[&str]) -> bool {

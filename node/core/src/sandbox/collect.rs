@@ -12,13 +12,14 @@ use dela_catalogue::vocabulary::{TableAddresses, pxweb_config_address};
 use dela_os::atomic_file::read_prefix;
 use dela_os::subprocess::{Limits, Role, confine};
 use dela_tables::collect::{
-    Api, Collected, Failure, FileFormat, PAGE_BYTES_MAX, PageRequest, Server, Task, collect,
+    Api, Collected, Failure, FileFormat, PAGE_BYTES_MAX, PageRequest, PageResponse, Server, Task,
+    collect,
 };
 
 use super::frame::{FrameKind, receive, send};
 use super::{ADDRESS_SECONDS, MEMORY_BYTES, PIPE_BYTES, Sandbox, unexpected, worker};
-use crate::fetch::Web;
 use crate::fetch::spool::Spool;
+use crate::fetch::{PageLinks, Web};
 
 /// Why a table was not collected.
 #[derive(Debug, thiserror::Error)]
@@ -40,13 +41,32 @@ pub(crate) fn pxweb_task(url: &str, requests_max: usize, format: Option<FileForm
     }
 }
 
-/// Returns the paged API that a download comes from, if its content shows that.
-pub(crate) fn api_of_download(url: &str, path: &Path) -> io::Result<Option<Api>> {
+/// Returns the paged API that a download comes from, if its content or its headers show that.
+/// An unknown API can be followed only from its first page.
+pub(crate) fn api_of_download(
+    url: &str,
+    path: &Path,
+    links: &PageLinks,
+) -> io::Result<Option<Api>> {
     const END_BYTES: u64 = 4_096;
     let (mut ends, mut file) = (read_prefix(path, END_BYTES)?, File::open(path)?);
     file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(END_BYTES)))?;
     file.read_to_end(&mut ends)?;
-    Ok(Api::of_response(url, &String::from_utf8_lossy(&ends)))
+    // Web pages have such links too.
+    let is_markup = ends.trim_ascii_start().starts_with(b"<");
+    let is_first_page = links.next.is_some() && !links.has_previous && !is_markup;
+    Ok(Api::of_response(url, &String::from_utf8_lossy(&ends))
+        .or(is_first_page.then_some(Api::Linked)))
+}
+
+/// Fails if a download that is not collected is one page of several.
+pub(crate) fn require_only_page(links: &PageLinks) -> Result<(), CollectError> {
+    if links.next.is_none() && !links.has_previous {
+        return Ok(());
+    }
+    let reason = "the response is one page of several; to get all of them, give the plain URL of the \
+        first page, for a file that ends in .csv or .json";
+    Err(CollectError::Incomplete(reason.to_owned()))
 }
 
 impl Sandbox {
@@ -71,9 +91,11 @@ impl Sandbox {
                 known: None,
             };
             let mut body = Vec::new();
-            match web.save(&request, page.body.as_deref(), &mut body) {
-                Ok(Answer::Found(document)) => Ok((document.address, body)),
-                Ok(Answer::NotModified) => Err(Failure::Request(None)),
+            match web.save_page(&request, page.body.as_deref(), &mut body) {
+                Ok((Answer::Found(document), links)) => {
+                    Ok(PageResponse::new(document.address, links.next, body))
+                }
+                Ok((Answer::NotModified, _)) => Err(Failure::Request(None)),
                 Err(error) => Err(Failure::Request(match last_error.insert(error) {
                     FetchError::Status { status, .. } => Some(*status),
                     _ => None,
@@ -113,12 +135,8 @@ fn serve_worker(
             Ok((FrameKind::Body, rows)) => spool.write_all(&rows)?,
             Ok((FrameKind::Want, request)) => {
                 let response = server(&serde_json::from_slice(&request)?);
-                send(
-                    &mut to,
-                    FrameKind::Answer,
-                    &serde_json::to_vec(&response.as_ref().map(|it| &it.0))?,
-                )?;
-                send(&mut to, FrameKind::Body, &response.unwrap_or_default().1)?;
+                send(&mut to, FrameKind::Answer, &serde_json::to_vec(&response)?)?;
+                send(&mut to, FrameKind::Body, &response.unwrap_or_default().body)?;
             }
             Ok((FrameKind::Done, result)) => return Ok(serde_json::from_slice(&result)?),
             _ => {
@@ -154,8 +172,9 @@ pub fn serve_collector() -> ExitCode {
     let next = || receive(&mut io::stdin()).map(|(_, body)| body);
     let ask = |request: &PageRequest| -> io::Result<_> {
         send_to_node(FrameKind::Want, &serde_json::to_vec(request)?)?;
-        let (url, body) = (serde_json::from_slice::<Result<String, Failure>>(&next()?)?, next()?);
-        Ok(url.map(|url| (url, body)))
+        let response: Result<PageResponse, Failure> = serde_json::from_slice(&next()?)?;
+        let body = next()?;
+        Ok(response.map(|response| PageResponse::new(response.url, response.next, body)))
     };
     let work = || {
         let task = serde_json::from_slice(&next()?)?;

@@ -1,15 +1,19 @@
 //! Collects all pages of a table from an API, and writes them as one file.
 //!
-//! [`Api`] recognises a URL, `pager` has each protocol's rules, and [`RowWriter`] writes the rows.
-//! The caller makes the requests, through [`Server`].
+//! [`Api`] recognises a URL, `arcgis` and `wfs` find out what a server can do, `pager` follows its
+//! pages, and [`RowWriter`] writes the rows. The caller makes the requests, through [`Server`].
 //!
 //! Invariants: a table is collected whole or not at all. The same rows give the same bytes. Only one
 //! page is in memory at a time, beside a hash of each row that has an id.
 
 mod api;
+mod arcgis;
 mod gml;
+mod linked;
+mod notation;
 mod page;
 mod pager;
+mod wfs;
 mod writer;
 
 use core::time::Duration;
@@ -78,8 +82,28 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-/// Makes a request, and returns the URL after redirects and the body.
-pub type Server<'a> = &'a mut dyn FnMut(&PageRequest) -> Result<(String, Vec<u8>), Failure>;
+/// A successful response.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PageResponse {
+    /// The URL after redirects.
+    pub url: String,
+    /// The next page, according to the `Link` header.
+    pub next: Option<String>,
+    /// The body, which is sent to a worker on its own.
+    #[serde(skip)]
+    pub body: Vec<u8>,
+}
+
+impl PageResponse {
+    /// Describes a response.
+    pub const fn new(url: String, next: Option<String>, body: Vec<u8>) -> Self {
+        Self { url, next, body }
+    }
+}
+
+/// Makes a request.
+pub type Server<'a> = &'a mut dyn FnMut(&PageRequest) -> Result<PageResponse, Failure>;
 
 /// Returns `None` if the server lacks a route or a parameter that is not essential.
 pub(super) fn optional<T>(response: Result<T, Failure>) -> Result<Option<T>, Failure> {
@@ -115,7 +139,12 @@ pub fn collect(
                 writer
                     .row(table.columns().iter().map(|it| (it.key(), Cell::Text(it.value(row)))))?;
             }
-            Ok(writer.finish())
+            let mut declared = table.schema().columns;
+            for column in &mut declared {
+                // The written file has no units of its own to compare with.
+                column.file_unit = None;
+            }
+            Ok(Collected { declared, ..writer.finish() })
         }
     }
 }

@@ -53,7 +53,7 @@ fn tables(
 ) -> Result<Vec<Table>, Refusal> {
     let only = values.first().copied().filter(|_| values.len() == 1);
     let root = only.and_then(Members::of).unwrap_or_default();
-    if let Some(geojson) = esri::to_geojson(&root) {
+    if let Some(geojson) = esri::to_geojson(&root, None) {
         return read(&geojson, dialects);
     }
     let datasets = stat::datasets(&root);

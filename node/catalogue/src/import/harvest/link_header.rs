@@ -2,6 +2,17 @@
 
 use crate::import::reader::paging::Paging;
 
+/// Returns the next page that a response's `Link` headers name, and whether they name an earlier one.
+#[doc(hidden)]
+pub fn adjacent_pages(headers: &[String]) -> (Option<String>, bool) {
+    let mut paging = Paging::default();
+    for header in headers {
+        add_links(header, &mut paging);
+    }
+    let has_earlier_page = paging.has_earlier_page();
+    (paging.next, has_earlier_page)
+}
+
 /// Adds the links of one header. Links that the document itself has take precedence.
 pub(super) fn add_links(header: &str, paging: &mut Paging) {
     for link in split_outside_quotes(header, ',') {

@@ -20,13 +20,13 @@ use dela_tables::collect::Task;
 
 use self::pxweb::PxWebClient;
 use super::share::FetchedFile;
-use crate::fetch::Web;
 use crate::fetch::spool::{Progress, Spool};
+use crate::fetch::{PageLinks, Web};
 use crate::links::Links;
 use crate::links::entry::LinkEntry;
 use crate::links::paging::{is_paged, joinable, joined_format};
 use crate::publish::review::content_kind::ContentKind;
-use crate::sandbox::collect::{CollectError, api_of_download};
+use crate::sandbox::collect::{CollectError, api_of_download, require_only_page};
 use crate::sandbox::{Sandbox, on_thread};
 
 /// How much of a file shows whether it describes a PxWeb table.
@@ -66,6 +66,9 @@ pub(crate) enum LinkContent {
     NoTable(&'static str),
 }
 
+/// A downloaded file, and the headers that came with it.
+type Download = (Draft, Document, PageLinks);
+
 /// Runs blocking network I/O on a detached thread, so that it cannot delay the end of the process.
 async fn on_detached_thread<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
@@ -99,7 +102,7 @@ impl LinkRequest {
         }
         let request = Arc::clone(&visit);
         let has_file = visit.entry.shared_at.is_some() || visit.entry.former.is_some();
-        let (draft, document) = match on_detached_thread(move || request.download()).await? {
+        let (draft, document, links) = match on_detached_thread(move || request.download()).await? {
             Ok(Some(downloaded)) => downloaded,
             Ok(None) => return Ok(Ok(LinkContent::Same)),
             Err(error) => return Ok(Err(error)),
@@ -110,7 +113,7 @@ impl LinkRequest {
             return Ok(failure);
         }
         if let Some((api, format)) =
-            api_of_download(address, draft.path())?.zip(joined_format(name))
+            api_of_download(address, draft.path(), &links)?.zip(joined_format(name))
         {
             return visit.collect(Task::Pages(api, address.clone(), format), readers).await;
         }
@@ -123,6 +126,9 @@ impl LinkRequest {
                 return Ok(Ok(LinkContent::Failed(reason.to_owned())));
             }
             _ => return Ok(Ok(LinkContent::NoFile(document.validators))),
+        }
+        if let Err(error) = require_only_page(&links) {
+            return Ok(Ok(LinkContent::Failed(error.to_string())));
         }
         if client.is_description(&draft, &beginning).await? {
             return client.unrecognised_table().await;
@@ -167,14 +173,14 @@ impl LinkRequest {
     }
 
     /// Downloads the file, unless it has not changed.
-    fn download(&self) -> io::Result<Result<Option<(Draft, Document)>, FetchError>> {
+    fn download(&self) -> io::Result<Result<Option<Download>, FetchError>> {
         let bytes_max = usize::try_from(self.bytes_max).unwrap_or(usize::MAX);
         let known = self.known.as_ref();
         let request = Request { address: &self.address, accept: "*/*", bytes_max, known };
         let draft = self.files.draft();
-        let answer = self.web.save(&request, None, &mut File::create(draft.path())?);
-        Ok(answer.map(|answer| match answer {
-            Answer::Found(document) => Some((draft, document)),
+        let answer = self.web.save_page(&request, None, &mut File::create(draft.path())?);
+        Ok(answer.map(|(answer, links)| match answer {
+            Answer::Found(document) => Some((draft, document, links)),
             Answer::NotModified => None,
         }))
     }

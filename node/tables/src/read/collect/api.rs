@@ -24,6 +24,8 @@ pub enum Api {
     ArcGis,
     /// OData 4.
     OData,
+    /// JSON or CSV whose `Link` header names the next page.
+    Linked,
 }
 
 pub(super) fn parameter(url: &Url, name: &str) -> Option<String> {
@@ -144,22 +146,8 @@ impl Api {
                     ],
                 )
             }
-            Self::Wfs => {
-                let layer = given("typeNames").or(given("typeName")).unwrap_or_default();
-                let format = given("outputFormat").filter(|it| it.to_lowercase().contains("json"));
-                let removed = ["typeName", "maxFeatures", "startIndex", "resultType"];
-                with(
-                    &with(url, &removed.map(|name| (name, ""))),
-                    &[
-                        ("service", "WFS"),
-                        ("version", "2.0.0"),
-                        ("request", "GetFeature"),
-                        ("typeNames", &layer),
-                        ("outputFormat", &format.unwrap_or_default()),
-                        ("count", rows),
-                    ],
-                )
-            }
+            // The parameters of a WFS depend on its version, which is negotiated.
+            Self::Wfs | Self::Linked => url.clone(),
             Self::ArcGis => with(
                 &with_end(url, &["/query"], "/query"),
                 &[
@@ -186,14 +174,14 @@ impl Api {
             Self::DataStore => Some("offset"),
             Self::Wfs => Some("startIndex"),
             Self::ArcGis => Some("resultOffset"),
-            Self::Features | Self::OData => None,
+            Self::Features | Self::OData | Self::Linked => None,
         }
     }
 
     pub(super) const fn accept(self) -> &'static str {
         match self {
             Self::Features | Self::ArcGis => "application/geo+json, application/json",
-            Self::Wfs => "*/*",
+            Self::Wfs | Self::Linked => "*/*",
             Self::RowStore | Self::DataStore | Self::OData => "application/json",
         }
     }

@@ -1,4 +1,4 @@
-//! Converts a WFS response in GML 3 to GeoJSON, with the easting first.
+//! Converts a WFS response in GML 2 or 3 to GeoJSON, with the easting first.
 //!
 //! Invariant: no value is dropped. Nested and repeated elements get columns of their own, and a
 //! geometry that GeoJSON cannot express fails the page.
@@ -50,7 +50,7 @@ fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
 }
 
 /// Returns whether a document can be parsed without deep recursion.
-fn is_shallow(xml: &str) -> bool {
+pub(super) fn is_shallow(xml: &str) -> bool {
     let (mut reader, mut depth) = (quick_xml::Reader::from_str(xml), 0_usize);
     while depth <= NESTING_MAX {
         match reader.read_event() {
@@ -91,7 +91,8 @@ pub(super) fn to_geojson(xml: &str) -> Result<String, Failure> {
                       layer, and add outputFormat=application/json to the URL",
             )
         })?;
-    let [total, next] = ["numberMatched", "next"].map(|name| json!(root.attribute(name)));
+    let total = json!(root.attribute("numberMatched").or(root.attribute("numberOfFeatures")));
+    let next = json!(root.attribute("next"));
     Ok(format!(
         r#"{{"numberMatched":{total},"next":{next},"crs":{},"features":{features}}}"#,
         json!(system)
@@ -184,10 +185,18 @@ impl Reader {
         for list in
             node.descendants().filter(|it| ["pos", "posList", "coordinates"].contains(&name(*it)))
         {
+            let text = text(list);
+            let numbers = text.split_whitespace().flat_map(|tuple| tuple.split(','));
             let numbers: Vec<f64> =
-                text(list).split_whitespace().map(|it| it.parse().ok()).collect::<Option<_>>()?;
+                numbers.map(|number| number.parse().ok()).collect::<Option<_>>()?;
             let stated = list.ancestors().find_map(|it| it.attribute("srsDimension")?.parse().ok());
-            let dimension = if name(list) == "pos" { numbers.len() } else { stated.unwrap_or(2) };
+            let dimension = match name(list) {
+                "pos" => numbers.len(),
+                "coordinates" => {
+                    text.split_whitespace().next().map_or(2, |tuple| tuple.split(',').count())
+                }
+                _ => stated.unwrap_or(2),
+            };
             for tuple in numbers.chunks(dimension.max(2)) {
                 let (first, second) = (*tuple.first()?, *tuple.get(1)?);
                 let (x, y) = if self.is_north_first { (second, first) } else { (first, second) };

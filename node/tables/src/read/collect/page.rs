@@ -12,6 +12,7 @@ use crate::text::sentence::beginning;
 /// The rows of a response, and its statements about the others.
 pub(super) struct Page<'a> {
     pub(super) rows: Vec<&'a RawValue>,
+    pub(super) has_features: bool,
     pub(super) total: Option<u64>,
     pub(super) next: Option<String>,
     /// Whether ArcGIS has left rows out.
@@ -32,8 +33,8 @@ pub(super) fn no_rows() -> Failure {
     Failure::new("the response is not a page of rows; it may be a login page, or be cut off")
 }
 
-/// Returns a response as JSON. GML becomes GeoJSON.
-pub(super) fn decode(body: Vec<u8>) -> Result<String, Failure> {
+/// Returns a response as JSON. GML and Esri JSON become GeoJSON, the latter with times in `zone`.
+pub(super) fn decode(body: Vec<u8>, zone: Option<esri::Zone>) -> Result<String, Failure> {
     let text = String::from_utf8(body)
         .unwrap_or_else(|error| encoding_rs::WINDOWS_1252.decode(error.as_bytes()).0.into_owned());
     let text = text.trim_start_matches('\u{feff}').trim_start();
@@ -46,7 +47,7 @@ pub(super) fn decode(body: Vec<u8>) -> Result<String, Failure> {
             &root.object("error").first_text(&["message"]).unwrap_or(raw::text(error)),
         ));
     }
-    Ok(esri::to_geojson(&root).unwrap_or_else(|| text.to_owned()))
+    Ok(esri::to_geojson(&root, zone).unwrap_or_else(|| text.to_owned()))
 }
 
 /// Returns the members of a document, which are none if it is not an object.
@@ -65,7 +66,8 @@ impl<'a> Page<'a> {
             Api::RowStore => ("results", &["resultCount"], root),
             Api::DataStore => ("records", &["total"], root.object("result")),
             Api::OData => ("value", &["@odata.count", "@count"], root),
-            Api::Features | Api::Wfs | Api::ArcGis => {
+            Api::Linked if root.find("value").is_some() => ("value", &[], root),
+            Api::Features | Api::Wfs | Api::ArcGis | Api::Linked => {
                 ("features", &["numberMatched", "totalFeatures"], root)
             }
         };
@@ -90,6 +92,7 @@ impl<'a> Page<'a> {
                 Some(System::Degrees) | None => None,
             },
             rows,
+            has_features: list == "features",
         })
     }
 }

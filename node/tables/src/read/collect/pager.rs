@@ -1,13 +1,19 @@
 //! Follows the pages of an API, and checks that together they are the whole table.
+//!
+//! Invariant: a total that only counts its own page proves nothing, so the next page is requested.
 
 use std::collections::{BTreeSet, HashSet};
 
 use url::Url;
 
-use super::api::{PAGE_ROWS, parameter, with, with_end};
+use super::api::{PAGE_ROWS, with, with_end};
+use super::notation::Notations;
 use super::page::{Page, decode, members, no_rows, number};
 use super::writer::hash;
-use super::{Api, Cell, Collected, Failure, PageRequest, RowWriter, Server, optional};
+use super::{
+    Api, Cell, Collected, Failure, PageRequest, PageResponse, RowWriter, Server, arcgis, linked,
+    optional, wfs,
+};
 use crate::read::geometry;
 use crate::read::json::raw::Members;
 use crate::read::json::{esri, feature};
@@ -18,17 +24,27 @@ const PAGES_MAX: usize = 100_000;
 /// The most consecutive pages without a new row. A spatial filter in ArcGIS gives such pages.
 const STALLS_MAX: u32 = 50;
 
+/// The most ids in one request, which keeps its URL below the 2 kB that IIS allows.
+const IDS_AT_ONCE: u64 = 100;
+
 struct Pager<'a, 'w> {
     api: Api,
     start: Url,
     server: Server<'a>,
     writer: RowWriter<'w>,
+    /// The exact number of rows, if the server has stated it.
     total: Option<u64>,
+    /// The highest count that the server has stated, which may be capped.
+    rows_min: Option<u64>,
+    /// The parameter with a page's first row, unless pages link to each other or there is only one.
+    offset_parameter: Option<&'static str>,
     offset: u64,
     page_rows: u64,
     /// The column that identifies a row, and the columns with ArcGIS's times.
     id: String,
     dates: BTreeSet<String>,
+    zone: Option<esri::Zone>,
+    notations: Notations,
     /// The hashes of the earlier pages, of their URLs, and of their rows that have an id.
     seen: HashSet<u64>,
     stalls: u32,
@@ -48,6 +64,10 @@ pub(super) fn collect(
         server,
         writer,
         total: None,
+        rows_min: None,
+        offset_parameter: api.offset_parameter(),
+        zone: None,
+        notations: Notations::default(),
         offset: 0,
         page_rows: PAGE_ROWS,
         id: "_id".to_owned(),
@@ -55,24 +75,27 @@ pub(super) fn collect(
         seen: HashSet::new(),
         stalls: 0,
     };
-    if api == Api::ArcGis {
-        pager.describe_layer()?;
-    }
+    pager.negotiate()?;
     let counted = pager.count()?;
     pager.total = counted.filter(|_| api == Api::ArcGis);
-    pager.follow()?;
+    // RowStore's count ignores filters.
+    pager.rows_min = counted.filter(|_| api == Api::Wfs);
+    if api == Api::ArcGis && pager.offset_parameter.is_none() {
+        pager.follow_ids()?;
+    } else {
+        pager.follow()?;
+    }
     let rows = pager.writer.rows();
     if let Some((before, after)) =
         counted.zip(pager.count()?).filter(|(before, after)| before != after)
     {
         return Err(changed(before, after));
     }
-    // RowStore's count ignores filters, and that of a WFS may be capped at its page size.
-    let counted = counted.filter(|count| api == Api::Wfs && *count > rows);
-    if let Some(total) = pager.total.or(counted).filter(|total| *total != rows) {
+    let missed = pager.rows_min.filter(|count| *count > rows);
+    if let Some(total) = pager.total.or(missed).filter(|total| *total != rows) {
         return Err(Failure::new(format!("the server states {total} rows, but returned {rows}")));
     }
-    Ok(pager.writer.finish())
+    Ok(pager.notations.declare(api, pager.writer.finish()))
 }
 
 fn changed(before: u64, after: u64) -> Failure {
@@ -85,8 +108,15 @@ fn repeated() -> Failure {
     Failure::new("the server repeats earlier rows; its pages loop, or the table was changing")
 }
 
+fn unproved() -> Failure {
+    Failure::new(
+        "the server neither pages nor counts the rows, so they may be only a part; to publish them \
+         anyway, begin a job's source with `download:`",
+    )
+}
+
 impl Pager<'_, '_> {
-    fn request(&mut self, url: &Url) -> Result<(String, Vec<u8>), Failure> {
+    fn request(&mut self, url: &Url) -> Result<PageResponse, Failure> {
         let (accept, progress) = (self.api.accept().to_owned(), (self.writer.rows(), self.total));
         (self.server)(&PageRequest {
             url: url.to_string(),
@@ -96,36 +126,32 @@ impl Pager<'_, '_> {
         })
     }
 
-    /// Returns a document that describes the table, or an empty text if the server has none.
+    /// Returns a document that is not essential, or an empty text if the server has none.
     fn describe(&mut self, url: &Url) -> Result<String, Failure> {
-        Ok(optional(self.request(url))?.and_then(|(_, body)| decode(body).ok()).unwrap_or_default())
+        Ok(optional(self.request(url))?
+            .and_then(|response| decode(response.body, None).ok())
+            .unwrap_or_default())
     }
 
-    /// Reads the order, the page size, the formats and the times of an ArcGIS layer.
-    fn describe_layer(&mut self) -> Result<(), Failure> {
-        let mut url = with_end(&self.start, &["/query"], "");
-        url.set_query(Some("f=json"));
-        let layer = self.describe(&url)?;
-        let layer = members(&layer);
-        let mut fields = layer.items("fields").into_iter().filter_map(Members::of);
-        let id = fields.find(|field| field.text("type") == "esriFieldTypeOID");
-        self.id = id.map_or(layer.text("objectIdField"), |field| field.text("name")).into_owned();
-        self.dates = esri::date_fields(&layer);
-        self.page_rows =
-            number(&layer, &["maxRecordCount"]).unwrap_or(PAGE_ROWS).clamp(1, PAGE_ROWS);
-        let formats = layer.text("supportedQueryFormats").to_lowercase();
-        let format =
-            if formats.is_empty() || formats.contains("geojson") { "geojson" } else { "json" };
-        let order = parameter(&self.start, "orderByFields").filter(|it| !it.is_empty());
-        let rows = self.page_rows.to_string();
-        self.start = with(
-            &self.start,
-            &[
-                ("orderByFields", order.as_ref().unwrap_or(&self.id)),
-                ("resultRecordCount", &rows),
-                ("f", format),
-            ],
-        );
+    /// Adapts the first URL and the paging to what the server can do.
+    fn negotiate(&mut self) -> Result<(), Failure> {
+        let start = self.start.clone();
+        let mut is_paged = true;
+        if self.api == Api::ArcGis {
+            let description = decode(self.request(&arcgis::description_url(&start))?.body, None)?;
+            let layer = arcgis::Layer::parse(&description, &start)?;
+            self.start = layer.query;
+            self.id = layer.id;
+            self.dates = layer.dates;
+            self.zone = layer.zone;
+            self.page_rows = layer.page_rows;
+            is_paged = layer.is_paged;
+        } else if self.api == Api::Wfs {
+            let query = wfs::negotiate(&start, |url| Ok(self.request(url)?.body))?;
+            self.start = query.url;
+            is_paged = query.is_paged;
+        }
+        self.offset_parameter.take_if(|_| !is_paged);
         Ok(())
     }
 
@@ -137,21 +163,18 @@ impl Pager<'_, '_> {
                 info.set_query(None);
                 info
             }
-            Api::Wfs => {
-                with(&self.start, &[("resultType", "hits"), ("count", ""), ("outputFormat", "")])
-            }
-            Api::ArcGis => with(
-                &self.start,
-                &[
-                    ("returnCountOnly", "true"),
-                    ("f", "json"),
-                    ("resultRecordCount", ""),
-                    ("orderByFields", ""),
-                ],
-            ),
-            Api::DataStore | Api::Features | Api::OData => return Ok(None),
+            Api::Wfs => match wfs::hits(&self.start) {
+                Some(url) => url,
+                None => return Ok(None),
+            },
+            Api::ArcGis => arcgis::summary_url(&self.start, "returnCountOnly"),
+            Api::DataStore | Api::Features | Api::OData | Api::Linked => return Ok(None),
         };
-        let response = self.describe(&url)?;
+        // The pages of ArcGIS have no total of their own.
+        let response = match self.api {
+            Api::ArcGis => decode(self.request(&url)?.body, None)?,
+            _ => self.describe(&url)?,
+        };
         let response = members(&response);
         if self.api == Api::RowStore && number(&response, &["status"]).is_some_and(|it| it != 3) {
             return Err(Failure::new("RowStore is loading the table, or has failed to load it"));
@@ -159,28 +182,61 @@ impl Pager<'_, '_> {
         Ok(number(&response, &["rowcount", "numberMatched", "count"]))
     }
 
+    /// Fetches the rows of an ArcGIS layer that cannot page, by their ids.
+    fn follow_ids(&mut self) -> Result<(), Failure> {
+        let url = arcgis::summary_url(&self.start, "returnIdsOnly");
+        let listed = decode(self.request(&url)?.body, None)?;
+        let ids = members(&listed).find("objectIds").ok_or_else(no_rows)?;
+        let ids: Option<Vec<i64>> = serde_json::from_str(ids.get()).map_err(|_| no_rows())?;
+        let mut ids = ids.unwrap_or_default();
+        ids.sort_unstable();
+        self.total.get_or_insert(ids.len() as u64);
+        let at_once = usize::try_from(self.page_rows.min(IDS_AT_ONCE)).unwrap_or(1);
+        for ids in ids.chunks(at_once).take(PAGES_MAX) {
+            let ids: Vec<String> = ids.iter().map(i64::to_string).collect();
+            let url = with(&self.start, &[("objectIds", &ids.join(","))]);
+            let json = decode(self.request(&url)?.body, self.zone)?;
+            self.add(&Page::parse(self.api, &json)?)?;
+        }
+        Ok(())
+    }
+
     fn follow(&mut self) -> Result<(), Failure> {
         let mut url = self.start.clone();
         for index in 0..PAGES_MAX {
-            if let Some(name) = self.api.offset_parameter() {
+            if let Some(name) = self.offset_parameter {
                 url = with(&url, &[(name, &self.offset.to_string())]);
             }
-            let (location, body) = match self.request(&url) {
-                // Some servers refuse to count, refuse a high limit, or cannot page a small layer.
+            let response = match self.request(&url) {
+                // Some servers refuse to count, or refuse a high limit.
                 Err(Failure::Request(Some(400 | 501))) if index == 0 => {
-                    self.request(&with(&url, &[("$count", ""), ("limit", ""), ("startIndex", "")]))?
+                    url = with(&url, &[("$count", ""), ("limit", "")]);
+                    self.request(&url)?
                 }
                 response => response?,
             };
-            let json = decode(body)?;
-            let page = Page::parse(self.api, &json)?;
+            let json = match self.api {
+                Api::Linked => linked::to_json(response.body)?,
+                _ => decode(response.body, self.zone)?,
+            };
+            let mut page = Page::parse(self.api, &json)?;
+            page.next = page.next.or(response.next);
+            if self.api == Api::Wfs && index == 1 && self.has_seen(&page) {
+                // The server ignores `startIndex`.
+                return self.prove_only_page(self.writer.rows() == PAGE_ROWS);
+            }
             self.add(&page)?;
+            if self.api == Api::Features && index == 0 && page.next.is_none() {
+                self.offset_parameter = self.find_offset_parameter(&url, &page)?;
+            } else if self.api == Api::Wfs && self.offset_parameter.is_none() {
+                return self.prove_only_page(page.next.is_some());
+            }
             if self.is_last(&page) {
                 return Ok(());
             }
-            if let Some(link) = page.next.filter(|_| self.api.offset_parameter().is_none()) {
+            if let Some(link) = page.next.filter(|_| self.offset_parameter.is_none()) {
                 self.seen.insert(hash(&url.as_str()));
-                url = resolve(&location, &link)?;
+                url = resolve(&response.url, &link)?;
                 if self.seen.contains(&hash(&url.as_str())) {
                     return Err(Failure::new("the link to the next page leads to an earlier page"));
                 }
@@ -189,10 +245,55 @@ impl Pager<'_, '_> {
         Err(Failure::new(format!("the table has more than {PAGES_MAX} pages")))
     }
 
+    /// Accepts the one page of a server that cannot page, if there is a count to compare it with.
+    fn prove_only_page(&self, may_be_cut: bool) -> Result<(), Failure> {
+        if may_be_cut || self.total.or(self.rows_min).is_none() { Err(unproved()) } else { Ok(()) }
+    }
+
+    fn has_seen(&self, page: &Page<'_>) -> bool {
+        self.seen.contains(&hash(&page.rows.iter().map(|row| row.get()).collect::<Vec<_>>()))
+    }
+
+    /// Tests an OGC API whose first page has no link. Returns the parameter for further pages, if
+    /// the server omits the link and the total even when it has more rows.
+    fn find_offset_parameter(
+        &mut self,
+        url: &Url,
+        first: &Page<'_>,
+    ) -> Result<Option<&'static str>, Failure> {
+        if first.rows.len() < 2 || self.total.is_some() {
+            return Ok(None);
+        }
+        let one_row = with(url, &[("limit", "1")]);
+        let response = optional(self.request(&one_row))?.ok_or_else(unproved)?;
+        let json = decode(response.body, None)?;
+        let sample = Page::parse(self.api, &json)?;
+        self.rows_min = self.rows_min.max(sample.total);
+        // A server that ignores the limit does not page.
+        if sample.total > Some(1) || sample.rows.len() > 1 {
+            return Ok(None);
+        }
+        let start = sample.rows.first().map(|row| row.get());
+        for name in ["offset", "startindex"] {
+            let response = optional(self.request(&with(&one_row, &[(name, "1")])))?;
+            let Some(response) = response else { continue };
+            let json = decode(response.body, None)?;
+            if Page::parse(self.api, &json)?
+                .rows
+                .first()
+                .is_some_and(|row| Some(row.get()) != start)
+            {
+                return Ok(Some(name));
+            }
+        }
+        if sample.next.or(response.next).is_some() { Ok(None) } else { Err(unproved()) }
+    }
+
     fn is_last(&self, page: &Page<'_>) -> bool {
         let has_all = self.total.map(|total| self.writer.rows() >= total);
         match self.api {
-            Api::OData => page.next.is_none(),
+            Api::OData | Api::Linked => page.next.is_none(),
+            Api::Features if self.offset_parameter.is_some() => page.rows.is_empty(),
             Api::Features => page.next.is_none() || page.rows.is_empty() && has_all != Some(false),
             Api::ArcGis => !page.is_cut && (page.rows.is_empty() || has_all != Some(false)),
             Api::Wfs => page.rows.is_empty() || has_all == Some(true) && page.next.is_none(),
@@ -200,13 +301,21 @@ impl Pager<'_, '_> {
         }
     }
 
-    fn add(&mut self, page: &Page<'_>) -> Result<(), Failure> {
-        if let Some((before, now)) =
-            self.total.zip(page.total).filter(|(before, now)| before != now)
-        {
-            return Err(changed(before, now));
+    fn add_total(&mut self, page: &Page<'_>) -> Result<(), Failure> {
+        let Some(now) = page.total else { return Ok(()) };
+        let counts_page = page.has_features && now == page.rows.len() as u64;
+        // Dataverse counts to 5,000 at most.
+        let is_capped = self.api == Api::OData && self.rows_min.is_none_or(|before| before == now);
+        match self.total.or(self.rows_min.filter(|_| self.api == Api::OData)) {
+            _ if counts_page || is_capped => self.rows_min = self.rows_min.max(page.total),
+            Some(before) if before != now => return Err(changed(before, now)),
+            _ => self.total = page.total,
         }
-        self.total = self.total.or(page.total);
+        Ok(())
+    }
+
+    fn add(&mut self, page: &Page<'_>) -> Result<(), Failure> {
+        self.add_total(page)?;
         let texts: Vec<&str> = page.rows.iter().map(|row| row.get()).collect();
         // Rows without ids may be equal, so a page with the right offset is trusted.
         let is_repeated = !texts.is_empty() && !self.seen.insert(hash(&texts));
@@ -237,7 +346,7 @@ impl Pager<'_, '_> {
 
     fn write(&mut self, mut row: Members<'_>, page: &Page<'_>) -> Result<(), Failure> {
         let mut has_geometry = false;
-        if matches!(self.api, Api::Features | Api::Wfs | Api::ArcGis) {
+        if page.has_features {
             // GeoServer invents new ids in each response for a layer without a key.
             row.0.retain(|(name, value)| name != "id" || !value.get().contains(".fid-"));
             has_geometry = row.find(geometry::COLUMN).is_some();
@@ -249,12 +358,17 @@ impl Pager<'_, '_> {
         let times: Vec<_> = row
             .0
             .iter()
-            .map(|(name, it)| self.dates.contains(&**name).then(|| esri::moment(it))?)
+            .map(|(name, it)| self.dates.contains(&**name).then(|| esri::moment(it, self.zone))?)
             .collect();
         let cells =
             row.0.iter().zip(&times).map(|((name, value), time)| {
                 (&**name, Cell::Json(time.as_deref().unwrap_or(value)))
             });
+        let cells = cells.inspect(|(name, cell)| {
+            if let Cell::Json(value) = cell {
+                self.notations.add(name, value);
+            }
+        });
         let shape =
             shape.as_ref().map(|(name, shape)| (&**name, Cell::Geometry(shape.get(), page.crs)));
         Ok(self.writer.row(cells.chain(shape))?)

@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 use crate::limits::COLUMNS_MAX;
 use crate::model::crs::Crs;
 use crate::read::json::raw;
-use crate::schema::{Dialect, TableSchema};
+use crate::schema::{ColumnSchema, Dialect, Status, TableSchema};
 
 /// A byte that UTF-8 never has.
 const END: u8 = 0xff;
@@ -68,6 +68,8 @@ pub struct Collected {
     pub(super) format: Option<FileFormat>,
     pub(super) columns: Vec<String>,
     pub(super) crs: Option<Crs>,
+    /// What the source states about all columns. Empty if it states nothing.
+    pub(super) declared: Vec<ColumnSchema>,
 }
 
 /// Writes rows to a spool.
@@ -216,7 +218,8 @@ impl Collected {
         }
     }
 
-    /// Returns a schema with the file's layout, so that no row is taken for a title or a note.
+    /// Returns a schema with the file's layout, so that no row is taken for a title or a note, and
+    /// with the source's statements about its columns.
     pub fn schema(&self) -> TableSchema {
         let dialect = (self.format == Some(FileFormat::Csv)).then(|| Dialect {
             encoding: Some("utf-8".to_owned()),
@@ -226,7 +229,14 @@ impl Collected {
             footer_rows: Some(0),
             ..Dialect::default()
         });
-        TableSchema { dialect: dialect.unwrap_or_default(), ..TableSchema::default() }
+        let has_types = self.declared.iter().any(|column| column.kind.is_some());
+        let status = if has_types { Status::Declared } else { Status::Inferred };
+        TableSchema {
+            status,
+            columns: self.declared.clone(),
+            dialect: dialect.unwrap_or_default(),
+            ..TableSchema::default()
+        }
     }
 
     /// Names the columns of a table whose source returned neither rows nor columns.

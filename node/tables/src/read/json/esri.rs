@@ -1,10 +1,13 @@
 //! Converts an Esri JSON feature set, as ArcGIS returns it, to GeoJSON in the same system.
 
+mod zone;
+
 use std::collections::BTreeSet;
 
 use serde_json::json;
 use serde_json::value::RawValue;
 
+pub(in crate::read) use self::zone::Zone;
 use super::raw::Members;
 use crate::read::geometry::{System, list, object, position};
 use crate::text::date::{DAY, year_month_day};
@@ -16,7 +19,7 @@ const COMPARISONS_MAX: usize = 10_000_000;
 type Ring = Vec<Vec<Option<f64>>>;
 
 /// Returns `None` if the document is no feature set.
-pub(in crate::read) fn to_geojson(root: &Members<'_>) -> Option<String> {
+pub(in crate::read) fn to_geojson(root: &Members<'_>, zone: Option<Zone>) -> Option<String> {
     let features = root.find("type").is_none().then(|| root.items("features"))?;
     let first = Members::of(features.first()?)?;
     Members::of(first.find("attributes")?)?;
@@ -24,7 +27,7 @@ pub(in crate::read) fn to_geojson(root: &Members<'_>) -> Option<String> {
     let features = list(features.iter().map(|feature| {
         let feature = Members::of(feature)?;
         let cells = feature.object("attributes").0.into_iter().map(|(name, value)| {
-            let time = dates.contains(&*name).then(|| moment(value)).flatten();
+            let time = dates.contains(&*name).then(|| moment(value, zone)).flatten();
             format!("{}:{}", json!(name), time.as_deref().unwrap_or(value).get())
         });
         let cells = cells.collect::<Vec<_>>().join(",");
@@ -64,15 +67,23 @@ pub(in crate::read) fn date_fields(root: &Members<'_>) -> BTreeSet<String> {
         .collect()
 }
 
-/// Converts milliseconds since 1970 to ISO 8601.
-pub(in crate::read) fn moment(value: &RawValue) -> Option<Box<RawValue>> {
+/// Converts milliseconds since 1970 to ISO 8601, in a zone or else in UTC.
+pub(in crate::read) fn moment(value: &RawValue, zone: Option<Zone>) -> Option<Box<RawValue>> {
     let millis = value.get().parse::<i64>().ok().filter(|it| it.unsigned_abs() < 1 << 48)?;
     let (seconds, rest) = (millis.div_euclid(1_000), millis.rem_euclid(1_000));
+    let ahead = zone.and_then(|zone| zone.minutes_at(seconds)).unwrap_or(0);
+    let seconds = seconds + 60 * ahead;
+    let offset = match ahead.abs() {
+        0 => "Z".to_owned(),
+        minutes => {
+            format!("{}{:02}:{:02}", if ahead < 0 { '-' } else { '+' }, minutes / 60, minutes % 60)
+        }
+    };
     let ((year, month, day), time) =
         (year_month_day(seconds.div_euclid(DAY)), seconds.rem_euclid(DAY));
     let time = format!("{:02}:{:02}:{:02}.{rest:03}", time / 3600, time / 60 % 60, time % 60);
     let time = time.trim_end_matches(".000");
-    RawValue::from_string(format!("\"{year:04}-{month:02}-{day:02}T{time}Z\"")).ok()
+    RawValue::from_string(format!("\"{year:04}-{month:02}-{day:02}T{time}{offset}\"")).ok()
 }
 
 fn geometry(shape: &RawValue, has_z: bool) -> Option<String> {

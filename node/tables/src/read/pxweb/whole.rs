@@ -29,9 +29,9 @@ pub(in crate::read) fn fetch(
     let mut request =
         PageRequest { url: config.clone(), accept: "*/*".to_owned(), ..PageRequest::default() };
     let limits =
-        optional(server(&request))?.map(|it| ServerLimits::parse(&it.1)).unwrap_or_default();
+        optional(server(&request))?.map(|it| ServerLimits::parse(&it.body)).unwrap_or_default();
     (request.url, request.pause) = (metadata.clone(), limits.interval());
-    let described = server(&request)?.1;
+    let described = server(&request)?.body;
     let mut description = Description::parse(&described)
         .ok_or_else(|| Failure::new("the URL does not return a PxWeb table"))?;
     let labels: Vec<_> =
@@ -40,7 +40,7 @@ pub(in crate::read) fn fetch(
     let names: Vec<&str> = wanted.iter().map(|(_, name)| *name).collect();
     request.url.clone_from(numbers);
     let mut post = |query, progress| {
-        let body = server(&PageRequest { body: Some(query), progress, ..request.clone() })?.1;
+        let body = server(&PageRequest { body: Some(query), progress, ..request.clone() })?.body;
         Response::parse(&body, &names, table).ok_or_else(mismatch)
     };
     let mut queries = counting_queries(&described).into_iter();
@@ -117,6 +117,14 @@ impl Plan {
     }
 }
 
+/// Numbers the occurrences of each value. In a table without codes these are labels, which may repeat.
+fn occurrences(values: &[String]) -> impl Iterator<Item = (&str, usize)> {
+    let mut counts = HashMap::<&str, usize>::new();
+    values.iter().map(move |value| {
+        (&**value, *counts.entry(value).and_modify(|count| *count += 1).or_default())
+    })
+}
+
 fn merge(parts: &[Response], cells: u64) -> Option<String> {
     let head = merge_keywords(parts)?;
     let (mut offsets, mut size) = (HashMap::new(), 1_usize);
@@ -124,20 +132,15 @@ fn merge(parts: &[Response], cells: u64) -> Option<String> {
     for variable in all.iter().rev() {
         let stride = size;
         size = size.checked_mul(variable.values.len())?;
-        offsets.extend(
-            variable
-                .values
-                .iter()
-                .enumerate()
-                .map(|(at, it)| ((&*variable.name, &**it), at * stride)),
-        );
+        let values = occurrences(&variable.values).enumerate();
+        offsets.extend(values.map(|(at, value)| ((&*variable.name, value), at * stride)));
     }
     let mut data = (size as u64 == cells).then(|| vec![None; size])?;
     for part in parts {
         let mut places = vec![0];
         for variable in variables(&part.head) {
-            let own =
-                variable.values.iter().map(|it| offsets.get(&(&*variable.name, &**it)).copied());
+            let own = occurrences(&variable.values)
+                .map(|value| offsets.get(&(&*variable.name, value)).copied());
             let own: Vec<usize> = own.collect::<Option<_>>()?;
             (places.len().checked_mul(own.len())? <= size).then_some(())?;
             places = places.iter().flat_map(|base| own.iter().map(move |it| base + it)).collect();

@@ -1,0 +1,60 @@
+//! The time zone in which the publisher of an ArcGIS layer sees its times. The server sends UTC.
+
+use chrono::{DateTime, TimeZone as _};
+use chrono_tz::{OffsetComponents as _, Tz};
+
+use crate::read::json::raw::Members;
+
+/// Servers before version 11.2 state only the name in Windows, here without "Standard Time".
+const WINDOWS_ZONES: [(&str, Tz); 12] = [
+    ("W. Europe", Tz::Europe__Stockholm),
+    ("Central Europe", Tz::Europe__Budapest),
+    ("Central European", Tz::Europe__Warsaw),
+    ("Romance", Tz::Europe__Paris),
+    ("FLE", Tz::Europe__Helsinki), // typos: svenska
+    ("GTB", Tz::Europe__Athens),
+    ("GMT", Tz::Europe__London),
+    ("Greenwich", Tz::Atlantic__Reykjavik),
+    ("Eastern", Tz::America__New_York),
+    ("Central", Tz::America__Chicago),
+    ("Mountain", Tz::America__Denver),
+    ("Pacific", Tz::America__Los_Angeles),
+];
+
+#[derive(Debug, Clone, Copy)]
+pub(in crate::read) struct Zone {
+    rules: Tz,
+    has_summer_time: bool,
+}
+
+impl Zone {
+    /// Returns the zone that a layer states, unless that is UTC.
+    pub(in crate::read) fn of_layer(layer: &Members<'_>) -> Result<Option<Self>, String> {
+        for reference in
+            ["dateFieldsTimeReference", "preferredTimeReference"].map(|name| layer.object(name))
+        {
+            let name = reference.first_text(&["timeZoneIANA", "timeZone"]).unwrap_or_default();
+            if ["", "UTC", "Etc/UTC", "Coordinated Universal Time", "Unknown"].contains(&&*name) {
+                continue;
+            }
+            let short = name.strip_suffix(" Standard Time");
+            let windows = WINDOWS_ZONES.iter().find(|(known, _)| Some(*known) == short);
+            let rules = windows.map(|(_, rules)| *rules).or_else(|| name.parse().ok());
+            let rules =
+                rules.ok_or_else(|| format!("the layer's time zone is unknown: {name:.80}"))?;
+            let has_summer_time = reference.text("respectsDaylightSaving") != "false";
+            return Ok(Some(Self { rules, has_summer_time }));
+        }
+        Ok(None)
+    }
+
+    /// Returns its minutes ahead of UTC, at a time in seconds since 1970.
+    pub(super) fn minutes_at(self, seconds: i64) -> Option<i64> {
+        // Windows, and so the server, knows nothing of the local mean times of earlier centuries.
+        let seconds = seconds.max(0);
+        let offset =
+            self.rules.offset_from_utc_datetime(&DateTime::from_timestamp(seconds, 0)?.naive_utc());
+        let summer = if self.has_summer_time { offset.dst_offset().num_minutes() } else { 0 };
+        Some(offset.base_utc_offset().num_minutes() + summer)
+    }
+}
