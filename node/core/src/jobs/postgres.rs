@@ -3,21 +3,23 @@
 //! Invariants: the query runs in a read-only transaction, by an account that cannot read the server's
 //! files. A URL from staff reaches only networks that the operator has listed.
 
+mod tls;
+mod url;
+
 use std::collections::BTreeSet;
 use std::error::Error as _;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use dela_tables::Kind;
 use dela_tables::collect::{Cell, Collected, FileFormat, RowWriter};
 use dela_tables::schema::{ColumnSchema, Status, TableSchema};
 use futures::TryStreamExt as _;
-use serde::{Deserialize, Serialize};
 use tokio_postgres::config::{Host, SslMode};
-use tokio_postgres::{Client, Column, Config};
-use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_postgres::{Client, Column};
 
+use self::url::Connection;
+pub(super) use self::url::DatabaseUrl;
 use super::settings::Database;
 use super::{JobAccess, JobError, Reason};
 use crate::fetch::spool::Spool;
@@ -31,35 +33,11 @@ const IS_PRIVILEGED: &str = "SELECT bool_or(rolsuper OR rolname IN ('pg_read_ser
     'pg_write_server_files', 'pg_execute_server_program')) FROM pg_catalog.pg_roles \
     WHERE pg_catalog.pg_has_role(session_user, oid, 'MEMBER')";
 
-/// A connection URL without a password.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "String")]
-pub(super) struct DatabaseUrl(String);
-
-impl TryFrom<String> for DatabaseUrl {
-    type Error = &'static str;
-
-    fn try_from(url: String) -> Result<Self, Self::Error> {
-        let url = Self(url);
-        url.config().map(|_| url)
-    }
-}
-
-impl DatabaseUrl {
-    fn config(&self) -> Result<Config, &'static str> {
-        const INVALID: &str = "expected a URL such as postgres://USER@HOST:5432/DATABASE";
-        // The certificate is always verified.
-        let config: Config =
-            self.0.replace("=verify-full", "=require").parse().map_err(|_| INVALID)?;
-        if config.get_password().is_some() {
-            return Err("the URL contains a password; the operator sets it as `password_file`");
-        }
-        let is_plain = config.get_hostaddrs().is_empty() && config.get_options().is_none();
-        (is_plain && config.get_hosts().len() == 1 && config.get_user().is_some())
-            .then_some(config)
-            .ok_or(INVALID)
-    }
-}
+/// A server often runs in UTC although its users do not. A zone that was set for the account or the
+/// database is kept.
+const SET_ZONE: &str = "SELECT pg_catalog.set_config('TimeZone', 'Europe/Stockholm', true) \
+    FROM pg_catalog.pg_settings WHERE name = 'TimeZone' AND setting ~ '^(Etc/)?(UTC|GMT)$' \
+    AND source NOT IN ('user', 'database', 'database user')";
 
 impl From<tokio_postgres::Error> for JobError {
     fn from(error: tokio_postgres::Error) -> Self {
@@ -78,28 +56,23 @@ impl From<tokio_postgres::Error> for JobError {
     }
 }
 
-fn tls(access: &JobAccess) -> std::io::Result<MakeRustlsConnect> {
-    let mut roots = rustls::RootCertStore::empty();
-    roots.add_parsable_certificates(access.outbound.authorities().map(Into::into));
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let tls = rustls::ClientConfig::builder_with_provider(provider);
-    let tls = tls.with_safe_default_protocol_versions().map_err(std::io::Error::other)?;
-    Ok(MakeRustlsConnect::new(tls.with_root_certificates(roots).with_no_client_auth()))
-}
-
 /// Connects, and begins the transaction.
 pub(super) async fn connect(
     database: &Database,
     is_defined: bool,
     access: &JobAccess,
 ) -> Result<Client, JobError> {
-    let mut config = database.url.config().map_err(|error| Reason::Source.because(error))?;
+    let Connection { mut config, trust, has_mode } =
+        database.url.parse().map_err(|error| Reason::Source.because(error))?;
     let mut addresses: Vec<SocketAddr> = Vec::new();
     if let Some(Host::Tcp(host)) = config.get_hosts().first() {
         let found = tokio::net::lookup_host((&**host, 0)).await;
         addresses.extend(found.map_err(|error| Reason::Database.because(error.to_string()))?);
     }
     if !is_defined {
+        if trust.roots.is_some() {
+            return Err(Reason::Forbidden.because("only the operator can give `sslrootcert`"));
+        }
         let listed = addresses
             .iter()
             .map(SocketAddr::ip)
@@ -113,13 +86,13 @@ pub(super) async fn connect(
     if let Some(file) = &database.password_file {
         config.password(&*access.secret(file)?);
     }
-    if !database.url.0.contains("sslmode=") {
+    if !has_mode {
         let remote =
             if database.password_file.is_some() { SslMode::Require } else { SslMode::Prefer };
         let is_local = addresses.iter().all(|address| address.ip().is_loopback());
         config.ssl_mode(if is_local { SslMode::Disable } else { remote });
     }
-    let connecting = config.application_name("dela").connect(tls(access)?);
+    let connecting = config.application_name("dela").connect(tls::connector(&trust, access)?);
     let connected = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await;
     let (client, mut connection) =
         connected.map_err(|_| Reason::Database.because("the connection timed out"))??;
@@ -132,7 +105,7 @@ pub(super) async fn connect(
     let seconds = access.settings.timeout_seconds;
     let begin = format!(
         "BEGIN READ ONLY; SET LOCAL statement_timeout = '{seconds}s'; SET LOCAL DateStyle = ISO; \
-         SET LOCAL extra_float_digits = 1"
+         SET LOCAL extra_float_digits = 1; {SET_ZONE}"
     );
     client.batch_execute(&begin).await?;
     if client.query_one(IS_PRIVILEGED, &[]).await?.try_get(0)? {
