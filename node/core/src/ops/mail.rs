@@ -65,7 +65,7 @@ impl Mailer {
         site: &str,
         outbound: &Outbound,
     ) -> Result<Option<Self>, String> {
-        let Some(transport) = settings.transport(data, outbound)? else { return Ok(None) };
+        let Some(transport) = settings.transport(data, site, outbound)? else { return Ok(None) };
         Ok(Some(Self {
             transport,
             from: settings.sender()?,
@@ -84,14 +84,16 @@ impl Mailer {
 
     /// Sends a test message to every recipient. Blocks, and returns the first error.
     pub fn test(&self) -> Result<(), String> {
-        self.recipients.iter().try_for_each(|(to, language)| {
+        let sent = self.recipients.iter().map(|(to, language)| {
             let (say, site) = (Localiser(*language), &self.site);
             let text = say.of(
                 format!("E-posten fungerar. Du får ett meddelande när {site} behöver dig."),
                 format!("E-mail works. You will get a message when {site} needs you."),
             );
             self.send(to, say.of("Dela: testmeddelande", "Dela: test message"), text)
-        })
+        });
+        let errors: Vec<String> = sent.filter_map(Result::err).collect();
+        if errors.is_empty() { Ok(()) } else { Err(errors.join("; ")) }
     }
 
     fn send(&self, to: &Mailbox, subject: String, text: String) -> Result<(), String> {

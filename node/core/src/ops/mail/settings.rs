@@ -8,6 +8,7 @@ use lettre::SmtpTransport;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
 use serde::{Deserialize, Serialize};
 
 use crate::fetch::{Outbound, read_secret};
@@ -19,6 +20,7 @@ pub struct MailSettings {
     host: Option<String>,
     port: Option<u16>,
     security: Security,
+    hello_name: Option<String>,
     user: Option<String>,
     pub(crate) password_file: Option<PathBuf>,
     from: Option<String>,
@@ -48,6 +50,7 @@ impl Default for MailSettings {
             host: None,
             port: None,
             security: Security::StartTls,
+            hello_name: None,
             user: None,
             password_file: None,
             from: None,
@@ -66,6 +69,28 @@ impl MailSettings {
         mailbox(self.from.as_deref().ok_or("`from` is missing")?)
     }
 
+    /// Returns the name with which the node greets the server. RFC 5321 asks for a fully qualified one.
+    pub(super) fn hello_name(&self, site: &str) -> Result<String, String> {
+        let is_domain = |name: &str| {
+            name.contains('.')
+                && name.ends_with(char::is_alphabetic)
+                && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte))
+        };
+        match &self.hello_name {
+            Some(name) if is_domain(name) => Ok(name.clone()),
+            Some(_) => {
+                Err("`hello_name` must be a host name, such as data.provby.example".to_owned())
+            }
+            None => {
+                let sender = self.sender()?;
+                let host =
+                    site.split_once("://").and_then(|(_, rest)| rest.split([':', '/']).next());
+                let mut names = host.into_iter().chain([sender.email.domain()]);
+                Ok(names.find(|name| is_domain(name)).unwrap_or("[127.0.0.1]").to_owned())
+            }
+        }
+    }
+
     pub(super) fn recipients(&self) -> Result<Vec<(Mailbox, Language)>, String> {
         let recipient = |to: &Recipient| match to.language.as_deref() {
             None | Some("sv") => Ok((mailbox(&to.address)?, Language::Swedish)),
@@ -78,6 +103,7 @@ impl MailSettings {
     pub(super) fn transport(
         &self,
         data: &Path,
+        site: &str,
         outbound: &Outbound,
     ) -> Result<Option<SmtpTransport>, String> {
         let host = match (&self.host, self.to.is_empty()) {
@@ -97,6 +123,7 @@ impl MailSettings {
             Security::None => (Tls::None, 25),
         };
         let builder = SmtpTransport::builder_dangerous(host)
+            .hello_name(ClientId::Domain(self.hello_name(site)?))
             .tls(tls)
             .port(self.port.unwrap_or(port))
             .timeout(Some(Duration::from_secs(20)));

@@ -199,6 +199,7 @@ fn a_refused_message_is_a_problem_and_is_sent_again_to_that_recipient_alone() {
     let problem = office.mailer.problem(ENGLISH).unwrap();
     assert!(problem.view().detail.as_ref().unwrap().contains("the mailbox is full"));
     assert!(office.mailer.test().unwrap_err().contains("drift@provby.example"));
+    assert_eq!(office.take_subjects(), ["testmeddelande"], "the test reaches the other recipient");
 
     office.mailboxes.lock().full = None;
     assert_eq!(office.check(11, &["job-a"]), NOTHING);
@@ -243,4 +244,16 @@ fn unsafe_and_incomplete_settings_are_refused() {
         let error = mailer(folder.path(), &changes).unwrap_err();
         assert!(error.contains(expected), "{error}");
     }
+}
+
+#[test]
+fn the_greeting_has_a_fully_qualified_name() {
+    let greeting = |name: Option<&str>, site| {
+        let settings = json!({ "from": "dela@provby.example", "hello_name": name });
+        serde_json::from_value::<MailSettings>(settings).unwrap().hello_name(site)
+    };
+    assert_eq!(greeting(None, "https://data.provby.example:8443/").unwrap(), "data.provby.example");
+    assert_eq!(greeting(None, "http://127.0.0.1:8080").unwrap(), "provby.example");
+    assert_eq!(greeting(Some("nod.provby.example"), SITE).unwrap(), "nod.provby.example");
+    assert!(greeting(Some("a.example\r\nQUIT"), SITE).is_err());
 }
