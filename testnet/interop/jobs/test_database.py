@@ -85,4 +85,6 @@ def test_a_layer_of_mapserver_is_published(node, server):
     Path("ms.conf").write_text(f'CONFIG ENV MS_MAPFILE "{Path.cwd()}/bad.map" END END')
     layer = f"{url}/wfs?SERVICE=WFS&VERSION=1.1.0&REQUEST=GetFeature&TYPENAME=bad"
     Job(node, layer, file="a.geojson").check_whole(has_points=True)
+    boxed = layer.replace("1.1.0", "1.0.0") + "&BBOX=-900000,6000000,900000,8000000"
+    Job(node, boxed).check_whole(has_points=True)
     node.refuses(layer + "x", "returned an error")

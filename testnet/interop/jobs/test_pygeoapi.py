@@ -9,15 +9,14 @@ from publisher import ROWS, Job, Publisher, feature
 from trial import free_port
 
 
-def test_every_feature_is_published(trial):
+def start_pygeoapi(trial, provider, python=sys.executable):
+    """Serves the collection `bad`, and returns the server's URL."""
     port = free_port()
     url = f"http://127.0.0.1:{port}"
-    collection = {"type": "FeatureCollection", "features": list(map(feature, ROWS))}
-    Path("bad.geojson").write_text(json.dumps(collection))
-    provider = {"type": "feature", "name": "GeoJSON", "data": "bad.geojson", "id_field": "id"}
-    limits = {"default_items": 10, "max_items": 1000}
+    provider = provider | {"type": "feature", "id_field": "id"}
+    limits = {"limit": 10, "limits": {"default_items": 10, "max_items": 1000}}
     config = {
-        "server": {"url": url, "language": "en-US", "encoding": "utf-8", "limits": limits},
+        "server": {"url": url, "language": "en-US", "encoding": "utf-8", **limits},
         "logging": {"level": "ERROR"},
         "resources": {
             "bad": {"type": "collection", "title": "Bad", "extents": {}, "providers": [provider]}
@@ -28,12 +27,19 @@ def test_every_feature_is_published(trial):
     start = f"from pygeoapi.flask_app import APP; APP.run('127.0.0.1', {port})"
     trial.start(
         "pygeoapi",
-        sys.executable,
+        python,
         "-c",
         start,
         PYGEOAPI_CONFIG="geo.yml",
         PYGEOAPI_OPENAPI="openapi.yml",
     )
-    node = Publisher(trial, "features")
     trial.wait_for("pygeoapi", lambda: socket.socket().connect_ex(("127.0.0.1", port)) == 0)
+    return url
+
+
+def test_every_feature_is_published(trial):
+    collection = {"type": "FeatureCollection", "features": list(map(feature, ROWS))}
+    Path("bad.geojson").write_text(json.dumps(collection))
+    url = start_pygeoapi(trial, {"name": "GeoJSON", "data": "bad.geojson"})
+    node = Publisher(trial, "features")
     Job(node, f"{url}/collections/bad/items?f=csv").check_whole(has_points=True)
