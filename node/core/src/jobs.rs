@@ -137,7 +137,7 @@ impl Jobs {
     pub(crate) fn has_discarded_file(&self, id: &str) -> bool {
         let Ok(mut job) = self.read(id, Clone::clone) else { return false };
         let Ok(editions) = self.editions(&job) else { return false };
-        job.note_acceptance(&editions);
+        job.follow_editions(&editions);
         if job.held.is_none()
             || self.0.publisher.has_held_edition(&job.dataset, &job.definition.file)
         {
@@ -218,8 +218,10 @@ impl Jobs {
             jobs.check(&new, Some(dataset))?;
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
             jobs.acknowledge_removals(&mut entry);
+            let editions = jobs.editions(&entry)?;
+            entry.first_editions = Some(editions.iter().map(|edition| edition.file).collect());
             if is_published {
-                entry.delivered = jobs.editions(&entry)?.first().map(Delivery::reviewed);
+                entry.delivered = editions.first().map(Delivery::reviewed);
                 entry.interruption = None;
             }
             entry.next_at = if is_published { entry.next_regular(now()) } else { now() };
@@ -265,7 +267,7 @@ impl Jobs {
     pub fn change(&self, id: &str, change: JobChange) -> Result<Job, JobError> {
         self.update(id, |entry| {
             // A pause must work while the catalogue is unavailable. The job then counts as overruled.
-            entry.note_acceptance(&self.editions(entry).unwrap_or_default());
+            entry.follow_editions(&self.editions(entry).unwrap_or_default());
             let is_overruled = entry.delivered.is_some() && self.delivery_age(entry) != Some(0);
             if change.is_paused == Some(false) {
                 self.acknowledge_removals(entry);

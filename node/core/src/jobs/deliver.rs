@@ -68,7 +68,7 @@ impl Jobs {
         }
         let (jobs, entry) = (self.clone(), job.clone());
         let editions = blocking(move || jobs.editions(&entry)).await?;
-        job.note_acceptance(&editions);
+        job.follow_editions(&editions);
         let has_vanished = editions.is_empty() && job.delivered.is_some();
         if has_vanished || self.is_removed(job) {
             return Err(Reason::Removed.because("the job's file was removed or renamed"));

@@ -37,6 +37,9 @@ pub(super) struct JobEntry {
     /// Why its next new file waits for a person, until one of its files is public again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) interruption: Option<Interruption>,
+    /// The file's editions when the job was added. They matter until its first delivery.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) first_editions: Option<Vec<FileId>>,
     /// The file's last removal when a person added or resumed the job.
     pub(super) known_removal: Option<Timestamp>,
     /// It changes only when a run ends, so an interrupted run is repeated after a restart.
@@ -112,6 +115,7 @@ impl JobEntry {
             is_restored: false,
             may_have_diverged: false,
             interruption: None,
+            first_editions: None,
             known_removal: None,
             next_at: Timestamp::default(),
             requests: 0,

@@ -33,9 +33,9 @@ impl Interruption {
 }
 
 impl JobEntry {
-    /// Makes the held file the last delivery, if a person has published it. `editions` are the shared
-    /// ones, newest first.
-    pub(super) fn note_acceptance(&mut self, editions: &[Edition]) {
+    /// Notes that a person has published the held file, or another before the job's first. `editions`
+    /// are the shared ones, newest first.
+    pub(super) fn follow_editions(&mut self, editions: &[Edition]) {
         let hold = self.runs.iter().find(|run| run.known_outcome() == Some(JobOutcome::Held));
         // An older edition may have had the same bytes.
         let accepted = editions.iter().enumerate().find(|(age, edition)| {
@@ -46,6 +46,11 @@ impl JobEntry {
             self.delivered = Some(Delivery::reviewed(edition));
             self.held = None;
             self.interruption = None;
+        }
+        self.first_editions.take_if(|_| self.delivered.is_some());
+        let public = editions.first().map(|edition| &edition.file);
+        if self.first_editions.as_ref().is_some_and(|first| first.first() != public) {
+            self.interruption = self.interruption.max(Some(Interruption::Change));
         }
     }
 }

@@ -184,3 +184,20 @@ async fn a_clerk_reads_the_contract_and_turns_off_a_rule() {
     assert_eq!(steward.export(&with_notes(20)).await, "published");
     assert_eq!(steward.export(&with_notes(5)).await, "held");
 }
+
+#[tokio::test]
+async fn a_job_that_has_yet_to_publish_does_not_undo_a_correction() {
+    let mut steward = Steward::new().await;
+    let mut definition = steward.jobs.remove(&steward.id).unwrap().definition;
+    steward.upload(&table(20, 1)).await;
+    steward.id = steward.jobs.add(definition.clone(), steward.dataset, false).await.unwrap().id;
+    assert_eq!(steward.run().await.state, "held", "it was added again");
+
+    definition.file = "dag.csv".to_owned();
+    definition.from = steward.site.address("/later");
+    steward.id = steward.jobs.add(definition, steward.dataset, false).await.unwrap().id;
+    assert_eq!(steward.failure().await, "address");
+    steward.send("POST", "/files?name=dag.csv", &table(20, 1)).await;
+    steward.site.serve("/later", "text/csv", table(20, 0));
+    assert_eq!(steward.run().await.state, "held", "its first run failed");
+}

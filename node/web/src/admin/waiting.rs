@@ -337,7 +337,8 @@ impl WaitingFile {
         };
         let file = FileOptions { schemas, replaces: self.placement.replaced() };
         let options = EditionOptions::new(dataset, self.name(), Submitter::Person, language);
-        EditionOptions { media_type, file, declared, is_paged, ..options }
+        let is_from_job = self.job().is_some();
+        EditionOptions { media_type, file, declared, is_paged, is_from_job, ..options }
     }
 
     /// Reads the file again with `schemas`, for review. The language does not matter, because

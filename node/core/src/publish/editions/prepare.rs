@@ -77,6 +77,8 @@ pub struct EditionOptions {
     pub is_paged: bool,
     /// Whether it was fetched from a link that anybody can read.
     pub is_public_link: bool,
+    /// Whether a job fetched it, even if a person reviews it.
+    pub is_from_job: bool,
     /// The job's own last edition. If another is public, this one needs a review.
     pub succeeds: Option<FileId>,
     /// A reason to review it, whatever it contains.
@@ -107,6 +109,7 @@ impl EditionOptions {
             anyway: false,
             is_paged: false,
             is_public_link: false,
+            is_from_job: submitter == Submitter::Job,
             succeeds: None,
             review: None,
             dry_run: false,

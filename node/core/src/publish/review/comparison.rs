@@ -62,7 +62,10 @@ impl Publisher {
                 result.concerns.extend(plan.deviations(&result.contract, &guard));
             }
         }
-        let is_overruled = plan.options.succeeds.is_some_and(|own| public != Some(own));
+        let from_job =
+            result.contract.job_edition.filter(|_| plan.options.submitter == Submitter::Job);
+        let is_overruled =
+            plan.options.succeeds.or(from_job).is_some_and(|own| public != Some(own));
         let reason = plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
         result.concerns.extend(reason);
         Ok(result)
@@ -179,6 +182,10 @@ impl EditionPlan {
         let Comparison { concerns, is_same, doubtful, contract, .. } = &*self.comparison;
         let mut next = contract.clone();
         let hash = self.file.edition.file;
+        // A held edition does not say whether a job or a guarded script sent it.
+        if self.options.is_from_job || self.is_held {
+            next.job_edition = Some(hash);
+        }
         if self.options.file.schemas.is_some() {
             next.confirmed.clear();
         }

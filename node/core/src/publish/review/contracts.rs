@@ -34,6 +34,8 @@ pub(crate) struct FileContract {
     pub(crate) contract: Contract,
     /// The last edition that it has learnt from.
     pub(crate) approved: Option<FileId>,
+    /// The last edition from a job, which a later job of the file continues.
+    pub(crate) job_edition: Option<FileId>,
     /// The schemas that a person last confirmed, which outlive their edition.
     pub(crate) confirmed: Vec<TableSchema>,
     /// The concerns about a public edition that no person has seen.
