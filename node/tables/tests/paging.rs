@@ -492,7 +492,15 @@ fn a_link_header_is_followed_for_json_and_csv() {
     ] {
         let dialogue = |last| [("/bad", json!([first, "?sida=2"])), ("/bad?sida=2", json!(last))];
         assert_eq!(lines(Api::Linked, "/bad", &dialogue(second)), "nr,ort 1,A 2,B");
-        for failed in ["", "Logga in", "<html></html>", r#"[{"nr":2"#, r#"{"a":[],"b":[]}"#] {
+        for failed in [
+            "",
+            "Fel, logga in\n",
+            "2;B\n3;C\n",
+            "nr;ort\n2;",
+            "<html></html>",
+            r#"[{"nr":2"#,
+            r#"{"a":[],"b":[]}"#,
+        ] {
             assert_refused(Api::Linked, "/bad", &dialogue(failed), "not a page of rows");
         }
     }

@@ -448,6 +448,8 @@ async fn a_link_header_gives_the_whole_table_or_a_failure() {
     respond(200, "next", &first);
     assert_eq!(steward.run().await.state, "published");
     assert_eq!(steward.public().await, table(21, 0).replace(';', ","));
+    respond(200, "next\r\nX-Total-Count: 22", &first);
+    assert_eq!(steward.failure().await, "incomplete");
     respond(200, "prev", &first);
     assert_eq!(steward.failure().await, "incomplete");
     respond(400, "help", "<Report>No such layer</Report>");

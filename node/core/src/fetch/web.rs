@@ -95,11 +95,13 @@ pub struct Web {
     explanation: Mutex<Option<String>>,
 }
 
-/// What the `Link` headers of a response say about other pages.
+/// What the headers of a response say about other pages.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PageLinks {
     pub(crate) next: Option<String>,
     pub(crate) has_previous: bool,
+    /// The number of rows on all pages.
+    pub(crate) total: Option<u64>,
 }
 
 /// The kind of the requests, which decides the rules that apply to them.
@@ -192,9 +194,11 @@ impl Web {
         json_body: Option<&str>,
         to: &mut dyn Write,
     ) -> Result<(Answer, PageLinks), FetchError> {
-        let (answer, links) = self.follow_patiently(request, json_body, to)?;
-        let (next, has_previous) = adjacent_pages(&links);
-        Ok((answer, PageLinks { next, has_previous }))
+        let (answer, headers) = self.follow_patiently(request, json_body, to)?;
+        let (next, has_previous) = adjacent_pages(&links(&headers));
+        let total = text(&headers, header::HeaderName::from_static("x-total-count"));
+        let total = total.and_then(|total| total.trim().parse().ok());
+        Ok((answer, PageLinks { next, has_previous, total }))
     }
 
     /// Returns the server's own words about the last response, if that was a source's error.
@@ -208,7 +212,7 @@ impl Web {
         request: &Request<'_>,
         json_body: Option<&str>,
         to: &mut dyn Write,
-    ) -> Result<(Answer, Vec<String>), FetchError> {
+    ) -> Result<(Answer, HeaderMap), FetchError> {
         let mut retries = 0;
         loop {
             let error = match self.follow(request, json_body, self.robots(), to) {
@@ -284,14 +288,14 @@ impl Web {
     }
 
     /// Sends a request, follows its redirects, and writes the body to `to`. Returns the response
-    /// and its `Link` headers.
+    /// and its headers.
     fn follow(
         &self,
         request: &Request<'_>,
         json_body: Option<&str>,
         robots: Option<&Robots>,
         to: &mut dyn Write,
-    ) -> Result<(Answer, Vec<String>), FetchError> {
+    ) -> Result<(Answer, HeaderMap), FetchError> {
         let deadline = self.deadline.min(Instant::now() + self.limits.document);
         let first = CheckedUrl::read(request.address)?;
         let mut address = first.clone();
@@ -300,7 +304,7 @@ impl Web {
                 robots.check(&address, |url| self.fetch_robots(url, robots.pause))?;
             }
             match self.fetch_once(&address, request, json_body, deadline, to)? {
-                RequestOutcome::Answered(answer, links) => return Ok((answer, links)),
+                RequestOutcome::Answered(answer, headers) => return Ok((answer, headers)),
                 RequestOutcome::Redirect(next) => address = next,
             }
         }
@@ -364,7 +368,7 @@ impl Web {
         match status {
             StatusCode::OK => {}
             StatusCode::NOT_MODIFIED if request.known.is_some() => {
-                return Ok(RequestOutcome::Answered(Answer::NotModified, Vec::new()));
+                return Ok(RequestOutcome::Answered(Answer::NotModified, HeaderMap::new()));
             }
             _ if is_redirect(status) => {
                 let Some(location) = response.headers().get(header::LOCATION) else {
@@ -389,9 +393,6 @@ impl Web {
             },
             body: Vec::new(),
         };
-        let links = headers.get_all(header::LINK).iter();
-        let links =
-            links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect();
         // ureq removes the header for a coding that it has decoded.
         if let Some(coding) = text(headers, header::CONTENT_ENCODING)
             && coding
@@ -404,7 +405,7 @@ impl Web {
             return Err(unreachable(address, reason));
         }
         self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
-        Ok(RequestOutcome::Answered(Answer::Found(document), links))
+        Ok(RequestOutcome::Answered(Answer::Found(document), response.into_parts().0.headers))
     }
 
     /// Copies a response body to `to`, within the size limit and the deadline.
@@ -464,17 +465,17 @@ impl Fetch for Web {
     fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let mut body = Vec::new();
         Ok(match self.follow_patiently(request, None, &mut body)? {
-            (Answer::Found(document), links) => {
-                (Answer::Found(Document { body, ..document }), links)
+            (Answer::Found(document), headers) => {
+                (Answer::Found(Document { body, ..document }), links(&headers))
             }
-            not_modified @ (Answer::NotModified, _) => not_modified,
+            (Answer::NotModified, _) => (Answer::NotModified, Vec::new()),
         })
     }
 }
 
 /// The result of one request: a response or a redirect.
 enum RequestOutcome {
-    Answered(Answer, Vec<String>),
+    Answered(Answer, HeaderMap),
     Redirect(CheckedUrl),
 }
 
@@ -482,6 +483,11 @@ enum RequestOutcome {
 /// servers send it in place of 307, and following it is harmless.
 fn is_redirect(status: StatusCode) -> bool {
     matches!(status.as_u16(), 301 | 302 | 303 | 307 | 308)
+}
+
+fn links(headers: &HeaderMap) -> Vec<String> {
+    let links = headers.get_all(header::LINK).iter();
+    links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect()
 }
 
 fn is_short(text: &str) -> bool {

@@ -93,7 +93,9 @@ impl Sandbox {
             let mut body = Vec::new();
             match web.save_page(&request, page.body.as_deref(), &mut body) {
                 Ok((Answer::Found(document), links)) => {
-                    Ok(PageResponse::new(document.address, links.next, body))
+                    let mut response = PageResponse::new(document.address, links.next, body);
+                    response.total = links.total;
+                    Ok(response)
                 }
                 Ok((Answer::NotModified, _)) => Err(Failure::Request(None)),
                 Err(error) => Err(Failure::Request(match last_error.insert(error) {
@@ -174,7 +176,10 @@ pub fn serve_collector() -> ExitCode {
         send_to_node(FrameKind::Want, &serde_json::to_vec(request)?)?;
         let response: Result<PageResponse, Failure> = serde_json::from_slice(&next()?)?;
         let body = next()?;
-        Ok(response.map(|response| PageResponse::new(response.url, response.next, body)))
+        Ok(response.map(|mut response| {
+            response.body = body;
+            response
+        }))
     };
     let work = || {
         let task = serde_json::from_slice(&next()?)?;

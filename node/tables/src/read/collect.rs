@@ -90,6 +90,8 @@ pub struct PageResponse {
     pub url: String,
     /// The next page, according to the `Link` header.
     pub next: Option<String>,
+    /// The number of rows on all pages, according to the `X-Total-Count` header.
+    pub total: Option<u64>,
     /// The body, which is sent to a worker on its own.
     #[serde(skip)]
     pub body: Vec<u8>,
@@ -98,7 +100,7 @@ pub struct PageResponse {
 impl PageResponse {
     /// Describes a response.
     pub const fn new(url: String, next: Option<String>, body: Vec<u8>) -> Self {
-        Self { url, next, body }
+        Self { url, next, total: None, body }
     }
 }
 

@@ -8,12 +8,21 @@ use crate::read::geometry::list;
 use crate::read::json::raw::{self, Members};
 use crate::read::{Hint, read_with};
 use crate::schema::{Dialect, TableSchema};
+use crate::text::warning::WarningCode;
 
-/// Returns a page as JSON with its rows in `value`, or as GeoJSON.
-pub(super) fn to_json(body: Vec<u8>) -> Result<String, Failure> {
+/// What every page of delimited text must have in common, since it has no syntax to show that it is whole.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum PageForm {
+    Json,
+    Delimited { header: Vec<String>, ends_with_newline: bool },
+}
+
+/// Returns a page as JSON with its rows in `value`, or as GeoJSON. The first page sets `form`.
+pub(super) fn to_json(body: Vec<u8>, form: &mut Option<PageForm>) -> Result<String, Failure> {
     let text = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body).trim_ascii_start();
     let rows = match text.first() {
         None | Some(b'<') => None,
+        Some(b'[' | b'{') if *form.get_or_insert(PageForm::Json) != PageForm::Json => None,
         Some(b'[') => Some(decode(body, None)?),
         Some(b'{') => {
             let json = decode(body, None)?;
@@ -22,7 +31,7 @@ pub(super) fn to_json(body: Vec<u8>) -> Result<String, Failure> {
             }
             only_list(&json)
         }
-        Some(_) => delimited_rows(&body),
+        Some(_) => delimited_rows(&body, form),
     };
     Ok(format!(r#"{{"value":{}}}"#, rows.ok_or_else(no_rows)?))
 }
@@ -39,14 +48,22 @@ fn only_list(json: &str) -> Option<String> {
     lists.next().filter(|_| lists.next().is_none()).map(|rows| rows.get().to_owned())
 }
 
-fn delimited_rows(body: &[u8]) -> Option<String> {
+fn delimited_rows(body: &[u8], first: &mut Option<PageForm>) -> Option<String> {
     let dialect =
         Dialect { header_rows: Some(vec![1]), footer_rows: Some(0), ..Dialect::default() };
     let tables =
         read_with(body, Hint::default(), &[TableSchema { dialect, ..TableSchema::default() }])
             .ok()?;
-    // A line of text is an error message, and not an empty page.
-    let table = tables.first().filter(|table| table.is_whole() && table.columns().len() > 1)?;
+    let table = tables.first().filter(|table| table.is_whole())?;
+    let form = PageForm::Delimited {
+        header: table.columns().iter().map(|column| column.key().to_owned()).collect(),
+        ends_with_newline: body.ends_with(b"\n"),
+    };
+    let damage = [WarningCode::RowsUneven, WarningCode::QuoteUnclosed];
+    let is_damaged = table.warnings().iter().any(|warning| warning.is_any_of(&damage));
+    if is_damaged || *first.get_or_insert_with(|| form.clone()) != form {
+        return None;
+    }
     list((0..table.rows()).map(|row| {
         let cells = table
             .columns()

@@ -203,6 +203,7 @@ impl Pager<'_, '_> {
 
     fn follow(&mut self) -> Result<(), Failure> {
         let mut url = self.start.clone();
+        let mut form = None;
         for index in 0..PAGES_MAX {
             if let Some(name) = self.offset_parameter {
                 url = with(&url, &[(name, &self.offset.to_string())]);
@@ -216,11 +217,12 @@ impl Pager<'_, '_> {
                 response => response?,
             };
             let json = match self.api {
-                Api::Linked => linked::to_json(response.body)?,
+                Api::Linked => linked::to_json(response.body, &mut form)?,
                 _ => decode(response.body, self.zone)?,
             };
             let mut page = Page::parse(self.api, &json)?;
             page.next = page.next.or(response.next);
+            self.rows_min = self.rows_min.max(response.total.filter(|_| self.api == Api::Linked));
             if self.api == Api::Wfs && index == 1 && self.has_seen(&page) {
                 // The server ignores `startIndex`.
                 return self.prove_only_page(self.writer.rows() == PAGE_ROWS);
