@@ -137,6 +137,11 @@ impl Contract {
         self.accepted_findings.clear();
     }
 
+    /// Forgets the recurring changes that were accepted, because one may have been a mistake.
+    pub fn forget_habits(&mut self) {
+        self.habits = Habits::default();
+    }
+
     /// Returns whether a table has been approved.
     pub const fn has_table(&self) -> bool {
         !self.tables.is_empty()

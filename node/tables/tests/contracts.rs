@@ -232,3 +232,27 @@ fn a_table_of_many_blocks_is_measured_whole() {
     assert_eq!(broken_after(&first, &register((0..40_000).chain(0..40_000))), [Rule::Repeats]);
     assert_eq!(broken_after(&first, &format!("{first}eva@post.example;1\n")), [Rule::Contacts]);
 }
+
+#[test]
+fn a_stray_date_does_not_make_a_loss_into_a_new_year() {
+    let stray = |rows| ledger(rows).replace("2021-01-02", "2022-03-01");
+    let (contract, held) = replay([ledger(0..240), ledger(240..244), stray(240..280)]);
+    assert_eq!(held, [1]);
+    assert_eq!(broken(&contract, &stray(240..246)), [Rule::Rows]);
+    let (contract, _) = replay([ledger(0..240), ledger(240..244), ledger(240..480)]);
+    assert_eq!(broken(&contract, &ledger(470..483)).first(), Some(&Rule::Rows));
+}
+
+#[test]
+fn a_month_to_date_file_is_held_once_until_the_habit_is_forgotten() {
+    let month = |month: usize| [3, 10, 20].map(|rows| ledger(month * 20..month * 20 + rows));
+    let (mut contract, held) = replay((0..14).flat_map(month));
+    assert_eq!(held, [3]);
+    contract.forget_habits();
+    assert_eq!(broken(&contract, &ledger(280..283)), [Rule::Rows]);
+}
+
+#[test]
+fn the_newest_row_may_be_cancelled() {
+    assert_eq!(broken(&replay((60..66).map(|rows| ledger(0..rows))).0, &ledger(0..64)), []);
+}

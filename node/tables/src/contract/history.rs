@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::patterns::Contact;
-use super::periods::{self, Period};
+use super::periods::{self, Period, Restart};
 use super::profile::{ColumnProfile, RowSketch, TableProfile, ValueSketch};
 use super::{Approval, cells, rows, share, structure};
 use crate::limits::{COLUMNS_MAX, REMEMBERED_EDITIONS_MAX};
@@ -19,7 +19,7 @@ pub(super) const RECENT: usize = 10;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Habits {
-    pub(super) restarts_yearly: bool,
+    pub(super) restart: Option<Restart>,
     pub(super) replaces_periods: bool,
     /// How often the rows have returned to an earlier state.
     returns: u8,
@@ -27,8 +27,8 @@ pub(super) struct Habits {
 
 impl Habits {
     pub(super) fn learn(&mut self, known: &TableHistory, table: &TableProfile) {
-        if periods::is_restart(known, table) {
-            self.restarts_yearly = true;
+        if let Some(restart) = periods::restart(known, table) {
+            self.restart = Some(restart);
         } else if periods::check_replacement(known, table).is_some() {
             self.replaces_periods = true;
         } else if rows::check_age(known, table).is_some() {
@@ -66,7 +66,7 @@ pub(super) struct EditionFigures {
     /// The hashes of the reader's warnings.
     pub(super) warnings: BTreeSet<u64>,
     pub(super) is_reviewed: bool,
-    /// Whether it began a new year.
+    /// Whether it began a new month or year.
     pub(super) is_restart: bool,
 }
 
@@ -135,7 +135,7 @@ impl TableHistory {
             ends_with_newline: table.ends_with_newline,
             warnings: table.warnings.iter().map(structure::warning_hash).collect(),
             is_reviewed,
-            is_restart: periods::is_restart(self, table),
+            is_restart: periods::restart(self, table).is_some(),
         });
     }
 

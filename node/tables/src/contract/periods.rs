@@ -67,17 +67,41 @@ fn pair<'a>(known: &'a TableHistory, table: &'a TableProfile) -> Option<(&'a Per
     periods.filter(|(old, new)| old.column == new.column)
 }
 
-/// Returns whether a table has dropped last year's rows, and begun again.
-pub(super) fn is_restart(known: &TableHistory, table: &TableProfile) -> bool {
-    let Some(last) = known.editions.first().filter(|last| table.rows * 2 < last.rows) else {
-        return false;
-    };
+/// How often a table begins again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Restart {
+    Monthly,
+    Yearly,
+}
+
+impl Restart {
+    /// Returns the Swedish and English words for the new period.
+    pub(super) const fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Monthly => ("en ny månad", "a new month"),
+            Self::Yearly => ("ett nytt år", "a new year"),
+        }
+    }
+}
+
+/// Finds that a table has dropped the rows of the last month or year, and begun the next.
+pub(super) fn restart(known: &TableHistory, table: &TableProfile) -> Option<Restart> {
+    let last = known.editions.first().filter(|last| table.rows * 2 < last.rows)?;
     let year = |day: i64| year_month_day(day).0;
     let month = |day: i64| year_month_day(day).1;
     if let Some((old, new)) = last.period.as_ref().zip(table.period.as_ref()) {
-        return year(new.last) > year(old.middle)
-            && new.middle >= old.late - LATE_ENTRY_DAYS
-            && matches!(month(new.middle), 12 | 1..=3);
+        let months = |day: i64| 12 * year(day) + month(day);
+        if months(old.early) == months(old.late) && months(new.middle) == months(old.middle) + 1 {
+            return Some(Restart::Monthly);
+        }
+        let is_new_year = year(new.middle) > year(old.middle) && month(new.middle) <= 3;
+        // The end of the old ledger has such dates too, but its rows are not new.
+        let has_late_entries = month(new.middle) == 12
+            && year(new.late) > year(new.middle)
+            && !table.sketch.intersects(&last.sketch);
+        let is_next = (is_new_year || has_late_entries) && new.middle >= old.late - LATE_ENTRY_DAYS;
+        return is_next.then_some(Restart::Yearly);
     }
     // Without dates, as in an empty table, the evidence is the calendar and the growth before.
     let counts: Vec<usize> =
@@ -86,9 +110,9 @@ pub(super) fn is_restart(known: &TableHistory, table: &TableProfile) -> bool {
         && counts.is_sorted_by(|later, earlier| later >= earlier)
         && counts.first() > counts.last();
     let restart = known.editions.iter().find(|edition| edition.is_restart);
-    has_grown
-        && month(table.day) == 1
-        && restart.is_none_or(|last| year(last.day) < year(table.day))
+    let is_due =
+        month(table.day) == 1 && restart.is_none_or(|last| year(last.day) < year(table.day));
+    (has_grown && is_due).then_some(Restart::Yearly)
 }
 
 /// Finds that a later period has taken the place of the published one, as April's file does March's.
@@ -113,13 +137,14 @@ pub(super) fn check_newest(known: &TableHistory, table: &TableProfile) -> Option
     let (old, new) = pair(known, table).filter(|(old, new)| new.last < old.last)?;
     let periods = known.editions.iter().take(RECENT).filter_map(|edition| edition.period.as_ref());
     let newest: Vec<i64> = periods.map(|period| period.last).collect();
-    let has_always_advanced =
-        newest.len() > 3 && newest.is_sorted_by(|later, earlier| later > earlier);
+    let is_behind_series = newest.len() > 3
+        && newest.get(2).is_some_and(|day| new.last < *day)
+        && newest.is_sorted_by(|later, earlier| later > earlier);
     let is_far_back = new.last < old.late && new.middle < old.middle;
     // A mistyped date that is corrected leaves the table no older than the edition before.
     let is_correction =
         table.rows >= known.rows() && newest.get(1).is_some_and(|day| new.last > *day);
-    if !(has_always_advanced || is_far_back) || is_correction {
+    if !(is_behind_series || is_far_back) || is_correction {
         return None;
     }
     let (name, before, after) = (&new.column, day_text(old.last), day_text(new.last));

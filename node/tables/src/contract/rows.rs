@@ -63,21 +63,23 @@ const DAMAGE: [(WarningCode, &str, &str); 7] = [
 
 pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) -> Vec<Deviation> {
     let mut found = Vec::new();
-    let is_restart = periods::is_restart(known, table);
-    if is_restart && !habits.restarts_yearly {
-        let (before, after) = (known.rows(), table.rows);
-        let is_dated = table.period.is_some();
-        found.extend(check_count(known, after).filter(|_| !is_dated));
-        found.extend(is_dated.then(|| {
-            Rule::Rows.broken(sentence!(
-                "Tabellen börjar om för ett nytt år, med {after} rader i stället för {before}.",
-                "The table starts again for a new year, with {after} rows instead of {before}."
-            ))
-        }));
-    } else if !is_restart {
-        found.extend(check_count(known, table.rows));
-        found.extend(periods::check_replacement(known, table).filter(|_| !habits.replaces_periods));
-        found.extend(check_age(known, table).filter(|_| !habits.may_return()));
+    match periods::restart(known, table) {
+        Some(restart) if habits.restart == Some(restart) => {}
+        Some(restart) if table.period.is_some() => {
+            let (before, after) = (known.rows(), table.rows);
+            let (swedish, english) = restart.words();
+            found.push(Rule::Rows.broken(sentence!(
+                "Tabellen börjar om för {swedish}, med {after} rader i stället för {before}.",
+                "The table starts again for {english}, with {after} rows instead of {before}."
+            )));
+        }
+        _ => {
+            found.extend(check_count(known, table.rows));
+            found.extend(
+                periods::check_replacement(known, table).filter(|_| !habits.replaces_periods),
+            );
+            found.extend(check_age(known, table).filter(|_| !habits.may_return()));
+        }
     }
     found.extend(check_repeats(known, table));
     found.extend(check_ending(known, table).or_else(|| check_warnings(known, table)));

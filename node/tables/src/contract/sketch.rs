@@ -39,6 +39,15 @@ impl<const K: usize> Sketch<K> {
         }
     }
 
+    /// Returns the size of the set, up to `K`.
+    pub(super) const fn size(&self) -> usize {
+        self.0.len()
+    }
+
+    pub(super) fn intersects(&self, other: &Self) -> bool {
+        self.0.iter().any(|hash| other.0.binary_search(hash).is_ok())
+    }
+
     pub(super) fn overlap(&self, other: &Self) -> Overlap {
         let union: BTreeSet<u32> = self.0.iter().chain(&other.0).copied().collect();
         let differs = |hash: &&u32| {

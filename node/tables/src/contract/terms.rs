@@ -2,6 +2,7 @@
 
 use super::cells::MAGNITUDE_FACTOR;
 use super::history::{ColumnHistory, TableHistory};
+use super::periods::Restart;
 use super::{Contract, Rule, list, percent, rows};
 use crate::text::sentence::{Sentence, say, sentence};
 
@@ -40,10 +41,14 @@ impl Contract {
                 "E-postadresser och telefonnummer finns bara där de fanns förut{contacts}.",
                 "E-mail addresses and phone numbers are only where they were before{contacts}."
             ),
-            Rule::Rows if self.habits.restarts_yearly => sentence!(
-                "Antalet rader är minst {rows}, utom när tabellen börjar om för ett nytt år.",
-                "The number of rows is at least {rows}, unless the table starts again for a new year."
-            ),
+            Rule::Rows
+                if let Some((swedish, english)) = self.habits.restart.map(Restart::words) =>
+            {
+                sentence!(
+                    "Antalet rader är minst {rows}, utom när tabellen börjar om för {swedish}.",
+                    "The number of rows is at least {rows}, unless the table starts again for {english}."
+                )
+            }
             Rule::Rows => sentence!(
                 "Antalet rader är minst {rows}.",
                 "The number of rows is at least {rows}."

@@ -211,6 +211,7 @@ impl EditionPlan {
             // Going back disowns the editions in between.
             if is_other_format || !self.is_submitted {
                 next.contract.forget_content();
+                next.contract.forget_habits();
                 next.is_table = false;
             }
             if !self.options.submitter.is_unattended() && !self.is_held {
