@@ -256,3 +256,35 @@ fn a_month_to_date_file_is_held_once_until_the_habit_is_forgotten() {
 fn the_newest_row_may_be_cancelled() {
     assert_eq!(broken(&replay((60..66).map(|rows| ledger(0..rows))).0, &ledger(0..64)), []);
 }
+
+#[test]
+fn placeholders_and_other_damage_to_a_whole_column_are_found() {
+    let first = ledger(0..60);
+    let changed = |change: fn(&mut [String; 5])| ledger_with(0..60, change);
+    for (next, rule) in [
+        (changed(|cells| "0,00".clone_into(&mut cells[4])), Rule::EmptyCells),
+        (changed(|cells| "NULL".clone_into(&mut cells[1])), Rule::EmptyCells),
+        (
+            changed(|cells| {
+                if cells[2] == "Gata" {
+                    "#####".clone_into(&mut cells[4]);
+                }
+            }),
+            Rule::EmptyCells,
+        ),
+        (changed(|cells| cells[4].insert(0, '-')), Rule::Magnitudes),
+        (first.replace('Å', "?"), Rule::Encoding),
+        (format!("{first}Summa;;;;320 000,00\n"), Rule::Damage),
+    ] {
+        assert_eq!(broken_after(&first, &next), [rule], "{next:.200}");
+    }
+    let places = |x: &str, y: &str| {
+        let rows: Vec<_> =
+            (0..12).map(|row| format!("P{row};POINT({x}.{row} {y}.{row})\n")).collect();
+        format!("plats;geom\n{}", rows.concat())
+    };
+    assert_eq!(broken_after(&places("18", "59"), &places("12", "57")), []);
+    for moved in [places("59", "18"), places("674000", "6580000")] {
+        assert_eq!(broken_after(&places("18", "59"), &moved), [Rule::Magnitudes]);
+    }
+}

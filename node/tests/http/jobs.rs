@@ -290,7 +290,7 @@ async fn a_request_brings_back_a_file_that_the_disk_has_lost() {
 async fn the_same_rows_from_an_api_in_another_order_are_no_change() {
     let steward = Steward::new().await;
     let serve = |ids: Vec<u32>| {
-        let row = |id: &u32| format!(r#"{{"id":{id},"badplats":"Vik {id}","besok":7}}"#);
+        let row = |id: &u32| format!(r#"{{"id":{id},"badplats":"Vik {id}","besok":{id}0}}"#);
         let rows = ids.iter().map(row).collect::<Vec<_>>().join(",");
         let page = format!(r#"{{"result":{{"total":20,"records":[{rows}]}}}}"#);
         steward.site.serve("/datastore_search?*", "application/json", page);

@@ -4,6 +4,7 @@ use super::history::{ColumnHistory, TableHistory};
 use super::patterns::Contact;
 use super::profile::{ColumnProfile, TableProfile};
 use super::{Deviation, Rule, percent, share};
+use crate::text::kind::Kind;
 use crate::text::sentence::sentence;
 
 /// Shares and medians of fewer cells vary too much for the usual bounds.
@@ -14,6 +15,12 @@ pub(super) const MAGNITUDE_FACTOR: f64 = 30.0;
 
 /// The same for a median of fewer than [`CELLS_MIN`] numbers.
 const SMALL_SAMPLE_FACTOR: f64 = 300.0;
+
+/// The same for a first coordinate. Exchanging the axes changes a Swedish one by more than this.
+const COORDINATE_FACTOR: f64 = 2.5;
+
+/// A column with this many values does not end up with one by chance.
+const VARIED_VALUES_MIN: usize = 5;
 
 /// By how much two columns must each resemble the other's past more than their own, of at most 2.
 const SWAP_MARGIN: f64 = 0.2;
@@ -38,8 +45,8 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
         return found;
     }
     for (old, new) in &pairs {
-        found.extend(check_fill(old, new, table.rows, fewer));
-        found.extend(check_magnitude(old, new));
+        found.extend(check_fill(old, new, table.rows, fewer).or_else(|| check_variety(old, new)));
+        found.extend(check_magnitude(old, new).or_else(|| check_sign(old, new)));
     }
     found.extend(check_swaps(&pairs).filter(|_| fewer >= CELLS_MIN / 2));
     found
@@ -65,8 +72,8 @@ fn check_encoding(pairs: &[Pair<'_>]) -> Option<Deviation> {
     };
     let (_, ColumnProfile { name, garbled, .. }) = pairs.iter().find(is_worse)?;
     Some(Rule::Encoding.broken(sentence!(
-        "Kolumnen ”{name}” har förvanskade bokstäver, som ”Ã¥” för ”å”, i {garbled} av sina värden.",
-        "The column “{name}” has garbled letters, such as “Ã¥” for “å”, in {garbled} of its values."
+        "Kolumnen ”{name}” har förvanskade bokstäver, som ”Ã¥” eller ”?” för ”å”, i {garbled} av sina värden.",
+        "The column “{name}” has garbled letters, such as “Ã¥” or “?” for “å”, in {garbled} of its values."
     )))
 }
 
@@ -79,13 +86,43 @@ fn check_fill(
 ) -> Option<Deviation> {
     let (usual, fill) = (old.lowest_fill(), share(new.filled, rows));
     let is_halved = old.is_well_filled() && fill <= usual / 2.0 && fewest_rows >= CELLS_MIN;
+    // A sum is wrong long before half of its numbers are gone.
+    let has_gaps =
+        old.amounts >= 2 * CELLS_MIN && usual >= 1.0 && fill <= 0.75 && fewest_rows >= CELLS_MIN;
     let is_emptied = new.filled == 0 && usual >= share(2 * CELLS_MIN, fewest_rows).clamp(0.1, 0.9);
     let (name, usual, fill) = (&new.name, percent(usual), percent(fill));
-    (is_halved || is_emptied).then(|| {
+    (is_halved || has_gaps || is_emptied).then(|| {
         Rule::EmptyCells.broken(sentence!(
             "Kolumnen ”{name}” har ett värde i {fill} av raderna, mot minst {usual} tidigare.",
             "The column “{name}” has a value in {fill} of the rows, compared with at least {usual} \
              before."
+        ))
+    })
+}
+
+pub(super) const fn is_constant(column: &ColumnProfile) -> bool {
+    column.values.size() == 1 && column.filled >= CELLS_MIN
+}
+
+/// Finds that a placeholder, such as zero or `NULL`, has replaced all values. Rows may share a date.
+fn check_variety(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
+    let was_varied = old.values.size() >= VARIED_VALUES_MIN && !old.was_constant;
+    let (name, rows) = (&new.name, new.filled);
+    (was_varied && is_constant(new) && new.kind != Some(Kind::Date)).then(|| {
+        Rule::EmptyCells.broken(sentence!(
+            "Kolumnen ”{name}” har samma värde i {rows} rader, och inget annat. Tidigare varierade den.",
+            "The column “{name}” has the same value in {rows} rows, and no other. It used to vary."
+        ))
+    })
+}
+
+fn check_sign(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
+    let (lowest, highest) = old.negatives.filter(|_| new.amounts >= CELLS_MIN)?;
+    let (name, now) = (&new.name, percent(new.negatives));
+    ((new.negatives - highest).max(lowest - new.negatives) > 0.7).then(|| {
+        Rule::Magnitudes.broken(sentence!(
+            "Talen i ”{name}” har bytt tecken: {now} av dem är negativa.",
+            "The numbers in “{name}” have changed sign: {now} of them are negative."
         ))
     })
 }
@@ -100,7 +137,18 @@ pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Optio
     let factor =
         if is_small || !old.is_well_filled() { SMALL_SAMPLE_FACTOR } else { MAGNITUDE_FACTOR };
     let (name, usual) = (&new.name, *old.medians.first()?);
-    let message = if old.medians.iter().all(|earlier| median > earlier * factor) {
+    let message = if new.kind == Some(Kind::Geometry) {
+        let is_near = |earlier: &f64| (median / earlier).max(earlier / median) < COORDINATE_FACTOR;
+        if old.medians.iter().any(is_near) {
+            return None;
+        }
+        sentence!(
+            "Koordinaterna i ”{name}” börjar kring {median:.0} i stället för {usual:.0}. Kontrollera \
+             deras system och ordning.",
+            "The coordinates in “{name}” begin near {median:.0} instead of {usual:.0}. Check their \
+             system and order."
+        )
+    } else if old.medians.iter().all(|earlier| median > earlier * factor) {
         let times = rounded(median / usual);
         sentence!(
             "Talen i ”{name}” är ungefär {times} gånger större än vanligt.",

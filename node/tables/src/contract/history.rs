@@ -87,6 +87,10 @@ pub(super) struct ColumnHistory {
     pub(super) values: ValueSketch,
     pub(super) size: Option<f64>,
     pub(super) amounts: usize,
+    /// The lowest and the highest share of negative numbers in any edition.
+    pub(super) negatives: Option<(f32, f32)>,
+    /// Whether an edition has had the same value in all its rows.
+    pub(super) was_constant: bool,
 }
 
 impl TableHistory {
@@ -182,6 +186,11 @@ impl ColumnHistory {
         self.values = new.values.clone();
         self.size = new.size;
         self.amounts = new.amounts;
+        self.was_constant |= cells::is_constant(new);
+        if new.amounts > 0 {
+            let (lowest, highest) = self.negatives.unwrap_or((1.0, 0.0));
+            self.negatives = Some((lowest.min(new.negatives), highest.max(new.negatives)));
+        }
     }
 
     /// Returns the lowest share of rows that had a value in a recent edition.

@@ -54,8 +54,18 @@ pub(super) fn is_garbled(text: &str) -> bool {
         }
         _ => false,
     };
-    !text.is_ascii()
-        && (text.contains('\u{fffd}') || text.chars().zip(text.chars().skip(1)).any(is_pair))
+    // An encoding that lacks a letter writes a question mark, which a URL has too.
+    let has_lost_letter = text.split('?').skip(1).any(|rest| rest.starts_with(char::is_lowercase))
+        && !text.contains(['/', '=']);
+    has_lost_letter
+        || !text.is_ascii()
+            && (text.contains('\u{fffd}') || text.chars().zip(text.chars().skip(1)).any(is_pair))
+}
+
+/// Returns the first coordinate of a geometry in GeoJSON or well-known text.
+pub(super) fn first_coordinate(geometry: &str) -> Option<f64> {
+    let start = geometry.find(['[', '('])?;
+    geometry.get(start..)?.split(['[', '(', ',', ' ', '\n']).find_map(|part| part.parse().ok())
 }
 
 /// Returns the words of a title or a note without its dates and figures. The thousands of a unit

@@ -75,10 +75,13 @@ pub(super) struct ColumnProfile {
     /// Whether the following fields were measured.
     pub(super) is_sampled: bool,
     pub(super) values: ValueSketch,
-    /// The median size of its numbers other than zero, or else the median length of its cells.
+    /// The median size of its numbers other than zero or of its first coordinates, or else the median
+    /// length of its cells.
     pub(super) size: Option<f64>,
     /// For a measure, how many of the sampled rows that size is based on.
     pub(super) amounts: usize,
+    /// The share of those numbers that are negative.
+    pub(super) negatives: f32,
 }
 
 impl Profile {
@@ -258,15 +261,17 @@ impl ColumnProfile {
         let mut distinct = codes.to_vec();
         distinct.dedup();
         let distinct_sizes = cells.map(&distinct, |_, text| match column.kind {
-            Kind::Number => column.parse(text, column.writing).map(f64::abs),
+            Kind::Number => column.parse(text, column.writing),
+            Kind::Geometry => patterns::first_coordinate(text),
             _ => u32::try_from(text.len()).ok().map(f64::from),
         });
         let runs = codes.chunk_by(|one, other| one == other).zip(distinct_sizes);
         let sizes = runs.flat_map(|(run, size)| core::iter::repeat_n(size, run.len()));
         let mut sizes: Vec<f64> = sizes.flatten().filter(|size| size.is_normal()).collect();
-        sizes.sort_by(f64::total_cmp);
-        self.size = sizes.get(sizes.len() / 2).copied();
-        if column.kind == Kind::Number && cells.role() != Role::Time {
+        self.negatives = share(sizes.iter().filter(|size| **size < 0.0).count(), sizes.len());
+        sizes.sort_by(|one, other| one.abs().total_cmp(&other.abs()));
+        self.size = sizes.get(sizes.len() / 2).map(|size| size.abs());
+        if matches!(column.kind, Kind::Number | Kind::Geometry) && cells.role() != Role::Time {
             self.amounts = sizes.len();
         }
     }

@@ -31,7 +31,12 @@ const REPEATS_MARGIN: f32 = 0.25;
 const CORRECTED_EDITIONS: usize = 3;
 
 /// The reader's warnings that indicate damage. Their own messages may quote cells.
-const DAMAGE: [(WarningCode, &str, &str); 7] = [
+const DAMAGE: [(WarningCode, &str, &str); 8] = [
+    (
+        WarningCode::TotalRow,
+        "Den sista raden är en summa av de andra.",
+        "The last row is a total of the others.",
+    ),
     (
         WarningCode::RowsUneven,
         "Raderna har olika många celler.",

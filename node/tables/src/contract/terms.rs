@@ -70,12 +70,12 @@ impl Contract {
                 "The text around the table is the same, apart from dates and figures.",
             ),
             Rule::EmptyCells => sentence!(
-                "Välfyllda kolumner har kvar mer än hälften av sina värden{filled}.",
-                "Well-filled columns keep more than half of their values{filled}."
+                "Välfyllda kolumner blir inte tomma, och får inte samma värde överallt{filled}.",
+                "Well-filled columns do not become empty, or get the same value throughout{filled}."
             ),
             Rule::Magnitudes => sentence!(
-                "Talen är inte {MAGNITUDE_FACTOR} gånger större eller mindre än vanligt{numbers}.",
-                "Numbers are not {MAGNITUDE_FACTOR} times larger or smaller than usual{numbers}."
+                "Talen byter inte tecken, och är inte {MAGNITUDE_FACTOR} gånger större eller mindre än vanligt{numbers}.",
+                "Numbers keep their sign, and are not {MAGNITUDE_FACTOR} times larger or smaller than usual{numbers}."
             ),
             Rule::Encoding => {
                 say("Inga bokstäver har förvanskats.", "No letters have become garbled.")
