@@ -8,6 +8,7 @@ use dela_files::{Contents, StoredTable};
 use dela_protocol::edition::Edition;
 use dela_tables::TableFile;
 use dela_tables::contract::Profile;
+use dela_tables::limits::COLUMNS_MAX;
 
 use crate::publish::{Publisher, ReadFile};
 
@@ -38,14 +39,21 @@ impl Publisher {
     }
 }
 
+/// Measures the tables that begin within the first [`COLUMNS_MAX`] columns, which bounds a contract.
 fn measure(
     path: &Path,
     edition: &Edition,
     contents: &Contents,
     table: impl Fn(usize) -> io::Result<Option<TableFile>>,
 ) -> io::Result<Profile> {
-    let open = |index| table(index)?.ok_or_else(|| io::Error::other("a stored table is damaged"));
-    let tables = (0..contents.lengths.len()).map(open).collect::<io::Result<Vec<_>>>()?;
+    let mut tables = Vec::new();
+    let mut columns = 0;
+    while tables.len() < contents.lengths.len() && columns < COLUMNS_MAX {
+        let next =
+            table(tables.len())?.ok_or_else(|| io::Error::other("a stored table is damaged"))?;
+        columns += next.fields().len();
+        tables.push(next);
+    }
     let mut file = File::open(path)?;
     file.seek(SeekFrom::Start(edition.bytes.saturating_sub(ENDING_BYTES)))?;
     let mut ending = Vec::new();
