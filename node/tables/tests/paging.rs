@@ -461,7 +461,8 @@ fn arcgis_times_keep_the_day_of_the_layers_zone() {
             JULY,
             "2025-06-30T23:00:00+01:00",
         ),
-        (json!({ "timeZone": "UTC" }), NEW_YEAR, "2024-12-31T23:00:00Z"),
+        (json!({ "timeZone": "UTC" }), NEW_YEAR, "2025-01-01T00:00:00+01:00"),
+        (Value::Null, JULY, "2025-07-01T00:00:00+02:00"),
     ] {
         described.1["dateFieldsTimeReference"] = zone;
         for cells in ["properties", "attributes"] {

@@ -6,12 +6,13 @@ use chrono_tz::{OffsetComponents as _, Tz};
 use crate::read::json::raw::Members;
 
 /// Servers before version 11.2 state only the name in Windows, here without "Standard Time".
-const WINDOWS_ZONES: [(&str, Tz); 12] = [
+const WINDOWS_ZONES: [(&str, Tz); 13] = [
     ("W. Europe", Tz::Europe__Stockholm),
     ("Central Europe", Tz::Europe__Budapest),
     ("Central European", Tz::Europe__Warsaw),
     ("Romance", Tz::Europe__Paris),
     ("FLE", Tz::Europe__Helsinki), // typos: svenska
+    ("E. Europe", Tz::Europe__Chisinau),
     ("GTB", Tz::Europe__Athens),
     ("GMT", Tz::Europe__London),
     ("Greenwich", Tz::Atlantic__Reykjavik),
@@ -28,8 +29,12 @@ pub(in crate::read) struct Zone {
 }
 
 impl Zone {
-    /// Returns the zone that a layer states, unless that is UTC.
+    /// Returns the zone that a layer states. Clients show a layer in UTC in local time, which is taken
+    /// to be Swedish. Times that are stated to have no zone are left as they are.
     pub(in crate::read) fn of_layer(layer: &Members<'_>) -> Result<Option<Self>, String> {
+        if layer.text("datesInUnknownTimezone") == "true" {
+            return Ok(None);
+        }
         for reference in
             ["dateFieldsTimeReference", "preferredTimeReference"].map(|name| layer.object(name))
         {
@@ -45,7 +50,7 @@ impl Zone {
             let has_summer_time = reference.text("respectsDaylightSaving") != "false";
             return Ok(Some(Self { rules, has_summer_time }));
         }
-        Ok(None)
+        Ok(Some(Self { rules: Tz::Europe__Stockholm, has_summer_time: true }))
     }
 
     /// Returns its minutes ahead of UTC, at a time in seconds since 1970.
