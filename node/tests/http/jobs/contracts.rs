@@ -201,3 +201,16 @@ async fn a_job_that_has_yet_to_publish_does_not_undo_a_correction() {
     steward.site.serve("/later", "text/csv", table(20, 0));
     assert_eq!(steward.run().await.state, "held", "its first run failed");
 }
+
+#[tokio::test]
+async fn amounts_that_an_api_sends_as_strings_stay_numbers_in_an_existing_file() {
+    let steward = Steward::new().await;
+    for count in [21, 22] {
+        let row = |id| format!(r#"{{"id":{id},"badplats":"Strand {id}","besok":"{}"}}"#, 100 + id);
+        let rows = (1..=count).map(row).collect::<Vec<_>>().join(",");
+        let page = format!(r#"{{"@odata.context":"","value":[{rows}]}}"#);
+        steward.site.serve("/export?*", "application/json", page.clone());
+        assert_eq!(steward.export(&page).await, "published");
+    }
+    assert_eq!(get(&steward.node, &steward.path("rows?besok__sum")).await.status, 200);
+}

@@ -17,7 +17,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
 use dela_tables::schema::{Dialect, Status, TableSchema};
-use dela_tables::{Sentence, Table, TableFile, Warning, WarningCode};
+use dela_tables::{Kind, Sentence, Table, TableFile, Warning, WarningCode};
 
 use super::add;
 use super::file_warnings;
@@ -232,7 +232,9 @@ impl Publisher {
                     previous.as_ref().map(|earlier| earlier.confirmed.clone()).unwrap_or_default();
                 match (schemas.first_mut(), declared) {
                     (Some(main), Some(declared)) => follow_source(main, declared),
-                    (None, declared) => schemas.extend(declared),
+                    (None, Some(declared)) => {
+                        schemas.push(keep_numbers(declared, previous.as_ref()));
+                    }
                     _ => {}
                 }
                 if schemas.is_empty() && previous.is_none() {
@@ -409,6 +411,26 @@ impl Publisher {
         })
         .await
     }
+}
+
+/// Keeps the columns of numbers that a file already has, unless its source declares every type. Some
+/// APIs send amounts as strings, and queries on those must go on working.
+fn keep_numbers(mut declared: TableSchema, previous: Option<&PreviousEdition>) -> TableSchema {
+    if let Some(Instructions::Signed(signed)) = previous.map(|previous| &previous.how)
+        && let Some(main) = signed.first().filter(|main| main.status == Status::Inferred)
+        && declared.columns.iter().any(|column| column.kind.is_none())
+        && main
+            .columns
+            .iter()
+            .zip(&declared.columns)
+            .any(|(old, new)| (old.kind, new.kind) == (Some(Kind::Number), Some(Kind::Text)))
+    {
+        declared.status = Status::Inferred;
+        for column in &mut declared.columns {
+            column.kind = None;
+        }
+    }
+    declared
 }
 
 /// Makes a confirmed schema read cells as their source writes them. It may have been confirmed for an
