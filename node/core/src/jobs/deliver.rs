@@ -15,6 +15,9 @@ use crate::publish::{CommitError, EditionOptions, EditionSource, PublishError, S
 use crate::query::DatasetName;
 use crate::tasks::blocking;
 
+/// How many of the reasons for a hold a job's log has. `dela held` lists all.
+const REASONS_LOGGED: usize = 3;
+
 impl Jobs {
     /// Fetches and submits the file. Updates the job's last delivery and its held file.
     pub(super) async fn deliver(
@@ -125,7 +128,9 @@ impl Jobs {
             }
             Ok(None) => Err(Reason::Removed.because("the file was removed during the run")),
             Err(CommitError::Held { findings, .. }) => {
-                run.message = findings.into_iter().next().map(|finding| finding.message);
+                let reasons =
+                    findings.into_iter().take(REASONS_LOGGED).map(|finding| finding.message);
+                run.message = Some(reasons.collect::<Vec<_>>().join(" "));
                 run.hint = Some("`dela held` lists the editions that wait for review".to_owned());
                 Ok(JobOutcome::Held)
             }

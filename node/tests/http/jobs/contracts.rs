@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::Steward;
 use crate::http::held::{table, waiting};
 use crate::http::requests::call;
-use crate::http::share::Browser;
+use crate::http::share::{Browser, hidden_field};
 use crate::http::{Answer, get, write};
 
 fn with_notes(rows: u64) -> String {
@@ -213,4 +213,24 @@ async fn amounts_that_an_api_sends_as_strings_stay_numbers_in_an_existing_file()
         assert_eq!(steward.export(&page).await, "published");
     }
     assert_eq!(get(&steward.node, &steward.path("rows?besok__sum")).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_review_warns_of_an_earlier_correction_and_does_not_undo_a_later_one() {
+    let steward = Steward::new().await;
+    steward.upload(&table(20, 1)).await;
+    assert_eq!(steward.export(&table(21, 0)).await, "held");
+    let browser = Browser::sign_in(&steward.node).await;
+    let id = hidden_field(&browser.get("/share/held?lang=en").await.text(), "id");
+    let opened = browser.post("/share/held/review?lang=en", &[("id", &id)]).await;
+    assert!(browser.follow(&opened).await.text().contains("may undo"));
+
+    steward.upload(&table(20, 2)).await;
+    let dataset = steward.dataset.to_string();
+    for expected in [table(20, 2), table(21, 0)] {
+        browser
+            .post("/share/files/share?lang=en", &[("dataset", &dataset), ("anyway", "yes")])
+            .await;
+        assert_eq!(steward.public().await, expected);
+    }
 }

@@ -14,7 +14,7 @@ use dela_core::publish::{
 use dela_files::Received;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{EntityId, FileId};
 use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
 use dela_tables::{Chart, TableFile, WarningCode};
 
@@ -60,6 +60,8 @@ pub(super) struct WaitingFile {
     pub(super) read: Arc<ReadFile>,
     /// The reasons to doubt it, beside its privacy findings.
     pub(super) concerns: Vec<Concern>,
+    /// The public edition that it was compared with.
+    replaced_edition: Option<FileId>,
     /// How each of its tables was read. The first is the main table.
     pub(super) schemas: Vec<TableSchema>,
     /// The chart of the main table.
@@ -129,6 +131,7 @@ impl WaitingFile {
         corrections: Option<Vec<TableSchema>>,
         plan: EditionPlan,
     ) -> Self {
+        let replaced_edition = plan.replaced_edition();
         let (concerns, read) = (plan.concerns(), plan.file);
         let chart = match &read.contents.schema {
             Some(signed) => signed.chart.clone(),
@@ -141,6 +144,7 @@ impl WaitingFile {
             corrections,
             read: Arc::new(read),
             concerns,
+            replaced_edition,
             schemas,
             chart,
             is_corrected: false,
@@ -299,7 +303,10 @@ impl WaitingFile {
         // A draft names its specifications in its description.
         options.conforms_to.extend(self.joins.clone().filter(|_| options.dataset.is_some()));
         let plan = self.prepare(publisher, options).await?;
-        if self.looks_like(&plan.file)
+        let is_superseded = plan.replaced_edition() != self.replaced_edition
+            && plan.replaced_edition() != Some(self.read.edition.file);
+        if !is_superseded
+            && self.looks_like(&plan.file)
             && plan.concerns().iter().all(|it| self.concerns.contains(it))
         {
             return Ok(Acceptance::Ready(Box::new(plan)));

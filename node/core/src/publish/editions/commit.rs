@@ -256,7 +256,7 @@ impl PublishGuard {
         plan: EditionPlan,
     ) -> Result<HeldEdition, PublishError> {
         let concerns = plan.all_concerns();
-        let EditionPlan { file, options, joining, is_linked, .. } = plan;
+        let EditionPlan { file, options, joining, is_linked, comparison, .. } = plan;
         let mut held = HeldEdition {
             dataset,
             name: file.name,
@@ -267,6 +267,7 @@ impl PublishGuard {
             is_linked,
             is_stored: true,
             concerns,
+            review: comparison.review,
             since: file.edition.issued_at,
             known_editions: Vec::new(),
             known_removal: Some(self.publisher.latest_removal()),

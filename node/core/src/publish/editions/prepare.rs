@@ -219,6 +219,9 @@ impl Publisher {
                     is_held = true;
                     is_linked |= held.is_linked;
                     options.is_paged |= held.is_paged;
+                    if matches!(options.submitter, Submitter::Person | Submitter::Reviewer) {
+                        options.review = held.review;
+                    }
                 }
                 // A new reading of a page is still a page.
                 let signed = this.signed_schemas(dataset, &file.name, &hash)?;

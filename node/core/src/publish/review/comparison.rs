@@ -22,6 +22,10 @@ pub(crate) struct Comparison {
     /// The state of the guard if the file is published without a review of its concerns.
     pub(crate) doubtful: Option<DoubtfulFile>,
     pub(crate) contract: FileContract,
+    /// The edition that it would replace.
+    pub(crate) public: Option<FileId>,
+    /// The concern that comes from its job's history, and not from its content.
+    pub(crate) review: Option<Concern>,
 }
 
 impl Publisher {
@@ -40,6 +44,7 @@ impl Publisher {
         let guard = self.guards.read(&dataset)?;
         let signed = self.own_files.signed(&dataset)?.into_iter().find(|file| file.name == *name);
         let public = signed.as_ref().and_then(DataFile::newest).map(|newest| newest.file);
+        result.public = public;
         result.is_same = public == Some(plan.file.edition.file);
         result.holds_uploads = guard.settings.holds_uploads;
         if let Some(signed) = &signed {
@@ -66,8 +71,9 @@ impl Publisher {
             result.contract.job_edition.filter(|_| plan.options.submitter == Submitter::Job);
         let is_overruled =
             plan.options.succeeds.or(from_job).is_some_and(|own| public != Some(own));
-        let reason = plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
-        result.concerns.extend(reason);
+        result.review =
+            plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
+        result.concerns.splice(..0, result.review.clone());
         Ok(result)
     }
 
@@ -168,6 +174,11 @@ impl EditionPlan {
             last_good: earlier.filter(is_signed).unwrap_or(public),
             baseline: Some(guard.baseline(signed).cloned().unwrap_or(first)),
         }
+    }
+
+    /// Returns the hash of the edition that it would replace.
+    pub fn replaced_edition(&self) -> Option<FileId> {
+        self.comparison.public
     }
 
     /// Returns whether it has privacy findings that no published edition had.

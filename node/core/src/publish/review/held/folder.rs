@@ -52,6 +52,9 @@ pub struct HeldEdition {
     pub is_stored: bool,
     /// The reasons that it is held.
     pub concerns: Vec<Concern>,
+    /// The reason among those that reading the file again would not find.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) review: Option<Concern>,
     /// Since when the file has had a held edition, this one or an earlier one.
     pub since: Timestamp,
     /// The time of the agency's latest removal when it was held. Release 0.3.0 did not record it.
