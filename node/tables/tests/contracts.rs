@@ -288,3 +288,30 @@ fn placeholders_and_other_damage_to_a_whole_column_are_found() {
         assert_eq!(broken_after(&places("18", "59"), &moved), [Rule::Magnitudes]);
     }
 }
+
+#[test]
+fn a_list_that_returns_to_normal_or_empties_is_learnt() {
+    let closed = |night: usize| match night % 5 {
+        0 => register(0..25),
+        _ => register(0..25).replace(&format!("Plats {night};"), "Avlyst;"),
+    };
+    assert_eq!(replay((0..16).map(closed)).1, [5]);
+    assert_eq!(replay([2, 0, 2, 0, 2, 0].map(|rows| register(0..rows))).1, [1, 3]);
+}
+
+#[test]
+fn tables_may_be_renamed_and_reordered_and_a_series_of_them_may_go_on() {
+    let book = |tables: &[(&str, &str)]| {
+        let list = |(name, column): &(&str, &str)| {
+            format!(r#""{name}":[{{"{column}":"A","antal":5}},{{"{column}":"B","antal":7}}]"#)
+        };
+        format!("{{{}}}", tables.iter().map(list).collect::<Vec<_>>().join(","))
+    };
+    let first = book(&[("a", "skola"), ("b", "ort")]);
+    assert_eq!(broken_after(&first, &book(&[("c", "ort"), ("d", "skola")])), []);
+    let months = [("2025-01", "ort"), ("2025-02", "ort")];
+    let with = |table| broken_after(&book(&months), &book(&[months[0], months[1], table]));
+    assert_eq!(with(("2025-03", "ort")), []);
+    assert_eq!(with(("2025-03", "namn")), [Rule::NewColumns]);
+    assert_eq!(with(("intern", "ort")), [Rule::NewColumns]);
+}

@@ -21,8 +21,8 @@ pub(super) const RECENT: usize = 10;
 pub(super) struct Habits {
     pub(super) restart: Option<Restart>,
     pub(super) replaces_periods: bool,
-    /// How often the rows have returned to an earlier state.
-    returns: u8,
+    /// Whether rows return to earlier states, as in a list of closed roads.
+    pub(super) may_return: bool,
 }
 
 impl Habits {
@@ -31,15 +31,11 @@ impl Habits {
             self.restart = Some(restart);
         } else if periods::check_replacement(known, table).is_some() {
             self.replaces_periods = true;
-        } else if rows::check_age(known, table).is_some() {
-            self.returns = self.returns.saturating_add(1);
+        } else if periods::check_newest(known, table).is_none()
+            && rows::check_return(known, table).is_some()
+        {
+            self.may_return = true;
         }
-    }
-
-    /// Returns whether earlier states are normal, as in a list of closed roads. One return may be a
-    /// correction.
-    pub(super) const fn may_return(self) -> bool {
-        self.returns >= 2
     }
 }
 

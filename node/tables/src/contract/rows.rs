@@ -83,7 +83,8 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) 
             found.extend(
                 periods::check_replacement(known, table).filter(|_| !habits.replaces_periods),
             );
-            found.extend(check_age(known, table).filter(|_| !habits.may_return()));
+            let has_returned = || check_return(known, table).filter(|_| !habits.may_return);
+            found.extend(periods::check_newest(known, table).or_else(has_returned));
         }
     }
     found.extend(check_repeats(known, table));
@@ -93,6 +94,11 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile, habits: Habits) 
 
 /// Returns the fewest rows that the next edition may have.
 pub(super) fn rows_min(known: &TableHistory) -> usize {
+    let is_emptied =
+        |edition: &&EditionFigures| edition.rows == 0 && edition.is_reviewed && !edition.is_restart;
+    if known.editions.iter().filter(is_emptied).count() >= 2 {
+        return 0;
+    }
     let last = known.rows();
     let mut falls = Vec::new();
     let mut largest_rise = 0_f32;
@@ -173,14 +179,12 @@ fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation
 }
 
 /// Finds that an old export has come back.
-pub(super) fn check_age(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
-    periods::check_newest(known, table).or_else(|| {
-        let day = day_text(resembled_edition(known, table)?.day);
-        Some(Rule::Outdated.broken(sentence!(
-            "Raderna liknar en äldre utgåva, från {day}, mer än de senaste.",
-            "The rows resemble an older edition, of {day}, more than the latest ones."
-        )))
-    })
+pub(super) fn check_return(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let day = day_text(resembled_edition(known, table)?.day);
+    Some(Rule::Outdated.broken(sentence!(
+        "Raderna liknar en äldre utgåva, från {day}, mer än de senaste.",
+        "The rows resemble an older edition, of {day}, more than the latest ones."
+    )))
 }
 
 /// Returns the old edition that a table is clearly closer to than to the last ones.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::history::{ColumnHistory, TableHistory};
 use super::profile::{ColumnProfile, Profile, TableProfile};
 use super::sketch::hash;
-use super::{Deviation, Rule, list};
+use super::{Deviation, Rule, cells, list};
 use crate::model::table::fold_name;
 use crate::privacy::mask_identity_numbers;
 use crate::schema::Status;
@@ -15,7 +15,7 @@ use crate::text::sentence::{say, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
 /// Returns the index of each table's history. Sheets are often renamed, so the tables whose names are
-/// unknown take the remaining histories in order.
+/// unknown are matched by their columns, or else in order.
 pub(super) fn pair_tables(known: &[TableHistory], tables: &[TableProfile]) -> Vec<Option<usize>> {
     let mut free: Vec<_> = known.iter().enumerate().collect();
     let mut pairs = Vec::new();
@@ -23,10 +23,31 @@ pub(super) fn pair_tables(known: &[TableHistory], tables: &[TableProfile]) -> Ve
         let named = free.iter().position(|(_, old)| old.source == table.source);
         pairs.push(named.map(|position| free.remove(position).0));
     }
+    for (pair, table) in pairs.iter_mut().zip(tables).filter(|(pair, _)| pair.is_none()) {
+        let alike = free.iter().position(|(_, old)| has_same_columns(old, table));
+        *pair = alike.map(|position| free.remove(position).0);
+    }
     for (pair, (index, _)) in pairs.iter_mut().filter(|pair| pair.is_none()).zip(free) {
         *pair = Some(index);
     }
     pairs
+}
+
+fn has_same_columns(known: &TableHistory, table: &TableProfile) -> bool {
+    known.columns.iter().map(|old| &old.name).eq(table.columns.iter().map(|new| &new.name))
+}
+
+/// Returns whether a new table continues a series with one sheet for each period.
+fn is_next_period(known: &[TableHistory], table: &TableProfile) -> bool {
+    let series_of = |name| Dated::parse(name).map(|dated| (dated.subject, dated.form));
+    let Some(series) = series_of(&table.source) else { return false };
+    let mut earlier = known.iter().filter(|old| {
+        series_of(&old.source) == Some(series)
+            && has_same_columns(old, table)
+            && check(old, table).is_empty()
+            && cells::check(old, table).is_empty()
+    });
+    earlier.nth(1).is_some()
 }
 
 /// Finds the tables that are missing or new.
@@ -36,9 +57,11 @@ pub(super) fn check_tables(
     pairs: &[Option<usize>],
 ) -> Vec<Deviation> {
     let mut found = Vec::new();
-    if edition.tables.len() > known.len() {
-        let new = edition.tables.iter().zip(pairs).filter(|(_, pair)| pair.is_none());
-        let names = list(new.map(|(table, _)| &*table.source));
+    let tables = edition.tables.iter().zip(pairs);
+    let new: Vec<_> =
+        tables.filter(|(table, pair)| pair.is_none() && !is_next_period(known, table)).collect();
+    if !new.is_empty() {
+        let names = list(new.iter().map(|(table, _)| &*table.source));
         found.push(Rule::NewColumns.broken(sentence!(
             "Filen har tabeller som ingen har granskat: {names}.",
             "The file has tables that nobody has reviewed: {names}."

@@ -83,9 +83,9 @@ impl Contract {
             Rule::Damage => {
                 say("Filen är inte avklippt eller trasig.", "The file is not cut off or malformed.")
             }
-            Rule::Outdated if self.habits.may_return() => say(
-                "Äldre rader får komma tillbaka, eftersom det har godkänts två gånger.",
-                "Older rows may come back, because that has been accepted twice.",
+            Rule::Outdated if self.habits.may_return => say(
+                "Datumen går inte bakåt. Äldre rader får komma tillbaka, eftersom det har godkänts.",
+                "Dates do not go back. Older rows may return, because that has been accepted.",
             ),
             Rule::Outdated => {
                 say("Filen är inte en gammal export.", "The file is not an old export.")

@@ -155,7 +155,13 @@ impl EditionPlan {
         let is_restated = options.submitter == Submitter::Person
             && options.file.schemas.is_some()
             && !contract.confirmed.is_empty();
+        // The first line of a document is read as the name of its only column.
+        let extension = self.file.name.rsplit('.').next().unwrap_or_default().to_lowercase();
+        let is_prose = ["txt", "md"].contains(&extension.as_str())
+            && contract.contract.column_names().count() == 1
+            && self.shape().columns(0).len() == 1;
         let is_intended = |rule: Rule| match rule {
+            Rule::Columns | Rule::NewColumns | Rule::Wording | Rule::Damage if is_prose => true,
             Rule::Columns | Rule::Types | Rule::Wording => is_restated,
             Rule::NewColumns => is_restated || options.is_public_link,
             Rule::Contacts => options.is_public_link,
