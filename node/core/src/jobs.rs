@@ -136,8 +136,7 @@ impl Jobs {
     /// public one is outdated. Reads the disk.
     pub(crate) fn has_discarded_file(&self, id: &str) -> bool {
         let Ok(mut job) = self.read(id, Clone::clone) else { return false };
-        let Ok(editions) = self.editions(&job) else { return false };
-        job.follow_editions(&editions);
+        let Ok(editions) = self.follow_editions(&mut job) else { return false };
         if job.held.is_none()
             || self.0.publisher.has_held_edition(&job.dataset, &job.definition.file)
         {
@@ -221,7 +220,8 @@ impl Jobs {
             let editions = jobs.editions(&entry)?;
             entry.first_editions = Some(editions.iter().map(|edition| edition.file).collect());
             if is_published {
-                entry.delivered = editions.first().map(Delivery::reviewed);
+                entry.delivered =
+                    editions.first().map(|first| Delivery::reviewed(first.file, first.issued_at));
                 entry.interruption = None;
             }
             entry.next_at = if is_published { entry.next_regular(now()) } else { now() };
@@ -267,8 +267,9 @@ impl Jobs {
     pub fn change(&self, id: &str, change: JobChange) -> Result<Job, JobError> {
         self.update(id, |entry| {
             // A pause must work while the catalogue is unavailable. The job then counts as overruled.
-            entry.follow_editions(&self.editions(entry).unwrap_or_default());
-            let is_overruled = entry.delivered.is_some() && self.delivery_age(entry) != Some(0);
+            let is_unknown = self.follow_editions(entry).is_err();
+            let is_overruled =
+                is_unknown || (entry.delivered.is_some() && self.delivery_age(entry) != Some(0));
             if change.is_paused == Some(false) {
                 self.acknowledge_removals(entry);
                 // A file that is gone is fetched again, even from an unchanged source.

@@ -69,9 +69,10 @@ impl Jobs {
         {
             return Err(Reason::Dataset.because("the dataset is withdrawn or not public"));
         }
-        let (jobs, entry) = (self.clone(), job.clone());
-        let editions = blocking(move || jobs.editions(&entry)).await?;
-        job.follow_editions(&editions);
+        let (jobs, mut entry) = (self.clone(), job.clone());
+        let follow = move || jobs.follow_editions(&mut entry).map(|editions| (editions, entry));
+        let (editions, followed) = blocking(follow).await?;
+        *job = followed;
         let has_vanished = editions.is_empty() && job.delivered.is_some();
         if has_vanished || self.is_removed(job) {
             return Err(Reason::Removed.because("the job's file was removed or renamed"));

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use dela_catalogue::fetch::Validators;
 use dela_protocol::api::{Job, JobChange, JobProgress, JobRun, JobState, NewJob};
-use dela_protocol::edition::Edition;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -66,12 +65,12 @@ pub(super) struct Delivery {
 
 impl Delivery {
     /// Returns the delivery of a file that a person has reviewed and published.
-    pub(super) fn reviewed(edition: &Edition) -> Self {
+    pub(super) fn reviewed(file: FileId, fetched_at: Timestamp) -> Self {
         Self {
-            file: edition.file,
+            file,
             digest: None,
             validators: Validators::default(),
-            fetched_at: edition.issued_at,
+            fetched_at,
             modified_at: None,
         }
     }

@@ -32,30 +32,43 @@ impl Interruption {
     }
 }
 
-impl JobEntry {
-    /// Notes that a person has published the held file, or another before the job's first. `editions`
-    /// are the shared ones, newest first.
-    pub(super) fn follow_editions(&mut self, editions: &[Edition]) {
-        let hold = self.runs.iter().find(|run| run.known_outcome() == Some(JobOutcome::Held));
-        // An older edition may have had the same bytes.
-        let accepted = editions.iter().enumerate().find(|(age, edition)| {
-            Some(edition.file) == self.held
-                && (*age == 0 || hold.is_some_and(|run| edition.issued_at >= run.started_at))
-        });
-        if let Some((_, edition)) = accepted {
-            self.delivered = Some(Delivery::reviewed(edition));
-            self.held = None;
-            self.interruption = None;
-        }
-        self.first_editions.take_if(|_| self.delivered.is_some());
-        let public = editions.first().map(|edition| &edition.file);
-        if self.first_editions.as_ref().is_some_and(|first| first.first() != public) {
-            self.interruption = self.interruption.max(Some(Interruption::Change));
-        }
-    }
-}
-
 impl Jobs {
+    /// Notes that a person has published a job's held file, or another before the job's first. Returns
+    /// the shared editions, newest first. Reads the disk.
+    pub(super) fn follow_editions(&self, job: &mut JobEntry) -> Result<Vec<Edition>, JobError> {
+        let editions = self.editions(job)?;
+        if let Some(accepted) = self.accepted_hold(job, &editions)? {
+            job.delivered = Some(accepted);
+            job.held = None;
+            job.interruption = None;
+        }
+        job.first_editions.take_if(|_| job.delivered.is_some());
+        let public = editions.first().map(|edition| &edition.file);
+        if job.first_editions.as_ref().is_some_and(|first| first.first() != public) {
+            job.interruption = job.interruption.max(Some(Interruption::Change));
+        }
+        Ok(editions)
+    }
+
+    /// Returns a job's held file, if it has been published since.
+    fn accepted_hold(
+        &self,
+        job: &JobEntry,
+        editions: &[Edition],
+    ) -> Result<Option<Delivery>, JobError> {
+        let Some(held) = job.held else { return Ok(None) };
+        // The contract remembers an edition that has expired.
+        let contract = self.0.publisher.stored_contract(job.dataset, &job.definition.file)?;
+        let remembered = (contract.job_edition == job.held).then_some(contract.job_edition_at);
+        let listed = editions.iter().find(|edition| edition.file == held);
+        let published_at = listed.map(|edition| edition.issued_at).or(remembered);
+        // An older edition may have had the same bytes.
+        let hold = job.runs.iter().find(|run| run.known_outcome() == Some(JobOutcome::Held));
+        let is_accepted = editions.first().is_some_and(|public| public.file == held)
+            || hold.is_some_and(|run| published_at >= Some(run.started_at));
+        Ok(published_at.filter(|_| is_accepted).map(|at| Delivery::reviewed(held, at)))
+    }
+
     /// Returns the shared editions of a job's file, newest first. Reads the disk.
     pub(super) fn editions(&self, job: &JobEntry) -> Result<Vec<Edition>, JobError> {
         let files = self.0.index.public_files(&self.0.index.own(), &job.dataset);

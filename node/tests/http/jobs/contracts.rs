@@ -234,3 +234,15 @@ async fn a_review_warns_of_an_earlier_correction_and_does_not_undo_a_later_one()
         assert_eq!(steward.public().await, expected);
     }
 }
+
+#[tokio::test]
+async fn an_accepted_file_is_not_held_again_after_it_has_expired() {
+    let mut steward = Steward::new().await;
+    assert_eq!(steward.export(&with_notes(20)).await, "held");
+    steward.accept().await;
+    for rows in 21..33 {
+        steward.upload(&with_notes(rows)).await;
+    }
+    steward.restart_overdue().await;
+    assert_eq!(steward.scheduled_run().await, "unchanged");
+}

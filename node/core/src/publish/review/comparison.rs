@@ -202,6 +202,7 @@ impl EditionPlan {
         // A held edition does not say whether a job or a guarded script sent it.
         if self.options.is_from_job || self.is_held {
             next.job_edition = Some(hash);
+            next.job_edition_at = self.file.edition.issued_at;
         }
         if self.options.file.schemas.is_some() {
             next.confirmed.clear();

@@ -36,6 +36,8 @@ pub(crate) struct FileContract {
     pub(crate) approved: Option<FileId>,
     /// The last edition from a job, which a later job of the file continues.
     pub(crate) job_edition: Option<FileId>,
+    /// When that edition was published.
+    pub(crate) job_edition_at: Timestamp,
     /// The schemas that a person last confirmed, which outlive their edition.
     pub(crate) confirmed: Vec<TableSchema>,
     /// The concerns about a public edition that no person has seen.
