@@ -51,7 +51,7 @@ pub enum Approval {
     Reread,
 }
 
-/// What the editions of one file are compared with. The default accepts any first edition.
+/// The baseline for the editions of one file. The default accepts any first edition.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

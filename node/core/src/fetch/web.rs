@@ -95,7 +95,7 @@ pub struct Web {
     explanation: Mutex<Option<String>>,
 }
 
-/// What the headers of a response say about other pages.
+/// The paging information in the headers of a response.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PageLinks {
     pub(crate) next: Option<String>,

@@ -1,4 +1,4 @@
-//! What a contract remembers of each table and column, and how an edition updates it.
+//! The history that a contract keeps of each table and column, and how an edition updates it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -21,7 +21,7 @@ use x509_cert::{Certificate, TbsCertificate};
 
 use crate::jobs::{JobAccess, JobError, Reason};
 
-/// What a URL says about the server's certificate.
+/// A URL's settings for verifying the server's certificate.
 pub(super) struct Trust {
     /// The file with the only trusted certificates. Otherwise the node's own are trusted.
     pub(super) roots: Option<PathBuf>,

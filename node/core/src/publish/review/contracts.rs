@@ -54,7 +54,7 @@ pub(crate) struct FileContract {
 pub struct ContractTerm {
     /// The rule.
     pub rule: Rule,
-    /// What it demands of the next edition.
+    /// Its requirement for the next edition.
     pub text: Sentence,
     /// Whether it is turned off for this file.
     pub is_relaxed: bool,

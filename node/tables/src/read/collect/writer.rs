@@ -68,7 +68,7 @@ pub struct Collected {
     pub(super) format: Option<FileFormat>,
     pub(super) columns: Vec<String>,
     pub(super) crs: Option<Crs>,
-    /// What the source states about all columns. Empty if it states nothing.
+    /// The description of all columns from the source. Empty if it has none.
     pub(super) declared: Vec<ColumnSchema>,
 }
 
