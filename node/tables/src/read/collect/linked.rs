@@ -10,7 +10,7 @@ use crate::read::{Hint, read_with};
 use crate::schema::{Dialect, TableSchema};
 use crate::text::warning::WarningCode;
 
-/// What every page of delimited text must have in common, since it has no syntax to show that it is whole.
+/// The form that all pages must share. Delimited text has no syntax to show that it is whole.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum PageForm {
     Json,

@@ -26,7 +26,7 @@ impl Notations {
         }
     }
 
-    /// Adds what is known to a table. Only OData's strings are known to be text, because other APIs
+    /// Adds the known types to a table. Only OData's strings are known to be text, because other APIs
     /// also serve untyped files.
     pub(super) fn declare(&self, api: Api, mut table: Collected) -> Collected {
         let describe = |name: &String| {
