@@ -462,6 +462,15 @@ fn arcgis_times_keep_the_day_of_the_layers_zone() {
             "2025-06-30T23:00:00+01:00",
         ),
         (json!({ "timeZone": "UTC" }), NEW_YEAR, "2025-01-01T00:00:00+01:00"),
+        (json!({ "timeZone": "Turkey Standard Time" }), JULY, "2025-07-01T01:00:00+03:00"),
+        (json!({ "timeZone": "Azores Standard Time" }), NEW_YEAR, "2024-12-31T22:00:00-01:00"),
+        (json!({ "timeZone": "Russia Time Zone 3" }), JULY, "2025-07-01T02:00:00+04:00"),
+        (json!({ "timeZone": "GMT Standard Time" }), JULY, "2025-06-30T23:00:00+01:00"),
+        (
+            json!({ "timeZoneIANA": "Europe/Provby", "timeZone": windows }),
+            JULY,
+            "2025-07-01T00:00:00+02:00",
+        ),
         (Value::Null, JULY, "2025-07-01T00:00:00+02:00"),
     ] {
         described.1["dateFieldsTimeReference"] = zone;
@@ -472,7 +481,7 @@ fn arcgis_times_keep_the_day_of_the_layers_zone() {
         }
     }
     described.1["dateFieldsTimeReference"] = json!({ "timeZone": "Provby Standard Time" });
-    assert_refused(Api::ArcGis, LAYER, &[described], "time zone is unknown");
+    assert_refused(Api::ArcGis, LAYER, &[described], "time zone is unknown: Provby Standard Time");
 }
 
 #[test]

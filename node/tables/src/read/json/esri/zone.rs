@@ -6,7 +6,7 @@ use chrono_tz::{OffsetComponents as _, Tz};
 use crate::read::json::raw::Members;
 
 /// Servers before version 11.2 state only the name in Windows, here without "Standard Time".
-const WINDOWS_ZONES: [(&str, Tz); 13] = [
+const WINDOWS_ZONES: [(&str, Tz); 27] = [
     ("W. Europe", Tz::Europe__Stockholm),
     ("Central Europe", Tz::Europe__Budapest),
     ("Central European", Tz::Europe__Warsaw),
@@ -16,6 +16,20 @@ const WINDOWS_ZONES: [(&str, Tz); 13] = [
     ("GTB", Tz::Europe__Athens),
     ("GMT", Tz::Europe__London),
     ("Greenwich", Tz::Atlantic__Reykjavik),
+    ("Kaliningrad", Tz::Europe__Kaliningrad),
+    ("Belarus", Tz::Europe__Minsk),
+    ("Russian", Tz::Europe__Moscow),
+    ("Volgograd", Tz::Europe__Volgograd),
+    ("Astrakhan", Tz::Europe__Astrakhan),
+    ("Saratov", Tz::Europe__Saratov),
+    ("Russia Time Zone 3", Tz::Europe__Samara),
+    ("Ekaterinburg", Tz::Asia__Yekaterinburg),
+    ("Turkey", Tz::Europe__Istanbul),
+    ("Georgian", Tz::Asia__Tbilisi),
+    ("Caucasus", Tz::Asia__Yerevan),
+    ("Azerbaijan", Tz::Asia__Baku),
+    ("Azores", Tz::Atlantic__Azores),
+    ("Greenland", Tz::America__Nuuk),
     ("Eastern", Tz::America__New_York),
     ("Central", Tz::America__Chicago),
     ("Mountain", Tz::America__Denver),
@@ -42,9 +56,8 @@ impl Zone {
             if ["", "UTC", "Etc/UTC", "Coordinated Universal Time", "Unknown"].contains(&&*name) {
                 continue;
             }
-            let short = name.strip_suffix(" Standard Time");
-            let windows = WINDOWS_ZONES.iter().find(|(known, _)| Some(*known) == short);
-            let rules = windows.map(|(_, rules)| *rules).or_else(|| name.parse().ok());
+            // An IANA name may be newer than this program's database.
+            let rules = find_rules(&name).or_else(|| find_rules(&reference.text("timeZone")));
             let rules =
                 rules.ok_or_else(|| format!("the layer's time zone is unknown: {name:.80}"))?;
             let has_summer_time = reference.text("respectsDaylightSaving") != "false";
@@ -62,4 +75,12 @@ impl Zone {
         let summer = if self.has_summer_time { offset.dst_offset().num_minutes() } else { 0 };
         Some(offset.base_utc_offset().num_minutes() + summer)
     }
+}
+
+/// Looks up a zone by its name in Windows or in the IANA database.
+fn find_rules(name: &str) -> Option<Tz> {
+    name.parse().ok().or_else(|| {
+        let short = name.trim_end_matches(" Standard Time");
+        WINDOWS_ZONES.iter().find(|(known, _)| *known == short).map(|(_, rules)| *rules)
+    })
 }
