@@ -208,6 +208,26 @@ fn rowstore_may_have_equal_rows_but_must_obey_the_offset_and_stay_unchanged() {
 }
 
 #[test]
+fn a_limit_that_rowstore_ignores_is_lowered_until_it_is_obeyed() {
+    let page = |offset: u32, limit: u32| {
+        let ids: Vec<u32> = (offset..offset + limit).collect();
+        let mut page = rowstore(&ids, offset, 700);
+        page["limit"] = limit.into();
+        page
+    };
+    let info = ("/info", json!({ "status": 3, "rowcount": 700 }));
+    let dialogue = [
+        info.clone(),
+        ("?_limit=1000&_offset=0", page(0, 100)),
+        ("?_limit=500&_offset=100", page(100, 100)),
+        ("?_limit=250&_offset=200", page(200, 250)),
+        ("?_limit=250&_offset=450", page(450, 250)),
+        info,
+    ];
+    assert_eq!(play(Api::RowStore, ROWSTORE, &dialogue).unwrap().0.rows, 700);
+}
+
+#[test]
 fn a_count_may_be_missing_but_must_not_fail() {
     let missing = [("/info", json!(404)), ("=0", rowstore(&[1], 0, 1)), ("/info", json!(404))];
     assert_eq!(lines(Api::RowStore, ROWSTORE, &missing), "id 1");

@@ -60,6 +60,15 @@ pub(super) fn with_end(url: &Url, ends: &[&str], end: &str) -> Url {
     changed
 }
 
+/// Lowers `_limit` if RowStore has ignored it. The server does not state its maximum, and returns
+/// its default number of rows for any limit above that.
+pub(super) fn lower_ignored_limit(url: &Url, used: Option<u64>) -> Option<Url> {
+    const DEFAULT_ROWS: u64 = 100;
+    let requested: u64 = parameter(url, "_limit")?.parse().ok()?;
+    let lower = [500, 250, 200].into_iter().find(|rows| *rows < requested)?;
+    (used == Some(DEFAULT_ROWS)).then(|| with(url, &[("_limit", &lower.to_string())]))
+}
+
 impl Api {
     /// Returns the protocol, if a URL names one table of a paged API.
     pub fn of_url(url: &str) -> Option<Self> {

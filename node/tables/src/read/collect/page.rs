@@ -19,6 +19,8 @@ pub(super) struct Page<'a> {
     pub(super) is_cut: bool,
     /// The offset that the server has used, if it reports that.
     pub(super) offset: Option<u64>,
+    /// The page size that the server has used, if it reports that.
+    pub(super) limit: Option<u64>,
     pub(super) columns: Vec<String>,
     /// The system of its geometries, unless that is WGS 84.
     pub(super) crs: Option<Crs>,
@@ -84,6 +86,7 @@ impl<'a> Page<'a> {
             next: link.map(|link| link.text("href")).or(next).map(String::from),
             is_cut: is_cut(&root) || is_cut(&root.object("properties")),
             offset: number(&root, &["offset"]),
+            limit: number(&root, &["limit"]),
             columns: objects("fields")
                 .filter_map(|it| Some(it.first_text(&["id"])?.into()))
                 .collect(),

@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use url::Url;
 
-use super::api::{PAGE_ROWS, with, with_end};
+use super::api::{PAGE_ROWS, lower_ignored_limit, with, with_end};
 use super::notation::Notations;
 use super::page::{Page, decode, members, no_rows, number};
 use super::writer::hash;
@@ -232,6 +232,8 @@ impl Pager<'_, '_> {
                 self.offset_parameter = self.find_offset_parameter(&url, &page)?;
             } else if self.api == Api::Wfs && self.offset_parameter.is_none() {
                 return self.prove_only_page(page.next.is_some());
+            } else if self.api == Api::RowStore {
+                url = lower_ignored_limit(&url, page.limit).unwrap_or(url);
             }
             if self.is_last(&page) {
                 return Ok(());
