@@ -2,6 +2,8 @@
 //!
 //! Each case is a dialogue. It lists the end of every URL that must be requested, and the response.
 
+mod capabilities;
+
 use dela_tables::collect::{
     Api, Collected, Failure, FileFormat, PageRequest, PageResponse, Task, collect,
 };
@@ -424,7 +426,14 @@ fn a_box_keeps_the_version_that_decides_its_axes() {
 #[test]
 fn a_wfs_that_ignores_the_offset_must_deliver_its_count() {
     let dialogue = |count| {
-        [second_row(), hits(count), ("=0", plain(&[1, 2])), ("=2", plain(&[1, 2])), hits(count)]
+        [
+            second_row(),
+            hits(count),
+            ("=0", plain(&[1, 2])),
+            ("=2", plain(&[1, 2])),
+            ("GetCapabilities", json!(404)),
+            hits(count),
+        ]
     };
     assert_eq!(lines(Api::Wfs, WFS, &dialogue(2)), "nr 1 2");
     assert_refused(Api::Wfs, WFS, &dialogue(3), "states 3 rows");

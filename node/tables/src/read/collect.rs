@@ -8,6 +8,8 @@
 
 mod api;
 mod arcgis;
+mod capabilities;
+mod document;
 mod gml;
 mod linked;
 mod notation;

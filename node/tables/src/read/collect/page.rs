@@ -35,10 +35,14 @@ pub(super) fn no_rows() -> Failure {
     Failure::new("the response is not a page of rows; it may be a login page, or be cut off")
 }
 
+pub(super) fn to_text(body: Vec<u8>) -> String {
+    String::from_utf8(body)
+        .unwrap_or_else(|error| encoding_rs::WINDOWS_1252.decode(error.as_bytes()).0.into_owned())
+}
+
 /// Returns a response as JSON. GML and Esri JSON become GeoJSON, the latter with times in `zone`.
 pub(super) fn decode(body: Vec<u8>, zone: Option<esri::Zone>) -> Result<String, Failure> {
-    let text = String::from_utf8(body)
-        .unwrap_or_else(|error| encoding_rs::WINDOWS_1252.decode(error.as_bytes()).0.into_owned());
+    let text = to_text(body);
     let text = text.trim_start_matches('\u{feff}').trim_start();
     if text.starts_with('<') {
         return gml::to_geojson(text);
@@ -62,6 +66,15 @@ pub(super) fn number(object: &Members<'_>, names: &[&str]) -> Option<u64> {
 }
 
 impl<'a> Page<'a> {
+    /// Returns whether a geometry begins with a position that cannot be in degrees.
+    pub(super) fn has_projected_positions(&self) -> bool {
+        self.rows.iter().filter_map(|row| Members::of(row)?.find("geometry")).any(|shape| {
+            let parts = shape.get().split(['[', ',', ']']);
+            let numbers = parts.filter_map(|part| part.trim().parse::<f64>().ok());
+            numbers.take(2).any(|number| number.abs() > 360.0)
+        })
+    }
+
     pub(super) fn parse(api: Api, json: &'a str) -> Result<Self, Failure> {
         let root = members(json);
         let (list, totals, root): (_, &[&str], _) = match api {

@@ -6,7 +6,8 @@ use std::collections::{BTreeSet, HashSet};
 
 use url::Url;
 
-use super::api::{PAGE_ROWS, lower_ignored_limit, with, with_end};
+use super::api::{PAGE_ROWS, lower_ignored_limit, parameter, with, with_end};
+use super::capabilities::Capabilities;
 use super::notation::Notations;
 use super::page::{Page, decode, members, no_rows, number};
 use super::writer::hash;
@@ -14,6 +15,7 @@ use super::{
     Api, Cell, Collected, Failure, PageRequest, PageResponse, RowWriter, Server, arcgis, linked,
     optional, wfs,
 };
+use crate::model::crs::Crs;
 use crate::read::geometry;
 use crate::read::json::raw::Members;
 use crate::read::json::{esri, feature};
@@ -44,6 +46,8 @@ struct Pager<'a, 'w> {
     id: String,
     dates: BTreeSet<String>,
     zone: Option<esri::Zone>,
+    /// The system of a WFS whose pages name none, once it has been looked up.
+    unnamed_crs: Option<Crs>,
     notations: Notations,
     /// The hashes of the earlier pages, of their URLs, and of their rows that have an id.
     seen: HashSet<u64>,
@@ -67,6 +71,7 @@ pub(super) fn collect(
         rows_min: None,
         offset_parameter: api.offset_parameter(),
         zone: None,
+        unnamed_crs: None,
         notations: Notations::default(),
         offset: 0,
         page_rows: PAGE_ROWS,
@@ -227,6 +232,9 @@ impl Pager<'_, '_> {
                 // The server ignores `startIndex`.
                 return self.prove_only_page(self.writer.rows() == PAGE_ROWS);
             }
+            if self.api == Api::Wfs && page.crs.is_none() {
+                page.crs = self.find_unnamed_crs(&page)?;
+            }
             self.add(&page)?;
             if self.api == Api::Features && index == 0 && page.next.is_none() {
                 self.offset_parameter = self.find_offset_parameter(&url, &page)?;
@@ -250,8 +258,33 @@ impl Pager<'_, '_> {
     }
 
     /// Accepts the one page of a server that cannot page, if there is a count to compare it with.
-    fn prove_only_page(&self, may_be_cut: bool) -> Result<(), Failure> {
-        if may_be_cut || self.total.or(self.rows_min).is_none() { Err(unproved()) } else { Ok(()) }
+    fn prove_only_page(&mut self, may_be_cut: bool) -> Result<(), Failure> {
+        if may_be_cut || self.total.or(self.rows_min).is_none() {
+            return Err(unproved());
+        }
+        // The server's limit may cap its count too.
+        let rows = self.writer.rows();
+        if rows > 0 && Capabilities::fetch(self.server, &self.start)?.rows_max == Some(rows) {
+            return Err(Failure::new(format!(
+                "the server cannot page, and returned its maximum of {rows} rows, so they may be \
+                 only a part; to publish them anyway, begin a job's source with `download:`"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Returns the system of a WFS page that names none, unless it is in degrees. MapServer writes
+    /// GeoJSON in the requested or the default system, and may refuse a request for WGS 84.
+    fn find_unnamed_crs(&mut self, page: &Page<'_>) -> Result<Option<Crs>, Failure> {
+        if self.unnamed_crs.is_none() && page.has_projected_positions() {
+            let name = match parameter(&self.start, "srsName").filter(|name| !name.is_empty()) {
+                None => Capabilities::fetch(self.server, &self.start)?.system,
+                requested => requested,
+            };
+            // Without a statement, the file names no system either.
+            self.unnamed_crs = name.as_deref().and_then(Crs::parse).or(Some(Crs::WGS84));
+        }
+        Ok(self.unnamed_crs.filter(|crs| *crs != Crs::WGS84))
     }
 
     fn has_seen(&self, page: &Page<'_>) -> bool {

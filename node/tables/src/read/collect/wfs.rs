@@ -58,10 +58,20 @@ pub(super) fn hits(url: &Url) -> Option<Url> {
     has_hits.then(|| with(&with(url, &removed), &[("resultType", "hits")]))
 }
 
+/// Returns the request for another operation on the layer of a query.
+pub(super) fn operation(query: &Url, name: &str) -> Url {
+    let removed = ["count", "maxFeatures", "outputFormat", "sortBy"].map(|name| (name, ""));
+    with(&with(query, &removed), &[("request", name)])
+}
+
+pub(super) fn layer(url: &Url) -> String {
+    let given = |name| parameter(url, name).filter(|value| !value.is_empty());
+    given("typeNames").or(given("typeName")).unwrap_or_default()
+}
+
 /// Returns the request for all rows, in a version of the protocol.
 fn request(url: &Url, version: &str) -> Url {
     let given = |name| parameter(url, name).filter(|value| !value.is_empty());
-    let layer = given("typeNames").or(given("typeName")).unwrap_or_default();
     let format = given("outputFormat").filter(|format| format.to_lowercase().contains("json"));
     let removed = ["typeName", "typeNames", "count", "maxFeatures", "startIndex", "resultType"];
     with(
@@ -70,7 +80,7 @@ fn request(url: &Url, version: &str) -> Url {
             ("service", "WFS"),
             ("version", version),
             ("request", "GetFeature"),
-            (if version.starts_with('1') { "typeName" } else { "typeNames" }, &layer),
+            (if version.starts_with('1') { "typeName" } else { "typeNames" }, &layer(url)),
             ("outputFormat", &format.unwrap_or_default()),
         ],
     )
@@ -96,7 +106,7 @@ fn sortable_columns(
     url: &Url,
     get: &mut impl FnMut(&Url) -> Result<Vec<u8>, Failure>,
 ) -> Result<Option<String>, Failure> {
-    let url = with(url, &[("request", "DescribeFeatureType"), ("outputFormat", "")]);
+    let url = operation(url, "DescribeFeatureType");
     let body = optional(get(&url))?.unwrap_or_default();
     let xml = String::from_utf8_lossy(&body);
     let schema = gml::is_shallow(&xml).then(|| Document::parse(&xml).ok()).flatten();
