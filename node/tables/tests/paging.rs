@@ -3,6 +3,7 @@
 //! Each case is a dialogue. It lists the end of every URL that must be requested, and the response.
 
 mod capabilities;
+mod fields;
 
 use dela_tables::collect::{
     Api, Collected, Failure, FileFormat, PageRequest, PageResponse, Task, collect,
@@ -22,6 +23,16 @@ type Dialogue<'a> = &'a [(&'a str, Value)];
 
 #[track_caller]
 fn play(api: Api, path: &str, dialogue: Dialogue<'_>) -> Result<(Collected, String), Failure> {
+    play_as(FileFormat::Csv, api, path, dialogue)
+}
+
+#[track_caller]
+fn play_as(
+    format: FileFormat,
+    api: Api,
+    path: &str,
+    dialogue: Dialogue<'_>,
+) -> Result<(Collected, String), Failure> {
     let mut steps = dialogue.iter();
     let mut server = |PageRequest { url, .. }: &PageRequest| {
         let (end, response) = steps.next().unwrap_or_else(|| panic!("unexpected request: {url}"));
@@ -37,7 +48,7 @@ fn play(api: Api, path: &str, dialogue: Dialogue<'_>) -> Result<(Collected, Stri
         }
     };
     let mut spool = Vec::new();
-    let task = Task::Pages(api, format!("{HOST}{path}"), FileFormat::Csv);
+    let task = Task::Pages(api, format!("{HOST}{path}"), format);
     let result = collect(&task, &mut server, &mut spool);
     assert_eq!(steps.next(), None, "a request is missing before {result:?}");
     let table = result?;
@@ -100,6 +111,14 @@ fn layer_count(count: u32) -> (&'static str, Value) {
 /// The request with which the pager finds out that a WFS can page.
 fn second_row() -> (&'static str, Value) {
     ("=1&startIndex=1", features(&[2], json!({})))
+}
+
+fn no_description() -> (&'static str, Value) {
+    ("request=DescribeFeatureType", json!(501))
+}
+
+fn no_schema() -> (&'static str, Value) {
+    ("/collections/bad/schema", json!(404))
 }
 
 fn hits(count: u32) -> (&'static str, Value) {
@@ -286,13 +305,14 @@ fn ogc_features_follow_the_json_link_until_the_total_is_reached() {
     let dialogue = [
         ("/items?bbox=1&f=json&limit=1000", json!(400)),
         ("/items?bbox=1&f=json", page(&[1], "/2")),
+        ("/bad/schema?f=json", json!(404)),
         ("/2", page(&[], "/3")),
         ("/3", page(&[2], "/4")),
         ("/4", page(&[], "/5")),
     ];
     let path = format!("{ITEMS}?bbox=1&f=html&offset=9&startindex=9&crs=3006");
     assert_eq!(lines(Api::Features, &path, &dialogue), "nr 1 2");
-    let unlinked = [("", features(&[1], json!({ "numberMatched": 2 })))];
+    let unlinked = [("", features(&[1], json!({ "numberMatched": 2 }))), no_schema()];
     assert_refused(Api::Features, ITEMS, &unlinked, "states 2 rows, but returned 1");
 }
 
@@ -307,6 +327,7 @@ fn the_count_of_a_wfs_is_a_lower_bound() {
                 "?service=WFS&version=2.0.0&request=GetFeature&typeNames=bad&count=1000&startIndex=0",
                 page(&[1, 2]),
             ),
+            no_description(),
             ("startIndex=2", page(&[3])),
             ("startIndex=3", page(&[])),
             hits(count),
@@ -317,8 +338,14 @@ fn the_count_of_a_wfs_is_a_lower_bound() {
 
     // GeoServer states a layer's limit as its total, until the second page.
     let counted = |ids: &[u32], total: u32| features(ids, json!({ "numberMatched": total }));
-    let dialogue =
-        [second_row(), hits(2), ("=0", counted(&[1, 2], 2)), ("=2", counted(&[3], 3)), hits(2)];
+    let dialogue = [
+        second_row(),
+        hits(2),
+        ("=0", counted(&[1, 2], 2)),
+        no_description(),
+        ("=2", counted(&[3], 3)),
+        hits(2),
+    ];
     assert_eq!(lines(Api::Wfs, WFS, &dialogue), "nr 1 2 3");
 }
 
@@ -330,7 +357,14 @@ fn the_ids_that_geoserver_invents_are_left_out() {
         lines(
             Api::Wfs,
             WFS,
-            &[second_row(), hits(1), ("=0", page), ("=1", features(&[], json!({}))), hits(1)]
+            &[
+                second_row(),
+                hits(1),
+                ("=0", page),
+                no_description(),
+                ("=1", features(&[], json!({}))),
+                hits(1)
+            ]
         ),
         "nr 1"
     );
@@ -405,6 +439,7 @@ fn a_wfs_is_sorted_or_asked_in_its_own_version_if_it_must_be() {
             second_row(),
             hits(2),
             (first_page, plain(&[1, 2])),
+            no_description(),
             ("=2", plain(&[])),
             hits(2),
         ];
@@ -418,7 +453,7 @@ fn a_box_keeps_the_version_that_decides_its_axes() {
         <coordinates>18.5,59.5</coordinates></Point></geom></bad></featureMember></FeatureCollection>";
     let first = "BBOX=1,2,3,4&service=WFS&version=1.0.0&request=GetFeature&typeName=bad&maxFeatures=1000&startIndex=0";
     let path = format!("{WFS}&version=1.0.0&BBOX=1,2,3,4");
-    let dialogue = |last| [second_row(), (first, json!(gml)), ("=1", last)];
+    let dialogue = |last| [second_row(), (first, json!(gml)), no_description(), ("=1", last)];
     assert!(lines(Api::Wfs, &path, &dialogue(plain(&[]))).contains("[18.5,59.5]"));
     assert_refused(Api::Wfs, &path, &dialogue(json!(gml)), "neither pages nor counts");
 }
@@ -430,6 +465,7 @@ fn a_wfs_that_ignores_the_offset_must_deliver_its_count() {
             second_row(),
             hits(count),
             ("=0", plain(&[1, 2])),
+            no_description(),
             ("=2", plain(&[1, 2])),
             ("GetCapabilities", json!(404)),
             hits(count),
@@ -442,13 +478,14 @@ fn a_wfs_that_ignores_the_offset_must_deliver_its_count() {
 #[test]
 fn a_first_page_of_ogc_features_without_a_link_is_not_taken_for_the_last() {
     let page = |ids: &[u32]| features(ids, json!({ "numberMatched": ids.len() }));
-    let start = [("limit=1000", page(&[1, 2])), ("limit=1", page(&[1]))];
+    let start = [("limit=1000", page(&[1, 2])), no_schema(), ("limit=1", page(&[1]))];
     let rest =
         [("offset=1", page(&[2])), ("limit=1000&offset=2", page(&[3])), ("offset=3", page(&[]))];
     assert_eq!(lines(Api::Features, ITEMS, &[&start[..], &rest].concat()), "nr 1 2 3");
     let unable = [("offset=1", page(&[1])), ("startindex=1", json!(400))];
-    assert_refused(Api::Features, ITEMS, &[start.clone(), unable].concat(), "neither pages");
-    let counted = [start[0].clone(), ("limit=1", features(&[1], json!({ "numberMatched": 2 })))];
+    assert_refused(Api::Features, ITEMS, &[&start[..], &unable].concat(), "neither pages");
+    let counted =
+        [start[0].clone(), no_schema(), ("limit=1", features(&[1], json!({ "numberMatched": 2 })))];
     assert_eq!(lines(Api::Features, ITEMS, &counted), "nr 1 2");
 }
 

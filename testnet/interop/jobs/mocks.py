@@ -24,6 +24,14 @@ PATHS = {
     "OData": "/odata/Bad",
 }
 
+METADATA = b"""<Edmx xmlns="http://docs.oasis-open.org/odata/ns/edmx" Version="4.0"><DataServices>
+<Schema xmlns="http://docs.oasis-open.org/odata/ns/edm" Namespace="Provby"><EntityType Name="Bad">
+<Key><PropertyRef Name="nr"/></Key><Property Name="nr" Type="Edm.Int32" Nullable="false"/>
+<Property Name="plats" Type="Edm.String"/><Property Name="kod" Type="Edm.String"/>
+<Property Name="djup" Type="Edm.Double"/></EntityType>
+<EntityContainer Name="Data"><EntitySet Name="Bad" EntityType="Provby.Bad"/></EntityContainer>
+</Schema></DataServices></Edmx>"""
+
 
 def serve(respond: Callable[[str, str], Reply]) -> str:
     """Starts a server that calls `respond` with each path and query, and returns its URL."""
@@ -109,6 +117,8 @@ class Portal:
         return {**layer, **cut, "spatialReference": {"wkid": 4326}, "features": features}
 
     def odata(self, path: str, query: Query, offset: int) -> Any:
+        if path.endswith("/$metadata"):
+            return METADATA
         rows = [{"@odata.etag": 'W/"1"'} | row for row in self.page(offset, self.limit)]
         body: dict[str, Any] = {"@odata.context": f"{self.url}/odata/$metadata#Bad", "value": rows}
         if (count := query.get("$count", "false")) == "true":

@@ -1,7 +1,8 @@
 //! Collects all pages of a table from an API, and writes them as one file.
 //!
-//! [`Api`] recognises a URL, `arcgis` and `wfs` find out what a server can do, `pager` follows its
-//! pages, and [`RowWriter`] writes the rows. The caller makes the requests, through [`Server`].
+//! [`Api`] recognises a URL, `arcgis` and `wfs` find out what a server can do, `fields` reads the
+//! types that it states, `pager` follows its pages, and [`RowWriter`] writes the rows.
+//! The caller makes the requests, through [`Server`].
 //!
 //! Invariants: a table is collected whole or not at all. The same rows give the same bytes. Only one
 //! page is in memory at a time, beside a hash of each row that has an id.
@@ -10,7 +11,9 @@ mod api;
 mod arcgis;
 mod capabilities;
 mod document;
+mod fields;
 mod gml;
+mod instant;
 mod linked;
 mod notation;
 mod page;

@@ -12,7 +12,7 @@ pub(super) fn capabilities() -> (&'static str, Value) {
 #[test]
 fn projected_geojson_without_a_system_gets_the_requested_or_the_default_one() {
     let page = json!(include_str!("../fixtures/mapserver/page.geojson"));
-    let start = [second_row(), hits(2), ("=0", page)];
+    let start = [second_row(), hits(2), ("=0", page), no_description()];
     let end = [("=2", plain(&[])), hits(2)];
     let file =
         |path: &str, lookup: Dialogue<'_>| lines(Api::Wfs, path, &[&start, lookup, &end].concat());
@@ -28,7 +28,14 @@ fn projected_geojson_without_a_system_gets_the_requested_or_the_default_one() {
 #[test]
 fn an_only_page_that_reaches_the_servers_limit_is_not_taken_for_the_whole_layer() {
     let dialogue = |ids: &[u32], count| {
-        vec![second_row(), hits(count), ("=0", plain(ids)), ("", plain(ids)), capabilities()]
+        vec![
+            second_row(),
+            hits(count),
+            ("=0", plain(ids)),
+            no_description(),
+            ("", plain(ids)),
+            capabilities(),
+        ]
     };
     assert_refused(Api::Wfs, WFS, &dialogue(&[1, 2], 2), "its maximum of 2 rows");
     assert_eq!(lines(Api::Wfs, WFS, &[dialogue(&[1], 1), vec![hits(1)]].concat()), "nr 1");

@@ -6,6 +6,7 @@ use url::Url;
 
 use super::Failure;
 use super::api::{PAGE_ROWS, parameter, with, with_end};
+use super::fields::{self, Fields};
 use super::page::{members, number};
 use crate::read::json::esri::{self, Zone};
 use crate::read::json::raw::Members;
@@ -15,6 +16,7 @@ pub(super) struct Layer {
     pub(super) query: Url,
     /// The column that identifies a row.
     pub(super) id: String,
+    pub(super) fields: Fields,
     pub(super) dates: BTreeSet<String>,
     pub(super) zone: Option<Zone>,
     pub(super) page_rows: u64,
@@ -62,6 +64,6 @@ impl Layer {
                 ("f", format),
             ],
         );
-        Ok(Self { query, id, dates, zone, page_rows, is_paged })
+        Ok(Self { query, id, fields: fields::of_arcgis(&fields), dates, zone, page_rows, is_paged })
     }
 }

@@ -15,6 +15,8 @@ pub(super) struct Capabilities {
     pub(super) rows_max: Option<u64>,
     /// The name of the layer's default coordinate system.
     pub(super) system: Option<String>,
+    /// Whether the server offers `DescribeFeatureType`.
+    pub(super) describes_layers: bool,
 }
 
 impl Capabilities {
@@ -33,6 +35,11 @@ impl Capabilities {
             matches!(constraint.attribute("name"), Some("CountDefault" | "DefaultMaxFeatures"))
         });
         Ok(Self {
+            describes_layers: root.descendants().any(|element| {
+                // Version 1.0 has an element for each operation.
+                element.attribute("name").unwrap_or(element.tag_name().name())
+                    == "DescribeFeatureType"
+            }),
             rows_max: limits
                 .filter_map(|limit| text_of(limit, &["DefaultValue", "Value"])?.parse().ok())
                 .min(),

@@ -1,48 +1,106 @@
-//! Notes which columns of an API have JSON numbers and which have strings, since CSV cannot show it.
+//! Declares the types of an API's columns, from its description and from its JSON numbers and strings.
+//!
+//! Invariant: a type is declared only where inference would contradict the server. Codes and dates
+//! in columns of strings therefore stay codes and dates.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 
 use serde_json::value::RawValue;
 
+use super::fields::{FieldType, Fields};
 use super::{Api, Collected, FileFormat};
+use crate::limits::COLUMNS_MAX;
+use crate::model::column::Heading;
+use crate::model::infer::{Doubt, Evidence, Origin, Stated, Tally};
+use crate::read::json::raw;
 use crate::schema::ColumnSchema;
 use crate::text::kind::Kind;
 use crate::text::sentence::is_blank;
 
-#[derive(Default)]
 pub(super) struct Notations {
-    numbers: HashSet<String>,
-    /// The columns with strings such as `1.10`, which would be read as numbers.
-    numeric_strings: HashSet<String>,
+    pub(super) fields: Fields,
+    /// The type of strings that no description covers. Only OData's are known to be text, because
+    /// other APIs also serve untyped files.
+    default_type: FieldType,
+    /// The columns in the order of their first cells, with one more than a table can have at most.
+    names: Vec<String>,
+    columns: HashMap<String, ColumnNotation>,
+}
+
+#[derive(Default)]
+struct ColumnNotation {
+    has_numbers: bool,
+    /// Whether it has decimal numbers that are sent as strings.
+    has_quoted_decimals: bool,
+    /// The cells that are stated to be text.
+    texts: Tally,
 }
 
 impl Notations {
-    pub(super) fn add(&mut self, column: &str, value: &RawValue) {
-        let bare = value.get().trim_matches('"');
-        let is_string = bare.len() < value.get().len();
-        let columns = if is_string { &mut self.numeric_strings } else { &mut self.numbers };
-        if !columns.contains(column) && bare.parse().is_ok_and(f64::is_finite) {
-            columns.insert(column.to_owned());
+    pub(super) fn new(api: Api) -> Self {
+        Self {
+            fields: Fields::new(),
+            default_type: if api == Api::OData { FieldType::Text } else { FieldType::Other },
+            names: Vec::new(),
+            columns: HashMap::new(),
         }
     }
 
-    /// Adds the known types to a table. Only OData's strings are known to be text, because other APIs
-    /// also serve untyped files.
-    pub(super) fn declare(&self, api: Api, mut table: Collected) -> Collected {
-        let describe = |name: &String| {
-            let has_numbers = self.numbers.contains(name);
-            let is_text = api == Api::OData && !has_numbers && self.numeric_strings.contains(name);
-            ColumnSchema {
-                name: name.clone(),
-                kind: is_text.then_some(Kind::Text),
-                decimal_comma: has_numbers.then_some(false),
-                ..ColumnSchema::default()
-            }
-        };
-        if table.format == Some(FileFormat::Csv) && !table.columns.iter().any(|name| is_blank(name))
-        {
-            table.declared = table.columns.iter().map(describe).collect();
+    pub(super) fn field_type(&self, name: &str) -> FieldType {
+        self.fields.get(name).copied().unwrap_or(self.default_type)
+    }
+
+    pub(super) fn add_column(&mut self, name: &str) {
+        if !self.columns.contains_key(name) && self.names.len() <= COLUMNS_MAX {
+            self.names.push(name.to_owned());
+            self.columns.insert(name.to_owned(), ColumnNotation::default());
+        }
+    }
+
+    pub(super) fn add(&mut self, name: &str, value: &RawValue) {
+        self.add_column(name);
+        let stated = self.field_type(name);
+        let Some(column) = self.columns.get_mut(name) else { return };
+        let is_number = || value.get().trim_matches('"').parse().is_ok_and(f64::is_finite);
+        if !raw::is_string(value) {
+            column.has_numbers = column.has_numbers || is_number();
+        } else if stated == FieldType::Text {
+            column.texts.add(&raw::text(value), None, 1);
+        } else if stated == FieldType::Number && !column.has_quoted_decimals {
+            column.has_quoted_decimals = value.get().contains('.') && is_number();
+        }
+    }
+
+    /// Adds the known types to a table.
+    pub(super) fn declare(&self, mut table: Collected) -> Collected {
+        let is_csv = table.format == Some(FileFormat::Csv);
+        let names = if is_csv { &table.columns } else { &self.names };
+        let declared: Vec<_> = names.iter().map(|name| self.describe(name)).collect();
+        // JSON shows its own numbers.
+        let is_needed = is_csv
+            || declared.iter().any(|column| column.kind.is_some())
+            || self.columns.values().any(|column| column.has_quoted_decimals);
+        if is_needed && names.len() <= COLUMNS_MAX && !names.iter().any(|name| is_blank(name)) {
+            table.declared = declared;
         }
         table
     }
+
+    fn describe(&self, name: &str) -> ColumnSchema {
+        let mut schema = ColumnSchema { name: name.to_owned(), ..ColumnSchema::default() };
+        let Some(column) = self.columns.get(name) else { return schema };
+        if column.has_numbers || column.has_quoted_decimals {
+            schema.decimal_comma = Some(false);
+        } else if looks_like_numbers(name, &column.texts) {
+            schema.kind = Some(Kind::Text);
+        }
+        schema
+    }
+}
+
+fn looks_like_numbers(name: &str, cells: &Tally) -> bool {
+    let heading = Heading { name: name.to_owned(), ..Heading::default() };
+    let typing =
+        cells.infer(&heading, Evidence::default().clues(Origin::PointText), Stated::default());
+    typing.kind == Kind::Number || typing.notation.doubt == Some(Doubt::AmbiguousNumber)
 }

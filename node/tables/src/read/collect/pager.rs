@@ -4,10 +4,13 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use serde_json::value::RawValue;
 use url::Url;
 
 use super::api::{PAGE_ROWS, lower_ignored_limit, parameter, with, with_end};
 use super::capabilities::Capabilities;
+use super::fields::{self, FieldType};
+use super::instant::in_swedish_time;
 use super::notation::Notations;
 use super::page::{Page, decode, members, no_rows, number};
 use super::writer::hash;
@@ -72,7 +75,7 @@ pub(super) fn collect(
         offset_parameter: api.offset_parameter(),
         zone: None,
         unnamed_crs: None,
-        notations: Notations::default(),
+        notations: Notations::new(api),
         offset: 0,
         page_rows: PAGE_ROWS,
         id: "_id".to_owned(),
@@ -100,7 +103,7 @@ pub(super) fn collect(
     if let Some(total) = pager.total.or(missed).filter(|total| *total != rows) {
         return Err(Failure::new(format!("the server states {total} rows, but returned {rows}")));
     }
-    Ok(pager.notations.declare(api, pager.writer.finish()))
+    Ok(pager.notations.declare(pager.writer.finish()))
 }
 
 fn changed(before: u64, after: u64) -> Failure {
@@ -147,6 +150,7 @@ impl Pager<'_, '_> {
             let layer = arcgis::Layer::parse(&description, &start)?;
             self.start = layer.query;
             self.id = layer.id;
+            self.notations.fields = layer.fields;
             self.dates = layer.dates;
             self.zone = layer.zone;
             self.page_rows = layer.page_rows;
@@ -226,6 +230,11 @@ impl Pager<'_, '_> {
                 _ => decode(response.body, self.zone)?,
             };
             let mut page = Page::parse(self.api, &json)?;
+            if index == 0 {
+                let stated =
+                    fields::fetch(self.api, self.server, &self.start, &response.url, &json)?;
+                self.notations.fields.extend(stated);
+            }
             page.next = page.next.or(response.next);
             self.rows_min = self.rows_min.max(response.total.filter(|_| self.api == Api::Linked));
             if self.api == Api::Wfs && index == 1 && self.has_seen(&page) {
@@ -392,11 +401,8 @@ impl Pager<'_, '_> {
             row.0.retain(|(name, _)| !name.contains('@'));
         }
         let shape = row.0.pop_if(|_| has_geometry);
-        let times: Vec<_> = row
-            .0
-            .iter()
-            .map(|(name, it)| self.dates.contains(&**name).then(|| esri::moment(it, self.zone))?)
-            .collect();
+        let times: Vec<_> =
+            row.0.iter().map(|(name, value)| self.local_time(name, value)).collect();
         let cells =
             row.0.iter().zip(&times).map(|((name, value), time)| {
                 (&**name, Cell::Json(time.as_deref().unwrap_or(value)))
@@ -408,7 +414,27 @@ impl Pager<'_, '_> {
         });
         let shape =
             shape.as_ref().map(|(name, shape)| (&**name, Cell::Geometry(shape.get(), page.crs)));
-        Ok(self.writer.row(cells.chain(shape))?)
+        self.writer.row(cells.chain(shape))?;
+        if has_geometry || self.writer.is_geojson() {
+            let is_taken = row.find(geometry::COLUMN).is_some();
+            self.notations.add_column(if is_taken {
+                geometry::OTHER_COLUMN
+            } else {
+                geometry::COLUMN
+            });
+        }
+        Ok(())
+    }
+
+    /// Returns a time as its publisher sees it, or `None` for a cell that stays as it is.
+    fn local_time(&self, column: &str, value: &RawValue) -> Option<Box<RawValue>> {
+        if self.dates.contains(column) {
+            esri::moment(value, self.zone)
+        } else if self.notations.field_type(column) == FieldType::Instant {
+            in_swedish_time(value)
+        } else {
+            None
+        }
     }
 }
 

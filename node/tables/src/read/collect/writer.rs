@@ -120,6 +120,10 @@ impl<'a> RowWriter<'a> {
         self.table.rows
     }
 
+    pub(super) fn is_geojson(&self) -> bool {
+        self.table.format == Some(FileFormat::GeoJson)
+    }
+
     /// Returns the index of a column, and adds it if it is new.
     pub fn column(&mut self, name: &str) -> io::Result<usize> {
         if let Some(place) = self.places.get(name) {

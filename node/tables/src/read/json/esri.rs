@@ -70,7 +70,13 @@ pub(in crate::read) fn date_fields(root: &Members<'_>) -> BTreeSet<String> {
 /// Converts milliseconds since 1970 to ISO 8601, in a zone or else in UTC.
 pub(in crate::read) fn moment(value: &RawValue, zone: Option<Zone>) -> Option<Box<RawValue>> {
     let millis = value.get().parse::<i64>().ok().filter(|it| it.unsigned_abs() < 1 << 48)?;
-    let (seconds, rest) = (millis.div_euclid(1_000), millis.rem_euclid(1_000));
+    serde_json::value::to_raw_value(&format_time(millis, zone)).ok()
+}
+
+/// Like [`moment`], for a number that is already parsed.
+pub(in crate::read) fn format_time(millis: i64, zone: Option<Zone>) -> String {
+    let seconds = millis.div_euclid(1_000);
+    let rest = millis.rem_euclid(1_000);
     let ahead = zone.and_then(|zone| zone.minutes_at(seconds)).unwrap_or(0);
     let seconds = seconds + 60 * ahead;
     let offset = match ahead.abs() {
@@ -83,7 +89,7 @@ pub(in crate::read) fn moment(value: &RawValue, zone: Option<Zone>) -> Option<Bo
         (year_month_day(seconds.div_euclid(DAY)), seconds.rem_euclid(DAY));
     let time = format!("{:02}:{:02}:{:02}.{rest:03}", time / 3600, time / 60 % 60, time % 60);
     let time = time.trim_end_matches(".000");
-    RawValue::from_string(format!("\"{year:04}-{month:02}-{day:02}T{time}{offset}\"")).ok()
+    format!("{year:04}-{month:02}-{day:02}T{time}{offset}")
 }
 
 fn geometry(shape: &RawValue, has_z: bool) -> Option<String> {

@@ -43,6 +43,9 @@ pub(in crate::read) struct Zone {
 }
 
 impl Zone {
+    pub(in crate::read) const SWEDISH: Self =
+        Self { rules: Tz::Europe__Stockholm, has_summer_time: true };
+
     /// Returns the zone that a layer states. Clients show a layer in UTC in local time, which is taken
     /// to be Swedish. Times that are stated to have no zone are left as they are.
     pub(in crate::read) fn of_layer(layer: &Members<'_>) -> Result<Option<Self>, String> {
@@ -63,7 +66,7 @@ impl Zone {
             let has_summer_time = reference.text("respectsDaylightSaving") != "false";
             return Ok(Some(Self { rules, has_summer_time }));
         }
-        Ok(Some(Self { rules: Tz::Europe__Stockholm, has_summer_time: true }))
+        Ok(Some(Self::SWEDISH))
     }
 
     /// Returns its minutes ahead of UTC, at a time in seconds since 1970.
