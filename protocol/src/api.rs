@@ -80,7 +80,8 @@ pub use insight::{
 pub use invitation::{InvitationText, Join, Moving, NewFederation};
 pub use job_state::{JobOutcome, JobState};
 pub use jobs::{
-    Job, JobChange, JobList, JobLog, JobProgress, JobRun, LinkSelection, MailReport, NewJob,
+    Job, JobChange, JobFile, JobList, JobLog, JobProgress, JobRun, LinkSelection, MailReport,
+    NewJob,
 };
 pub use links::{Link, LinkList, LinkState, LinksChange};
 pub use nodes::{KnownNode, NodeList};

@@ -31,8 +31,11 @@ enum JobSubcommand {
         #[arg(long, value_name = "DATASET")]
         dataset: DatasetName,
         /// The name of the file; for a database or an API, end it with .csv, .json or .geojson
-        #[arg(long, value_name = "NAME")]
-        file: String,
+        #[arg(long, value_name = "NAME", required_unless_present = "every_file")]
+        file: Option<String>,
+        /// Publish every matching file of a folder under its own name, instead of only the newest
+        #[arg(long, conflicts_with = "file")]
+        every_file: bool,
         /// An HTTP or PostgreSQL URL, `database:NAME`, `folder:NAME/PATTERN` or `command:NAME`
         #[arg(long, value_name = "SOURCE")]
         from: String,
@@ -45,6 +48,8 @@ enum JobSubcommand {
     Run(OneJob),
     /// Show a job's latest runs
     Log(OneJob),
+    /// List the files of a job that publishes every matching file
+    Files(OneJob),
     /// Change, pause or resume a job
     Set {
         /// Fetch from this source instead
@@ -89,10 +94,10 @@ struct Settings {
 
 impl JobArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        use JobSubcommand::{Add, List, Log, Remove, Run, Set};
+        use JobSubcommand::{Add, Files, List, Log, Remove, Run, Set};
         let client = match &self.subcommand {
             List(token) | Add { token, .. } => global.writing_client(token, output),
-            Run(job) | Log(job) | Remove(job) | Set { job, .. } => {
+            Run(job) | Log(job) | Files(job) | Remove(job) | Set { job, .. } => {
                 global.writing_client(&job.token, output)
             }
         };
@@ -100,10 +105,13 @@ impl JobArgs {
         let (verb, answer) = match self.subcommand {
             List(_) => return output.json_or(&client.jobs().map_err(old)?, list),
             Log(job) => return output.json_or(&client.job_log(&job.id)?, log),
+            Files(job) => return output.json_or(&client.job(&job.id)?, files),
             Run(job) => return run(&client, &job.id, output),
             Add { dataset, file, from, settings: Settings { query, every, at }, .. } => {
                 let mut new = NewJob::default();
-                (new.dataset, new.file, new.from) = (dataset.resolve(&client)?, file, from);
+                new.dataset = dataset.resolve(&client)?;
+                new.file = file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
+                new.from = from;
                 (new.query, new.every_minutes, new.at) = (query, every, at);
                 ("Added", client.add_job(&new).map_err(old)?)
             }
@@ -152,12 +160,22 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     }
     let run = answer.value.last_run.filter(|run| Some(run) != before.as_ref());
     let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
-    let (file, why) =
-        (clean(&answer.value.definition.file), clean(run.message.as_deref().unwrap_or_default()));
+    let is_every_file = answer.value.definition.is_every_file();
+    let file = clean(answer.value.definition.label());
+    let why = clean(run.message.as_deref().unwrap_or_default());
     let rows =
         run.rows.map(|rows| format!(" with {}", count(rows, "row", "rows"))).unwrap_or_default();
     match run.known_outcome() {
         Some(JobOutcome::Published | JobOutcome::Unchanged) if output.is_json() => Ok(()),
+        Some(JobOutcome::Published) if is_every_file => {
+            Ok(output.done(&format!("Published {why}{rows}"))?)
+        }
+        Some(JobOutcome::Held | JobOutcome::Failed) if is_every_file => {
+            let error = Error::refused(format!("not every file was published: {why}"));
+            Err(error
+                .hints(run.hint)
+                .hint(format!("`dela job files {}` lists all files", clean(id))))
+        }
         Some(JobOutcome::Published) => Ok(output.done(&format!("Published {file}{rows}"))?),
         Some(JobOutcome::Unchanged) => Ok(output.done(&format!("{file} is up to date"))?),
         Some(JobOutcome::Held) => {
@@ -192,6 +210,20 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
         output.say(&format!("the operator has defined {}", clean(&list.sources.join(", "))));
     }
     Ok(())
+}
+
+fn files(job: &Job, output: &mut Output) -> Result<(), Error> {
+    if !job.definition.is_every_file() {
+        output.say(&format!("the job publishes only {}", clean(&job.definition.file)));
+        return Ok(());
+    }
+    let mut table = Table::new([Left("FILE"), Left("STATE"), Left("MESSAGE")]);
+    for file in job.files.iter().cloned() {
+        let needs_attention = file.known_state().is_some_and(JobState::needs_attention);
+        let message = file.last_run.and_then(|run| run.message).filter(|_| needs_attention);
+        table.row([file.name, file.state, message.unwrap_or_default()]);
+    }
+    Ok(output.table(&table)?)
 }
 
 fn log(log: &JobLog, output: &mut Output) -> Result<(), Error> {

@@ -1,14 +1,15 @@
-//! Jobs: each fetches one file on a schedule, and submits it as an edition.
+//! Jobs: each fetches a file, or a folder's files, on a schedule, and submits them as editions.
 //!
 //! `source` parses where a job fetches from, `settings` has the operator's definitions, and `run`
 //! starts the jobs that are due. `deliver` gets the bytes from `fetch`, and submits them if `decision`
 //! finds a change. `entry` has a job's stored state, its schedule and its retries, and `interruption`
-//! keeps a job from undoing a person's change.
+//! keeps a job from undoing a person's change. `target` has the state of one file, `series` delivers
+//! every file of a folder, and `status` describes a job as it is now.
 //!
 //! Invariants:
 //! - A run that fails or has a finding leaves the previous edition public.
 //! - Staff choose a database, folder or command by name, and never see its definition.
-//! - A removal of the file stops its job until a person resumes it, also after a restore.
+//! - A removed file is not fetched until a person resumes its job, also after a restore.
 //! - A restored job fetches nothing until a person resumes it, because its definition may be outdated.
 
 use std::collections::BTreeMap;
@@ -25,9 +26,10 @@ use dela_protocol::id::EntityId;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
-use self::entry::{Delivery, JobEntry};
-use self::interruption::Interruption;
+use self::entry::JobEntry;
+use self::interruption::{Interruption, delivery_age, editions_of};
 use self::source::Source;
+use self::target::Delivery;
 use crate::publish::Publisher;
 use crate::query::Index;
 use crate::tasks::{Tasks, blocking};
@@ -43,13 +45,17 @@ mod folder;
 mod interruption;
 mod postgres;
 mod run;
+mod series;
 mod settings;
 mod source;
+mod status;
+mod target;
 
 pub use error::{JobError, Reason};
 pub use fetch::{Fetched, RunHandle};
 pub use settings::{JobAccess, JobSettings};
 pub use source::{suggested_name, without_parameters};
+pub(crate) use status::{Fault, JobHealth};
 
 /// The most jobs. At a minute each, two at a time, they finish within a day.
 const JOBS_MAX: usize = 2_000;
@@ -93,6 +99,7 @@ impl Jobs {
         }
         let mut entries = BTreeMap::new();
         for mut entry in JOB.load_all(&folder)? {
+            entry.upgrade();
             if review::is_required(&folder.join(&entry.id)) {
                 entry.is_restored = true;
                 entry.requests = 0;
@@ -116,41 +123,27 @@ impl Jobs {
         Ok(jobs)
     }
 
-    /// Lists the jobs, and the sources that the operator has defined.
+    /// Lists the jobs, and the sources that the operator has defined. Reads the disk.
     pub fn list(&self) -> JobList {
         let mut list = JobList::default();
-        list.jobs = self.0.entries.lock().values().map(|entry| self.view(entry)).collect();
+        let all: Vec<_> =
+            self.0.entries.lock().values().map(|entry| self.snapshot(entry)).collect();
+        list.jobs = all.into_iter().map(|snapshot| self.view(snapshot)).collect();
         list.jobs.sort_by_cached_key(|job| {
             (!job.known_state().is_some_and(JobState::needs_attention), job.title.clone())
         });
-        list.sources = self.0.access.names();
+        list.sources = self.sources();
         list
     }
 
-    /// Returns whether a job waits for a person after a restore. One that is paused anyway does not.
-    pub(crate) fn awaits_review(&self, id: &str) -> bool {
-        self.read(id, |entry| entry.is_restored && !entry.is_paused).unwrap_or(false)
+    /// Returns the sources that the operator has defined.
+    pub fn sources(&self) -> Vec<String> {
+        self.0.access.names()
     }
 
-    /// Returns whether the file that a job last fetched was held and then discarded, so that the
-    /// public one is outdated. Reads the disk.
-    pub(crate) fn has_discarded_file(&self, id: &str) -> bool {
-        let Ok(mut job) = self.read(id, Clone::clone) else { return false };
-        let Ok(editions) = self.follow_editions(&mut job) else { return false };
-        if job.held.is_none()
-            || self.0.publisher.has_held_edition(&job.dataset, &job.definition.file)
-        {
-            return false;
-        }
-        // Any other edition was uploaded by a person.
-        editions
-            .first()
-            .is_none_or(|public| job.delivered.is_some_and(|last| last.file == public.file))
-    }
-
-    /// Returns a job.
+    /// Returns a job. Reads the disk.
     pub fn get(&self, id: &str) -> Result<Job, JobError> {
-        self.read(id, |entry| self.view(entry))
+        Ok(self.view(self.read(id, |entry| self.snapshot(entry))?))
     }
 
     /// Returns a job's latest runs.
@@ -167,30 +160,29 @@ impl Jobs {
         })
     }
 
-    fn is_removed(&self, entry: &JobEntry) -> bool {
-        self.0.publisher.last_removal(entry.dataset, &entry.definition.file) > entry.known_removal
-    }
-
-    fn view(&self, entry: &JobEntry) -> Job {
-        entry.view(
-            self.0.running.lock().get(&entry.id).map(RunHandle::progress),
-            self.is_removed(entry),
-        )
+    /// Fails if any job `is_rival` for a file.
+    fn refuse_rival(&self, is_rival: impl Fn(&JobEntry) -> bool) -> Result<(), JobError> {
+        match self.0.entries.lock().values().find(|other| is_rival(other)) {
+            Some(other) => {
+                Err(Reason::Exists
+                    .because(format!("the job {} already publishes this file", other.id)))
+            }
+            None => Ok(()),
+        }
     }
 
     /// Validates a new job. `dataset` is `None` for one that is yet to be published.
     pub fn check(&self, new: &NewJob, dataset: Option<EntityId>) -> Result<(), JobError> {
         Source::parse(new, &self.0.access)?;
-        let entries = self.0.entries.lock();
-        if let Some(other) = entries
-            .values()
-            .find(|job| Some(job.dataset) == dataset && job.definition.file == new.file)
-        {
-            return Err(
-                Reason::Exists.because(format!("the job {} already publishes this file", other.id))
-            );
+        if let Some(dataset) = dataset {
+            self.refuse_rival(|other| {
+                let is_twin = other.dataset == dataset
+                    && other.definition.file == new.file
+                    && other.definition.from == new.from;
+                is_twin || other.publishes(dataset, &new.file)
+            })?;
         }
-        if entries.len() >= JOBS_MAX {
+        if self.0.entries.lock().len() >= JOBS_MAX {
             return Err(
                 Reason::Exists.because(format!("the node has {JOBS_MAX} jobs, which is the limit"))
             );
@@ -198,7 +190,7 @@ impl Jobs {
         Ok(())
     }
 
-    /// Adds a job. It runs at once, unless its first file `is_published` after a review.
+    /// Adds a job. It runs at once, unless its only file `is_published` after a review.
     pub async fn add(
         &self,
         new: NewJob,
@@ -216,15 +208,25 @@ impl Jobs {
             let publisher = &jobs.0.publisher;
             jobs.check(&new, Some(dataset))?;
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
-            jobs.acknowledge_removals(&mut entry);
-            let editions = jobs.editions(&entry)?;
-            entry.first_editions = Some(editions.iter().map(|edition| edition.file).collect());
-            if is_published {
-                entry.delivered =
-                    editions.first().map(|first| Delivery::reviewed(first.file, first.issued_at));
-                entry.interruption = None;
+            entry.next_at = now();
+            if let Some(mut target) = entry.only_target() {
+                jobs.acknowledge_removals(&mut target);
+                let files = jobs.public_files(dataset)?;
+                let editions = editions_of(&files, &target.name);
+                let state = &mut target.state;
+                state.first_editions = Some(editions.iter().map(|edition| edition.file).collect());
+                if is_published {
+                    state.delivered = editions
+                        .first()
+                        .map(|first| Delivery::reviewed(first.file, first.issued_at));
+                    state.interruption = None;
+                    entry.next_at = entry.next_regular(now());
+                }
+                entry.store(target);
             }
-            entry.next_at = if is_published { entry.next_regular(now()) } else { now() };
+            if is_published && let Some(series) = &mut entry.series {
+                series.known_removal = Some(publisher.latest_removal());
+            }
             JOB.write(&jobs.0.folder.join(&entry.id), &entry)?;
             Ok(jobs.insert(entry))
         })
@@ -232,7 +234,7 @@ impl Jobs {
     }
 
     fn insert(&self, entry: JobEntry) -> Job {
-        let view = self.view(&entry);
+        let view = self.view(self.snapshot(&entry));
         self.0.entries.lock().insert(entry.id.clone(), entry);
         self.0.changed.send_replace(());
         view
@@ -267,43 +269,36 @@ impl Jobs {
     pub fn change(&self, id: &str, change: JobChange) -> Result<Job, JobError> {
         self.update(id, |entry| {
             // A pause must work while the catalogue is unavailable. The job then counts as overruled.
-            let is_unknown = self.follow_editions(entry).is_err();
-            let is_overruled =
-                is_unknown || (entry.delivered.is_some() && self.delivery_age(entry) != Some(0));
-            if change.is_paused == Some(false) {
-                self.acknowledge_removals(entry);
-                // A file that is gone is fetched again, even from an unchanged source.
-                if self.delivery_age(entry).is_none()
-                    && !self.0.index.driver_status().is_recovering()
-                {
-                    entry.delivered = None;
+            let files = self.follow_editions(entry).ok();
+            let mut overruled = Vec::new();
+            for mut target in entry.targets() {
+                let age = files.as_ref().and_then(|files| delivery_age(&target, files));
+                if files.is_none() || (target.state.delivered.is_some() && age != Some(0)) {
+                    overruled.push(target.name.clone());
+                }
+                if change.is_paused == Some(false) && entry.has_source_for(&target.name) {
+                    self.acknowledge_removals(&mut target);
+                    // A file that is gone is fetched again, even from an unchanged source.
+                    if age.is_none() && !self.0.index.driver_status().is_recovering() {
+                        target.state.delivered = None;
+                    }
+                    entry.store(target);
                 }
             }
             let before = entry.definition.clone();
             let is_outdated = entry.apply(change, now());
-            if is_overruled && entry.delivered.is_none() {
-                entry.interruption = entry.interruption.max(Some(Interruption::Change));
+            for mut target in entry.targets() {
+                let state = &mut target.state;
+                if state.delivered.is_none() && overruled.contains(&target.name) {
+                    state.interruption = state.interruption.max(Some(Interruption::Change));
+                    entry.store(target);
+                }
             }
             if entry.definition != before {
                 Source::parse(&entry.definition, &self.0.access)?;
             }
             Ok(is_outdated)
         })
-    }
-
-    /// Returns whether a restored job's source differs from the public file, and no person has chosen
-    /// between them.
-    pub(crate) fn has_diverged(&self, id: &str) -> bool {
-        self.read(id, Clone::clone)
-            .is_ok_and(|job| job.may_have_diverged && self.delivery_age(&job) != Some(0))
-    }
-
-    /// Returns how many editions are newer than the job's last delivery, if that is still listed.
-    fn delivery_age(&self, job: &JobEntry) -> Option<usize> {
-        let delivery = job.delivered.as_ref()?;
-        let files = self.0.index.public_files(&self.0.index.own(), &job.dataset);
-        let named = files.iter().flatten().filter(|file| file.name == job.definition.file);
-        named.flat_map(|file| &file.editions).position(|edition| edition.file == delivery.file)
     }
 
     /// Removes a job. Its file stays published. Writes to the disk.

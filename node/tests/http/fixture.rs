@@ -121,6 +121,12 @@ impl Node {
         self.router = router(self.app.clone());
     }
 
+    /// Makes the API and the pages use these jobs.
+    pub(crate) fn use_jobs(&mut self, jobs: dela_core::jobs::Jobs) {
+        self.app = self.app.clone().with_jobs(jobs);
+        self.router = router(self.app.clone());
+    }
+
     /// Returns the number of files in a subfolder of the data folder.
     pub(crate) fn files_in(&self, folder: &str) -> usize {
         std::fs::read_dir(self.dir.path().join(folder)).unwrap().count()

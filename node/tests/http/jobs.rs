@@ -12,11 +12,13 @@ use serde_json::{Value, from_value, json};
 
 use super::fixture::{Node, empty_node};
 use super::held::{only_waiting, table, waiting};
+use super::notices::Program;
 use super::requests::call;
 use super::site::Site;
 use super::{get, write};
 
 mod contracts;
+mod series;
 
 /// Only a failing test waits this long.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -465,4 +467,49 @@ async fn any_url_can_be_fetched_as_it_is() {
     steward.change(json!({ "from": format!("download:{}", steward.site.address(path)) }));
     steward.run().await;
     assert_eq!(steward.public().await, table(21, 0));
+}
+
+#[tokio::test]
+async fn an_accepted_edition_ends_the_hold_and_removing_the_old_one_stops_nothing() {
+    let mut steward = Steward::new().await;
+    assert_eq!(steward.export(&table(10, 0)).await, "held");
+    steward.accept().await;
+    let old = blake3::hash(table(20, 0).as_bytes());
+    steward.send("DELETE", &format!("/files?name=natt.csv&edition={old}"), "").await;
+    assert_eq!(steward.jobs.get(&steward.id).unwrap().state, "published");
+    assert!(steward.problems().is_empty());
+
+    steward.site.serve("/export", "text/csv", table(11, 0));
+    steward.restart_overdue().await;
+    assert_eq!(steward.scheduled_run().await, "published");
+    assert_eq!(steward.export(&table(20, 0)).await, "held");
+    assert!(steward.accept().await.contains("may undo"));
+}
+
+#[tokio::test]
+async fn neither_a_pause_nor_a_discard_is_announced_as_a_resolution() {
+    let steward = Steward::new().await;
+    let program = Program::start(&[]);
+    let app = steward.node.app.clone().with_jobs(steward.jobs.clone());
+    let resolved = || {
+        let pending = app.notifications(Language::English).unwrap();
+        program.teller(steward.node.dir.path()).dispatch(&pending, dela_os::clock::now()).unwrap();
+        program.bodies().iter().filter(|body| body["type"] == "resolved").count()
+    };
+    steward.site.raw("/export", "HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n", false);
+    steward.failure().await;
+    assert_eq!(resolved(), 0);
+    steward.change(json!({ "is_paused": true }));
+    assert!(steward.problems().is_empty());
+    assert_eq!(resolved(), 0);
+
+    steward.change(json!({ "is_paused": false }));
+    for _ in 0..2 {
+        assert_eq!(steward.export(&table(2, 0)).await, "held");
+        assert_eq!(resolved(), 0);
+        call(&steward.node, "DELETE", &only_waiting(&steward.node).await.0).await;
+        assert_eq!(resolved(), 0);
+    }
+    assert_eq!(steward.export(&table(21, 0)).await, "published");
+    assert_eq!(resolved(), 2);
 }

@@ -1,6 +1,6 @@
 //! The states of jobs as types. The API sends them as strings, so that a release can add more.
 
-use super::{Job, JobRun};
+use super::{Job, JobFile, JobRun};
 
 /// How a run of a job ended.
 #[doc(hidden)]
@@ -61,6 +61,12 @@ impl JobState {
         }
     }
 
+    fn from_name(name: &str) -> Option<Self> {
+        let others = [Self::New, Self::Running, Self::Paused, Self::Removed];
+        let idle = JobOutcome::from_name(name).map(Self::Idle);
+        idle.or_else(|| others.into_iter().find(|state| state.as_str() == name))
+    }
+
     /// Returns whether the job's file will stay outdated unless something is corrected.
     pub const fn needs_attention(self) -> bool {
         matches!(self, Self::Removed | Self::Idle(JobOutcome::Held | JobOutcome::Failed))
@@ -71,15 +77,21 @@ impl Job {
     /// Returns its state, or `None` for one of a later release.
     #[doc(hidden)]
     pub fn known_state(&self) -> Option<JobState> {
-        let others = [JobState::New, JobState::Running, JobState::Paused, JobState::Removed];
-        let idle = JobOutcome::from_name(&self.state).map(JobState::Idle);
-        idle.or_else(|| others.into_iter().find(|state| self.is(*state)))
+        JobState::from_name(&self.state)
     }
 
     /// Returns whether it is in this state.
     #[doc(hidden)]
     pub fn is(&self, state: JobState) -> bool {
         self.state == state.as_str()
+    }
+}
+
+impl JobFile {
+    /// Returns its state, or `None` for one of a later release.
+    #[doc(hidden)]
+    pub fn known_state(&self) -> Option<JobState> {
+        JobState::from_name(&self.state)
     }
 }
 

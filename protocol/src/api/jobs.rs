@@ -12,7 +12,8 @@ use crate::time::Timestamp;
 pub struct NewJob {
     /// The dataset: its id, a prefix of that, or its IRI.
     pub dataset: String,
-    /// The name of the file that the job publishes.
+    /// The name of the file that the job publishes. With `*`, it publishes every matching file of a
+    /// folder, each under its own name.
     pub file: String,
     /// An HTTP or PostgreSQL URL, `database:NAME`, `folder:NAME/PATTERN` or `command:NAME`.
     pub from: String,
@@ -23,6 +24,23 @@ pub struct NewJob {
     /// The time of day in UTC, as `HH:MM`, for an interval of whole days. The default is between
     /// 03:00 and 04:00.
     pub at: Option<String>,
+}
+
+impl NewJob {
+    /// The `file` of a job that publishes every matching file. It is no field of its own, because
+    /// released clients reject a definition with unknown fields.
+    pub const EVERY_FILE: &str = "*";
+
+    /// Returns whether the job publishes every matching file of a folder.
+    pub fn is_every_file(&self) -> bool {
+        self.file == Self::EVERY_FILE
+    }
+
+    /// Returns the name of the job's file, or the pattern of its files.
+    pub fn label(&self) -> &str {
+        let pattern = self.from.rsplit_once('/').map(|(_, pattern)| pattern);
+        pattern.filter(|pattern| self.is_every_file() && !pattern.is_empty()).unwrap_or(&self.file)
+    }
 }
 
 /// `PATCH /api/v1/jobs/{id}`: the settings to change.
@@ -54,13 +72,31 @@ pub struct Job {
     pub definition: NewJob,
     /// The title of its dataset at the last run.
     pub title: String,
-    /// `new`, `running`, `paused`, `removed`, or the outcome of its last run.
+    /// `new`, `running`, `paused`, `removed`, or the outcome of its last run. `held` becomes
+    /// `published` when a person accepts the edition.
     pub state: String,
     /// When it runs next, unless it is paused.
     pub next_at: Option<Timestamp>,
     /// The progress of the current run, once it has started.
     pub progress: Option<JobProgress>,
     /// The last run that has ended.
+    pub last_run: Option<JobRun>,
+    /// The files in the folder at the last run, if the job publishes every matching file.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<JobFile>,
+}
+
+/// A file of a job that publishes every matching file.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobFile {
+    /// Its name, in the folder and in the dataset.
+    pub name: String,
+    /// `new` while it waits for the review of the job's first file, `removed`, or the outcome of
+    /// its last run.
+    pub state: String,
+    /// Its part of the last run.
     pub last_run: Option<JobRun>,
 }
 
@@ -92,7 +128,7 @@ pub struct JobRun {
     pub rows: Option<u64>,
     /// The kind of failure, such as `incomplete` or `database`.
     pub reason: Option<String>,
-    /// Why it failed or was held.
+    /// Why it failed or was held, or which files of a folder it published.
     pub message: Option<String>,
     /// The remedy.
     pub hint: Option<String>,

@@ -8,7 +8,7 @@ use dela_catalogue::fetch::Validators;
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
 
-use super::entry::Delivery;
+use super::target::Delivery;
 
 /// How long conditional requests are used, in case a server's validators are wrong.
 const CACHED_FOR: Duration = Duration::from_secs(7 * 24 * 60 * 60);

@@ -2,65 +2,72 @@
 
 use dela_catalogue::language::Language;
 use dela_os::clock::now;
-use dela_protocol::api::{JobOutcome, JobRun};
-use dela_protocol::edition::Edition;
+use dela_protocol::api::{JobOutcome, JobRun, NewJob};
+use dela_protocol::edition::{DataFile, Edition};
 
 use super::decision::{Baseline, Decision};
-use super::entry::{Delivery, JobEntry};
+use super::entry::JobEntry;
 use super::fetch::{Previous, cancelled};
-use super::interruption::Interruption;
-use super::{Fetched, JobError, Jobs, Reason, RunHandle};
+use super::interruption::{Interruption, editions_of};
+use super::target::{Delivery, Target};
+use super::{Fetched, JobError, Jobs, Reason, RunHandle, series};
 use crate::publish::review::concerns;
-use crate::publish::{CommitError, EditionOptions, EditionSource, PublishError, Submitter};
+use crate::publish::{
+    CommitError, Concern, EditionOptions, EditionSource, PublishError, Submitter,
+};
 use crate::query::DatasetName;
 use crate::tasks::blocking;
 
 /// How many of the reasons for a hold a job's log has. `dela held` lists all.
 const REASONS_LOGGED: usize = 3;
 
+/// The circumstances in which one file is delivered.
+#[derive(Clone, Copy)]
+pub(super) struct Attempt<'a> {
+    pub(super) definition: &'a NewJob,
+    pub(super) handle: &'a RunHandle,
+    /// The dataset's shared files.
+    pub(super) files: &'a [DataFile],
+    /// Whether a person requested the run.
+    pub(super) is_requested: bool,
+    /// For a new file in a series, the published file that it must resemble.
+    pub(super) predecessor: Option<&'a str>,
+    /// A reason to review any new edition in the series.
+    pub(super) interruption: Option<Interruption>,
+}
+
 impl Jobs {
-    /// Fetches and submits the file. Updates the job's last delivery and its held file.
+    /// Fetches and submits a job's files, and updates their state.
     pub(super) async fn deliver(
         &self,
         job: &mut JobEntry,
         run: &mut JobRun,
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
+        let files = self.begin(job).await?;
+        let Some(mut target) = job.only_target() else {
+            let listing = self.list_folder(&job.definition, handle.clone()).await?;
+            return Box::pin(self.deliver_series(job, &listing, run, handle)).await;
+        };
+        let attempt = Attempt {
+            definition: &job.definition,
+            handle,
+            files: &files,
+            is_requested: job.requests > 0,
+            predecessor: None,
+            interruption: None,
+        };
+        let result = self.deliver_file(&mut target, attempt, run).await;
+        job.store(target);
+        result
+    }
+
+    /// Brings a job's state up to date, and returns its dataset's shared files. Fails if the job may
+    /// not publish.
+    async fn begin(&self, job: &mut JobEntry) -> Result<Vec<DataFile>, JobError> {
         if job.is_restored {
             return Err(Reason::Restored.because("the job was restored from a backup"));
         }
-        let public = self.public_edition(job).await?;
-        let previous = Previous {
-            validators: self.baseline(job, public.as_ref()).validators(now()).cloned(),
-            columns: public.as_ref().map(column_names).unwrap_or_default(),
-        };
-        let fetched = self.fetch(job.definition.clone(), previous, handle.clone()).await?;
-        let Some(fetched) = fetched else { return Ok(JobOutcome::Unchanged) };
-        let delivery = Delivery {
-            file: fetched.received.file,
-            digest: fetched.digest,
-            validators: fetched.validators.clone(),
-            fetched_at: now(),
-            modified_at: fetched.modified_at,
-        };
-        if let Decision::SameAs(file) = self.baseline(job, public.as_ref()).decide(&delivery) {
-            self.discard_held(job).await?;
-            job.delivered = Some(Delivery { file, ..delivery });
-            return Ok(JobOutcome::Unchanged);
-        }
-        let outcome = self.submit(job, fetched, run, handle).await?;
-        if outcome == JobOutcome::Held {
-            job.held = Some(delivery.file);
-        } else {
-            job.held = None;
-            job.interruption = None;
-            job.delivered = Some(delivery);
-        }
-        Ok(outcome)
-    }
-
-    /// Returns the public edition of a job's file. Fails if the job may not publish.
-    async fn public_edition(&self, job: &mut JobEntry) -> Result<Option<Edition>, JobError> {
         let publisher = &self.0.publisher;
         let dataset = job.dataset;
         publisher.refuse_while_recovering().map_err(PublishError::from)?;
@@ -69,61 +76,152 @@ impl Jobs {
         {
             return Err(Reason::Dataset.because("the dataset is withdrawn or not public"));
         }
-        let (jobs, mut entry) = (self.clone(), job.clone());
-        let follow = move || jobs.follow_editions(&mut entry).map(|editions| (editions, entry));
-        let (editions, followed) = blocking(follow).await?;
+        let jobs = self.clone();
+        let mut entry = job.clone();
+        let follow = move || Ok::<_, JobError>((jobs.follow_editions(&mut entry)?, entry));
+        let (files, followed) = blocking(follow).await?;
         *job = followed;
-        let has_vanished = editions.is_empty() && job.delivered.is_some();
-        if has_vanished || self.is_removed(job) {
-            return Err(Reason::Removed.because("the job's file was removed or renamed"));
-        }
-        Ok(editions.into_iter().next())
+        Ok(files)
     }
 
-    fn baseline<'a>(&self, job: &'a JobEntry, public: Option<&Edition>) -> Baseline<'a> {
+    /// Fetches and submits one file. Updates its last delivery and its held file.
+    pub(super) async fn deliver_file(
+        &self,
+        target: &mut Target,
+        attempt: Attempt<'_>,
+        run: &mut JobRun,
+    ) -> Result<JobOutcome, JobError> {
+        let public = editions_of(attempt.files, &target.name).first();
+        let has_vanished = public.is_none() && target.state.delivered.is_some();
+        if has_vanished || self.is_removed(target) {
+            return Err(Reason::Removed.because("the job's file was removed or renamed"));
+        }
+        let baseline = self.baseline(target, attempt, public);
+        let validators = baseline.validators(now()).cloned();
+        let definition = attempt.definition.clone();
+        let handle = attempt.handle.clone();
+        let fetched = if definition.is_every_file() {
+            let known = validators.filter(|_| !attempt.is_requested);
+            self.fetch_named(&definition, target.name.clone(), known, handle).await?
+        } else {
+            let columns = public.map(column_names).unwrap_or_default();
+            self.fetch(definition, Previous { validators, columns }, handle).await?
+        };
+        let Some(fetched) = fetched else { return Ok(JobOutcome::Unchanged) };
+        let delivery = Delivery {
+            file: fetched.received.file,
+            digest: fetched.digest,
+            validators: fetched.validators.clone(),
+            fetched_at: now(),
+            modified_at: fetched.modified_at,
+        };
+        if let Decision::SameAs(file) = baseline.decide(&delivery) {
+            self.discard_held(target).await?;
+            target.state.delivered = Some(Delivery { file, ..delivery });
+            return Ok(JobOutcome::Unchanged);
+        }
+        target.state.interruption = target.state.interruption.max(attempt.interruption);
+        let outcome = Box::pin(self.submit(target, fetched, attempt, run)).await?;
+        let state = &mut target.state;
+        if outcome == JobOutcome::Held {
+            state.held = Some(delivery.file);
+            state.held_at = Some(run.started_at);
+        } else {
+            state.held = None;
+            state.interruption = None;
+            state.may_have_diverged = false;
+            state.delivered = Some(delivery);
+        }
+        Ok(outcome)
+    }
+
+    fn baseline<'a>(
+        &self,
+        target: &'a Target,
+        attempt: Attempt<'_>,
+        public: Option<&Edition>,
+    ) -> Baseline<'a> {
         let files = self.0.publisher.files();
+        let public = public.map(|edition| edition.file).filter(|file| files.find(file).is_some());
+        // A person who fetches a new month does not mean to reopen the corrections of old ones.
+        let is_meant = !attempt.definition.is_every_file()
+            || public.is_none()
+            || target.state.may_have_diverged;
         Baseline {
-            delivered: job.delivered.as_ref(),
-            held: job.held,
-            public: public.map(|edition| edition.file).filter(|file| files.find(file).is_some()),
-            is_requested: job.requests > 0,
+            delivered: target.state.delivered.as_ref(),
+            held: target.state.held,
+            public,
+            is_requested: attempt.is_requested && is_meant,
         }
     }
 
     /// Discards the job's held file, which its source no longer has.
-    async fn discard_held(&self, job: &mut JobEntry) -> Result<(), JobError> {
-        let Some(file) = job.held.take() else { return Ok(()) };
-        let dataset = job.dataset;
-        let publisher = &self.0.publisher;
-        publisher.drop_held(move |held| held.dataset == dataset && held.edition == file).await?;
-        Ok(())
+    async fn discard_held(&self, target: &mut Target) -> Result<(), JobError> {
+        let Some(file) = target.state.held.take() else { return Ok(()) };
+        let dataset = target.dataset;
+        let name = target.name.clone();
+        let dropping = self.0.publisher.drop_held(move |held| {
+            held.dataset == dataset && held.name == name && held.edition == file
+        });
+        Ok(dropping.await?)
+    }
+
+    /// Returns a reason to hold a file that comes from its history, and not from its content.
+    fn review_reason(
+        &self,
+        target: &Target,
+        fetched: &Fetched,
+        attempt: Attempt<'_>,
+    ) -> Option<Concern> {
+        if let Some(interruption) = target.state.interruption {
+            return Some(interruption.concern());
+        }
+        let hash = fetched.received.file;
+        let is_among = |editions: &[Edition]| editions.iter().any(|edition| edition.file == hash);
+        if !is_among(editions_of(attempt.files, &target.name))
+            && self.removals(target.dataset).iter().any(|removal| removal.file == hash)
+        {
+            return Some(concerns::overruled());
+        }
+        if attempt.predecessor.is_some()
+            && let Some(original) = attempt.files.iter().find(|file| is_among(&file.editions))
+        {
+            return Some(series::copy_of(&original.name));
+        }
+        let is_older = fetched.modified_at? < target.state.delivered.as_ref()?.modified_at?;
+        is_older.then(concerns::older_file)
     }
 
     async fn submit(
         &self,
-        job: &JobEntry,
+        target: &Target,
         fetched: Fetched,
+        attempt: Attempt<'_>,
         run: &mut JobRun,
-        handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
         let publisher = &self.0.publisher;
-        let name = &job.definition.file;
-        let mut options =
-            EditionOptions::new(Some(job.dataset), name, Submitter::Job, Language::English);
+        let handle = attempt.handle;
+        let mut options = EditionOptions::new(
+            Some(target.dataset),
+            &target.name,
+            Submitter::Job,
+            Language::English,
+        );
+        options.review = self.review_reason(target, &fetched, attempt);
         options.declared = fetched.declared;
         options.is_paged = fetched.is_paged;
-        let delivered = job.delivered.as_ref();
-        options.succeeds = delivered.map(|last| last.file);
-        let times = fetched.modified_at.zip(delivered.and_then(|last| last.modified_at));
-        let is_older = times.is_some_and(|(new, last)| new < last);
-        let interruption = job.interruption.map(Interruption::concern);
-        options.review = interruption.or_else(|| is_older.then(concerns::older_file));
+        options.succeeds = target.state.delivered.as_ref().map(|last| last.file);
         let reading = Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
-        let plan = handle.stop.run_until_cancelled(reading).await.ok_or_else(cancelled)??;
+        let mut plan = handle.stop.run_until_cancelled(reading).await.ok_or_else(cancelled)??;
+        // A person may have uploaded the first edition while the job was fetching.
+        if editions_of(attempt.files, &target.name).is_empty() && plan.replaced_edition().is_some()
+        {
+            plan.options.review.get_or_insert_with(concerns::overruled);
+        }
         run.rows = plan.file.edition.tables.first().map(|table| table.rows);
 
-        let is_wanted = || !handle.stop.is_cancelled() && !self.is_removed(job);
-        match publisher.commit_if(job.dataset, plan, is_wanted).await {
+        let is_wanted = || !handle.stop.is_cancelled() && !self.is_removed(target);
+        match publisher.commit_if(target.dataset, plan, is_wanted).await {
             Ok(Some(is_new)) => {
                 Ok(if is_new { JobOutcome::Published } else { JobOutcome::Unchanged })
             }

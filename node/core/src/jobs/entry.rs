@@ -3,14 +3,15 @@
 use std::io;
 use std::time::Duration;
 
-use dela_catalogue::fetch::Validators;
-use dela_protocol::api::{Job, JobChange, JobProgress, JobRun, JobState, NewJob};
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::api::{JobChange, JobOutcome, JobRun, NewJob};
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::interruption::Interruption;
+use super::series::Series;
 use super::source::masked;
+use super::target::{Target, TargetState};
 use super::{JobError, Reason};
 use crate::fetch::backoff::{self, RunResult};
 
@@ -18,6 +19,9 @@ const DAY_MINUTES: u32 = 24 * 60;
 
 /// The runs in a job's log: a month of daily ones.
 const RUNS_MAX: usize = 31;
+
+/// The longest interval while files wait for the review of a job's first, so that they follow it soon.
+const WAITING_INTERVAL_MAX: Duration = Duration::from_secs(60 * 60);
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct JobEntry {
@@ -29,56 +33,17 @@ pub(super) struct JobEntry {
     /// Whether it was restored from a backup, and no person has resumed it since.
     #[serde(skip)]
     pub(super) is_restored: bool,
-    /// Whether it was resumed after a restore, and its delivery has not been public since. The public
-    /// edition may then be a person's correction, or the job's own from after the backup.
-    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    pub(super) may_have_diverged: bool,
-    /// Why its next new file waits for a person, until one of its files is public again.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) interruption: Option<Interruption>,
-    /// The file's editions when the job was added. They matter until its first delivery.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) first_editions: Option<Vec<FileId>>,
-    /// The file's last removal when a person added or resumed the job.
-    pub(super) known_removal: Option<Timestamp>,
     /// It changes only when a run ends, so an interrupted run is repeated after a restart.
     pub(super) next_at: Timestamp,
     /// The requests for a run that no finished run has served.
     pub(super) requests: u32,
-    pub(super) delivered: Option<Delivery>,
-    /// The last file that was held.
-    pub(super) held: Option<FileId>,
-    pub(super) runs: Vec<JobRun>,
-}
-
-/// The last file that a job published.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Delivery {
-    pub(super) file: FileId,
-    pub(super) digest: Option<u64>,
-    pub(super) validators: Validators,
-    pub(super) fetched_at: Timestamp,
-    /// When the file in a folder was last modified.
+    /// The state of its file, unless it publishes every matching file.
+    #[serde(flatten)]
+    single: TargetState,
+    /// The state of its files, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) modified_at: Option<Timestamp>,
-}
-
-impl Delivery {
-    /// Returns the delivery of a file that a person has reviewed and published.
-    pub(super) fn reviewed(file: FileId, fetched_at: Timestamp) -> Self {
-        Self {
-            file,
-            digest: None,
-            validators: Validators::default(),
-            fetched_at,
-            modified_at: None,
-        }
-    }
-
-    /// Returns whether it has the same bytes, or the same rows in another order.
-    pub(super) fn has_same_rows(&self, other: &Self) -> bool {
-        self.file == other.file || (self.digest.is_some() && self.digest == other.digest)
-    }
+    pub(super) series: Option<Series>,
+    pub(super) runs: Vec<JobRun>,
 }
 
 /// Returns a job's interval and its time of day, in minutes.
@@ -107,24 +72,83 @@ impl JobEntry {
         let random = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
         Ok(Self {
             id: format!("{:012x}", random >> 16),
+            series: definition.is_every_file().then(Series::default),
             definition,
             dataset,
             title,
             is_paused: false,
             is_restored: false,
-            may_have_diverged: false,
-            interruption: None,
-            first_editions: None,
-            known_removal: None,
             next_at: Timestamp::default(),
             requests: 0,
-            delivered: None,
-            held: None,
+            single: TargetState::default(),
             runs: Vec::new(),
         })
     }
 
-    fn every(&self) -> Duration {
+    /// Completes a job that an earlier release has stored.
+    pub(super) fn upgrade(&mut self) {
+        if self.single.held.is_some() && self.single.held_at.is_none() {
+            let hold = self.runs.iter().find(|run| run.known_outcome() == Some(JobOutcome::Held));
+            self.single.held_at = hold.map(|run| run.started_at);
+        }
+    }
+
+    /// Returns its file, unless it publishes every matching file.
+    pub(super) fn only_target(&self) -> Option<Target> {
+        self.series.is_none().then(|| Target {
+            dataset: self.dataset,
+            name: self.definition.file.clone(),
+            state: self.single.clone(),
+        })
+    }
+
+    /// Returns all its files.
+    pub(super) fn targets(&self) -> Vec<Target> {
+        let members = self.series.iter().flat_map(|series| series.targets(self.dataset));
+        members.chain(self.only_target()).collect()
+    }
+
+    /// Replaces the state of one of its files.
+    pub(super) fn store(&mut self, target: Target) {
+        match &mut self.series {
+            Some(series) => series.members.entry(target.name).or_default().state = target.state,
+            None => self.single = target.state,
+        }
+    }
+
+    /// Takes over the state of the files from a run's copy of the job.
+    pub(super) fn adopt(&mut self, copy: &Self) {
+        self.single.clone_from(&copy.single);
+        self.series.clone_from(&copy.series);
+    }
+
+    /// Returns whether it keeps this file of a dataset up to date.
+    pub(super) fn publishes(&self, dataset: EntityId, name: &str) -> bool {
+        self.dataset == dataset
+            && self.series.as_ref().map_or(self.definition.file == name, |series| series.owns(name))
+    }
+
+    /// Returns whether its source has one of its files. An archived file does not count.
+    pub(super) fn has_source_for(&self, name: &str) -> bool {
+        let member = self.series.as_ref().and_then(|series| series.members.get(name));
+        member.is_none_or(|member| member.is_present)
+    }
+
+    /// Lets the job run again. After a restore, its next editions need a review.
+    fn resume(&mut self) {
+        let was_restored = core::mem::take(&mut self.is_restored);
+        let cause = was_restored.then_some(Interruption::Restore);
+        for mut target in self.targets() {
+            target.state.interruption = target.state.interruption.max(cause);
+            target.state.may_have_diverged = was_restored;
+            self.store(target);
+        }
+        if let Some(series) = &mut self.series {
+            series.interruption = series.interruption.max(cause);
+        }
+    }
+
+    pub(super) fn every(&self) -> Duration {
         Duration::from_secs(60) * self.definition.every_minutes.unwrap_or(DAY_MINUTES)
     }
 
@@ -147,7 +171,7 @@ impl JobEntry {
         }
     }
 
-    const fn is_scheduled(&self) -> bool {
+    pub(super) const fn is_scheduled(&self) -> bool {
         !self.is_paused && !self.is_restored
     }
 
@@ -169,10 +193,8 @@ impl JobEntry {
         job.at = change.at.or(job.at.take().filter(|_| is_daily)).filter(stated);
         let has_new_source = (&job.from, &job.query) != (&before.from, &before.query);
         if has_new_source || change.is_paused == Some(false) {
-            self.interruption =
-                self.interruption.max(self.is_restored.then_some(Interruption::Restore));
-            self.may_have_diverged = core::mem::take(&mut self.is_restored);
-            self.delivered.take_if(|_| has_new_source);
+            self.resume();
+            self.single.delivered.take_if(|_| has_new_source);
             self.next_at = now;
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
@@ -190,6 +212,9 @@ impl JobEntry {
         self.runs.insert(0, run);
         self.runs.truncate(RUNS_MAX);
         self.next_at = self.next_regular(now);
+        if self.series.as_ref().is_some_and(Series::has_waiting_files) {
+            self.next_at = self.next_at.min(now.after(WAITING_INTERVAL_MAX));
+        }
         if let Some(&JobError { retry_after, .. }) =
             error.filter(|error| error.reason.is_transient())
         {
@@ -199,38 +224,31 @@ impl JobEntry {
             self.next_at = backoff::next(now, self.next_at.since(now), ended, self.jitter());
         }
     }
-
-    fn state(&self, has_started: bool, is_removed: bool) -> JobState {
-        if has_started || self.requests > 0 {
-            JobState::Running
-        } else if self.is_paused {
-            JobState::Paused
-        } else if is_removed {
-            JobState::Removed
-        } else if self.is_restored {
-            JobState::Paused
-        } else {
-            self.runs.first().and_then(JobRun::known_outcome).map_or(JobState::New, JobState::Idle)
-        }
-    }
-
-    pub(super) fn view(&self, progress: Option<JobProgress>, is_removed: bool) -> Job {
-        let mut job = Job::default();
-        job.id.clone_from(&self.id);
-        job.title.clone_from(&self.title);
-        job.definition = self.definition.clone();
-        job.definition.from = masked(&self.definition.from);
-        job.state = self.state(progress.is_some(), is_removed).as_str().into();
-        job.next_at = (self.is_scheduled() && !is_removed).then_some(self.next_at);
-        job.progress = progress;
-        job.last_run = self.runs.first().cloned();
-        job
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_job_of_release_0_3_0_keeps_the_state_of_its_file() {
+        let file = dela_protocol::id::FileId::from_bytes([1; 32]);
+        let at = Timestamp::from_millis(1_000);
+        let validators = dela_catalogue::fetch::Validators::default();
+        let stored = serde_json::json!({
+            "id": "1", "definition": NewJob::default(), "title": "", "is_paused": false,
+            "dataset": EntityId::from_bytes([0; EntityId::BYTES]),
+            "known_removal": at, "next_at": at, "requests": 0, "held": file,
+            "delivered": { "file": file, "digest": u64::MAX, "validators": validators, "fetched_at": at },
+            "runs": [{ "started_at": at, "ended_at": at, "outcome": "held" }],
+        });
+        let mut job: JobEntry = serde_json::from_str(&stored.to_string()).unwrap();
+        job.upgrade();
+        let state = job.only_target().unwrap().state;
+        assert_eq!(state.delivered.unwrap().digest, Some(u64::MAX));
+        assert_eq!(state.held, Some(file));
+        assert_eq!([state.held_at, state.known_removal], [Some(at); 2]);
+    }
 
     #[test]
     fn a_daily_job_keeps_its_time_and_backs_off_after_failures() {

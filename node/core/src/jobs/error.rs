@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::language::{Words, words};
+use dela_protocol::api::JobRun;
 use serde::{Deserialize, Serialize};
 
 use crate::publish::PublishError;
@@ -48,6 +49,8 @@ pub enum Reason {
     Discarded,
     Dataset,
     Node,
+    Full,
+    LeftOut,
 }
 
 impl Reason {
@@ -58,6 +61,11 @@ impl Reason {
     /// Returns the reason with this name in the API.
     pub fn from_code(code: &str) -> Option<Self> {
         serde_json::from_value(code.into()).ok()
+    }
+
+    /// Returns why a run failed, if it did.
+    pub fn of_run(run: &JobRun) -> Option<Self> {
+        Self::from_code(run.reason.as_ref()?)
     }
 
     pub(super) fn code(self) -> Option<String> {
@@ -173,6 +181,18 @@ impl Reason {
                 "Kontrollera att datamängden är publicerad och offentlig, eller ta bort jobbet.",
                 "Check that the dataset is published and public, or remove the job.",
             ),
+            Self::Full => words(
+                "Datamängden har inte plats för fler filer. Ta bort gamla filer ur den och ur \
+                 mappen, eller använd en datamängd och ett mönster per år.",
+                "The dataset has no room for more files. Remove old files from it and from the \
+                 folder, or use one dataset and one pattern for each year.",
+            ),
+            Self::LeftOut => words(
+                "Filen har tagits bort, men ligger kvar i mappen. Flytta den därifrån, eller rätta \
+                 den och återuppta jobbet.",
+                "The file was removed, but is still in the folder. Move it out of the folder, or \
+                 correct it and resume the job. The command is `dela job set ID --resume`.",
+            ),
             Self::Node => words(
                 "Noden kan inte publicera just nu. Be IT att se över driftstatusen.",
                 "The node cannot publish at the moment. Ask the operator to check its health. \
@@ -235,9 +255,8 @@ impl From<PublishError> for JobError {
         match error {
             PublishError::Sensitive { .. } => Reason::Removed
                 .because("the source still has the file that was removed as personal data"),
-            PublishError::Dataset { .. } | PublishError::TooManyFiles => {
-                Reason::Dataset.because(error.to_string())
-            }
+            PublishError::TooManyFiles => Reason::Full.because(error.to_string()),
+            PublishError::Dataset { .. } => Reason::Dataset.because(error.to_string()),
             _ => Reason::Node.because(error.to_string()),
         }
     }

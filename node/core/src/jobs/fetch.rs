@@ -12,8 +12,9 @@ use dela_tables::collect::{Collected, Task};
 use dela_tables::schema::TableSchema;
 use tokio_util::sync::CancellationToken;
 
-use super::source::{Source, format_of, url_of};
-use super::{JobError, Jobs, Reason, command, folder, postgres};
+use super::folder::{Folder, Listing};
+use super::source::{Source, format_of, not_a_folder, url_of};
+use super::{JobError, Jobs, Reason, command, postgres};
 use crate::fetch::spool::{Progress, Spool};
 use crate::fetch::{Limits, Web};
 use crate::links::paging::is_paged;
@@ -44,6 +45,8 @@ pub struct Fetched {
     pub declared: Option<TableSchema>,
     /// Whether it may be one page of an unknown API.
     pub is_paged: bool,
+    /// Its name in a folder.
+    pub name: Option<String>,
     pub(super) validators: Validators,
     pub(super) digest: Option<u64>,
     /// When a folder's file was last modified.
@@ -51,11 +54,12 @@ pub struct Fetched {
 }
 
 impl Fetched {
-    fn new(received: Received) -> Self {
+    pub(super) fn new(received: Received) -> Self {
         Self {
             received,
             declared: None,
             is_paged: false,
+            name: None,
             validators: Validators::default(),
             digest: None,
             modified_at: None,
@@ -103,8 +107,51 @@ impl Jobs {
         &self,
         job: NewJob,
         previous: Previous,
-        mut run: RunHandle,
+        run: RunHandle,
     ) -> Result<Option<Fetched>, JobError> {
+        self.isolated(run, |jobs, run| async move { jobs.fetch_here(&job, &previous, &run).await })
+            .await
+    }
+
+    /// Lists the files that match the pattern of a folder's job.
+    pub(super) async fn list_folder(
+        &self,
+        job: &NewJob,
+        run: RunHandle,
+    ) -> Result<Listing, JobError> {
+        let folder = self.folder_of(job)?;
+        self.isolated(run, |jobs, _| async move { folder.list(&jobs.0.access) }).await
+    }
+
+    /// Fetches one of those files. Returns `None` if it still has the `known` validators.
+    pub(super) async fn fetch_named(
+        &self,
+        job: &NewJob,
+        name: String,
+        known: Option<Validators>,
+        run: RunHandle,
+    ) -> Result<Option<Fetched>, JobError> {
+        let folder = self.folder_of(job)?;
+        self.isolated(run, |jobs, run| async move {
+            let spool = Spool::new(jobs.0.publisher.files(), SHARED_FILE_BYTES_MAX, run.progress)?;
+            folder.copy(name.as_ref(), known.as_ref(), &jobs.0.access, spool).await
+        })
+        .await
+    }
+
+    fn folder_of(&self, job: &NewJob) -> Result<Folder, JobError> {
+        match Source::parse(job, &self.0.access)? {
+            Source::Folder(folder) => Ok(folder),
+            _ => Err(not_a_folder()),
+        }
+    }
+
+    /// Runs `work` on a thread of its own, within the time limit.
+    async fn isolated<T: Send + 'static, F: Future<Output = Result<T, JobError>>>(
+        &self,
+        mut run: RunHandle,
+        work: impl FnOnce(Self, RunHandle) -> F + Send + 'static,
+    ) -> Result<T, JobError> {
         // The thread may be stuck in a read, so it is cancelled and not awaited.
         let jobs = self.clone();
         let outer = run.stop;
@@ -112,7 +159,7 @@ impl Jobs {
         let _stop = run.stop.clone().drop_guard();
         let thread = on_thread(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            let fetching = run.stop.run_until_cancelled(jobs.fetch_here(&job, &previous, &run));
+            let fetching = run.stop.run_until_cancelled(work(jobs, run.clone()));
             runtime.block_on(fetching).ok_or_else(cancelled)?
         });
         let ended = tokio::time::timeout(self.timeout(), outer.run_until_cancelled(thread)).await;
@@ -185,9 +232,10 @@ impl Jobs {
                 let (table, schema) = postgres::copy(&client, &query, format, &mut spool).await?;
                 Fetched::from_table(spool, &table, schema)?
             }
-            Source::Folder { root, pattern } => {
-                let (received, modified_at) = folder::copy(&root, &pattern, access, spool).await?;
-                Fetched { modified_at: Some(modified_at), ..Fetched::new(received) }
+            Source::Folder(folder) => {
+                let listing = folder.list(access)?;
+                let newest = listing.files.last().ok_or_else(|| listing.no_match())?;
+                return folder.copy(&newest.stored_name, None, access, spool).await;
             }
             Source::Command(name, command) => {
                 Fetched::new(command::run(&name, &command, access, spool).await?)

@@ -1,92 +1,157 @@
-//! Copies the newest matching file in a folder, once it has stopped changing.
+//! Lists the matching files in a folder, and copies one once it has stopped changing.
 //!
 //! Invariant: the file is below its root, and is none of the node's own. That holds even if a link
 //! is swapped in meanwhile.
 
+use std::ffi::{OsStr, OsString};
 use std::fs::{File, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
-use std::time::{Duration, UNIX_EPOCH};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use dela_files::Received;
+use dela_catalogue::fetch::Validators;
 use dela_os::atomic_file::open_beneath;
 use dela_protocol::time::Timestamp;
 use glob::{MatchOptions, Pattern};
 
-use super::{JobAccess, JobError, Reason};
+use super::{Fetched, JobAccess, JobError, Reason};
 use crate::fetch::spool::Spool;
 
 /// The ends of the names that programs give to unfinished files.
 const UNFINISHED: [&str; 6] = [".tmp", ".part", ".partial", ".filepart", ".crdownload", "~"];
 
-fn state(file: &Metadata) -> (u64, i64, i64) {
-    (file.len(), file.ctime(), file.ctime_nsec())
+const MATCHING: MatchOptions = MatchOptions {
+    case_sensitive: false,
+    require_literal_separator: true,
+    require_literal_leading_dot: true,
+};
+
+/// The files that match a pattern.
+pub(super) struct Listing {
+    pattern: Pattern,
+    /// The oldest comes first.
+    pub(super) files: Vec<ListedFile>,
 }
 
-/// Returns the bytes, and when they were last modified.
-pub(super) async fn copy(
-    root: &Path,
-    pattern: &Path,
-    access: &JobAccess,
-    mut spool: Spool,
-) -> Result<(Received, Timestamp), JobError> {
-    let (name, mut file) = newest(root, pattern, access)?;
-    let before = file.metadata()?;
-    let is_settled = |file: &File| {
-        let error = || Reason::Folder.because(format!("{name} is still being written"));
-        (state(&file.metadata()?) == state(&before)).then_some(()).ok_or_else(error)
-    };
-    // A copy may keep an old modification time, but not an old change time.
-    let changed =
-        Duration::new(before.ctime().unsigned_abs(), before.ctime_nsec().try_into().unwrap_or(0));
-    let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(changed);
-    let settle = Duration::from_secs(access.settings.settle_seconds.into());
-    tokio::time::sleep(settle.saturating_sub(age)).await;
-    is_settled(&file)?;
-    io::copy(&mut file, &mut spool)?;
-    is_settled(&file)?;
-    let modified = before.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
-    Ok((spool.finish()?, Timestamp::default().after(modified)))
+pub(super) struct ListedFile {
+    pub(super) name: String,
+    /// Its name on the disk, which need not be UTF-8.
+    pub(super) stored_name: OsString,
+    /// `None` if it cannot be read. It then counts as the newest, and copying it reports why.
+    modified: Option<SystemTime>,
 }
 
-fn newest(root: &Path, pattern: &Path, access: &JobAccess) -> Result<(String, File), JobError> {
-    let unreadable = |error: io::Error| {
-        Reason::Folder.because(format!("the folder or file cannot be read: {error}"))
-    };
-    let root = root.canonicalize().map_err(unreadable)?;
-    let hidden = access.hidden()?;
-    let resolve = |path: &Path| {
-        let real = path.canonicalize().map_err(unreadable)?;
-        let inside = real
-            .strip_prefix(&root)
-            .ok()
-            .filter(|_| hidden.iter().all(|secret| !real.starts_with(secret)));
-        inside.map(Path::to_owned).ok_or_else(|| {
-            Reason::Forbidden
-                .because("the path leads out of the folder, or to the node's own files")
-        })
-    };
-    let folder = root.join(resolve(&root.join(pattern.parent().unwrap_or(pattern)))?);
-    let wanted = Pattern::new(&pattern.file_name().unwrap_or_default().to_string_lossy());
-    let wanted = wanted.map_err(|error| Reason::Folder.because(error.to_string()))?;
-    let options = MatchOptions {
-        case_sensitive: false,
-        require_literal_separator: true,
-        require_literal_leading_dot: true,
-    };
-    let mut newest = None;
-    for entry in folder.read_dir().map_err(unreadable)? {
-        let entry = entry.map_err(unreadable)?;
-        let name = entry.file_name().to_string_lossy().into_owned();
+impl Listing {
+    pub(super) fn matches(&self, name: &str) -> bool {
         let is_unfinished =
             name.starts_with("~$") || UNFINISHED.iter().any(|end| name.ends_with(end));
-        if wanted.matches_with(&name, options) && !is_unfinished {
-            let found = entry.path().metadata().map_err(unreadable)?;
-            newest = newest.max(found.is_file().then_some((found.modified()?, name, entry.path())));
-        }
+        self.pattern.matches_with(name, MATCHING) && !is_unfinished
     }
-    let (_, name, path) =
-        newest.ok_or_else(|| Reason::Folder.because(format!("no file matches {wanted}")))?;
-    Ok((name, open_beneath(&root, &resolve(&path)?).map_err(unreadable)?))
+
+    pub(super) fn no_match(&self) -> JobError {
+        Reason::Folder.because(format!("no file matches {}", self.pattern))
+    }
+}
+
+/// A pattern below a folder that the operator has defined.
+pub(super) struct Folder {
+    pub(super) root: PathBuf,
+    pub(super) pattern: PathBuf,
+}
+
+impl Folder {
+    /// Returns the real root, and the real path below it of a name in the pattern's folder.
+    fn resolve(&self, name: &OsStr, access: &JobAccess) -> Result<(PathBuf, PathBuf), JobError> {
+        let root = readable(self.root.canonicalize())?;
+        let folder = root.join(self.pattern.parent().unwrap_or(&self.pattern));
+        let real = readable(folder.join(name).canonicalize())?;
+        let is_hidden = access.hidden()?.iter().any(|secret| real.starts_with(secret));
+        let inside = real.strip_prefix(&root).ok().filter(|_| !is_hidden);
+        let inside = inside.map(Path::to_owned).ok_or_else(|| {
+            Reason::Forbidden
+                .because("the path leads out of the folder, or to the node's own files")
+        })?;
+        Ok((root, inside))
+    }
+
+    pub(super) fn list(&self, access: &JobAccess) -> Result<Listing, JobError> {
+        let (root, inside) = self.resolve(".".as_ref(), access)?;
+        let pattern = Pattern::new(&self.pattern.file_name().unwrap_or_default().to_string_lossy());
+        let pattern = pattern.map_err(|error| Reason::Folder.because(error.to_string()))?;
+        let mut listing = Listing { pattern, files: Vec::new() };
+        for entry in readable(root.join(inside).read_dir())? {
+            let entry = readable(entry)?;
+            let stored_name = entry.file_name();
+            let name = stored_name.to_string_lossy().into_owned();
+            if !listing.matches(&name) {
+                continue;
+            }
+            let modified = match entry.path().metadata() {
+                Ok(found) if !found.is_file() => continue,
+                Ok(found) => Some(found.modified()?),
+                Err(_) => None,
+            };
+            listing.files.push(ListedFile { name, stored_name, modified });
+        }
+        listing
+            .files
+            .sort_by_cached_key(|file| (file.modified.is_none(), file.modified, file.name.clone()));
+        Ok(listing)
+    }
+
+    /// Copies a file. Returns `None` if it still has the `known` validators.
+    pub(super) async fn copy(
+        &self,
+        name: &OsStr,
+        known: Option<&Validators>,
+        access: &JobAccess,
+        mut spool: Spool,
+    ) -> Result<Option<Fetched>, JobError> {
+        let (root, inside) = self.resolve(name, access)?;
+        let mut file = readable(open_beneath(&root, &inside))?;
+        let name = name.to_string_lossy().into_owned();
+        let before = file.metadata()?;
+        let validators = Validators { etag: Some(version(&before)), ..Validators::default() };
+        if known == Some(&validators) {
+            return Ok(None);
+        }
+        let is_settled = |file: &File| {
+            let error = || Reason::Folder.because(format!("{name} is still being written"));
+            (version(&file.metadata()?) == version(&before)).then_some(()).ok_or_else(error)
+        };
+        // A copy may keep an old modification time, but not an old change time.
+        let changed = Duration::new(
+            before.ctime().unsigned_abs(),
+            before.ctime_nsec().try_into().unwrap_or(0),
+        );
+        let age = UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(changed);
+        let settle = Duration::from_secs(access.settings.settle_seconds.into());
+        tokio::time::sleep(settle.saturating_sub(age)).await;
+        is_settled(&file)?;
+        io::copy(&mut file, &mut spool)?;
+        is_settled(&file)?;
+        let modified_at = Some(timestamp(before.modified()?));
+        Ok(Some(Fetched {
+            name: Some(name),
+            validators,
+            modified_at,
+            ..Fetched::new(spool.finish()?)
+        }))
+    }
+}
+
+/// Returns a text that changes whenever a file is written or replaced.
+fn version(file: &Metadata) -> String {
+    format!("{}-{}-{}.{}", file.ino(), file.len(), file.ctime(), file.ctime_nsec())
+}
+
+fn timestamp(time: SystemTime) -> Timestamp {
+    Timestamp::default().after(time.duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+fn readable<T>(result: io::Result<T>) -> Result<T, JobError> {
+    result.map_err(|error| {
+        Reason::Folder.because(format!("the folder or file cannot be read: {error}"))
+    })
 }

@@ -3,13 +3,14 @@
 //! Invariant: a job replaces only its own edition. After a correction, a revert, a removal or a
 //! restore, its next new file is held, whatever its rows and their order.
 
-use dela_protocol::api::JobOutcome;
-use dela_protocol::edition::Edition;
-use dela_protocol::removal::name_hash;
+use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::EntityId;
+use dela_protocol::removal::{Removal, name_hash};
 use serde::{Deserialize, Serialize};
 
-use super::entry::{Delivery, JobEntry};
-use super::{JobError, Jobs};
+use super::Jobs;
+use super::entry::JobEntry;
+use super::target::{Delivery, Target};
 use crate::publish::review::concerns;
 use crate::publish::{Concern, PublishError};
 
@@ -32,68 +33,113 @@ impl Interruption {
     }
 }
 
+/// Returns the editions of one of a dataset's files, newest first.
+pub(super) fn editions_of<'a>(files: &'a [DataFile], name: &str) -> &'a [Edition] {
+    files.iter().find(|file| file.name == name).map_or(&[], |file| &file.editions)
+}
+
+/// Returns how many editions are newer than the job's last delivery, if that is still listed.
+pub(super) fn delivery_age(target: &Target, files: &[DataFile]) -> Option<usize> {
+    let delivery = target.state.delivered.as_ref()?;
+    editions_of(files, &target.name).iter().position(|edition| edition.file == delivery.file)
+}
+
+/// Returns whether a removal only tidied a file's history, and left a later edition public.
+fn is_of_old_edition(removal: &Removal, editions: &[Edition]) -> bool {
+    let later = removal.through..removal.removed_at;
+    !removal.is_personal_data && editions.iter().any(|edition| later.contains(&edition.issued_at))
+}
+
 impl Jobs {
-    /// Notes that a person has published a job's held file, or another before the job's first. Returns
-    /// the shared editions, newest first. Reads the disk.
-    pub(super) fn follow_editions(&self, job: &mut JobEntry) -> Result<Vec<Edition>, JobError> {
-        let editions = self.editions(job)?;
-        if let Some(accepted) = self.accepted_hold(job, &editions)? {
-            job.delivered = Some(accepted);
-            job.held = None;
-            job.interruption = None;
+    /// Returns the shared files of one of the agency's datasets. Reads the disk.
+    pub(super) fn public_files(&self, dataset: EntityId) -> Result<Vec<DataFile>, PublishError> {
+        Ok(self.0.index.public_files(&self.0.index.own(), &dataset)?)
+    }
+
+    /// Notes the changes that people have made to a job's files. Returns the dataset's shared files.
+    /// Reads the disk.
+    pub(super) fn follow_editions(
+        &self,
+        job: &mut JobEntry,
+    ) -> Result<Vec<DataFile>, PublishError> {
+        let files = self.public_files(job.dataset)?;
+        for mut target in job.targets() {
+            let editions = editions_of(&files, &target.name);
+            if let Some(accepted) = self.accepted_hold(&target, editions)? {
+                target.state.delivered = Some(accepted);
+                target.state.held = None;
+                let reviewed = target.state.interruption.take();
+                if let Some(series) = &mut job.series {
+                    series.interruption.take_if(|cause| Some(*cause) <= reviewed);
+                }
+            }
+            let removals = self.new_removals(&target);
+            let state = &mut target.state;
+            if removals.iter().all(|removal| is_of_old_edition(removal, editions)) {
+                let last = removals.iter().map(|removal| removal.removed_at).max();
+                state.known_removal = state.known_removal.max(last);
+            }
+            state.first_editions.take_if(|_| state.delivered.is_some());
+            let public = editions.first().map(|edition| &edition.file);
+            if state.first_editions.as_ref().is_some_and(|first| first.first() != public) {
+                state.interruption = state.interruption.max(Some(Interruption::Change));
+            }
+            target.state.may_have_diverged &= delivery_age(&target, &files) != Some(0);
+            job.store(target);
         }
-        job.first_editions.take_if(|_| job.delivered.is_some());
-        let public = editions.first().map(|edition| &edition.file);
-        if job.first_editions.as_ref().is_some_and(|first| first.first() != public) {
-            job.interruption = job.interruption.max(Some(Interruption::Change));
-        }
-        Ok(editions)
+        Ok(files)
     }
 
     /// Returns a job's held file, if it has been published since.
     fn accepted_hold(
         &self,
-        job: &JobEntry,
+        target: &Target,
         editions: &[Edition],
-    ) -> Result<Option<Delivery>, JobError> {
-        let Some(held) = job.held else { return Ok(None) };
+    ) -> Result<Option<Delivery>, PublishError> {
+        let Some(held) = target.state.held else { return Ok(None) };
         // The contract remembers an edition that has expired.
-        let contract = self.0.publisher.stored_contract(job.dataset, &job.definition.file)?;
-        let remembered = (contract.job_edition == job.held).then_some(contract.job_edition_at);
+        let contract = self.0.publisher.stored_contract(target.dataset, &target.name)?;
+        let remembered = (contract.job_edition == Some(held)).then_some(contract.job_edition_at);
         let listed = editions.iter().find(|edition| edition.file == held);
         let published_at = listed.map(|edition| edition.issued_at).or(remembered);
         // An older edition may have had the same bytes.
-        let hold = job.runs.iter().find(|run| run.known_outcome() == Some(JobOutcome::Held));
         let is_accepted = editions.first().is_some_and(|public| public.file == held)
-            || hold.is_some_and(|run| published_at >= Some(run.started_at));
+            || target.state.held_at.is_some_and(|held_at| published_at >= Some(held_at));
         Ok(published_at.filter(|_| is_accepted).map(|at| Delivery::reviewed(held, at)))
     }
 
-    /// Returns the shared editions of a job's file, newest first. Reads the disk.
-    pub(super) fn editions(&self, job: &JobEntry) -> Result<Vec<Edition>, JobError> {
-        let files = self.0.index.public_files(&self.0.index.own(), &job.dataset);
-        let mut files = files.map_err(PublishError::from)?.into_iter();
-        Ok(files
-            .find(|file| file.name == job.definition.file)
-            .map(|file| file.editions)
-            .unwrap_or_default())
+    /// Returns the removals in one of the agency's datasets.
+    pub(super) fn removals(&self, dataset: EntityId) -> Vec<Removal> {
+        let set = self.0.index.reader().removals().of(&self.0.index.own());
+        let all = set.iter().flat_map(|set| set.removals());
+        all.filter(|removal| removal.dataset == dataset).copied().collect()
     }
 
-    /// Lets a job run again after the removals of its file, but not publish without a review.
-    pub(super) fn acknowledge_removals(&self, job: &mut JobEntry) {
-        let set = self.0.index.reader().removals().of(&self.0.index.own());
-        let file = (job.dataset, name_hash(&job.definition.file));
-        let known = job.known_removal;
-        for removal in set.iter().flat_map(|set| set.removals()) {
-            if (removal.dataset, removal.name) == file && Some(removal.removed_at) > known {
-                let cause = if removal.is_personal_data {
-                    Interruption::PersonalData
-                } else {
-                    Interruption::Change
-                };
-                job.interruption = job.interruption.max(Some(cause));
-                job.known_removal = job.known_removal.max(Some(removal.removed_at));
-            }
+    fn new_removals(&self, target: &Target) -> Vec<Removal> {
+        let name = name_hash(&target.name);
+        let mut removals = self.removals(target.dataset);
+        removals.retain(|removal| {
+            removal.name == name && Some(removal.removed_at) > target.state.known_removal
+        });
+        removals
+    }
+
+    /// Returns whether a file has a removal that its job has not acknowledged.
+    pub(super) fn is_removed(&self, target: &Target) -> bool {
+        self.0.publisher.last_removal(target.dataset, &target.name) > target.state.known_removal
+    }
+
+    /// Lets a job fetch a file again after its removals, but not publish it without a review.
+    pub(super) fn acknowledge_removals(&self, target: &mut Target) {
+        for removal in self.new_removals(target) {
+            let cause = if removal.is_personal_data {
+                Interruption::PersonalData
+            } else {
+                Interruption::Change
+            };
+            let state = &mut target.state;
+            state.interruption = state.interruption.max(Some(cause));
+            state.known_removal = state.known_removal.max(Some(removal.removed_at));
         }
     }
 }

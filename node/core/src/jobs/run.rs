@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use dela_catalogue::language::{Language, words};
 use dela_os::clock::now;
-use dela_protocol::api::{Job, JobOutcome, JobRun, JobState};
+use dela_protocol::api::{Job, JobOutcome, JobRun};
 use tokio::time::timeout;
 
 use super::entry::JobEntry;
@@ -40,23 +40,34 @@ impl Jobs {
             Ok(false)
         };
         blocking(move || jobs.update(&key, request)).await?;
-        let is_running = || self.get(id).is_ok_and(|job| job.is(JobState::Running));
+        let is_running = || {
+            let is_requested = self.read(id, |entry| entry.requests > 0);
+            is_requested
+                .is_ok_and(|is_requested| is_requested || self.0.running.lock().contains_key(id))
+        };
         let ended = async { while is_running() && changes.changed().await.is_ok() {} };
         self.0.tasks.token().run_until_cancelled(timeout(wait, ended)).await;
-        self.get(id)
+        let jobs = self.clone();
+        let key = id.to_owned();
+        blocking(move || jobs.get(&key)).await
     }
 
     pub(super) async fn schedule(self) {
         let mut changes = self.0.changed.subscribe();
         loop {
-            while let Some((entry, run)) = self.begin_next() {
+            let jobs = self.clone();
+            // It fails only when the runtime shuts down.
+            let Ok(next) = spawn_blocking(move || jobs.begin_next()).await else { return };
+            if let Some((entry, run)) = next {
                 self.0.tasks.spawn("job", self.clone().run(entry, run));
+            } else {
+                timeout(TICK, changes.changed()).await.ok();
             }
-            timeout(TICK, changes.changed()).await.ok();
         }
     }
 
-    /// Marks the next job as running. Requested runs come first, and then the most overdue.
+    /// Marks the next job as running. Requested runs come first, and then the most overdue. Reads
+    /// the disk.
     fn begin_next(&self) -> Option<(JobEntry, RunHandle)> {
         let now = now();
         let may_publish = self.0.publisher.refuse_while_recovering().is_ok();
@@ -66,7 +77,7 @@ impl Jobs {
             return None;
         }
         let starts_scheduled = may_publish && running.len() < SCHEDULED_MAX;
-        let is_due = |job: &JobEntry| starts_scheduled && job.is_due(now) && !self.is_removed(job);
+        let is_due = |job: &JobEntry| starts_scheduled && job.is_due(now) && !self.is_stopped(job);
         let job = entries
             .values()
             .filter(|job| !running.contains_key(&job.id))
@@ -81,31 +92,22 @@ impl Jobs {
         let mut run = JobRun::default();
         run.started_at = now();
         let result = Box::pin(self.deliver(&mut job, &mut run, &handle)).await;
-        run.ended_at = now();
-        run.outcome = result.as_ref().unwrap_or(&JobOutcome::Failed).as_str().into();
-        if let Err(error) = &result {
-            run.reason = error.reason.code();
-            run.message = Some(error.message.clone());
-            run.hint = Some(error.reason.remedy().text(Language::English).to_owned());
-        }
+        end_run(&mut run, &result);
         tracing::info!(job = job.id, outcome = run.outcome, reason = run.reason, "a run ended");
-        let finish = move || self.finish(job, run, result.as_ref().err(), &handle);
+        let finish = move || self.finish(&job, run, result.as_ref().err(), &handle);
         drop(spawn_blocking(finish).await);
     }
 
     /// Saves the result of a run, unless the job was changed or removed meanwhile. `job` is the
     /// run's own copy.
-    fn finish(&self, job: JobEntry, run: JobRun, error: Option<&JobError>, handle: &RunHandle) {
+    fn finish(&self, job: &JobEntry, run: JobRun, error: Option<&JobError>, handle: &RunHandle) {
         let _saving = self.0.saving.lock();
         if !handle.stop.is_cancelled()
             && let Ok(mut entry) = self.read(&job.id, Clone::clone)
         {
             entry.requests = entry.requests.saturating_sub(job.requests);
-            entry.delivered = job.delivered;
-            entry.held = job.held;
-            entry.interruption = job.interruption;
+            entry.adopt(job);
             if error.is_none() {
-                entry.may_have_diverged &= self.delivery_age(&entry) != Some(0);
                 entry.title = self.0.publisher.dataset_title(entry.dataset);
             }
             entry.record(run, error);
@@ -116,5 +118,16 @@ impl Jobs {
         }
         self.0.running.lock().remove(&job.id);
         self.0.changed.send_replace(());
+    }
+}
+
+/// Completes the log entry of a run, or of one file in it.
+pub(super) fn end_run(run: &mut JobRun, result: &Result<JobOutcome, JobError>) {
+    run.ended_at = now();
+    run.outcome = result.as_ref().unwrap_or(&JobOutcome::Failed).as_str().into();
+    if let Err(error) = result {
+        run.reason = error.reason.code();
+        run.message = Some(error.message.clone());
+        run.hint = Some(error.reason.remedy().text(Language::English).to_owned());
     }
 }

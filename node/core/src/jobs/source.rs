@@ -7,6 +7,7 @@ use dela_protocol::api::NewJob;
 use dela_protocol::edition::{is_bidi_control, is_file_name};
 use dela_tables::collect::{Api, FileFormat, Task};
 
+use super::folder::Folder;
 use super::settings::{Command, Database};
 use super::{JobAccess, JobError, Reason, entry};
 use crate::fetch::check_address;
@@ -34,10 +35,7 @@ pub(super) enum Source {
         query: String,
         format: FileFormat,
     },
-    Folder {
-        root: PathBuf,
-        pattern: PathBuf,
-    },
+    Folder(Folder),
     Command(String, Command),
 }
 
@@ -48,6 +46,21 @@ pub(super) fn format_of(file: &str) -> Result<FileFormat, JobError> {
     })
 }
 
+pub(super) fn check_file_name(name: &str) -> Result<(), JobError> {
+    if !is_file_name(name) || name.contains(is_bidi_control) {
+        return Err(Reason::FileName.because("the file name is empty, too long or invalid"));
+    }
+    Ok(())
+}
+
+pub(super) fn is_folder(job: &NewJob) -> bool {
+    job.from.trim().split_once(':').is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("folder"))
+}
+
+pub(super) fn not_a_folder() -> JobError {
+    Reason::Source.because("only a job that reads a folder can publish every matching file")
+}
+
 fn is_pxweb(url: &str) -> bool {
     vocabulary::service(url) == Some(Service::PxWeb)
 }
@@ -55,8 +68,10 @@ fn is_pxweb(url: &str) -> bool {
 impl Source {
     pub(super) fn parse(job: &NewJob, access: &JobAccess) -> Result<Self, JobError> {
         entry::schedule(job)?;
-        if !is_file_name(&job.file) || job.file.contains(is_bidi_control) {
-            return Err(Reason::FileName.because("the file name is empty, too long or invalid"));
+        if !job.is_every_file() {
+            check_file_name(&job.file)?;
+        } else if !is_folder(job) {
+            return Err(not_a_folder());
         }
         let from = job.from.trim();
         let query = job.query.as_deref().unwrap_or_default().trim();
@@ -105,7 +120,7 @@ impl Source {
                     return Err(Reason::Forbidden.because("the pattern leads out of the folder"));
                 }
                 let root = settings.folders.get(name).ok_or_else(unknown)?.clone();
-                Self::Folder { root, pattern }
+                Self::Folder(Folder { root, pattern })
             }
             _ => return Err(unknown()),
         };

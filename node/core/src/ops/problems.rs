@@ -104,14 +104,7 @@ impl Problem {
     /// The cause and the start of the remedy are in a clerk's words. Commands come last, between
     /// backticks: the web UI folds the remedy from the sentence with the first one.
     pub(crate) fn new(kind: &str, subject: &str, cause: String, remedy: String) -> Self {
-        // The id is sent in an HTTP header.
-        let is_plain = subject.len() <= SUBJECT_BYTES_MAX
-            && subject.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-        let id = if is_plain {
-            format!("{kind}-{subject}")
-        } else {
-            format!("{kind}-{:.16}", blake3::hash(subject.as_bytes()).to_hex().as_str())
-        };
+        let id = id_of(kind, subject);
         // The tracker replaces a start time in the future with the time of the first observation.
         Self(NodeProblem::new(id, kind, cause, remedy, Timestamp::from_millis(u64::MAX)))
     }
@@ -148,6 +141,17 @@ impl Problem {
     /// Returns the problem in the form of the API, without a valid start time.
     pub(super) const fn view(&self) -> &NodeProblem {
         &self.0
+    }
+}
+
+/// Returns the id of a problem, which can be sent in an HTTP header.
+fn id_of(kind: &str, subject: &str) -> String {
+    let is_plain = subject.len() <= SUBJECT_BYTES_MAX
+        && subject.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+    if is_plain {
+        format!("{kind}-{subject}")
+    } else {
+        format!("{kind}-{:.16}", blake3::hash(subject.as_bytes()).to_hex().as_str())
     }
 }
 

@@ -214,7 +214,9 @@ impl HealthReporter<'_> {
         survey.found.extend(problems::membership::find(self.index, say));
         problems::membership::survey_isolation(self.index, survey, say);
         survey.found.extend(self.oidc.and_then(|provider| problems::sign_in::find(provider, say)));
-        survey.found.extend(self.jobs.iter().flat_map(|jobs| problems::jobs::find(jobs, say)));
+        if let Some(jobs) = self.jobs {
+            problems::jobs::survey(jobs, self.tasks, survey, say);
+        }
         if let Some(withdrawals) = self.withdrawals {
             survey.found.extend(problems::withdrawals::find(withdrawals, say));
         }

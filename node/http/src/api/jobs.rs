@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode};
 use axum::{Extension, Json};
-use dela_core::jobs::without_parameters;
+use dela_core::jobs::{JobError, without_parameters};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob, Role};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -31,7 +31,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, body = JobList, description = "The jobs"))
 )]
 async fn list_jobs(app: App, headers: HeaderMap, _: NoParameters) -> ApiResult<Json<JobList>> {
-    let mut list = app.jobs()?.list();
+    let jobs = app.jobs()?;
+    let mut list = blocking(move || Ok::<_, JobError>(jobs.list())).await?;
     list.jobs = list.jobs.into_iter().map(|job| for_caller(&app, &headers, job)).collect();
     Ok(Json(list))
 }
@@ -46,7 +47,7 @@ fn for_caller(app: &App, headers: &HeaderMap, mut job: Job) -> Job {
 
 /// Names the job's file and source in the audit log.
 fn audited(about: &About, job: Job) -> Json<Job> {
-    about.file(&job.definition.file);
+    about.file(job.definition.label());
     about.set_target(&job.definition.from);
     Json(job)
 }
@@ -87,7 +88,9 @@ async fn get_job(
     Segment(id): Segment,
     _: NoParameters,
 ) -> ApiResult<Json<Job>> {
-    Ok(Json(for_caller(&app, &headers, app.jobs()?.get(&id)?)))
+    let jobs = app.jobs()?;
+    let job = blocking(move || jobs.get(&id)).await?;
+    Ok(Json(for_caller(&app, &headers, job)))
 }
 
 /// Change, pause or resume a job

@@ -8,7 +8,7 @@ use axum::routing::{get, post};
 use dela_core::jobs::{JobError, Reason};
 use dela_http::App;
 use dela_protocol::api::{
-    Job, JobChange, JobLog, JobOutcome, JobProgress, JobRun, JobState, NewJob,
+    Job, JobChange, JobFile, JobLog, JobOutcome, JobProgress, JobRun, JobState, NewJob,
 };
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
@@ -72,7 +72,7 @@ fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
         @if jobs.is_empty() { p { (ui.text(msg::NONE)) } } @else {
             ul.own { @for job in jobs.iter().skip(first).take(LISTED) { li {
                 div { (summary(ui, job)) }
-                (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.definition.file))
+                (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.definition.label()))
             } } }
         }
         @if jobs.len() > next {
@@ -87,7 +87,8 @@ fn time(at: Timestamp) -> Markup {
 }
 
 fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
-    let NewJob { dataset, file, .. } = &job.definition;
+    let dataset = &job.definition.dataset;
+    let file = job.definition.label();
     html! {
         a href=(ui.path(&format!("/dataset/{dataset}"))) { (job.title) } ": " (file)
         div {
@@ -103,6 +104,17 @@ fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
             p { a href=(ui.path(held::PATH)) { (ui.text(held::NAME)) } }
         } @else if let Some(JobRun { reason: Some(code), message, .. }) = &job.last_run {
             (failure(ui, Reason::from_code(code).unwrap_or(Reason::Node), message.as_deref()))
+        }
+    }
+}
+
+fn file_state(ui: &AdminUi<'_>, file: &JobFile) -> Markup {
+    let state = file.known_state();
+    html! {
+        (file.name) ": " (ui.text(msg::state(state)))
+        @if state == Some(JobState::Removed) { (failure(ui, Reason::LeftOut, None)) }
+        @else if let Some(run) = &file.last_run {
+            @if let Some(reason) = Reason::of_run(run) { (failure(ui, reason, run.message.as_deref())) }
         }
     }
 }
@@ -146,7 +158,8 @@ fn interval(frame: &Frame, job: &NewJob) -> String {
 
 /// States that publishing the file under review also adds its job.
 pub(super) fn notice(frame: &Frame, job: &NewJob) -> Markup {
-    html! { p.notice role="note" { (frame.text(msg::SCHEDULED)) " " (interval(frame, job).to_lowercase()) "." } }
+    let text = if job.is_every_file() { msg::SCHEDULED_EVERY_FILE } else { msg::SCHEDULED };
+    html! { p.notice role="note" { (frame.text(text)) " " (interval(frame, job).to_lowercase()) "." } }
 }
 
 fn controls(ui: &AdminUi<'_>) -> Fields<'static> {
@@ -182,10 +195,12 @@ fn typed(fields: &auth::Fields) -> NewJob {
 }
 
 fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Markup {
-    let (id, file) = (&job.id, &job.definition.file);
+    let id = &job.id;
+    let file = job.definition.label();
     let shown = refused.map_or(&job.definition, |(typed, _)| typed);
-    let is_removed = job.last_run.as_ref().and_then(|run| Reason::from_code(run.reason.as_ref()?))
-        == Some(Reason::Removed);
+    let is_removed = job.last_run.as_ref().and_then(Reason::of_run) == Some(Reason::Removed);
+    let has_removed_file =
+        job.files.iter().any(|file| file.known_state() == Some(JobState::Removed));
     let pauses = job.next_at.is_some() && !is_removed;
     let main = html! {
         h1 { (file) }
@@ -194,9 +209,12 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
         @if job.is(JobState::Running) { p { a href=(ui.path_with(PATH, [("id", &**id)])) { (ui.text(msg::UPDATE)) } } }
         @if ui.may_open(CHANGE_PATH) {
             div.buttons {
-                (ui.form(RUN_PATH, &[("id", id)], &ui.button(msg::RUN, file)))
+                (ui.form(RUN_PATH, &[("id", id)], &ui.button(msg::RUN, &file)))
                 (ui.form(CHANGE_PATH, &[("id", id), ("paused", &pauses)],
-                    &ui.button(if pauses { msg::PAUSE } else { msg::RESUME }, file)))
+                    &ui.button(if pauses { msg::PAUSE } else { msg::RESUME }, &file)))
+                @if pauses && has_removed_file {
+                    (ui.form(CHANGE_PATH, &[("id", id), ("paused", &false)], &ui.button(msg::RESUME, &file)))
+                }
             }
             h2 { (ui.text(msg::SETTINGS)) }
             (ui.form(CHANGE_PATH, &[("id", id)], &html! {
@@ -208,8 +226,12 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
             details {
                 summary { (ui.text(msg::REMOVE)) }
                 p { (ui.text(msg::REMOVE_TEXT)) }
-                (ui.form(REMOVE_PATH, &[("id", id)], &ui.button(msg::REMOVE, file)))
+                (ui.form(REMOVE_PATH, &[("id", id)], &ui.button(msg::REMOVE, &file)))
             }
+        }
+        @if !job.files.is_empty() {
+            h2 { (ui.text(msg::FILES)) }
+            ul #files { @for file in &job.files { li { (file_state(ui, file)) } } }
         }
         @if !log.runs.is_empty() {
             h2 { (ui.text(msg::LOG)) }

@@ -37,11 +37,25 @@ pub(crate) const QUERY_HINT: Words = words(
     "Select only columns that may be public, for example: SELECT name, address FROM schools",
 );
 pub(crate) const PATTERN: Words = words("Fil i mappen", "File in the folder");
-pub(crate) const PATTERN_HINT: Words = words(
-    "Till exempel fakturor-*.csv. Den senaste filen som passar hämtas.",
-    "For example, invoices-*.csv. The newest matching file is fetched.",
-);
+pub(crate) const PATTERN_HINT: Words =
+    words("Till exempel fakturor-*.csv.", "For example, invoices-*.csv.");
 pub(crate) const FILE: Words = words("Filnamn (valfritt)", "File name (optional)");
+pub(crate) const WHICH_FILES: Words = words("Om flera filer passar", "If several files match");
+pub(crate) const NEWEST_FILE: Words = words("Publicera den senaste", "Publish the newest");
+pub(crate) const NEWEST_FILE_HINT: Words = words(
+    "Varje export innehåller alla rader och ersätter den förra.",
+    "Each export has all rows, and replaces the previous one.",
+);
+pub(crate) const EVERY_FILE: Words = words("Publicera alla", "Publish all of them");
+pub(crate) const EVERY_FILE_HINT: Words = words(
+    "Till exempel en fil per månad. Filerna behåller sina namn, och du granskar den senaste.",
+    "For example, one file for each month. The files keep their names, and you review the newest.",
+);
+pub(crate) const FILES: Words = words("Filer i mappen", "Files in the folder");
+pub(crate) const SCHEDULED_EVERY_FILE: Words = words(
+    "När du publicerar startar ett jobb som också publicerar alla andra filer som passar, först direkt och därefter:",
+    "When you publish, a job starts that also publishes all other matching files, at once and after that:",
+);
 pub(crate) const EVERY: Words = words("Hur ofta", "How often");
 pub(crate) const MINUTES: Words = words("minuter mellan körningarna", "minutes between runs");
 pub(crate) const AT: Words = words("Klockslag i UTC (valfritt)", "Time of day in UTC (optional)");

@@ -1,6 +1,8 @@
 //! Problems with editions that wait for review, and with links that wait to be resumed.
 
-use super::{Problem, quoted};
+use dela_protocol::id::EntityId;
+
+use super::{Problem, id_of, quoted};
 use crate::ops::health::Localiser;
 use crate::publish::{PendingEdition, PublishError, Publisher};
 
@@ -29,6 +31,15 @@ pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>
     Ok(found)
 }
 
+/// Returns the id of the problem with a file's held edition.
+pub(super) fn id_of_hold(dataset: EntityId, file: &str) -> String {
+    id_of(KIND, &subject(true, dataset, file))
+}
+
+fn subject(is_held: bool, dataset: EntityId, file: &str) -> String {
+    format!("{is_held} {dataset} {file}")
+}
+
 fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> Problem {
     let ((dataset, file), is_held) = (pending.file(), matches!(pending, PendingEdition::Held(_)));
     let (name, title) = (quoted(file), quoted(&publisher.dataset_title(dataset)));
@@ -49,6 +60,6 @@ fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> P
     );
     // The reasons name columns of a file that is not public, so they stay out of the webhook.
     let reasons: Vec<_> = pending.concerns().iter().map(|it| &*it.message.english).collect();
-    let problem = Problem::new(KIND, &format!("{is_held} {dataset} {file}"), cause, remedy);
+    let problem = Problem::new(KIND, &subject(is_held, dataset, file), cause, remedy);
     problem.urgent_if(is_held).since(pending.since()).about(dataset).with_detail(reasons.join(" "))
 }

@@ -1,41 +1,73 @@
 //! Problems with jobs. A held file is reported as an edition instead.
+//!
+//! Invariant: pausing a job or discarding its edition ends no problem, since the file is still outdated.
 
-use dela_protocol::api::{JobOutcome, JobState};
-
-use super::{Problem, quoted};
-use crate::jobs::{Jobs, Reason};
+use super::{Problem, Survey, editions, id_of, quoted};
+use crate::jobs::{Fault, JobHealth, Jobs, Reason};
 use crate::ops::health::Localiser;
+use crate::tasks::TaskMonitor;
 
 pub(crate) const KIND: &str = "job";
 
-pub(crate) fn find(jobs: &Jobs, say: Localiser) -> Vec<Problem> {
-    let failing = jobs.list().jobs.into_iter().filter_map(|job| {
-        let state = job.known_state()?;
-        let last = job.last_run.unwrap_or_default();
-        let (reason, detail) = match state {
-            _ if jobs.awaits_review(&job.id) => (Reason::Restored, None),
-            JobState::Paused => return None,
-            JobState::Removed => (Reason::Removed, None),
-            JobState::Idle(JobOutcome::Held) if jobs.has_discarded_file(&job.id) => {
-                (Reason::Discarded, None)
+pub(crate) fn survey(jobs: &Jobs, monitor: &TaskMonitor, survey: &mut Survey, say: Localiser) {
+    let mut error = None;
+    for job in jobs.health() {
+        for file in job.files.iter().filter(|file| file.is_withheld) {
+            survey.unchecked.push(editions::id_of_hold(job.dataset, &file.name));
+            survey.unchecked.push(id_of(KIND, &subject(&job, &file.name)));
+        }
+        if job.is_paused || job.fault.is_some() {
+            // The ids of all its problems begin with this one.
+            survey.unchecked.push(id_of(KIND, &job.id));
+        }
+        if !job.is_paused {
+            survey.found.extend(find(&job, say));
+        }
+        error = error.or(job.error);
+    }
+    survey.add(KIND, error.map_or(Ok(None), Err), monitor);
+}
+
+fn subject(job: &JobHealth, file: &str) -> String {
+    if job.is_series {
+        format!("{}-{:.16}", job.id, blake3::hash(file.as_bytes()).to_hex().as_str())
+    } else {
+        job.id.clone()
+    }
+}
+
+fn find(job: &JobHealth, say: Localiser) -> Vec<Problem> {
+    let of_job = |fault| problem(job, &job.id, &job.name, fault, say);
+    if let Some(fault) = &job.fault {
+        return vec![of_job(fault)];
+    }
+    let mut found = Vec::new();
+    // A full dataset is one problem, however many files it keeps out.
+    let mut full = None;
+    for file in &job.files {
+        match &file.fault {
+            Some(fault) if fault.reason == Reason::Full => full = Some(fault),
+            Some(fault) => {
+                found.push(problem(job, &subject(job, &file.name), &file.name, fault, say));
             }
-            JobState::Idle(JobOutcome::Unchanged) if jobs.has_diverged(&job.id) => {
-                (Reason::Diverged, None)
-            }
-            JobState::New | JobState::Running | JobState::Idle(_) => {
-                (Reason::from_code(&last.reason?)?, last.message)
-            }
-        };
-        let (name, title) = (quoted(&job.definition.file), quoted(&job.title));
-        let cause = say.of(
-            format!("{name} i ”{title}” uppdateras inte av sitt jobb."),
-            format!("{name} in \"{title}\" is not being updated by its job."),
-        );
-        let problem = Problem::new(KIND, &job.id, cause, reason.remedy().text(say.0).to_owned());
-        let problem = problem
-            .urgent_if(!matches!(reason, Reason::Removed | Reason::Discarded))
-            .with_detail(detail);
-        Some(problem.about(job.definition.dataset.parse().ok()?))
-    });
-    failing.collect()
+            None => {}
+        }
+    }
+    found.extend(full.map(of_job));
+    found
+}
+
+fn problem(job: &JobHealth, subject: &str, name: &str, fault: &Fault, say: Localiser) -> Problem {
+    let name = quoted(name);
+    let title = quoted(&job.title);
+    let cause = say.of(
+        format!("{name} i ”{title}” uppdateras inte av sitt jobb."),
+        format!("{name} in \"{title}\" is not being updated by its job."),
+    );
+    let is_left_out = job.is_series && fault.reason == Reason::Removed;
+    let remedy = if is_left_out { Reason::LeftOut } else { fault.reason }.remedy();
+    Problem::new(KIND, subject, cause, remedy.text(say.0).to_owned())
+        .urgent_if(!matches!(fault.reason, Reason::Removed | Reason::Discarded))
+        .with_detail(fault.detail.clone())
+        .about(job.dataset)
 }

@@ -56,7 +56,11 @@ impl From<Deviation> for Concern {
 }
 
 impl Concern {
-    fn new(kind: ConcernKind, swedish: impl Into<String>, english: impl Into<String>) -> Self {
+    pub(crate) fn new(
+        kind: ConcernKind,
+        swedish: impl Into<String>,
+        english: impl Into<String>,
+    ) -> Self {
         Self {
             kind,
             message: Sentence { swedish: swedish.into(), english: english.into() },

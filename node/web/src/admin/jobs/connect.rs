@@ -4,6 +4,9 @@
 
 use axum::http::{HeaderValue, StatusCode};
 use dela_core::jobs::{Fetched, JobError, RunHandle, suggested_name};
+use dela_core::publish::PublishError;
+use dela_core::query::Index;
+use dela_core::tasks::blocking;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::NewJob;
@@ -16,7 +19,7 @@ use crate::admin::auth::{Fields, SignedIn, Submitted};
 use crate::admin::field::Line;
 use crate::admin::files::{Chosen, destination, gone, show_review};
 use crate::admin::layout::redirect;
-use crate::admin::waiting::{Arrival, WaitingFile};
+use crate::admin::waiting::{Arrival, Placement, WaitingFile};
 use crate::admin::{AdminUi, Workspaces as _};
 use crate::components::layout::Frame;
 use crate::i18n::jobs as msg;
@@ -54,7 +57,7 @@ async fn show_form(
     fields: Fields,
     error: Option<JobError>,
 ) -> PageResult {
-    let sources = app.jobs().map(|jobs| jobs.list().sources).unwrap_or_default();
+    let sources = app.jobs().map(|jobs| jobs.sources()).unwrap_or_default();
     let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let page = signed.show(app, move |_, ui| Ok(form(ui, &sources, &fields, error.as_ref())));
     Ok(with_status(page.await, status))
@@ -85,7 +88,7 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
         }
         (ui.form(PATH, &[(field, &id), ("source", &chosen)], &html! {
             @if chosen.is_empty() { (from(msg::URL, msg::URL_HINT)) }
-            @if chosen.starts_with("folder:") { (from(msg::PATTERN, msg::PATTERN_HINT)) }
+            @if chosen.starts_with("folder:") { (from(msg::PATTERN, msg::PATTERN_HINT)) (which_files(ui, fields)) }
             @if chosen.starts_with("database:") { (query_field(ui, &job)) }
             (controls(ui).line(Line::new("file", msg::FILE, &job.file)))
             (schedule_fields(ui, &job))
@@ -93,6 +96,33 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
         }))
     };
     ui.around(ui.text(msg::CONNECT), super::PATH, &main)
+}
+
+fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Markup {
+    let options = [
+        ("newest", msg::NEWEST_FILE, Some(msg::NEWEST_FILE_HINT)),
+        ("all", msg::EVERY_FILE, Some(msg::EVERY_FILE_HINT)),
+    ];
+    controls(ui).radios(
+        "files",
+        msg::WHICH_FILES,
+        None,
+        fields.sent("files").unwrap_or("newest"),
+        &options,
+    )
+}
+
+/// Places one file of a series, which replaces no file with another name.
+async fn place_in_series(
+    index: Index,
+    dataset: Option<EntityId>,
+    name: &str,
+) -> Result<Placement, PublishError> {
+    let Some(dataset) = dataset else { return Ok(Placement::Adds) };
+    let read = move || index.public_files(&index.own(), &dataset).map_err(PublishError::from);
+    let mut files = blocking(read).await?;
+    files.retain(|file| file.name == name);
+    Ok(Placement::of_upload(name, &files))
 }
 
 /// Starts the first run.
@@ -103,10 +133,12 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         folder if folder.starts_with("folder:") => format!("{folder}/{}", job.from),
         named => named.to_owned(),
     };
-    if job.file.is_empty() {
+    if fields.one("files") == "all" {
+        NewJob::EVERY_FILE.clone_into(&mut job.file);
+    } else if job.file.is_empty() {
         job.file = suggested_name(&job);
     }
-    signed.about.file(&job.file);
+    signed.about.file(job.label());
     let (dataset, placement) =
         destination(&app, target(&fields), &job.file, signed.language()).await?;
     if let Err(error) = jobs.check(&job, dataset) {
@@ -116,11 +148,18 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     let (run, stop) =
         (FirstRun { form: fields, handle: handle.clone(), result }, handle.stop.clone());
     app.with_workspace(&signed.key, |workspace| workspace.first_run = Some(run));
+    let index = app.index.clone();
     let read = async move {
-        let Fetched { received, declared, is_paged, .. } =
+        let Fetched { received, declared, is_paged, name, .. } =
             jobs.preview(job.clone(), handle).await?;
+        let name = name.filter(|_| job.is_every_file()).unwrap_or_else(|| job.file.clone());
+        let placement = if job.is_every_file() {
+            place_in_series(index, dataset, &name).await?
+        } else {
+            placement
+        };
         let about = Arrival { media_type: None, declared, is_paged, job: Some(job.clone()) };
-        Ok(WaitingFile::from_upload(&publisher, received, (&job.file, about), dataset, placement)
+        Ok(WaitingFile::from_upload(&publisher, received, (&name, about), dataset, placement)
             .await?)
     };
     tokio::spawn(async move {

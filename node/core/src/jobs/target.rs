@@ -1,0 +1,69 @@
+//! A file that a job publishes, and the job's memory of it.
+
+use dela_catalogue::fetch::Validators;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::interruption::Interruption;
+
+/// A copy of the state of one of a job's files. `JobEntry::store` writes it back.
+#[derive(Debug, Clone)]
+pub(super) struct Target {
+    pub(super) dataset: EntityId,
+    pub(super) name: String,
+    pub(super) state: TargetState,
+}
+
+/// The stored part of a [`Target`].
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct TargetState {
+    /// Whether the job was resumed after a restore, and its delivery has not been public since. The
+    /// public edition may then be a person's correction, or the job's own from after the backup.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(super) may_have_diverged: bool,
+    /// Why the next new edition waits for a person, until one from the job is public again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) interruption: Option<Interruption>,
+    /// The editions that the job's first delivery may replace.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) first_editions: Option<Vec<FileId>>,
+    /// The file's last removal that does not stop the job.
+    pub(super) known_removal: Option<Timestamp>,
+    pub(super) delivered: Option<Delivery>,
+    /// The last file that was held.
+    pub(super) held: Option<FileId>,
+    /// The start of the run that held it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) held_at: Option<Timestamp>,
+}
+
+/// The last file that a job published.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Delivery {
+    pub(super) file: FileId,
+    pub(super) digest: Option<u64>,
+    pub(super) validators: Validators,
+    pub(super) fetched_at: Timestamp,
+    /// When the file in a folder was last modified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) modified_at: Option<Timestamp>,
+}
+
+impl Delivery {
+    /// Returns the delivery of a file that a person has reviewed and published.
+    pub(super) fn reviewed(file: FileId, fetched_at: Timestamp) -> Self {
+        Self {
+            file,
+            digest: None,
+            validators: Validators::default(),
+            fetched_at,
+            modified_at: None,
+        }
+    }
+
+    /// Returns whether it has the same bytes, or the same rows in another order.
+    pub(super) fn has_same_rows(&self, other: &Self) -> bool {
+        self.file == other.file || (self.digest.is_some() && self.digest == other.digest)
+    }
+}

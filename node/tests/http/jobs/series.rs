@@ -1,0 +1,312 @@
+//! Jobs that publish every matching file of a folder.
+
+use std::fs;
+use std::path::PathBuf;
+
+use dela_catalogue::language::Language;
+use dela_core::jobs::{Jobs, Reason};
+use dela_core::tasks::Tasks;
+use dela_node::FullConfig;
+use dela_protocol::api::{NodeProblem, PublishReport};
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use serde_json::{Value, from_value, json};
+use tempfile::TempDir;
+
+use super::{TIMEOUT, poll_until};
+use crate::http::fixture::{Node, empty_node};
+use crate::http::held::{only_waiting, table, waiting};
+use crate::http::requests::{assert_has, call};
+use crate::http::share::Browser;
+use crate::http::{get, write};
+
+/// A dataset, and a folder with files such as `m-01.csv`.
+struct Ledger {
+    node: Node,
+    folder: TempDir,
+    tasks: Tasks,
+    dataset: EntityId,
+}
+
+impl Ledger {
+    async fn without_job() -> Self {
+        let node = empty_node();
+        let new = r#"{"title":[{"text":"Bad"}],"description":[{"text":"Besök."}]}"#;
+        let PublishReport { id: dataset, .. } =
+            write(&node, "POST", "/api/v1/datasets", "application/json", new).await.json();
+        let mut ledger =
+            Self { node, folder: TempDir::new().unwrap(), tasks: Tasks::default(), dataset };
+        ledger.restart().await;
+        ledger
+    }
+
+    /// Adds a job, whose first run finds the folder empty.
+    async fn new() -> Self {
+        let ledger = Self::without_job().await;
+        ledger.add("*", "m-*.csv").await.unwrap();
+        ledger.run().await;
+        ledger
+    }
+
+    async fn with_two_months() -> Self {
+        let ledger = Self::new().await;
+        ledger.export(1, &table(20, 1));
+        ledger.export(2, &table(20, 2));
+        assert_eq!(ledger.run().await, ["published", "published"]);
+        ledger
+    }
+
+    async fn restart(&mut self) {
+        self.tasks.shut_down().await;
+        self.tasks = Tasks::default();
+        let mut config = FullConfig::default();
+        config.base.data = self.node.dir.path().into();
+        let settings = json!({ "settle_seconds": 0, "folders": { "ut": self.folder.path() } });
+        config.jobs = from_value(settings).unwrap();
+        let Node { index, publisher, .. } = &self.node;
+        let jobs = Jobs::start(
+            config.job_access().unwrap(),
+            index.clone(),
+            publisher.clone(),
+            &self.tasks,
+        );
+        self.node.use_jobs(jobs.unwrap());
+    }
+
+    fn jobs(&self) -> Jobs {
+        self.node.app.jobs().unwrap()
+    }
+
+    fn id(&self) -> String {
+        self.jobs().list().jobs.remove(0).id
+    }
+
+    async fn add(&self, file: &str, pattern: &str) -> Result<String, Reason> {
+        let from = format!("folder:ut/{pattern}");
+        let job =
+            json!({ "dataset": "", "file": file, "from": from, "every_minutes": 7 * 24 * 60 });
+        let added = self.jobs().add(from_value(job).unwrap(), self.dataset, false).await;
+        added.map(|job| job.id).map_err(|error| error.reason)
+    }
+
+    fn path(&self, month: usize) -> PathBuf {
+        self.folder.path().join(format!("m-{month:02}.csv"))
+    }
+
+    fn export(&self, month: usize, content: &str) {
+        fs::write(self.path(month), content).unwrap();
+    }
+
+    fn states(&self) -> Vec<String> {
+        self.jobs().get(&self.id()).unwrap().files.into_iter().map(|file| file.state).collect()
+    }
+
+    /// Runs the job, and returns the states of its files.
+    async fn run(&self) -> Vec<String> {
+        self.jobs().run_now(&self.id(), TIMEOUT).await.unwrap();
+        self.states()
+    }
+
+    /// Changes the job, and returns the states after the run that this schedules.
+    async fn change(&self, change: Value) -> Vec<String> {
+        let runs = || self.jobs().log(&self.id()).unwrap().runs.len();
+        let before = runs();
+        self.jobs().change(&self.id(), from_value(change).unwrap()).unwrap();
+        poll_until(|| runs() > before).await;
+        self.states()
+    }
+
+    async fn public(&self, month: usize) -> Option<String> {
+        let path = format!("/dataset/{}/file/m-{month:02}.csv", self.dataset);
+        let response = get(&self.node, &path).await;
+        response.status.is_success().then(|| response.text())
+    }
+
+    async fn send(&self, method: &str, query: &str, body: &str) {
+        let path = format!("/api/v1/datasets/{}/files?{query}", self.dataset);
+        let response = write(&self.node, method, &path, "text/csv", body).await;
+        assert!(response.status.is_success(), "{}", response.text());
+    }
+
+    /// Accepts the held edition, and returns the reasons why it was held.
+    async fn accept(&self) -> String {
+        let reasons = waiting(&self.node).await[0]["findings"].to_string();
+        let (held, _) = only_waiting(&self.node).await;
+        let response = call(&self.node, "POST", &format!("{held}/accept?anyway=true")).await;
+        assert_eq!(response.status, 200);
+        reasons
+    }
+
+    fn problems(&self) -> Vec<NodeProblem> {
+        let problems = self.node.app.reporter().problems(Language::English).unwrap().list;
+        problems.into_iter().filter(|problem| problem.kind == "job").collect()
+    }
+
+    fn only_problem(&self) -> String {
+        let [problem] = self.problems().try_into().unwrap();
+        format!("{} {}", problem.cause, problem.remedy)
+    }
+}
+
+#[tokio::test]
+async fn each_month_has_its_own_editions_and_outlasts_its_source() {
+    let mut ledger = Ledger::with_two_months().await;
+    ledger.restart().await;
+    ledger.export(1, &table(21, 1));
+    ledger.export(3, &table(20, 3));
+    fs::write(ledger.path(4).with_extension("csv.part"), "id;bad").unwrap();
+    let states = ledger.change(json!({ "from": "folder:ut/m-*" })).await;
+    assert_eq!(states, ["published", "unchanged", "published"]);
+
+    (1..=3).for_each(|month| fs::remove_file(ledger.path(month)).unwrap());
+    assert!(ledger.run().await.is_empty());
+    assert_eq!(ledger.public(1).await, Some(table(21, 1)));
+    assert_eq!(ledger.public(2).await, Some(table(20, 2)));
+    assert_eq!(ledger.problems(), []);
+}
+
+#[tokio::test]
+async fn a_held_or_broken_file_is_a_problem_and_stops_no_other() {
+    let ledger = Ledger::with_two_months().await;
+    ledger.export(1, &table(2, 1));
+    let outside = tempfile::NamedTempFile::new().unwrap();
+    std::os::unix::fs::symlink(outside.path(), ledger.path(3)).unwrap();
+    ledger.export(4, &table(20, 4));
+    assert_eq!(ledger.run().await, ["held", "unchanged", "failed", "published"]);
+    assert_has(&ledger.only_problem(), &["m-03.csv", "may not read"]);
+    drop(outside);
+    assert_eq!(ledger.run().await, ["held", "unchanged", "failed", "unchanged"]);
+
+    fs::remove_file(ledger.path(3)).unwrap();
+    ledger.run().await;
+    call(&ledger.node, "DELETE", &only_waiting(&ledger.node).await.0).await;
+    assert_has(&ledger.only_problem(), &["m-01.csv", "was discarded"]);
+    fs::remove_dir_all(&ledger.folder).unwrap();
+    ledger.run().await;
+    assert_has(&ledger.only_problem(), &["m-*.csv"]);
+}
+
+#[tokio::test]
+async fn no_file_is_added_while_the_first_waits_for_review() {
+    let ledger = Ledger::new().await;
+    assert_has(&ledger.only_problem(), &["matches the pattern"]);
+    ledger.export(2, &table(20, 2).replace("Strand 7", "19121212-1212"));
+    ledger.export(3, &table(20, 3));
+    assert_eq!(ledger.run().await, ["held", "new"]);
+    ledger.export(1, &table(20, 1));
+    ledger.export(2, &table(21, 2).replace("Strand 7", "19121212-1212"));
+    assert_eq!(ledger.run().await, ["new", "held", "new"]);
+    ledger.accept().await;
+    assert_eq!(ledger.states(), ["new", "published", "new"]);
+    assert_eq!(ledger.run().await, ["published", "unchanged", "published"]);
+}
+
+#[tokio::test]
+async fn a_correction_and_an_upload_outlast_the_job() {
+    let ledger = Ledger::with_two_months().await;
+    ledger.send("POST", "name=m-01.csv", &table(20, 7)).await;
+    ledger.send("POST", "name=m-03.csv", &table(20, 8)).await;
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged"]);
+    ledger.export(1, &table(21, 1));
+    ledger.export(3, &table(20, 3));
+    assert_eq!(ledger.run().await, ["held", "unchanged", "held"]);
+
+    ledger.jobs().remove(&ledger.id()).unwrap();
+    ledger.add("*", "m-*.csv").await.unwrap();
+    assert_eq!(ledger.run().await, ["held", "unchanged", "held"]);
+    assert_eq!(ledger.public(1).await, Some(table(20, 7)));
+    assert_eq!(ledger.public(3).await, Some(table(20, 8)));
+}
+
+#[tokio::test]
+async fn a_removed_file_returns_under_no_name_without_a_review() {
+    let ledger = Ledger::with_two_months().await;
+    ledger.send("DELETE", "name=m-01.csv", "").await;
+    ledger.export(3, &table(20, 3));
+    assert_eq!(ledger.run().await, ["removed", "unchanged", "published"]);
+    assert_has(&ledger.only_problem(), &["m-01.csv", "still in the folder"]);
+
+    fs::rename(ledger.path(1), ledger.path(4)).unwrap();
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged", "held"]);
+    assert_eq!(ledger.problems(), []);
+    ledger.export(1, &table(21, 1));
+    assert_eq!(ledger.run().await[0], "removed");
+    assert_eq!(ledger.change(json!({ "is_paused": false })).await[0], "held");
+    assert_eq!(ledger.public(1).await, None);
+}
+
+#[tokio::test]
+async fn the_month_after_a_removal_of_personal_data_is_reviewed() {
+    let ledger = Ledger::with_two_months().await;
+    ledger.send("DELETE", "name=m-02.csv&personal_data=true", "").await;
+    fs::remove_file(ledger.path(2)).unwrap();
+    ledger.export(3, &table(20, 3));
+    assert_eq!(ledger.run().await, ["unchanged", "held"]);
+    assert_has(&ledger.accept().await, &["personal data"]);
+    ledger.export(4, &table(20, 4));
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged", "published"]);
+}
+
+#[tokio::test]
+async fn the_month_after_a_restore_is_reviewed() {
+    let mut ledger = Ledger::with_two_months().await;
+    dela_os::data_folder::review::require(ledger.node.dir.path()).unwrap();
+    ledger.restart().await;
+    ledger.export(3, &table(20, 3));
+    assert_eq!(ledger.run().await.len(), 2);
+    assert_has(&ledger.only_problem(), &["comes from a backup"]);
+    let states = ledger.change(json!({ "is_paused": false })).await;
+    assert_eq!(states, ["unchanged", "unchanged", "held"]);
+    assert_has(&ledger.accept().await, &["comes from a backup"]);
+    ledger.export(4, &table(20, 4));
+    assert_eq!(ledger.run().await[3], "published");
+    assert_eq!(ledger.problems(), []);
+}
+
+#[tokio::test]
+async fn a_full_dataset_is_one_problem_and_its_files_are_still_updated() {
+    let ledger = Ledger::with_two_months().await;
+    for number in 3..FILES_PER_DATASET_MAX {
+        ledger.send("POST", &format!("name={number}.csv"), &table(2, 0)).await;
+    }
+    for month in 2..=5_u8 {
+        ledger.export(month.into(), &table(21, month.into()));
+    }
+    assert_eq!(ledger.run().await, ["unchanged", "published", "published", "failed", "failed"]);
+    assert_has(&ledger.only_problem(), &["m-*.csv", "no room for more files"]);
+}
+
+#[tokio::test]
+async fn a_file_has_one_job() {
+    let ledger = Ledger::with_two_months().await;
+    assert_eq!(ledger.add("*", "m-*.csv").await, Err(Reason::Exists));
+    assert_eq!(ledger.add("m-01.csv", "annan.csv").await, Err(Reason::Exists));
+    let overlapping = ledger.add("*", "*-01.csv").await.unwrap();
+    let job = ledger.jobs().run_now(&overlapping, TIMEOUT).await.unwrap();
+    assert_eq!(Reason::of_run(&job.last_run.unwrap()), Some(Reason::Exists));
+}
+
+#[tokio::test]
+async fn a_clerk_reviews_the_newest_file_and_the_others_follow() {
+    let ledger = Ledger::without_job().await;
+    ledger.send("POST", "name=annan.csv", &table(2, 0)).await;
+    ledger.export(1, &table(20, 1));
+    ledger.export(2, &table(20, 2));
+    let browser = Browser::sign_in(&ledger.node).await;
+    assert_has(&browser.get("/share/jobs/new?lang=en").await.text(), &["Publish all of them"]);
+    let dataset = ledger.dataset.to_string();
+    let form =
+        [("dataset", &*dataset), ("source", "folder:ut"), ("from", "m-*.csv"), ("files", "all")];
+    let started = browser.post("/share/jobs/new?lang=en", &form).await;
+    let mut progress = browser.follow(&started).await;
+    while progress.status == 200 {
+        progress = browser.follow(&started).await;
+    }
+    assert_has(&browser.follow(&progress).await.text(), &["m-02.csv", "all other matching files"]);
+    assert_eq!(ledger.public(1).await, None);
+
+    browser.post("/share/files/share?lang=en", &[("dataset", &dataset)]).await;
+    poll_until(|| !ledger.states().is_empty()).await;
+    let page = browser.get(&format!("/share/jobs?id={}&lang=en", ledger.id())).await.text();
+    assert_has(&page, &["m-01.csv: Published", "m-02.csv: Unchanged"]);
+}
