@@ -230,6 +230,14 @@ impl Links {
         })
     }
 
+    /// Returns when the links of shared files were last found unchanged.
+    pub(crate) fn source_checks(&self) -> Vec<((EntityId, String), Timestamp)> {
+        let check = |LinkEntry { wanted, unchanged_at, .. }: &LinkEntry| {
+            unchanged_at.map(|at| ((wanted.dataset, wanted.file_name.clone()), at))
+        };
+        self.state().entries.values().filter_map(check).collect()
+    }
+
     /// Returns whether a dataset's URL works, or `None` if that is not known.
     pub(crate) fn answers(&self, dataset: &EntityId, address: &str) -> Option<bool> {
         let state = self.state();

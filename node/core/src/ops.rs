@@ -2,6 +2,7 @@
 
 pub mod alerts;
 pub mod backup;
+pub mod freshness;
 pub mod health;
 #[doc(hidden)]
 pub mod mail;

@@ -18,6 +18,7 @@ use super::site::Site;
 use super::{get, write};
 
 mod contracts;
+mod freshness;
 mod series;
 
 /// Only a failing test waits this long.

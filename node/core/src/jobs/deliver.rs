@@ -107,7 +107,10 @@ impl Jobs {
             let columns = public.map(column_names).unwrap_or_default();
             self.fetch(definition, Previous { validators, columns }, handle).await?
         };
-        let Some(fetched) = fetched else { return Ok(JobOutcome::Unchanged) };
+        let Some(fetched) = fetched else {
+            target.state.confirm(now());
+            return Ok(JobOutcome::Unchanged);
+        };
         let delivery = Delivery {
             file: fetched.received.file,
             digest: fetched.digest,
@@ -118,6 +121,7 @@ impl Jobs {
         if let Decision::SameAs(file) = baseline.decide(&delivery) {
             self.discard_held(target).await?;
             target.state.delivered = Some(Delivery { file, ..delivery });
+            target.state.confirm(now());
             return Ok(JobOutcome::Unchanged);
         }
         target.state.interruption = target.state.interruption.max(attempt.interruption);
@@ -131,6 +135,9 @@ impl Jobs {
             state.interruption = None;
             state.may_have_diverged = false;
             state.delivered = Some(delivery);
+            if outcome == JobOutcome::Unchanged {
+                state.confirm(now());
+            }
         }
         Ok(outcome)
     }

@@ -5,6 +5,7 @@
 use dela_protocol::api::{Job, JobFile, JobOutcome, JobProgress, JobRun, JobState};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
+use dela_protocol::time::Timestamp;
 
 use super::entry::JobEntry;
 use super::interruption::{delivery_age, editions_of};
@@ -143,6 +144,15 @@ impl Jobs {
         file.state = state.as_str().into();
         file.last_run = run.cloned();
         file
+    }
+
+    /// Returns when the sources of the jobs' files were last found unchanged.
+    pub(crate) fn source_checks(&self) -> Vec<((EntityId, String), Timestamp)> {
+        let entries = self.0.entries.lock();
+        let targets = entries.values().flat_map(JobEntry::targets);
+        targets
+            .filter_map(|target| Some(((target.dataset, target.name), target.state.unchanged_at?)))
+            .collect()
     }
 
     /// Examines every job.

@@ -36,6 +36,16 @@ pub(super) struct TargetState {
     /// The start of the run that held it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) held_at: Option<Timestamp>,
+    /// When the source was last known to have nothing new.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) unchanged_at: Option<Timestamp>,
+}
+
+impl TargetState {
+    /// Records that the source has nothing new. An export shows that only for the time when it was written.
+    pub(super) fn confirm(&mut self, now: Timestamp) {
+        self.unchanged_at = self.delivered.as_ref().map(|last| last.modified_at.unwrap_or(now));
+    }
 }
 
 /// The last file that a job published.

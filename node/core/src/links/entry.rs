@@ -87,6 +87,9 @@ pub(crate) struct LinkEntry {
     /// first.
     pub(crate) ours: Vec<FileId>,
     pub(crate) shared_at: Option<Timestamp>,
+    /// When it last delivered the shared file again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) unchanged_at: Option<Timestamp>,
     /// The size of its file on the disk, with all editions.
     pub(super) bytes: u64,
     /// Present while a PxWeb version 1 link does not work.
@@ -187,6 +190,7 @@ impl LinkEntry {
             known: None,
             ours: Vec::new(),
             shared_at: None,
+            unchanged_at: None,
             bytes: 0,
             search: None,
             former: None,
@@ -330,6 +334,10 @@ impl LinkEntry {
         }
         (self.failures, self.failing_since, self.error) = (0, None, None);
         self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
+        let is_unchanged = matches!(
+            outcome,
+            CheckOutcome::Unchanged(_) | CheckOutcome::Shared(SharedLinkFile { is_new: false, .. })
+        );
         match outcome {
             CheckOutcome::Other(state, reason, validators) => {
                 (self.state, self.reason, self.known) = (state, reason, Some((validators, now)));
@@ -354,6 +362,9 @@ impl LinkEntry {
             | CheckOutcome::Failed(_)
             | CheckOutcome::BadResponse(_)
             | CheckOutcome::NotNow(_) => {}
+        }
+        if is_unchanged && self.state == LinkState::Shared {
+            self.unchanged_at = Some(now);
         }
     }
 

@@ -20,6 +20,7 @@ pub struct UpdateDeadline {
     pub expected_at: Timestamp,
     /// When the grace period ends.
     pub(crate) overdue_at: Timestamp,
+    interval_days: u64,
 }
 
 impl UpdateDeadline {
@@ -31,9 +32,20 @@ impl UpdateDeadline {
         if files.is_empty() && vocabulary::has_api(resource) {
             return None;
         }
-        let expected_at = last_change(resource, files)?.after(days(interval));
-        let grace = (interval / 2).clamp(GRACE_DAYS_MIN, GRACE_DAYS_MAX);
-        Some(Self { expected_at, overdue_at: expected_at.after(days(grace)) })
+        Some(Self::new(last_change(resource, files)?, interval))
+    }
+
+    /// Returns the deadline of data that were up to date at a time.
+    pub(crate) fn new(current_at: Timestamp, interval_days: u64) -> Self {
+        let expected_at = current_at.after(days(interval_days));
+        let grace = (interval_days / 2).clamp(GRACE_DAYS_MIN, GRACE_DAYS_MAX);
+        Self { expected_at, overdue_at: expected_at.after(days(grace)), interval_days }
+    }
+
+    /// Returns the deadline if the data's source was found unchanged at a time.
+    pub(crate) fn renewed(self, unchanged_at: Timestamp) -> Self {
+        let renewed = Self::new(unchanged_at, self.interval_days);
+        if renewed.expected_at > self.expected_at { renewed } else { self }
     }
 
     /// Returns whether the deadline and its grace period have passed.

@@ -228,7 +228,8 @@ impl HealthReporter<'_> {
         survey.add(problems::export::KIND, export, self.tasks);
         let editions = problems::editions::find(self.publisher, say);
         survey.add(problems::editions::KIND, editions, self.tasks);
-        let overdue = problems::overdue::find(self.index, &self.tracker.deadlines, now, say);
+        let overdue =
+            problems::overdue::find(self.index, self.jobs, &self.tracker.deadlines, now, say);
         survey.add(problems::overdue::KIND, overdue, self.tasks);
     }
 

@@ -4,6 +4,10 @@ use dela_catalogue::language::{Words, words};
 
 pub(crate) const ISSUED: Words = words("Publicerad", "Published");
 pub(crate) const OVERDUE: Words = words("Uppdatering försenad sedan", "Update overdue since");
+pub(crate) const SOURCE_UNCHANGED: Words =
+    words("Oförändrad i källan", "Unchanged at its source on");
+pub(crate) const NO_NEW_EDITION: Words =
+    words("Oförändrad eller försenad sedan", "Unchanged or late since");
 pub(crate) const NO_DATE: Words = words("Datum saknas", "No date given");
 
 pub(crate) const OPEN_TABLE: Words = words("Öppna tabellen hos", "Open the table at");

@@ -3,12 +3,12 @@
 use dela_catalogue::language::Words;
 use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary::{self, OTHER, Permission};
-use dela_core::ops::problems::overdue::UpdateDeadline;
+use dela_core::ops::freshness::Freshness;
 use dela_core::query::UsageTotals;
 use dela_http::url;
-use dela_os::clock::now;
 use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
 use dela_protocol::dcat::{Contact, Period, Resource, Text};
+use dela_protocol::time::Timestamp;
 use dela_search::Term;
 use maud::{Markup, PreEscaped, html};
 
@@ -46,6 +46,7 @@ pub(crate) fn page(
     tables: &files::Tables,
     (for_own, same_data, known): (Option<&Markup>, &Markup, &Markup),
     used: UsageTotals,
+    freshness: Option<Freshness>,
 ) -> Markup {
     let summary = &view.summary;
     let (title, lang) = frame.title(&summary.title);
@@ -63,7 +64,7 @@ pub(crate) fn page(
                     span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
                     span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
-                    (overdue(frame, view))
+                    (freshness_tag(frame, freshness))
                 }
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (frame.text(general::STALE)) } ". " (frame.text(general::STALE_LONG)) }
@@ -125,14 +126,16 @@ fn dated(frame: &Frame, resource: &Resource) -> Markup {
 }
 
 /// Marks a dataset that has not been updated as often as its description states.
-fn overdue(frame: &Frame, view: &DatasetView) -> Markup {
-    let deadline = UpdateDeadline::of(&view.resource, &view.files);
-    let missed =
-        deadline.filter(|it| view.summary.kind == DatasetKind::Dataset && it.is_missed(now()));
-    html! {
-        @if let Some(deadline) = missed {
-            span.tag.stale #overdue { (frame.text(msg::OVERDUE)) " " (date(&deadline.expected_at.to_string())) }
+fn freshness_tag(frame: &Frame, freshness: Option<Freshness>) -> Markup {
+    let text =
+        |words: Words, at: Timestamp| html! { (frame.text(words)) " " (date(&at.to_string())) };
+    match freshness {
+        Some(Freshness::Overdue(at)) => {
+            html! { span.tag.stale #overdue { (text(msg::OVERDUE, at)) } }
         }
+        Some(Freshness::Confirmed(at)) => html! { span.tag { (text(msg::SOURCE_UNCHANGED, at)) } },
+        Some(Freshness::Unconfirmed(at)) => html! { span.tag { (text(msg::NO_NEW_EDITION, at)) } },
+        _ => html! {},
     }
 }
 

@@ -7,6 +7,7 @@ use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
+use dela_core::ops::freshness::Freshness;
 use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
 use dela_core::reports::annual::AnnualReport;
 use dela_core::reports::replicas::Coverage;
@@ -158,7 +159,8 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
         let parts = (offer.as_ref(), &same, &known);
-        Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used))
+        let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
+        Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used, freshness))
     };
     let mut response = request.show(app, make).await;
     // The number of holders, and the word "today", change without any change to the dataset.

@@ -11,6 +11,8 @@ use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
 
 use super::{Problem, day, quoted};
+use crate::jobs::Jobs;
+use crate::ops::freshness::{SourceChecks, leading_file};
 use crate::ops::health::Localiser;
 pub use crate::query::deadline::UpdateDeadline;
 use crate::query::{Index, IndexError, VersionedCache};
@@ -24,6 +26,7 @@ struct ScheduledDataset {
     deadline: UpdateDeadline,
     /// The time of its newest edition, or zero.
     edition_at: Timestamp,
+    leading_file: Option<String>,
 }
 
 /// The deadlines of the agency's datasets, with the digest of the catalogue that they are from.
@@ -53,7 +56,13 @@ fn read_deadlines(index: &Index) -> Result<Vec<ScheduledDataset>, IndexError> {
         if let Some(deadline) = UpdateDeadline::of(&resource, &files) {
             let times = files.iter().filter_map(|file| Some(file.newest()?.issued_at));
             let edition_at = times.max().unwrap_or_default();
-            datasets.push(ScheduledDataset { id, title: resource.title, deadline, edition_at });
+            datasets.push(ScheduledDataset {
+                id,
+                title: resource.title,
+                deadline,
+                edition_at,
+                leading_file: leading_file(&files).map(str::to_owned),
+            });
         }
     }
     Ok(datasets)
@@ -66,6 +75,7 @@ fn read_deadlines(index: &Index) -> Result<Vec<ScheduledDataset>, IndexError> {
 /// Fails if the agency's catalogue is incomplete or cannot be read.
 pub(crate) fn find(
     index: &Index,
+    jobs: Option<&Jobs>,
     cache: &DeadlineCache,
     now: Timestamp,
     say: Localiser,
@@ -73,12 +83,16 @@ pub(crate) fn find(
     index.ensure_recovered()?;
     let datasets = cache.get(index)?;
     let time = index.clock().bounds(now);
+    let checks = SourceChecks::gather(index, jobs, now);
     let shown = datasets.iter().filter(|dataset| !index.hidden().hides(&dataset.id));
     let problems = shown.filter_map(|dataset| {
         if time.is_future(dataset.edition_at) {
             Some(misdated(dataset, say))
         } else {
-            dataset.deadline.is_missed(now).then(|| problem(dataset, say))
+            let checked_at =
+                dataset.leading_file.as_ref().and_then(|file| checks.get(dataset.id, file));
+            let deadline = checked_at.map_or(dataset.deadline, |at| dataset.deadline.renewed(at));
+            deadline.is_missed(now).then(|| problem(dataset, deadline, say))
         }
     });
     Ok(problems.collect())
@@ -103,9 +117,9 @@ fn misdated(dataset: &ScheduledDataset, say: Localiser) -> Problem {
     Problem::new(KIND, &dataset.id.to_string(), cause, remedy).about(dataset.id)
 }
 
-fn problem(dataset: &ScheduledDataset, say: Localiser) -> Problem {
+fn problem(dataset: &ScheduledDataset, deadline: UpdateDeadline, say: Localiser) -> Problem {
     let title = title_of(dataset, say);
-    let expected = day(dataset.deadline.expected_at);
+    let expected = day(deadline.expected_at);
     let cause = say.of(
         format!("Datamängden ”{title}” är försenad: en uppdatering väntades {expected}."),
         format!("The dataset \"{title}\" is overdue: an update was expected by {expected}."),
@@ -117,5 +131,5 @@ fn problem(dataset: &ScheduledDataset, say: Localiser) -> Problem {
          description.",
     );
     let problem = Problem::new(KIND, &dataset.id.to_string(), cause, remedy);
-    problem.since(dataset.deadline.overdue_at).about(dataset.id)
+    problem.since(deadline.overdue_at).about(dataset.id)
 }
