@@ -4,7 +4,8 @@
 //! starts the jobs that are due. `deliver` gets the bytes from `fetch`, and submits them if `decision`
 //! finds a change. `entry` has a job's stored state, its schedule and its retries, and `interruption`
 //! keeps a job from undoing a person's change. `target` has the state of one file, `series` delivers
-//! every file of a folder, and `status` describes a job as it is now.
+//! every file of a folder, and `arrivals` notices an export that has stopped. `status` describes a job as
+//! it is now.
 //!
 //! Invariants:
 //! - A run that fails or has a finding leaves the previous edition public.
@@ -34,6 +35,7 @@ use crate::publish::Publisher;
 use crate::query::Index;
 use crate::tasks::{Tasks, blocking};
 
+mod arrivals;
 mod command;
 mod decision;
 mod deliver;

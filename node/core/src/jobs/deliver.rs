@@ -9,6 +9,7 @@ use super::decision::{Baseline, Decision};
 use super::entry::JobEntry;
 use super::fetch::{Previous, cancelled};
 use super::interruption::{Interruption, editions_of};
+use super::source::{is_folder, not_a_folder};
 use super::target::{Delivery, Target};
 use super::{Fetched, JobError, Jobs, Reason, RunHandle, series};
 use crate::publish::review::concerns;
@@ -45,10 +46,14 @@ impl Jobs {
         handle: &RunHandle,
     ) -> Result<JobOutcome, JobError> {
         let files = self.begin(job).await?;
-        let Some(mut target) = job.only_target() else {
+        if is_folder(&job.definition) {
             let listing = self.list_folder(&job.definition, handle.clone()).await?;
-            return Box::pin(self.deliver_series(job, &listing, run, handle)).await;
-        };
+            job.arrivals.get_or_insert_default().observe(&listing.times(), now());
+            if job.series.is_some() {
+                return Box::pin(self.deliver_series(job, &listing, run, handle)).await;
+            }
+        }
+        let mut target = job.only_target().ok_or_else(not_a_folder)?;
         let attempt = Attempt {
             definition: &job.definition,
             handle,

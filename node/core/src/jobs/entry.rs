@@ -8,6 +8,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::arrivals::Arrivals;
 use super::interruption::Interruption;
 use super::series::Series;
 use super::source::masked;
@@ -43,6 +44,9 @@ pub(super) struct JobEntry {
     /// The state of its files, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) series: Option<Series>,
+    /// The history of its export, if it reads a folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) arrivals: Option<Arrivals>,
     pub(super) runs: Vec<JobRun>,
 }
 
@@ -81,6 +85,7 @@ impl JobEntry {
             next_at: Timestamp::default(),
             requests: 0,
             single: TargetState::default(),
+            arrivals: None,
             runs: Vec::new(),
         })
     }
@@ -120,6 +125,7 @@ impl JobEntry {
     pub(super) fn adopt(&mut self, copy: &Self) {
         self.single.clone_from(&copy.single);
         self.series.clone_from(&copy.series);
+        self.arrivals.clone_from(&copy.arrivals);
     }
 
     /// Returns whether it keeps this file of a dataset up to date.
@@ -195,6 +201,7 @@ impl JobEntry {
         if has_new_source || change.is_paused == Some(false) {
             self.resume();
             self.single.delivered.take_if(|_| has_new_source);
+            self.arrivals.take_if(|_| has_new_source);
             self.next_at = now;
         } else if self.definition != before {
             self.next_at = self.next_regular(now);
@@ -209,6 +216,15 @@ impl JobEntry {
     /// Logs a run, and schedules the next.
     pub(super) fn record(&mut self, run: JobRun, error: Option<&JobError>) {
         let now = run.ended_at;
+        if run.known_outcome() == Some(JobOutcome::Published)
+            && let Some((arrivals, previous)) = self.arrivals.as_mut().zip(self.runs.first())
+            && matches!(
+                previous.known_outcome(),
+                Some(JobOutcome::Unchanged | JobOutcome::Published)
+            )
+        {
+            arrivals.note_change(previous.started_at);
+        }
         self.runs.insert(0, run);
         self.runs.truncate(RUNS_MAX);
         self.next_at = self.next_regular(now);

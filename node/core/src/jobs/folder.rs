@@ -49,6 +49,14 @@ impl Listing {
         self.pattern.matches_with(name, MATCHING) && !is_unfinished
     }
 
+    /// Returns the names and modification times of the files that can be read.
+    pub(super) fn times(&self) -> Vec<(&str, Timestamp)> {
+        self.files
+            .iter()
+            .filter_map(|file| Some((&*file.name, timestamp(file.modified?))))
+            .collect()
+    }
+
     pub(super) fn no_match(&self) -> JobError {
         Reason::Folder.because(format!("no file matches {}", self.pattern))
     }

@@ -3,6 +3,7 @@
 //! A job's stored state is that of its last run, so people's later decisions are applied to a copy.
 
 use dela_protocol::api::{Job, JobFile, JobOutcome, JobProgress, JobRun, JobState};
+use dela_protocol::dcat::Resource;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
@@ -13,6 +14,8 @@ use super::source::masked;
 use super::target::Target;
 use super::{Jobs, Reason, RunHandle};
 use crate::publish::PublishError;
+use crate::query::deadline::stated_interval;
+use crate::query::{DatasetName, IndexError};
 
 /// A job as it is stored, and the progress of its run.
 pub(super) struct Snapshot {
@@ -32,7 +35,9 @@ pub(crate) struct JobHealth {
     pub(crate) fault: Option<Fault>,
     pub(crate) files: Vec<FileHealth>,
     pub(crate) is_series: bool,
-    /// Why people's latest decisions are unknown, if they are.
+    /// The day of its folder's last export, if the next should have come.
+    pub(crate) missing_since: Option<Timestamp>,
+    /// Why it could not be examined in full, if so.
     pub(crate) error: Option<PublishError>,
 }
 
@@ -173,6 +178,7 @@ impl Jobs {
         let files = present
             .into_iter()
             .map(|(target, run)| self.file_health(target, run, public.as_deref().ok()));
+        let missing = self.missing_export(&job);
         JobHealth {
             id: job.id.clone(),
             dataset: job.dataset,
@@ -182,7 +188,25 @@ impl Jobs {
             fault: if job.is_restored { Some(Fault::new(Reason::Restored)) } else { failure },
             files: files.collect(),
             is_series: job.series.is_some(),
-            error: public.err(),
+            missing_since: missing.as_ref().ok().copied().flatten(),
+            error: public.err().or(missing.err().map(PublishError::from)),
+        }
+    }
+
+    fn missing_export(&self, job: &JobEntry) -> Result<Option<Timestamp>, IndexError> {
+        let missing_since = |interval| job.arrivals.as_ref()?.missing_since(interval);
+        if missing_since(job.every()).is_none() {
+            return Ok(None);
+        }
+        match self.0.index.described(&DatasetName::Id(job.dataset)) {
+            Ok(dataset) => {
+                Ok(stated_interval(&Resource::of(&dataset.description)).and_then(missing_since))
+            }
+            // The job's runs report that its dataset is gone.
+            Err(
+                IndexError::NotFound(_) | IndexError::Withdrawn { .. } | IndexError::Hidden { .. },
+            ) => Ok(None),
+            Err(error) => Err(error),
         }
     }
 

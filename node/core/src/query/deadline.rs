@@ -54,6 +54,16 @@ impl UpdateDeadline {
     }
 }
 
+/// Returns the longest interval that a dataset states, or zero. Returns `None` if it states that no
+/// regular update is to be expected.
+pub(crate) fn stated_interval(resource: &Resource) -> Option<Duration> {
+    const UNSCHEDULED: [&str; 4] = ["IRREG", "NEVER", "AS_NEEDED", "NOT_PLANNED"];
+    let stated = vocabulary::frequencies_of(resource);
+    let is_scheduled = !UNSCHEDULED.iter().any(|frequency| stated.contains(frequency));
+    is_scheduled
+        .then(|| days(stated.into_iter().filter_map(interval_days).max().unwrap_or_default()))
+}
+
 const fn days(count: u64) -> Duration {
     Duration::from_secs(count * 24 * 60 * 60)
 }

@@ -310,3 +310,19 @@ async fn a_clerk_reviews_the_newest_file_and_the_others_follow() {
     let page = browser.get(&format!("/share/jobs?id={}&lang=en", ledger.id())).await.text();
     assert_has(&page, &["m-01.csv: Published", "m-02.csv: Unchanged"]);
 }
+
+#[tokio::test]
+async fn an_export_that_has_stopped_is_a_problem_until_it_is_written_again() {
+    for file in ["*", "senaste.csv"] {
+        let ledger = Ledger::without_job().await;
+        ledger.export(1, &table(20, 1));
+        let written = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
+        fs::File::open(ledger.path(1)).unwrap().set_modified(written).unwrap();
+        ledger.add(file, "m-*.csv").await.unwrap();
+        ledger.run().await;
+        assert_has(&ledger.only_problem(), &["No new export", "since 2023-11-14"]);
+        ledger.export(1, &table(20, 1));
+        ledger.run().await;
+        assert_eq!(ledger.problems(), []);
+    }
+}

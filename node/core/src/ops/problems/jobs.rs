@@ -2,7 +2,9 @@
 //!
 //! Invariant: pausing a job or discarding its edition ends no problem, since the file is still outdated.
 
-use super::{Problem, Survey, editions, id_of, quoted};
+use dela_protocol::time::Timestamp;
+
+use super::{Problem, Survey, day, editions, id_of, quoted};
 use crate::jobs::{Fault, JobHealth, Jobs, Reason};
 use crate::ops::health::Localiser;
 use crate::tasks::TaskMonitor;
@@ -54,7 +56,25 @@ fn find(job: &JobHealth, say: Localiser) -> Vec<Problem> {
         }
     }
     found.extend(full.map(of_job));
+    found.extend(job.missing_since.map(|last| missing_export(job, last, say)));
     found
+}
+
+fn missing_export(job: &JobHealth, last: Timestamp, say: Localiser) -> Problem {
+    let name = quoted(&job.name);
+    let title = quoted(&job.title);
+    let date = day(last);
+    let cause = say.of(
+        format!("Ingen ny export av {name} i ”{title}” har kommit till mappen sedan {date}."),
+        format!("No new export of {name} in \"{title}\" has arrived in its folder since {date}."),
+    );
+    let remedy = say.of(
+        "Kontrollera att exporten fortfarande körs. Om den kommer så sällan, ange datamängdens \
+         uppdateringsfrekvens. Om den har upphört, ta bort jobbet.",
+        "Check that the export still runs. If it comes this rarely, state the dataset's update \
+         frequency. If it has ended, remove the job.",
+    );
+    Problem::new(KIND, &format!("{}-export", job.id), cause, remedy).about(job.dataset)
 }
 
 fn problem(job: &JobHealth, subject: &str, name: &str, fault: &Fault, say: Localiser) -> Problem {
