@@ -514,3 +514,18 @@ async fn neither_a_pause_nor_a_discard_is_announced_as_a_resolution() {
     assert_eq!(steward.export(&table(21, 0)).await, "published");
     assert_eq!(resolved(), 2);
 }
+
+#[tokio::test]
+async fn the_webhook_gets_a_weekly_reminder_of_a_held_edition() {
+    let steward = Steward::new().await;
+    let program = Program::start(&[]);
+    assert_eq!(steward.export(&table(2, 0)).await, "held");
+    let pending = steward.node.app.notifications(Language::English).unwrap();
+    let start = dela_os::clock::now();
+    for (day, expected) in [(0, 0), (6, 0), (7, 1), (13, 1), (14, 2)] {
+        let at = start.after(Duration::from_secs(day * 24 * 60 * 60));
+        program.teller(steward.node.dir.path()).dispatch(&pending, at).unwrap();
+        let is_reminder = |body: &&Value| body["text"].as_str().unwrap().starts_with("Reminder");
+        assert_eq!(program.bodies().iter().filter(is_reminder).count(), expected, "day {day}");
+    }
+}

@@ -82,7 +82,7 @@ impl Mailer {
         self.recipients.iter().map(|(to, _)| to.email.to_string()).collect()
     }
 
-    /// Sends a test message to every recipient. Blocks, and returns the first error.
+    /// Sends a test message to every recipient. Blocks, and returns all errors.
     pub fn test(&self) -> Result<(), String> {
         let sent = self.recipients.iter().map(|(to, language)| {
             let (say, site) = (Localiser(*language), &self.site);

@@ -87,6 +87,9 @@ const CHECK_PASSES_FOR: Duration = Duration::from_secs(5 * 60);
 /// How often a node without a webhook checks for problems, so that it records when they began.
 const POLL_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
+/// How often a held edition is announced again. Its file stays outdated until a person decides.
+const REMINDER_INTERVAL: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
 static CHECKING: Work = Work {
     id: "problem-checks",
     what: words("söka efter problem", "check for problems"),
@@ -176,6 +179,17 @@ pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
     })
 }
 
+/// Returns whether a problem that was last announced at a time is to be announced again.
+pub(crate) fn is_reminder_due(
+    problem: &NodeProblem,
+    announced_at: Timestamp,
+    now: Timestamp,
+) -> bool {
+    let is_hold = problem.kind == editions::KIND && problem.state == HealthState::Bad;
+    // A time far in the future was read from a wrong clock.
+    is_hold && now.since(announced_at).max(announced_at.since(now)) >= REMINDER_INTERVAL
+}
+
 /// Returns the day of a timestamp, in UTC.
 pub(crate) fn day(at: Timestamp) -> String {
     format!("{:.10}", at.to_string())
@@ -223,6 +237,7 @@ pub struct CurrentProblems {
     pub counts: BTreeMap<(String, HealthState), u64>,
     /// The ids of earlier problems that are neither confirmed nor known to be over.
     pub(crate) unconfirmed: Vec<String>,
+    pub(crate) examined_at: Timestamp,
 }
 
 /// Remembers when each problem began. Clones share their state.
@@ -273,7 +288,7 @@ impl ProblemTracker {
         let unconfirmed = ledger.end_absent(&list, &unchecked, now);
         ledger.save();
         list.sort_by_key(|problem| (Reverse(problem.state), problem.since));
-        CurrentProblems { list, counts, unconfirmed }
+        CurrentProblems { list, counts, unconfirmed, examined_at: now }
     }
 }
 

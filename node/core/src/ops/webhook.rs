@@ -4,8 +4,8 @@
 //! Messages are signed according to [Standard Webhooks](https://www.standardwebhooks.com).
 //!
 //! Invariants:
-//! - A delivered message is not sent again. A failed delivery is retried with the same id and
-//!   exponential backoff.
+//! - A delivered message is not sent again, but a held edition gets reminders. A failed delivery is
+//!   retried with the same id and exponential backoff.
 //! - An announced problem is announced once more when it ends. If it returns within an hour, its
 //!   next end is announced only after an hour without it, so a flapping problem sends few messages.
 //! - Anyone can apply for membership any number of times, so messages have an hourly rate limit.
@@ -24,6 +24,7 @@ use dela_catalogue::language::{Language, Words, words};
 use dela_os::clock::now;
 use dela_os::data_folder;
 use dela_os::state_file::StateFile;
+use dela_protocol::api::NodeProblem;
 use dela_protocol::bucket::Bucket;
 use dela_protocol::time::Timestamp;
 use hmac::{Hmac, KeyInit as _, Mac as _};
@@ -33,6 +34,7 @@ use sha2::Sha256;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
+use super::problems::is_reminder_due;
 use crate::fetch::{Limits, Networks, Outbound, ParseNetworkError, Web, check_address};
 use crate::identity::key_file;
 use crate::identity::key_file::KeyFileError;
@@ -49,6 +51,7 @@ const DELIVERIES: StateFile<BTreeMap<String, DeliveryState>> =
     StateFile::declared(data_folder::TOLD);
 
 const IS_OVER: Words = words("Inte längre ett problem", "No longer a problem");
+const REMINDER: Words = words("Påminnelse", "Reminder");
 
 /// How often the node checks for new notices. Votes take days, so a minute is soon enough.
 const POLL_INTERVAL: Duration = Duration::from_secs(60);
@@ -252,7 +255,7 @@ fn signature(secret: &[u8], id: &str, seconds: u64, body: &str) -> String {
 /// The delivery state of a pending or recently ended notice.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct DeliveryState {
-    /// When it was first seen. This and the notice's id form the message id.
+    /// When its latest message became due. This and the notice's id form the message id.
     at: Timestamp,
     is_sent: bool,
     /// When it stopped being pending.
@@ -285,7 +288,21 @@ impl DeliveryState {
             if self.announced.as_ref().is_some_and(|data| !is_urgent(data)) {
                 (self.at, self.is_sent) = (now, false);
             }
+        } else if self.is_sent
+            && NodeProblem::deserialize(&notice.data)
+                .is_ok_and(|problem| is_reminder_due(&problem, self.at, now))
+        {
+            self.at = now;
+            self.is_sent = false;
         }
+    }
+
+    /// Returns a notice as a reminder, if it has been announced before.
+    fn reminder(&self, notice: &Notice, language: Language) -> Option<Notice> {
+        (notice.kind == PROBLEM && self.announced.is_some()).then(|| Notice {
+            title: format!("{}: {}", REMINDER.text(language), notice.title),
+            ..notice.clone()
+        })
     }
 
     /// Returns the message about the end of a problem, if it is due.
@@ -351,7 +368,8 @@ impl Dispatcher {
             else {
                 continue;
             };
-            if !self.deliver(notice, at, now) {
+            let reminder = self.known.get(id).and_then(|known| known.reminder(notice, language));
+            if !self.deliver(reminder.as_ref().unwrap_or(notice), at, now) {
                 break;
             }
             if let Some(known) = self.known.get_mut(id) {

@@ -1,15 +1,43 @@
-//! The text of an e-mail about the problems that have begun and ended since the last one.
+//! The text of an e-mail about the problems that have begun and ended since the last one, with reminders.
 
 use std::collections::BTreeMap;
 
 use dela_catalogue::language::Language;
+use dela_protocol::time::Timestamp;
+use serde::{Deserialize, Serialize};
 
 use super::KIND;
 use crate::ops::health::Localiser;
-use crate::ops::problems::{CurrentProblems, remedy_page};
+use crate::ops::problems::{CurrentProblems, is_reminder_due, remedy_page};
 
-/// The causes of the problems that a recipient knows of, by their ids.
-pub(super) type Reported = BTreeMap<String, String>;
+/// The problems that a recipient knows of, by their ids.
+pub(super) type Reported = BTreeMap<String, Announcement>;
+
+/// The last message about a problem.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(super) enum Announcement {
+    Dated {
+        cause: String,
+        at: Timestamp,
+    },
+    /// Release 0.3.0 stored only the cause.
+    Undated(String),
+}
+
+impl Announcement {
+    fn cause(&self) -> &str {
+        let (Self::Dated { cause, .. } | Self::Undated(cause)) = self;
+        cause
+    }
+
+    const fn at(&self) -> Option<Timestamp> {
+        match self {
+            Self::Dated { at, .. } => Some(*at),
+            Self::Undated(_) => None,
+        }
+    }
+}
 
 pub(super) struct Digest {
     pub(super) subject: String,
@@ -19,7 +47,7 @@ pub(super) struct Digest {
 }
 
 impl Digest {
-    /// Returns `None` if no problem has begun or ended. `site` is the node's URL.
+    /// Returns `None` if there is nothing to report. `site` is the node's URL.
     pub(super) fn new(
         before: &Reported,
         current: &CurrentProblems,
@@ -31,16 +59,26 @@ impl Digest {
         };
         let (mut reported, ended): (Reported, Reported) =
             before.clone().into_iter().partition(|(id, _)| lasts(id));
-        let ended = ended.values().map(|cause| format!("* {cause}\n")).collect();
+        let ended = ended.values().map(|last| format!("* {}\n", last.cause())).collect();
 
+        let now = current.examined_at;
         let mut begun = Vec::new();
+        let mut reminders = Vec::new();
         // A problem with e-mail has ended by the time that a message arrives.
         for problem in current.list.iter().filter(|problem| problem.kind != KIND) {
-            if reported.insert(problem.id.clone(), problem.cause.clone()).is_none() {
+            let last = reported.get(&problem.id).map(|last| last.at().unwrap_or(problem.since));
+            let recent = last.filter(|at| !is_reminder_due(problem, *at, now));
+            if recent.is_none() {
                 let page = remedy_page(problem).unwrap_or("/share/health");
                 let link = format!("{site}{page}?lang={}", language.tag());
-                begun.push(format!("* {}\n  {}\n  {link}\n", problem.cause, problem.remedy));
+                let section = if last.is_some() { &mut reminders } else { &mut begun };
+                section.push(format!("* {}\n  {}\n  {link}\n", problem.cause, problem.remedy));
             }
+            let at = recent.unwrap_or(now);
+            reported.insert(
+                problem.id.clone(),
+                Announcement::Dated { cause: problem.cause.clone(), at },
+            );
         }
 
         let say = Localiser(language);
@@ -48,6 +86,7 @@ impl Digest {
         let mut sections = Vec::new();
         for (heading, items) in [
             (say.of("Nya problem", "New problems"), begun),
+            (say.of("Påminnelser", "Reminders"), reminders),
             (say.of("Lösta problem", "Resolved problems"), ended),
         ] {
             if !items.is_empty() {

@@ -3,6 +3,8 @@
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
 
+use dela_protocol::api::HealthState;
+use dela_protocol::time::Timestamp;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -48,7 +50,7 @@ fn problems(ids: &[&str]) -> CurrentProblems {
         let problem = Problem::new(kind, subject, format!("{id} fails."), "Repair it.".to_owned());
         problem.with_detail("an internal URL".to_owned()).view().clone()
     });
-    CurrentProblems { list: list.collect(), counts: BTreeMap::new(), unconfirmed: Vec::new() }
+    CurrentProblems { list: list.collect(), ..CurrentProblems::default() }
 }
 
 fn mailer(folder: &Path, changes: &[(&str, Value)]) -> Result<Mailer, String> {
@@ -168,6 +170,27 @@ fn changes_are_gathered_for_the_delay_and_reported_once() {
     assert_eq!(office.check(40, &["job-a"]), NOTHING);
     assert_eq!(office.check(60, &["job-a", "job-b"]), NOTHING);
     assert_eq!(office.check(70, &["job-a", "job-b"]), ["New problems (1)"]);
+}
+
+#[test]
+fn a_held_edition_gets_a_reminder_each_week_also_if_release_0_3_0_reported_it() {
+    let mut current = problems(&["edition-a", "job-a"]);
+    for problem in &mut current.list {
+        problem.state = HealthState::Bad;
+        problem.since = Timestamp::default();
+    }
+    let mut stored = json!({ "edition-a": "It is held.", "job-a": "It fails." });
+    let mut reminded = Vec::new();
+    for day in 0..20 {
+        current.examined_at = Timestamp::from_millis(day * 24 * 60 * 60 * 1_000);
+        let reported = serde_json::from_value(stored.clone()).unwrap();
+        if let Some(digest) = Digest::new(&reported, &current, SITE, Language::English) {
+            assert_eq!(digest.subject, "Dela: Reminders (1)");
+            stored = json!(digest.reported);
+            reminded.push(day);
+        }
+    }
+    assert_eq!(reminded, [7, 14]);
 }
 
 #[test]
