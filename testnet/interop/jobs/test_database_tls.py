@@ -71,3 +71,9 @@ def test_a_server_in_utc_gives_swedish_days_unless_the_account_has_a_zone(trial,
     assert day() == "2025-01-01"
     server.sql("ALTER ROLE dela SET timezone = 'UTC'")
     assert day() == "2024-12-31"
+
+
+def test_an_unreadable_root_certificate_is_named(trial, server):
+    url = f"{server.url}?sslmode=verify-ca&sslrootcert=absent.crt"
+    node = Publisher(trial, "unreadable", f'{LOOPBACK}[jobs.databases.gis]\nurl = "{url}"\n')
+    node.refuses("database:gis", "unreadable/absent.crt", "--query", "SELECT 1")

@@ -33,7 +33,9 @@ pub(super) fn connector(trust: &Trust, access: &JobAccess) -> Result<MakeRustlsC
         Some(path) => CertificateDer::pem_file_iter(access.data.join(path))
             .and_then(Iterator::collect)
             .map_err(|error| {
-                Reason::Database.because(format!("cannot read `sslrootcert`: {error}"))
+                let path = access.data.join(path);
+                Reason::Database
+                    .because(format!("cannot read `sslrootcert` {}: {error}", path.display()))
             })?,
         None => access.outbound.authorities().map(|der| der.to_vec().into()).collect(),
     };
