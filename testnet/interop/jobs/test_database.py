@@ -42,6 +42,16 @@ def test_the_types_of_the_database_decide(node):
     assert row == {"kod": "1234", "andel": 1.234, "ja": "true"}
 
 
+@pytest.mark.parametrize("kind", ["date", "timestamp", "timestamptz"])
+def test_an_infinite_date_is_an_empty_cell(node, kind):
+    values = "(1, '2025-03-01'), (2, 'infinity'), (3, '-infinity')"
+    query = f"SELECT nr, slut::{kind} FROM (VALUES {values}) AS avtal (nr, slut)"
+    lines = Job(node, "database:gis", "--query", query).download("jsonl")
+    first, *others = [json.loads(line)["slut"] for line in lines]
+    assert first.startswith("2025-03-01")
+    assert others == [None, None]
+
+
 @pytest.mark.parametrize(
     ("query", "pattern"),
     [

@@ -119,14 +119,16 @@ pub(super) async fn connect(
 /// Returns the SQL for a column as text, and the type of that text.
 fn as_text(column: &Column, value: &str, format: FileFormat) -> (String, Kind) {
     let schema = format!("\"{}\"", column.type_().schema().replace('"', "\"\""));
+    // A table has no infinite dates, and the word would turn the column into text.
+    let finite = format!("(CASE WHEN isfinite({value}) THEN {value} END)");
     match column.type_().name() {
         "int2" | "int4" | "int8" | "float4" | "float8" | "numeric" => {
             (format!("{value}::text"), Kind::Number)
         }
         "money" => (format!("{value}::numeric::text"), Kind::Number),
         "bool" => (format!("{value}::text"), Kind::Boolean),
-        "date" => (format!("{value}::text"), Kind::Date),
-        "timestamp" | "timestamptz" => (format!("to_json({value}) #>> '{{}}'"), Kind::Date),
+        "date" => (format!("{finite}::text"), Kind::Date),
+        "timestamp" | "timestamptz" => (format!("to_json({finite}) #>> '{{}}'"), Kind::Date),
         "geometry" | "geography" if format == FileFormat::Csv => {
             (format!("{schema}.ST_AsEWKT({value})"), Kind::Geometry)
         }
