@@ -273,6 +273,9 @@ fn a_sum_of_several_currencies_has_a_warning() {
     let file = stored("Firma;Valuta;Belopp\nAlm;SEK;100\nAlm;EUR;50\nBerg;SEK;70\n");
     assert_eq!(cautions(&file, "Belopp__sum"), ["mixed-categories", "sum-unconfirmed"]);
     assert_eq!(cautions(&file, "Belopp__sum&Valuta__groupby"), ["sum-unconfirmed"]);
+    let declared =
+        confirmed("Valuta;Belopp\nSEK;100\nEUR;50\n", |schema| schema.status = Status::Declared);
+    assert_eq!(cautions(&declared, "Belopp__sum"), ["mixed-categories", "sum-unconfirmed"]);
 }
 
 #[test]

@@ -11,6 +11,7 @@ use super::numbering::Spread;
 use super::{Input, Merging};
 use crate::limits::CHART_FIXED_MAX;
 use crate::model::aggregate::Function;
+use crate::model::column::Column;
 use crate::model::role::{Likeness, Role, likeness};
 use crate::model::table::Table;
 use crate::schema::{Status, Summing};
@@ -63,12 +64,18 @@ fn summing<'s>(table: &Table, accumulator: &Accumulator<'s>) -> Option<(Input<'s
     Some((input, if is_stated { input.field.column.meaning().summing } else { Summing::Never }))
 }
 
+/// Returns whether nobody has said what a column means. A database or an API declares only its type.
+fn is_unstated(table: &Table, column: &Column) -> bool {
+    table.status == Status::Inferred
+        || (table.status == Status::Declared && column.meaning().role.is_none())
+}
+
 /// Returns whether rows with different values in a column may overlap or measure different things.
 fn is_kept_apart(table: &Table, input: Input<'_>) -> bool {
     let (column, meaning) = (&input.field.column, input.field.column.meaning());
     column.may_overlap(table.status)
         || !meaning.units.is_empty()
-        || (table.status == Status::Inferred
+        || (is_unstated(table, column)
             && (column.is_named_contents() || column.is_named_currency()))
 }
 
@@ -173,8 +180,7 @@ impl<'s> Checks<'s> {
         let Some(Input { field, .. }) = accumulator.input else { return Vec::new() };
         let (name, mut found) = (excerpt(field.key()), Vec::new());
         // A source that declares only types says nothing about sums.
-        let is_unstated = self.table.status == Status::Inferred
-            || (self.table.status == Status::Declared && field.column().meaning().role.is_none());
+        let is_unstated = is_unstated(self.table, field.column());
         match (summing(self.table, accumulator), time) {
             (Some((_, Summing::Never)), _) if is_unstated => {
                 found.push((WarningCode::SumUnconfirmed, unconfirmed(&name)));
