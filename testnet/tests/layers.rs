@@ -30,7 +30,7 @@ const CRATES: &[(&str, &[&str])] = &[
 
 /// The top-level modules of `dela-tables`. Each may import only those before it.
 const TABLES: &str = "limits text schema model store read query chart map write sql exchange \
-                      specification combine diff privacy contract about fuzz lib";
+                      specification combine diff privacy contract redaction about fuzz lib";
 
 /// The subsystems of `dela-core`. Each may import only those before it.
 const CORE: &str = "erased tasks telemetry control policy identity fetch oidc sandbox membership \

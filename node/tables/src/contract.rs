@@ -10,12 +10,12 @@
 
 mod cells;
 mod history;
-mod patterns;
+pub(crate) mod patterns;
 mod periods;
-mod profile;
+pub(crate) mod profile;
 mod rows;
 mod rule;
-mod sketch;
+pub(crate) mod sketch;
 mod structure;
 mod terms;
 
@@ -140,6 +140,30 @@ impl Contract {
     /// Forgets the recurring changes that were accepted, because one may have been a mistake.
     pub fn forget_habits(&mut self) {
         self.habits = Habits::default();
+    }
+
+    /// Like [`Self::check`], for the next file of a series, such as the next month's. It has its own
+    /// period, and may be much shorter.
+    pub fn check_next_file(&self, edition: &Profile) -> Vec<Deviation> {
+        let main = self.tables.first().zip(edition.tables.first());
+        let is_short = main.is_none_or(|(known, table)| table.rows * 4 < known.rows());
+        let mut found = self.check(edition);
+        found.retain(|deviation| match deviation.rule {
+            Rule::Period | Rule::Outdated => false,
+            Rule::Rows => is_short,
+            _ => true,
+        });
+        let copy = main.and_then(|(known, table)| rows::check_copy(known, table));
+        found.extend(copy.filter(|copy| !self.relaxed.contains(&copy.rule)));
+        found
+    }
+
+    /// Forgets the rows of all editions but the last, which is the first of its own file.
+    pub fn begin_next_file(&mut self) {
+        self.habits.replaces_periods = false;
+        for table in &mut self.tables {
+            table.editions.truncate(1);
+        }
     }
 
     /// Returns whether a table has been approved.

@@ -75,6 +75,8 @@ mod model;
 mod privacy;
 mod query;
 mod read;
+#[doc(hidden)]
+pub mod redaction;
 pub mod schema;
 pub mod specification;
 #[doc(hidden)]

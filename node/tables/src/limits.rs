@@ -400,3 +400,9 @@ pub const PROFILED_VALUES_MAX: usize = 8_000_000;
 /// The most identity numbers in an edition that a contract remembers as accepted, in about 200 kB.
 /// With more, every edition needs a review.
 pub const ACCEPTED_FINDINGS_MAX: usize = 10_000;
+
+/// The most redaction rules of one file. Each left-out column is a rule.
+pub const REDACTION_RULES_MAX: usize = 200;
+
+/// The most bytes of those rules as JSON.
+pub const REDACTION_BYTES_MAX: usize = 16_000;

@@ -14,6 +14,7 @@ mod findings;
 mod identity_number;
 mod json;
 mod label;
+mod legal_ids;
 mod lines;
 mod markup;
 mod report;
@@ -28,7 +29,9 @@ use crate::privacy::identity_number::candidates;
 use crate::read::{Hint, Unreadable, input::Input, read_input};
 use crate::schema::{Dialect, Status, TableSchema};
 use crate::text::sentence::Sentence;
+pub(crate) use findings::values_with_identity_numbers;
 pub use findings::{Finding, findings};
+pub(crate) use legal_ids::{has_birth_date_number, has_organisation_number, lists_legal_ids};
 
 use report::{Log, Place};
 use tally::{Field, Hit, Judged, Tally};

@@ -195,7 +195,7 @@ fn parse_count(name: &str, value: &str) -> Result<usize, Unanswerable> {
 }
 
 impl Filter {
-    fn parse(name: &str, value: &str) -> Self {
+    pub(crate) fn parse(name: &str, value: &str) -> Self {
         let parts = name.rsplit_once("__").and_then(|(column, word)| {
             let found = WORDS.iter().find(|(known, _)| *known == word);
             found.map(|(_, comparison)| (column, *comparison))

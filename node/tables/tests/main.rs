@@ -20,6 +20,7 @@ mod old_workbooks;
 mod paging;
 mod privacy;
 mod questions;
+mod redaction;
 mod schemas;
 mod shapes;
 mod specifications;

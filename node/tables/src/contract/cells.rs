@@ -40,7 +40,8 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
         }
     }
     // The first few rows of a new year are not a fair sample.
-    let (fewer, more) = (table.rows.min(known.rows()), table.rows.max(known.rows()));
+    let fewer = table.rows.min(known.rows());
+    let more = table.rows.max(known.rows());
     if table.rows == 0 || (table.rows < CELLS_MIN && fewer * 2 < more) {
         return found;
     }
@@ -84,7 +85,8 @@ fn check_fill(
     rows: usize,
     fewest_rows: usize,
 ) -> Option<Deviation> {
-    let (usual, fill) = (old.lowest_fill(), share(new.filled, rows));
+    let usual = old.lowest_fill();
+    let fill = share(new.filled, rows);
     let is_halved = old.is_well_filled() && fill <= usual / 2.0 && fewest_rows >= CELLS_MIN;
     // A sum is wrong long before half of its numbers are gone.
     let has_gaps =

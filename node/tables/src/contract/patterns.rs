@@ -70,7 +70,7 @@ pub(super) fn first_coordinate(geometry: &str) -> Option<f64> {
 
 /// Returns the words of a title or a note without its dates and figures. The thousands of a unit
 /// such as `1 000 kr` are kept.
-pub(super) fn lasting_words(text: &str) -> Vec<String> {
+pub(crate) fn lasting_words(text: &str) -> Vec<String> {
     const WEEKDAYS: &str = "måndag tisdag onsdag torsdag fredag lördag söndag monday tuesday \
         wednesday thursday friday saturday sunday mon tue wed thu fri sat sun";
     const DATE_PARTS: &str = "st nd rd th am pm cet cest"; // typos: svenska

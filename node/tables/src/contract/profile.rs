@@ -294,7 +294,7 @@ fn wording(outline: &Table) -> u64 {
 }
 
 /// Returns `None` for compressed text.
-fn ends_with_newline(ending: &[u8]) -> Option<bool> {
+pub(crate) fn ends_with_newline(ending: &[u8]) -> Option<bool> {
     // UTF-16 has zeros, and DOS ends a file with 0x1a.
     let mut bytes = ending.iter().filter(|byte| ![0, 0x1a].contains(*byte));
     let is_text = bytes.clone().all(|byte| !byte.is_ascii_control() || byte.is_ascii_whitespace());

@@ -178,6 +178,17 @@ fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation
     })
 }
 
+/// Finds that the next file of a series repeats the last one, so that sums would count it twice.
+pub(super) fn check_copy(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
+    let last = known.editions.first().filter(|_| table.rows > FEW_ROWS)?;
+    (last.sketch.overlap(&table.sketch).similarity() > 0.4).then(|| {
+        Rule::Repeats.broken(say(
+            "Många av raderna finns redan i en annan fil i samma serie.",
+            "Many of the rows are already in another file of the same series.",
+        ))
+    })
+}
+
 /// Finds that an old export has come back.
 pub(super) fn check_return(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
     let day = day_text(resembled_edition(known, table)?.day);

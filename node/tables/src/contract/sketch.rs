@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use twox_hash::XxHash64;
 
-pub(super) fn hash(seed: u64, bytes: impl AsRef<[u8]>) -> u64 {
+pub(crate) fn hash(seed: u64, bytes: impl AsRef<[u8]>) -> u64 {
     XxHash64::oneshot(seed, bytes.as_ref())
 }
 

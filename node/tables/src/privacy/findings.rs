@@ -78,14 +78,16 @@ fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
     }
 }
 
-/// Finds identity numbers in a column. Appends them to `reported`, and other numbers to `seen`.
-fn persons(
-    table: usize,
+/// Flags each distinct value of a column that has an identity number, or returns `None` if none has.
+pub(crate) fn values_with_identity_numbers(column: &Column) -> Option<Vec<bool>> {
+    flag_values(column, Tally::default(), &mut Vec::new())
+}
+
+fn flag_values(
     column: &Column,
+    mut tally: Tally<'_>,
     reported: &mut Vec<u64>,
-    seen: &mut Vec<u64>,
-) -> Option<Finding> {
-    let mut tally = Tally::recording(seen);
+) -> Option<Vec<bool>> {
     let field = Field { name: column.name(), ..Field::default() };
     let sieve = Sieve::of(field.name);
     let mut flags: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
@@ -106,6 +108,17 @@ fn persons(
         reported.push(hit.number);
         flags.get_mut(hit.position).into_iter().for_each(|flag| *flag = true);
     }
+    Some(flags)
+}
+
+/// Finds identity numbers in a column. Appends them to `reported`, and other numbers to `seen`.
+fn persons(
+    table: usize,
+    column: &Column,
+    reported: &mut Vec<u64>,
+    seen: &mut Vec<u64>,
+) -> Option<Finding> {
+    let flags = flag_values(column, Tally::recording(seen), reported)?;
     let is_one = |code: u32| flags.get(code as usize).copied().unwrap_or_default();
     let first = column.codes.iter().position(is_one)? + 1;
     let count = column.codes.iter().filter(|code| is_one(*code)).count();
@@ -120,8 +133,8 @@ fn persons(
              {first}."
         ),
         remedy: say(
-            "Ta bort numren. En enskild firma har ägarens personnummer som organisationsnummer.",
-            "Delete the numbers. A sole trader's company number is the owner's identity number.",
+            "Maskera eller ta bort numren. En enskild firma har ägarens personnummer som organisationsnummer.",
+            "Mask or delete the numbers. A sole trader's company number is the owner's identity number.",
         ),
     })
 }

@@ -68,11 +68,12 @@ struct Work<'d, 'f> {
 }
 
 /// The reader's warnings that rows may be lost or misread, which concern the combined table too.
-const KEPT_WARNINGS: [WarningCode; 16] = [
+const KEPT_WARNINGS: [WarningCode; 17] = [
     WarningCode::PartialTable,
     WarningCode::TablesLeftOut,
     WarningCode::MemberUnreadable,
     WarningCode::RowsLeftOut,
+    WarningCode::RowsRedacted,
     WarningCode::RowsSkipped,
     WarningCode::ItemsLeftOut,
     WarningCode::NumbersSplit,

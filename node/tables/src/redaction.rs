@@ -1,0 +1,222 @@
+//! Redaction: writes a new file without the columns, sheets, rows and cells that must stay private.
+//!
+//! [`redact`] reads the original, applies the [`Rule`]s, and writes the remaining cells. Nothing else
+//! of the original is copied, except the lines above a table. Decision 0032 has the reasons.
+//!
+//! Invariants:
+//! - If any rule does not fit the file, nothing is written.
+//! - No message repeats a cell.
+//! - The same file and rules give the same bytes.
+
+mod evidence;
+mod identities;
+mod notices;
+mod output;
+mod rule;
+mod schemas;
+mod selection;
+mod workbook;
+
+use std::io::{self, Write};
+
+use serde::{Deserialize, Serialize};
+
+use self::evidence::Evidence;
+pub use self::identities::suggested_mask;
+pub use self::notices::{is_notice, is_redacted};
+use self::output::Format;
+pub use self::rule::{Action, Rule};
+use self::selection::Selection;
+use crate::limits::COLUMNS_MAX;
+use crate::model::table::Table;
+use crate::privacy::has_identity_number;
+use crate::read::input::Input;
+use crate::read::{Hint, read_input};
+use crate::schema::TableSchema;
+use crate::text::sentence::{Sentence, say};
+use crate::text::warning::WarningCode;
+
+/// The text of a masked cell. Among numbers and dates, it is read as a missing value.
+pub const MASK: &str = "***";
+
+/// The rules for one file, with the facts about its originals that a person has approved.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Redaction {
+    /// The rules. Each selects its rows in the original, so their order does not matter.
+    pub rules: Vec<Rule>,
+    /// Where the tables are in an original. The signed schemas describe only the redacted file.
+    layouts: Vec<TableSchema>,
+    evidence: Evidence,
+}
+
+/// The instructions for redacting one file.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Task {
+    /// The rules.
+    pub redaction: Redaction,
+    /// The name of the file. Its extension decides the format that is written.
+    pub name: String,
+    /// The publisher's schemas, which may have been made for an original or for a redacted file.
+    pub schemas: Vec<TableSchema>,
+    /// Whether their dialects are known to describe this very file.
+    pub has_exact_dialects: bool,
+    /// The rules that have already been applied to this file.
+    pub applied: Vec<Rule>,
+}
+
+/// The names in one table of an original.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SourceTable {
+    /// The name of its sheet, list or archive member.
+    pub name: String,
+    /// The names of its columns in the file.
+    pub columns: Vec<String>,
+}
+
+/// The result of redacting a file.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Report {
+    /// The tables of the original.
+    pub tables: Vec<SourceTable>,
+    /// The reason that nothing was written, if the rules do not fit.
+    pub misfit: Option<Sentence>,
+    /// Signs that a rule misses rows that it is meant for.
+    pub doubts: Vec<Sentence>,
+    /// For each rule that selects rows, their number.
+    pub rows: Vec<Option<usize>>,
+    /// The schemas of the new file, with the notices for its readers as warnings.
+    pub schemas: Vec<TableSchema>,
+    /// The state to keep once the new file is published.
+    pub next: Redaction,
+}
+
+impl Redaction {
+    /// Reads originals as an earlier reading of the same file did.
+    pub fn take_layouts(&mut self, earlier: &Self) {
+        self.layouts.clone_from(&earlier.layouts);
+    }
+}
+
+impl SourceTable {
+    /// Lists the names in a table's schema.
+    pub fn from_schema(schema: &TableSchema) -> Self {
+        let columns = schema.columns.iter().map(|column| schemas::header(column).to_owned());
+        Self { name: schema.source.clone(), columns: columns.collect() }
+    }
+
+    /// Lists no columns if the header may be a row of data.
+    fn from_table(table: &Table) -> Self {
+        let names = table.columns.iter().map(|column| selection::header(column).to_owned());
+        let mut columns: Vec<String> = names.collect();
+        if columns.iter().any(|name| has_identity_number(name)) {
+            columns.clear();
+        }
+        Self { name: table.source.clone(), columns }
+    }
+}
+
+impl Report {
+    /// Returns the report for a file that could not be redacted.
+    pub fn misfit(redaction: &Redaction, reason: Sentence) -> Self {
+        Self { misfit: Some(reason), next: redaction.clone(), ..Self::default() }
+    }
+}
+
+/// Returns the media type of a redacted file with this name, if its format can be written.
+pub fn media_type(name: &str) -> Option<&'static str> {
+    Format::from_name(name).ok().map(Format::media_type)
+}
+
+/// Applies the rules to tables without writing a file, and returns [`Report::rows`].
+pub fn count_rows(tables: &[Table], task: &Task) -> Result<Vec<Option<usize>>, Sentence> {
+    Ok(Selection::new(tables, task)?.row_counts())
+}
+
+/// Redacts a file, and writes the result to `out`.
+pub fn redact(input: &Input<'_>, task: &Task, out: &mut dyn Write) -> io::Result<Report> {
+    let stated = schemas::for_original(task);
+    let report = redact_by(input, task, &stated, out)?;
+    let inferred = schemas::without_rows(&stated);
+    if report.misfit.is_none() || task.has_exact_dialects || inferred == stated {
+        return Ok(report);
+    }
+    // The header may have moved, as when the export has gained a title.
+    redact_by(input, task, &inferred, out)
+}
+
+fn redact_by(
+    input: &Input<'_>,
+    task: &Task,
+    stated: &[TableSchema],
+    out: &mut dyn Write,
+) -> io::Result<Report> {
+    let tables = match read_whole(input, &task.name, stated) {
+        Ok(tables) => tables,
+        Err(reason) => return Ok(Report::misfit(&task.redaction, reason)),
+    };
+    let listed = tables.iter().scan(0, |columns, table| {
+        *columns += table.columns.len();
+        (*columns <= COLUMNS_MAX).then(|| SourceTable::from_table(table))
+    });
+    let listed = listed.collect();
+    let planned = Selection::new(&tables, task).and_then(|selection| {
+        let format = Format::from_name(&task.name)?;
+        format.check_fit(&selection.tables)?;
+        Ok((selection, format))
+    });
+    let (selection, format) = match planned {
+        Ok(planned) => planned,
+        Err(reason) => {
+            return Ok(Report { tables: listed, ..Report::misfit(&task.redaction, reason) });
+        }
+    };
+    let written = format.write(&selection.tables, &input.ends(), out)?;
+    let mut next = task.redaction.clone();
+    let doubts = next.evidence.update(&selection, task);
+    if next.layouts.is_empty() && task.applied.is_empty() {
+        next.layouts = schemas::layouts(&selection.tables, stated, task);
+    }
+    Ok(Report {
+        tables: listed,
+        misfit: None,
+        doubts,
+        rows: selection.row_counts(),
+        schemas: schemas::for_redacted(&selection.tables, written, task),
+        next,
+    })
+}
+
+/// Reads the tables of an original. A part that cannot be read would be lost without notice.
+fn read_whole(
+    input: &Input<'_>,
+    name: &str,
+    stated: &[TableSchema],
+) -> Result<Vec<Table>, Sentence> {
+    const INCOMPLETE: [WarningCode; 5] = [
+        WarningCode::RowsLeftOut,
+        WarningCode::ColumnsLeftOut,
+        WarningCode::TablesLeftOut,
+        WarningCode::MemberUnreadable,
+        WarningCode::SheetCutOff,
+    ];
+    let tables = read_input(input, Hint { name: Some(name), media_type: None }, stated);
+    // The reader's own message may quote the file.
+    let tables = tables.map_err(|_| {
+        say(
+            "Filen har ingen tabell som går att läsa, och kan därför inte maskeras.",
+            "The file has no readable table, so it cannot be redacted.",
+        )
+    })?;
+    if tables.iter().flat_map(Table::warnings).any(|warning| warning.is_any_of(&INCOMPLETE)) {
+        return Err(say(
+            "Bara en del av filen går att läsa, och den kan därför inte maskeras.",
+            "Only a part of the file can be read, so it cannot be redacted.",
+        ));
+    }
+    Ok(tables)
+}

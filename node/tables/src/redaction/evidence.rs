@@ -1,0 +1,233 @@
+//! Notices when a rule still fits a file, but no longer finds the rows that it is meant for.
+//!
+//! The file's contract sees only the redacted file, so the facts about the original are kept here.
+//!
+//! Invariant: names, categories and lines are kept only as hashes, and other cells not at all.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::selection::{RedactedTable, Selection, find, header};
+use super::{Action, Rule, SourceTable, Task, output};
+use crate::contract::patterns::lasting_words;
+use crate::contract::sketch::hash;
+use crate::model::table::{Hidden, Table, fold_name};
+use crate::store::bits::Bits;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Sentence, say, sentence};
+
+/// A column with more values than this is not a list of categories, such as departments.
+const CATEGORIES_MAX: usize = 30;
+
+/// Nor is one whose values have fewer rows than this on average.
+const ROWS_PER_CATEGORY_MIN: usize = 5;
+
+/// With fewer expected matches, an edition can lack them by chance.
+const EXPECTED_ROWS_MIN: usize = 8;
+
+/// A rule is in doubt if it finds this many times fewer rows than expected.
+const FALL_FACTOR: usize = 5;
+
+/// The facts about the originals of published editions.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Evidence {
+    /// The hashes of the names of sheets and columns.
+    sheets: BTreeSet<u64>,
+    columns: BTreeSet<u64>,
+    /// The hashes of the lines around the tables that are not copied.
+    omitted_lines: BTreeSet<u64>,
+    has_hidden_rows: bool,
+    hidden_columns: usize,
+    /// By the hash of the rule.
+    effects: BTreeMap<u64, Effect>,
+}
+
+/// The effect of one rule on one original.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Effect {
+    /// The number of selected rows, if the rule selects any.
+    pub(super) rows: Option<usize>,
+    pub(super) searched_rows: usize,
+    /// The number of published tables that the rule does not apply to.
+    pub(super) other_tables: usize,
+    /// The hashes of the texts that the filter's columns have in the other rows, up to one too many.
+    pub(super) categories: BTreeSet<u64>,
+}
+
+impl Evidence {
+    /// Records an original, and returns the doubts about it.
+    pub(super) fn update(&mut self, selection: &Selection<'_>, task: &Task) -> Vec<Sentence> {
+        let mut doubts = Vec::new();
+        if task.applied.is_empty() {
+            self.update_tables(&selection.tables, &mut doubts);
+        }
+        let mut effects = BTreeMap::new();
+        for (rule, effect) in task.redaction.rules.iter().zip(&selection.effects) {
+            let known = self.effects.get(&key(rule));
+            // An earlier redaction may have removed the identity numbers that a new rule looks for.
+            let needs_match = !rule.filter.is_empty() || !task.applied.is_empty();
+            if let Some(Sentence { swedish, english }) = effect.doubt(known, needs_match) {
+                let Sentence { swedish: swedish_rule, english: english_rule } = subject(rule);
+                doubts.push(sentence!("{swedish_rule} {swedish}", "{english_rule} {english}"));
+            }
+            effects.insert(key(rule), effect.merged(known));
+        }
+        self.effects = effects;
+        doubts
+    }
+
+    fn update_tables(&mut self, tables: &[RedactedTable<'_>], doubts: &mut Vec<Sentence>) {
+        let originals = || tables.iter().map(|table| table.original);
+        let lines = originals().flat_map(output::omitted_lines);
+        let lines: BTreeSet<_> =
+            lines.map(|line| lasting_words(line).into_iter().fold(0, hash)).collect();
+        if !self.columns.is_empty() && !lines.is_subset(&self.omitted_lines) {
+            doubts.push(say(
+                "Originalet har ny text utanför tabellen, som inte publiceras. Kontrollera att den inte \
+                 är en rad med data eller en ny enhet.",
+                "The original has new text outside the table, which is not published. Check that it is \
+                 not a row of data or a new unit.",
+            ));
+        }
+        let hidden = || originals().flat_map(Table::hidden);
+        let has_hidden_rows = hidden().any(|part| matches!(part, Hidden::Rows(_)));
+        let hidden_columns =
+            hidden().map(|part| if let Hidden::Columns(count) = part { *count } else { 0 }).sum();
+        if (has_hidden_rows && !self.has_hidden_rows) || hidden_columns > self.hidden_columns {
+            doubts.push(say(
+                "Originalet har dolda rader eller kolumner. De blir synliga om ingen regel utelämnar dem.",
+                "The original has hidden rows or columns. They become visible unless a rule leaves them out.",
+            ));
+        }
+        // A corrected copy of the redacted file has no such lines.
+        if !lines.is_empty() {
+            self.omitted_lines = lines;
+        }
+        self.has_hidden_rows = has_hidden_rows;
+        self.hidden_columns = hidden_columns;
+        self.sheets = originals().map(|table| name_hash(&table.source)).collect();
+        self.columns = originals().flat_map(column_hashes).collect();
+    }
+
+    /// Returns whether the column or sheet that a rule used to leave out is gone, and not renamed.
+    pub(super) fn shows_removal(&self, rule: &Rule, tables: &[RedactedTable<'_>]) -> bool {
+        let is_known = |table: &Table| match rule.action {
+            Action::DropColumns => {
+                rule.sheet.is_none()
+                    && column_hashes(table).all(|name| self.columns.contains(&name))
+            }
+            Action::DropSheet => self.sheets.contains(&name_hash(&table.source)),
+            Action::DropRows | Action::Mask => false,
+        };
+        self.effects.contains_key(&key(rule)) && tables.iter().all(|table| is_known(table.original))
+    }
+
+    /// Returns whether a file has at least two thirds of the known columns.
+    pub(super) fn resembles(&self, tables: &[SourceTable]) -> bool {
+        let names = tables.iter().flat_map(|table| &table.columns).map(|name| name_hash(name));
+        let shared = self.columns.intersection(&names.collect()).count();
+        shared > 0 && shared * 3 >= self.columns.len() * 2
+    }
+}
+
+impl Effect {
+    /// Returns how many rows the rule would select at the rate of an earlier edition.
+    fn expected_rows(&self, known: &Self) -> usize {
+        known.rows.unwrap_or(0).saturating_mul(self.searched_rows) / known.searched_rows.max(1)
+    }
+
+    fn has_categories(&self) -> bool {
+        (1..=CATEGORIES_MAX).contains(&self.categories.len())
+            && self.searched_rows >= ROWS_PER_CATEGORY_MIN * self.categories.len()
+    }
+
+    /// Returns the end of a sentence about the rule.
+    fn doubt(&self, known: Option<&Self>, needs_match: bool) -> Option<Sentence> {
+        let Some(known) = known else {
+            return (self.rows == Some(0) && needs_match).then(|| {
+                say(
+                    "träffar ingen rad. Kontrollera stavningen.",
+                    "matches no row. Check its spelling.",
+                )
+            });
+        };
+        if self.other_tables > known.other_tables {
+            return Some(say(
+                "gäller inte i ett blad som är nytt eller har andra kolumner än förut.",
+                "does not apply to a sheet that is new, or has other columns than before.",
+            ));
+        }
+        let rows = self.rows?;
+        let expected = self.expected_rows(known);
+        if expected >= EXPECTED_ROWS_MIN && rows * FALL_FACTOR < expected {
+            return Some(sentence!(
+                "träffar {rows} rader, mot väntade {expected}. Kontrollera om de skrivs på ett nytt sätt.",
+                "matches {rows} rows, where {expected} were expected. Check whether they are written in \
+                 a new way."
+            ));
+        }
+        (known.has_categories() && !self.categories.is_subset(&known.categories)).then(|| {
+            say(
+                "släpper igenom ett värde som kolumnen inte har haft förut. Kontrollera om det ska döljas.",
+                "lets through a value that the column has not had before. Check whether it must be hidden.",
+            )
+        })
+    }
+
+    /// Returns the effect to compare the next edition with. A small edition does not change the rate.
+    fn merged(&self, known: Option<&Self>) -> Self {
+        let Some(known) = known else { return self.clone() };
+        let is_small = self.searched_rows < known.searched_rows
+            && self.expected_rows(known) < EXPECTED_ROWS_MIN;
+        Self {
+            other_tables: self.other_tables.max(known.other_tables),
+            categories: self
+                .categories
+                .union(&known.categories)
+                .take(CATEGORIES_MAX + 1)
+                .copied()
+                .collect(),
+            ..if is_small { known } else { self }.clone()
+        }
+    }
+}
+
+/// Returns the hashes of the texts that a filter's columns have outside the `selected` rows.
+pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeSet<u64> {
+    let mut hashes = BTreeSet::new();
+    let columns = rule.conditions().flat_map(|filter| find(table, &filter.column));
+    for (_, column) in columns.filter(|(_, column)| column.kind == Kind::Text) {
+        let mut codes = Bits::none(column.values.len() as usize);
+        for row in (0..).take(table.rows).filter(|row| !selected.contains(*row)) {
+            codes.insert(column.code(row as usize));
+        }
+        if codes.count() > CATEGORIES_MAX {
+            // These may be names, so only their number is recorded.
+            return (0..).take(CATEGORIES_MAX + 1).collect();
+        }
+        hashes.extend(codes.iter_from(0).map(|code| name_hash(column.values.text(code))));
+    }
+    hashes
+}
+
+/// Names a rule without the values of its filter, which may be private.
+fn subject(rule: &Rule) -> Sentence {
+    let filtered: Vec<_> = rule.conditions().map(|filter| filter.column).collect();
+    let names = if filtered.is_empty() { &rule.columns } else { &filtered }.join(", ");
+    sentence!("Regeln för maskering efter ”{names}”", "The redaction rule on “{names}”")
+}
+
+fn key(rule: &Rule) -> u64 {
+    hash(0, serde_json::to_vec(rule).unwrap_or_default())
+}
+
+fn name_hash(name: &str) -> u64 {
+    hash(0, fold_name(name))
+}
+
+fn column_hashes(table: &Table) -> impl Iterator<Item = u64> {
+    table.columns.iter().map(|column| name_hash(header(column)))
+}

@@ -1,0 +1,315 @@
+//! Works out which tables, columns, rows and cells the rules remove.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::evidence::{Effect, categories};
+use super::{Action, MASK, Rule, Task, identities};
+use crate::model::column::Column;
+use crate::model::table::{Table, fold_name};
+use crate::query::{BETWEEN, Comparison, Filter, Query};
+use crate::store::bits::Bits;
+use crate::store::scan::Scan;
+use crate::text::kind::Kind;
+use crate::text::sentence::{Sentence, excerpt, say, sentence};
+
+/// The remaining parts of a file.
+pub(super) struct Selection<'t> {
+    pub(super) tables: Vec<RedactedTable<'t>>,
+    /// One for each rule.
+    pub(super) effects: Vec<Effect>,
+}
+
+/// A table of the original, with marks on the parts that are removed.
+pub(super) struct RedactedTable<'t> {
+    pub(super) original: &'t Table,
+    dropped_columns: BTreeSet<usize>,
+    dropped_rows: Bits,
+    /// The masked rows of each column that a rule masks.
+    masks: BTreeMap<usize, Bits>,
+    /// Whether a rule leaves out rows of it, even if this edition has none.
+    pub(super) drops_rows: bool,
+}
+
+/// A remaining column.
+#[derive(Clone, Copy)]
+pub(super) struct RedactedColumn<'t> {
+    pub(super) original: &'t Column,
+    pub(super) mask: Option<&'t Bits>,
+}
+
+impl<'t> RedactedColumn<'t> {
+    #[inline]
+    pub(super) fn cell(&self, row: u32) -> &'t str {
+        if self.mask.is_some_and(|rows| rows.contains(row)) {
+            MASK
+        } else {
+            self.original.value(row as usize)
+        }
+    }
+}
+
+impl<'t> Selection<'t> {
+    pub(super) fn row_counts(&self) -> Vec<Option<usize>> {
+        self.effects.iter().map(|effect| effect.rows).collect()
+    }
+
+    /// Applies the rules, or returns the reason that one does not fit.
+    pub(super) fn new(tables: &'t [Table], task: &Task) -> Result<Self, Sentence> {
+        let rules = &task.redaction.rules;
+        let is_dropped = |table: &Table| {
+            rules.iter().any(|rule| rule.action == Action::DropSheet && is_in_scope(rule, table))
+        };
+        let mut kept: Vec<_> =
+            tables.iter().filter(|table| !is_dropped(table)).map(RedactedTable::new).collect();
+        let evidence = &task.redaction.evidence;
+        let mut effects = Vec::new();
+        for rule in rules {
+            if task.applied.iter().any(|applied| applied.covers(rule)) {
+                effects.push(Effect::default());
+                continue;
+            }
+            let mut effect = Effect::default();
+            let mut is_used = rule.action == Action::DropSheet
+                && tables.iter().any(|table| is_in_scope(rule, table));
+            for table in &mut kept {
+                let names = rule.named_columns();
+                if is_in_scope(rule, table.original)
+                    && names.iter().any(|name| find(table.original, name).next().is_some())
+                {
+                    table.apply(rule, task, &mut effect)?;
+                    is_used = true;
+                } else if rule.action != Action::DropSheet {
+                    effect.other_tables += 1;
+                }
+            }
+            if !is_used {
+                if !evidence.shows_removal(rule, &kept) {
+                    return Err(unused(rule, tables));
+                }
+                effect = Effect::default();
+            }
+            effects.push(effect);
+        }
+        kept.retain(|table| !table.columns().is_empty());
+        if kept.is_empty() {
+            return Err(say(
+                "Reglerna utelämnar hela filen.",
+                "The rules leave out the whole file.",
+            ));
+        }
+        kept.iter_mut().for_each(RedactedTable::mask_repeated_names);
+        Ok(Self { tables: kept, effects })
+    }
+}
+
+impl<'t> RedactedTable<'t> {
+    fn new(original: &'t Table) -> Self {
+        Self {
+            original,
+            dropped_columns: BTreeSet::new(),
+            dropped_rows: Bits::none(original.rows),
+            masks: BTreeMap::new(),
+            drops_rows: false,
+        }
+    }
+
+    pub(super) fn columns(&self) -> Vec<RedactedColumn<'_>> {
+        let all = self.original.columns.iter().enumerate();
+        all.filter(|(index, _)| !self.dropped_columns.contains(index))
+            .map(|(index, original)| RedactedColumn { original, mask: self.masks.get(&index) })
+            .collect()
+    }
+
+    pub(super) fn dropped_columns(&self) -> impl Iterator<Item = &Column> {
+        self.dropped_columns.iter().filter_map(|index| self.original.columns.get(*index))
+    }
+
+    pub(super) fn rows(&self) -> impl Iterator<Item = u32> {
+        (0..).take(self.original.rows).filter(|row| !self.dropped_rows.contains(*row))
+    }
+
+    fn apply(&mut self, rule: &Rule, task: &Task, effect: &mut Effect) -> Result<(), Sentence> {
+        let table = self.original;
+        let mut targets = Vec::new();
+        for name in &rule.columns {
+            targets.extend(demand(table, name)?);
+        }
+        if rule.action == Action::DropColumns {
+            self.dropped_columns.extend(targets.iter().map(|(index, _)| index));
+            return Ok(());
+        }
+        let columns: Vec<&Column> = targets.iter().map(|(_, column)| *column).collect();
+        let mut rows = if rule.filter.is_empty() {
+            identities::rows(table, &columns)
+        } else {
+            matching_rows(table, rule, task)?
+        };
+        // In a file that was redacted before, the masks are the only trace of those rows.
+        for column in columns {
+            rows.union(&rows_where(table, column, |text| text == MASK));
+        }
+        *effect.rows.get_or_insert(0) += rows.count();
+        effect.searched_rows += table.rows;
+        effect.categories.extend(categories(table, rule, &rows));
+        if rule.action == Action::DropRows {
+            self.dropped_rows.union(&rows);
+            self.drops_rows = true;
+        }
+        for (index, _) in targets {
+            self.masks.entry(index).or_insert_with(|| Bits::none(table.rows)).union(&rows);
+        }
+        Ok(())
+    }
+
+    /// Masks the cells that repeat a masked name in its own row, as `Arvode Anna Ek` does.
+    fn mask_repeated_names(&mut self) {
+        let table = self.original;
+        let texts =
+            || table.columns.iter().enumerate().filter(|(_, column)| column.kind == Kind::Text);
+        let mut repeats = Vec::new();
+        for (masked, rows) in
+            texts().filter_map(|(index, column)| Some((column, self.masks.get(&index)?)))
+        {
+            for row in rows.iter_from(0) {
+                let name = masked.value(row as usize);
+                if !identities::may_be_name(name) {
+                    continue;
+                }
+                let folded = fold_name(name);
+                for (index, other) in texts() {
+                    let is_removed = self.dropped_columns.contains(&index)
+                        || self.masks.get(&index).is_some_and(|rows| rows.contains(row));
+                    let text = other.value(row as usize);
+                    if !is_removed
+                        && text.len() >= folded.len()
+                        && fold_name(text).contains(&folded)
+                    {
+                        repeats.push((index, row));
+                    }
+                }
+            }
+        }
+        for (index, row) in repeats {
+            self.masks.entry(index).or_insert_with(|| Bits::none(table.rows)).insert(row);
+        }
+    }
+}
+
+/// Returns the name that a column has in its file.
+pub(super) fn header(column: &Column) -> &str {
+    column.header.as_deref().unwrap_or(&column.key)
+}
+
+fn is_in_scope(rule: &Rule, table: &Table) -> bool {
+    rule.sheet.as_ref().is_none_or(|sheet| fold_name(sheet) == fold_name(&table.source))
+}
+
+/// Finds every column that has a name, in the file or in its schema.
+pub(super) fn find<'t>(
+    table: &'t Table,
+    name: &str,
+) -> impl Iterator<Item = (usize, &'t Column)> + use<'t> {
+    let name = fold_name(name);
+    table.columns.iter().enumerate().filter(move |(_, column)| {
+        [header(column), column.key(), column.name()].iter().any(|own| fold_name(own) == name)
+    })
+}
+
+fn demand<'t>(table: &'t Table, name: &str) -> Result<Vec<(usize, &'t Column)>, Sentence> {
+    let found: Vec<_> = find(table, name).collect();
+    if found.is_empty() { Err(missing_column(name, &table.source)) } else { Ok(found) }
+}
+
+/// Returns the rows whose cell meets a condition, which is tested once for each distinct value.
+pub(super) fn rows_where(table: &Table, column: &Column, holds: impl FnMut(&str) -> bool) -> Bits {
+    rows_flagged(table, column, &column.different().map(holds).collect::<Vec<_>>())
+}
+
+/// Returns the rows whose code is flagged.
+pub(super) fn rows_flagged(table: &Table, column: &Column, flags: &[bool]) -> Bits {
+    let mut rows = Bits::none(table.rows);
+    if flags.contains(&true) {
+        for row in (0..).take(table.rows) {
+            if flags.get(column.code(row as usize) as usize) == Some(&true) {
+                rows.insert(row);
+            }
+        }
+    }
+    rows
+}
+
+fn matching_rows(table: &Table, rule: &Rule, task: &Task) -> Result<Bits, Sentence> {
+    let is_known = task
+        .applied
+        .iter()
+        .any(|applied| applied.filter == rule.filter && applied.action == rule.action);
+    let mut rows = Bits::all(table.rows);
+    for filter in rule.conditions() {
+        let mut in_any = Bits::none(table.rows);
+        for (_, column) in demand(table, &filter.column)? {
+            let is_hidden = !task.applied.is_empty()
+                && !is_known
+                && column.different().any(|text| text == MASK);
+            let name = excerpt(&filter.column);
+            let found = meeting(table, column, &filter).filter(|_| !is_hidden).ok_or_else(|| {
+                sentence!(
+                    "Villkoret för ”{name}” går inte att pröva på alla rader. Kontrollera dess värde och \
+                     kolumnens celler.",
+                    "The condition on “{name}” cannot be tested on every row. Check its value and the \
+                     column's cells."
+                )
+            })?;
+            in_any.union(&found);
+        }
+        rows.intersect(&in_any);
+    }
+    Ok(rows)
+}
+
+/// Returns the rows that meet one condition, or `None` if that is unknown for some row. Unlike in a
+/// query, texts are equal whatever their case and spacing.
+fn meeting(table: &Table, column: &Column, filter: &Filter) -> Option<Bits> {
+    use Comparison::{Differs, Exact, In, NotIn};
+    if !column.kind.has_ranks() && matches!(filter.comparison, Exact | Differs | In | NotIn) {
+        let is_list = matches!(filter.comparison, In | NotIn);
+        let between = if is_list && !filter.value.contains(BETWEEN) { ',' } else { BETWEEN };
+        let values: BTreeSet<_> = filter.value.split(between).map(fold_name).collect();
+        let is_wanted = matches!(filter.comparison, Exact | In);
+        return Some(rows_where(table, column, |text| {
+            values.contains(&fold_name(text)) == is_wanted
+        }));
+    }
+    let filter = Filter { column: column.key.clone(), ..filter.clone() };
+    let query = Query { filters: vec![filter], ..Query::default() };
+    let scan = Scan::in_memory(table);
+    scan.matching(&query).ok().filter(|_| scan.count_left_out(&query).is_ok_and(|rows| rows == 0))
+}
+
+/// Describes a rule that applies to no table.
+fn unused(rule: &Rule, tables: &[Table]) -> Sentence {
+    let sheet = excerpt(rule.sheet.as_deref().unwrap_or_default());
+    match rule.named_columns().first() {
+        Some(name) if tables.iter().any(|table| is_in_scope(rule, table)) => {
+            missing_column(name, &sheet)
+        }
+        _ => sentence!(
+            "En regel för maskering gäller bladet ”{sheet}”, som saknas i filen.",
+            "A redaction rule names the sheet “{sheet}”, which the file lacks."
+        ),
+    }
+}
+
+fn missing_column(name: &str, sheet: &str) -> Sentence {
+    let name = excerpt(name);
+    if sheet.is_empty() {
+        return sentence!(
+            "En regel för maskering gäller kolumnen ”{name}”, som saknas i filen.",
+            "A redaction rule names the column “{name}”, which the file lacks."
+        );
+    }
+    let sheet = excerpt(&crate::privacy::mask_identity_numbers(sheet));
+    sentence!(
+        "En regel för maskering gäller kolumnen ”{name}”, som saknas i ”{sheet}”.",
+        "A redaction rule names the column “{name}”, which “{sheet}” lacks."
+    )
+}

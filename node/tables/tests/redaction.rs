@@ -1,0 +1,275 @@
+//! Redaction: which cells a new file has, and when none is written.
+
+use std::io::Cursor;
+
+use calamine::{Data, Reader as _, Xlsx};
+use dela_tables::redaction::{Action, Report, Rule, Task, redact, suggested_mask};
+use dela_tables::schema::Status;
+use dela_tables::{Hint, Table, findings, read_with};
+
+use crate::workbooks::packed;
+use crate::{shown, tables};
+
+const LEDGER: &str = "leverantör;orgnr;nämnd;belopp;notering
+Provby Bygg AB;556036-0793;Skola;1 200,50;
+Berit Zyx;121212-1212;Skola;300,00;ring Zyx
+Vårdbolaget AB;556000-0001;Social;50,25;
+";
+
+fn names(list: &str) -> Vec<String> {
+    list.split_whitespace().map(str::to_owned).collect()
+}
+
+fn mask(columns: &str) -> Rule {
+    Rule::new(Action::Mask, names(columns))
+}
+
+fn drop_columns(columns: &str) -> Rule {
+    Rule::new(Action::DropColumns, names(columns))
+}
+
+fn drop_rows(parameter: &str, value: &str) -> Rule {
+    Rule::new(Action::DropRows, Vec::new()).with_condition(parameter, value)
+}
+
+fn task(name: &str, rules: &[Rule]) -> Task {
+    let mut task = Task::default();
+    name.clone_into(&mut task.name);
+    task.redaction.add(rules).unwrap();
+    task
+}
+
+fn usual() -> Task {
+    task("f.csv", &[mask("leverantör orgnr"), drop_columns("notering")])
+}
+
+struct Outcome {
+    bytes: Vec<u8>,
+    report: Report,
+}
+
+fn run(task: &Task, file: impl AsRef<[u8]>) -> Outcome {
+    let mut bytes = Vec::new();
+    let report = redact(&file.as_ref().into(), task, &mut bytes).unwrap();
+    assert!(!serde_json::to_string(&report).unwrap().contains("Zyx"), "{report:?}");
+    Outcome { bytes, report }
+}
+
+/// Returns the task for the edition after this one.
+fn after(mut task: Task, file: &str) -> Task {
+    task.redaction = run(&task, file).report.next;
+    task
+}
+
+impl Outcome {
+    fn text(&self) -> &str {
+        assert_eq!(self.report.misfit, None);
+        str::from_utf8(&self.bytes).unwrap().trim_start_matches('\u{feff}')
+    }
+
+    fn table(&self) -> Table {
+        assert_eq!(self.report.misfit, None);
+        read_with(&self.bytes, Hint::default(), &self.report.schemas).unwrap().remove(0)
+    }
+
+    fn misfit(self) -> String {
+        assert!(self.bytes.is_empty());
+        self.report.misfit.unwrap().english
+    }
+
+    fn doubts(&self) -> String {
+        assert_eq!(self.report.misfit, None);
+        self.report.doubts.iter().map(ToString::to_string).collect()
+    }
+
+    fn codes(&self) -> Vec<&str> {
+        self.report.schemas[0].warnings.iter().map(|warning| &*warning.code).collect()
+    }
+}
+
+/// A ledger of sixty rows.
+fn long_ledger() -> String {
+    let (header, rows) = LEDGER.split_once('\n').unwrap();
+    format!("{header}\n{}", rows.repeat(20))
+}
+
+#[test]
+fn the_three_rules_change_only_their_own_cells() {
+    let rules =
+        [mask("leverantör ORGNR"), drop_columns("notering nämnd"), drop_rows("nämnd", "social")];
+    let outcome = run(&task("f.csv", &rules), LEDGER);
+    assert_eq!(
+        outcome.text(),
+        "leverantör;orgnr;belopp\nProvby Bygg AB;556036-0793;1 200,50\n***;***;300,00\n"
+    );
+    assert_eq!(outcome.report.rows, [Some(1), None, None, Some(1)]);
+    assert_eq!(outcome.codes(), ["redacted", "rows-redacted"]);
+    assert!(outcome.table().warnings().is_empty() && outcome.doubts().is_empty());
+}
+
+#[test]
+fn a_file_gives_the_same_result_however_it_was_saved() {
+    let expected = run(&usual(), LEDGER).bytes;
+    let utf16: Vec<u8> =
+        format!("\u{feff}{LEDGER}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for file in [
+        encoding_rs::WINDOWS_1252.encode(LEDGER).0.into_owned(),
+        utf16,
+        LEDGER.replace('\n', "\r\n").into_bytes(),
+        LEDGER.replace("121212-1212", "191212121212").into_bytes(),
+        LEDGER.replace("121212-1212", "SE121212121201").into_bytes(),
+        LEDGER.replace("Berit Zyx", "\"Zyx; Berit\"").into_bytes(),
+        packed(&[("f.csv", LEDGER.as_bytes())]),
+    ] {
+        assert_eq!(run(&usual(), &file).bytes, expected, "{}", String::from_utf8_lossy(&file));
+    }
+}
+
+#[test]
+fn a_person_is_masked_where_the_number_is_mistyped_or_missing_or_the_name_repeated() {
+    let more = "Carl Zyx;101010-1011;Skola;1,00;\nBERIT ZYX;;Skola;2,00;\nAcme Ltd;;Skola;3,00;\n\
+                Dora Zyx;101010-1010;Arvode Dora Zyx;4,00;\n";
+    let outcome = run(&usual(), [LEDGER, more].concat());
+    let end = "***;***;Skola;1,00\n***;***;Skola;2,00\nAcme Ltd;;Skola;3,00\n***;***;***;4,00\n";
+    assert!(outcome.text().ends_with(end), "{}", outcome.text());
+}
+
+#[test]
+fn nothing_is_written_if_a_rule_does_not_fit() {
+    let next = after(usual(), LEDGER);
+    for name in ["leverantör", "orgnr", "notering"] {
+        assert!(run(&next, LEDGER.replace(name, "annat")).misfit().contains(name));
+    }
+    assert!(run(&next, &LEDGER[LEDGER.find("Berit").unwrap()..]).misfit().contains("lacks"));
+    assert!(run(&next, "%PDF-1.7 Zyx").misfit().contains("no readable table"));
+    assert!(run(&task("f.ods", &[mask("orgnr")]), LEDGER).misfit().contains(".xlsx"));
+    assert!(run(&task("f.csv", &[drop_columns("noterin")]), LEDGER).misfit().contains("noterin"));
+    let odd = long_ledger().replacen("300,00", "ca 300", 1);
+    assert!(
+        run(&task("f.csv", &[drop_rows("belopp__greater", "100")]), odd)
+            .misfit()
+            .contains("every row")
+    );
+}
+
+#[test]
+fn a_corrected_copy_of_the_redacted_file_passes() {
+    let published = run(&usual(), long_ledger());
+    let corrected = published.text().replace("50,25", "60,25");
+    let outcome = run(&after(usual(), &long_ledger()), &corrected);
+    assert_eq!((outcome.text(), &*outcome.doubts()), (&*corrected, ""));
+}
+
+#[test]
+fn a_rule_that_stops_finding_its_rows_is_in_doubt() {
+    let ledger = long_ledger();
+    let rules = [mask("leverantör orgnr"), drop_rows("nämnd", "Social")];
+    let next = after(task("f.csv", &rules), &ledger);
+    assert_eq!(run(&next, &ledger).doubts(), "");
+    assert_eq!(run(&next, &LEDGER[..LEDGER.find("Berit").unwrap()]).doubts(), "", "a new year");
+    for (changed, doubt) in [
+        (ledger.replace("Social", "Omsorg"), "matches 0 rows, where 20 were expected"),
+        (ledger.replacen("Social", "Omsorg", 1), "has not had before"),
+        (ledger.replace("121212-1212", "1,21E+09"), "matches 0 rows"),
+        (format!("{ledger}\nBelopp i tkr enligt Zyx\n"), "new text outside the table"),
+    ] {
+        assert!(run(&next, changed).doubts().contains(doubt), "{doubt}");
+    }
+    assert!(
+        run(&task("f.csv", &[drop_rows("nämnd", "Sosial")]), LEDGER).doubts().contains("no row")
+    );
+}
+
+#[test]
+fn signs_of_damage_outlast_the_rewriting() {
+    assert!(!run(&usual(), LEDGER.trim_end()).text().ends_with('\n'));
+    let uneven = long_ledger().replacen("Berit Zyx", "Zyx;Berit", 1);
+    assert!(run(&usual(), uneven).codes().contains(&"rows-uneven"));
+}
+
+#[test]
+fn the_title_is_kept_and_a_confirmed_schema_serves_both_files() {
+    let file = format!("Fakturor, belopp i tkr\n\n{LEDGER}\nKontakt: Zyx\n");
+    let mut schema = tables(file.as_bytes())[0].schema();
+    schema.status = Status::Confirmed;
+    schema.columns[3].unit = Some("tkr".to_owned());
+    let mut task = usual();
+    task.schemas = vec![schema];
+    let first = run(&task, &file);
+    task.schemas = vec![first.table().schema()];
+    task.redaction = first.report.next.clone();
+    for next in [file.clone(), file.replacen("\n\n", "\n\n\n\n", 1)] {
+        let outcome = run(&task, next);
+        let table = outcome.table();
+        assert_eq!(outcome.text(), first.text());
+        assert_eq!(
+            (table.title(), table.columns()[3].unit()),
+            (Some("Fakturor, belopp i tkr"), Some("tkr"))
+        );
+        assert_eq!((table.status(), table.warnings()), (Status::Confirmed, &[][..]));
+    }
+    assert!(!first.text().contains("Zyx"));
+}
+
+#[test]
+fn a_workbook_loses_its_hidden_sheets_and_comments_and_keeps_its_numbers() {
+    let task = task("f.xlsx", &[mask("Kommun").with_condition("Kod", "0020")]);
+    let original = include_bytes!("fixtures/badplatser.xlsx");
+    let outcome = run(&task, original);
+    assert_eq!(outcome.bytes, run(&task, original).bytes);
+    assert!(outcome.doubts().contains("hidden rows or columns"));
+    let expected = shown(&tables(original)[0]).join("\n").replace("Exempelby", "***");
+    assert_eq!(shown(&outcome.table()).join("\n"), expected);
+    assert!(findings(&[outcome.table()]).is_empty());
+    let sheets = Xlsx::new(Cursor::new(outcome.bytes)).unwrap().worksheets();
+    let [(_, sheet)] = &*sheets else { panic!("{sheets:?}") };
+    let row = sheet.rows().find(|row| row[0] == "Provby").unwrap();
+    assert_eq!([&row[1], &row[3]], [&Data::String("0164".to_owned()), &Data::Float(1234.5)]);
+}
+
+#[test]
+fn a_sheet_with_only_some_of_a_rules_columns_must_be_left_out() {
+    let file = packed(&[
+        ("a.csv", LEDGER.as_bytes()),
+        ("b.csv", "leverantör;summa\nBerit Zyx;300\n".as_bytes()),
+    ]);
+    let mut task = usual();
+    assert!(run(&task, &file).misfit().contains("“orgnr”, which “b.csv” lacks"));
+    task.redaction.add(&[Rule::drop_sheet("b.csv")]).unwrap();
+    assert_eq!(run(&task, &file).text(), run(&usual(), LEDGER).text());
+}
+
+#[test]
+fn geojson_keeps_its_system_and_a_masked_position_is_null() {
+    let feature = |name, number| {
+        format!(
+            r#"{{"type":"Feature","properties":{{"namn":"{name}","orgnr":"{number}","yta":1.5}},"geometry":{{"type":"Point","coordinates":[674000,6580000]}}}}"#
+        )
+    };
+    let features =
+        [feature("Provby Bygg AB", "556036-0793"), feature("Berit Zyx", "121212-1212")].join(",");
+    let file = format!(
+        r#"{{"type":"FeatureCollection","crs":{{"properties":{{"name":"EPSG:3006"}}}},"features":[{features}]}}"#
+    );
+    let outcome = run(&task("f.geojson", &[mask("namn orgnr geometry")]), file);
+    let json: serde_json::Value = serde_json::from_str(outcome.text()).unwrap();
+    assert_eq!(json["crs"]["properties"]["name"], "EPSG:3006");
+    assert_eq!(json["features"][0]["geometry"]["coordinates"][0], 674_000);
+    let masked = serde_json::json!({"type": "Feature", "properties": {"namn": "***", "orgnr": "***", "yta": 1.5}, "geometry": null});
+    assert_eq!(json["features"][1], masked);
+}
+
+#[test]
+fn incomplete_and_oversized_rules_and_those_with_an_identity_number_are_refused() {
+    let many =
+        Rule::new(Action::DropColumns, (0..201).map(|number| format!("k{number}")).collect());
+    for rule in [mask(""), drop_rows("nämnd", " "), drop_rows("orgnr", "121212-1212"), many] {
+        assert!(Task::default().redaction.add(&[rule]).is_err());
+    }
+}
+
+#[test]
+fn the_suggested_mask_has_the_number_and_the_name() {
+    let read = tables(LEDGER.as_bytes());
+    assert_eq!(suggested_mask(&[read[0].schema()], &findings(&read)), ["leverantör", "orgnr"]);
+}
