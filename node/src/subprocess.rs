@@ -20,6 +20,7 @@ pub fn begin() -> Result<Program, ExitCode> {
             Role::StatisticsReader => sandbox::serve_statistics(arguments),
             Role::RobotsReader => sandbox::serve_robots(arguments),
             Role::Conformer => sandbox::serve_conforming(arguments),
+            Role::Redactor => sandbox::serve_redaction(arguments),
             Role::Collector => sandbox::serve_collector(),
             #[cfg(feature = "sql")]
             Role::Sql => sandbox::serve_sql(dela_sql::run),

@@ -2,6 +2,7 @@
 
 use dela_protocol::edition::TableOutline;
 use dela_protocol::id::FileId;
+use dela_protocol::time::Timestamp;
 use dela_tables::diff::Counts;
 use dela_tables::limits::{NOTES_MAX, TABLES_MAX};
 use dela_tables::schema::{Convention, Status, TableSchema};
@@ -28,6 +29,9 @@ pub struct EditionSchema {
     /// How the main table differs from that of the previous edition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes: Option<Changes>,
+    /// For a redacted file: when its rules were last changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rules_changed_at: Option<Timestamp>,
     /// In the signed form only: the tables that are confirmed, but not as release 0.2.0 reads them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     confirmed_with_conventions: Vec<usize>,

@@ -30,6 +30,7 @@ pub(crate) mod peers;
 pub(crate) mod publish;
 pub(crate) mod quality;
 pub(crate) mod rdf;
+pub(crate) mod redaction;
 pub(crate) mod removals;
 pub(crate) mod replicas;
 pub(crate) mod report;

@@ -469,6 +469,11 @@ impl From<CommitError> for ApiError {
                             (?anyway=true) if the file is right";
                 (Kind::BadContent, hint.to_owned(), findings)
             }
+            CommitError::NotRedacted { findings, .. } => {
+                let hint = "nothing was changed; correct the file, or state all its rules with \
+                            --replace-rules (?redact=) when you upload the original or accept its held edition";
+                (Kind::BadContent, hint.to_owned(), findings)
+            }
             CommitError::Held { held, findings } => {
                 let id = held.id();
                 let hint = format!(

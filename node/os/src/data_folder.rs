@@ -48,6 +48,8 @@ pub const HELD: &str = "held";
 pub const GUARDS: &str = "guards";
 /// The contract of each of the agency's files.
 pub const CONTRACTS: &str = "contracts";
+/// The redaction rules of the agency's files.
+pub const REDACTIONS: &str = "redactions";
 /// The agency's records from a backup, until they are back in the store.
 pub const RESTORED_RECORDS: &str = "restored-records";
 /// The address at which the running node serves HTTP.

@@ -34,6 +34,8 @@ pub enum Role {
     RobotsReader,
     /// To conform the tables of a file to a specification.
     Conformer,
+    /// To write the redacted form of a file.
+    Redactor,
     /// To check whether a store can be opened.
     Examiner,
     /// To compact a store.
@@ -47,12 +49,13 @@ pub enum Role {
 }
 
 impl Role {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::Reader,
         Self::TableReader,
         Self::StatisticsReader,
         Self::RobotsReader,
         Self::Conformer,
+        Self::Redactor,
         Self::Examiner,
         Self::Compactor,
         Self::Collector,
@@ -68,6 +71,7 @@ impl Role {
             Self::StatisticsReader => "read-statistics",
             Self::RobotsReader => "read-robots",
             Self::Conformer => "conform-tables",
+            Self::Redactor => "redact-file",
             Self::Examiner => "examine-store",
             Self::Compactor => "compact-store",
             Self::Collector => "collect-pages",

@@ -24,6 +24,8 @@ pub(super) struct Baseline<'a> {
     pub(super) public: Option<FileId>,
     /// Whether a person requested the run.
     pub(super) is_requested: bool,
+    /// When the file's redaction rules were last changed.
+    pub(super) rules_changed_at: Option<Timestamp>,
 }
 
 /// The decision about a fetched file.
@@ -36,11 +38,16 @@ pub(super) enum Decision {
 }
 
 impl<'a> Baseline<'a> {
-    /// Returns the last delivery, unless a person wants it published again.
+    /// Returns the last delivery, unless a person wants it published again, or under other rules.
     fn valid_delivery(self) -> Option<&'a Delivery> {
         let delivery = self.delivered?;
         let is_public = self.public == Some(delivery.file);
-        (is_public || !self.is_requested).then_some(delivery)
+        let is_valid = if is_public {
+            delivery.rules_changed_at == self.rules_changed_at
+        } else {
+            !self.is_requested
+        };
+        is_valid.then_some(delivery)
     }
 
     /// Returns the validators for a conditional request, or `None` if the whole file is needed.
@@ -75,17 +82,17 @@ mod tests {
     const START: Timestamp = Timestamp::from_millis(0);
 
     fn delivery(file: FileId, digest: Option<u64>) -> Delivery {
-        Delivery {
-            file,
-            digest,
-            validators: Validators::default(),
-            fetched_at: START,
-            modified_at: None,
-        }
+        Delivery { digest, ..Delivery::reviewed(file, START) }
     }
 
     fn scheduled(delivered: &Delivery) -> Baseline<'_> {
-        Baseline { delivered: Some(delivered), held: None, public: Some(OLD), is_requested: false }
+        Baseline {
+            delivered: Some(delivered),
+            held: None,
+            public: Some(OLD),
+            is_requested: false,
+            rules_changed_at: None,
+        }
     }
 
     #[test]
@@ -112,6 +119,7 @@ mod tests {
             ("a correction and a request", Baseline { public: Some(NEW), ..requested }, Submit),
             ("a lost file", Baseline { public: None, ..usual }, SameAs(OLD)),
             ("a lost file and a request", Baseline { public: None, ..requested }, Submit),
+            ("other rules", Baseline { rules_changed_at: Some(START), ..usual }, Submit),
             ("a hold", Baseline { held: Some(NEW), ..usual }, SameAs(OLD)),
         ] {
             assert_eq!(baseline.decide(&old), expected, "{case}");

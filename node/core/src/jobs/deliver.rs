@@ -4,6 +4,7 @@ use dela_catalogue::language::Language;
 use dela_os::clock::now;
 use dela_protocol::api::{JobOutcome, JobRun, NewJob};
 use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::FileId;
 
 use super::decision::{Baseline, Decision};
 use super::entry::JobEntry;
@@ -101,7 +102,7 @@ impl Jobs {
         if has_vanished || self.is_removed(target) {
             return Err(Reason::Removed.because("the job's file was removed or renamed"));
         }
-        let baseline = self.baseline(target, attempt, public);
+        let baseline = self.baseline(target, attempt, public).await?;
         let validators = baseline.validators(now()).cloned();
         let definition = attempt.definition.clone();
         let handle = attempt.handle.clone();
@@ -122,15 +123,17 @@ impl Jobs {
             validators: fetched.validators.clone(),
             fetched_at: now(),
             modified_at: fetched.modified_at,
+            original: None,
+            rules_changed_at: baseline.rules_changed_at,
         };
         if let Decision::SameAs(file) = baseline.decide(&delivery) {
             self.discard_held(target).await?;
-            target.state.delivered = Some(Delivery { file, ..delivery });
+            target.state.delivered = Some(delivery.published_as(file));
             target.state.confirm(now());
             return Ok(JobOutcome::Unchanged);
         }
         target.state.interruption = target.state.interruption.max(attempt.interruption);
-        let outcome = Box::pin(self.submit(target, fetched, attempt, run)).await?;
+        let (outcome, edition) = Box::pin(self.submit(target, fetched, attempt, run)).await?;
         let state = &mut target.state;
         if outcome == JobOutcome::Held {
             state.held = Some(delivery.file);
@@ -139,7 +142,7 @@ impl Jobs {
             state.held = None;
             state.interruption = None;
             state.may_have_diverged = false;
-            state.delivered = Some(delivery);
+            state.delivered = Some(delivery.published_as(edition));
             if outcome == JobOutcome::Unchanged {
                 state.confirm(now());
             }
@@ -147,24 +150,28 @@ impl Jobs {
         Ok(outcome)
     }
 
-    fn baseline<'a>(
+    async fn baseline<'a>(
         &self,
         target: &'a Target,
         attempt: Attempt<'_>,
         public: Option<&Edition>,
-    ) -> Baseline<'a> {
+    ) -> Result<Baseline<'a>, JobError> {
+        let publisher = self.0.publisher.clone();
+        let Target { dataset, name, .. } = target.clone();
+        let rules = blocking(move || publisher.redaction_rules(dataset, &name)).await?;
         let files = self.0.publisher.files();
         let public = public.map(|edition| edition.file).filter(|file| files.find(file).is_some());
         // A person who fetches a new month does not mean to reopen the corrections of old ones.
         let is_meant = !attempt.definition.is_every_file()
             || public.is_none()
             || target.state.may_have_diverged;
-        Baseline {
+        Ok(Baseline {
             delivered: target.state.delivered.as_ref(),
             held: target.state.held,
             public,
             is_requested: attempt.is_requested && is_meant,
-        }
+            rules_changed_at: rules.changed_at,
+        })
     }
 
     /// Discards the job's held file, which its source no longer has.
@@ -204,13 +211,14 @@ impl Jobs {
         is_older.then(concerns::older_file)
     }
 
+    /// Also returns the hash that the file has as an edition.
     async fn submit(
         &self,
         target: &Target,
         fetched: Fetched,
         attempt: Attempt<'_>,
         run: &mut JobRun,
-    ) -> Result<JobOutcome, JobError> {
+    ) -> Result<(JobOutcome, FileId), JobError> {
         let publisher = &self.0.publisher;
         let handle = attempt.handle;
         let mut options = EditionOptions::new(
@@ -220,6 +228,10 @@ impl Jobs {
             Language::English,
         );
         options.review = self.review_reason(target, &fetched, attempt);
+        options.series = attempt
+            .definition
+            .is_every_file()
+            .then(|| attempt.predecessor.unwrap_or(NewJob::EVERY_FILE).to_owned());
         options.declared = fetched.declared;
         options.is_paged = fetched.is_paged;
         options.succeeds = target.state.delivered.as_ref().map(|last| last.file);
@@ -231,11 +243,12 @@ impl Jobs {
             plan.options.review.get_or_insert_with(concerns::overruled);
         }
         run.rows = plan.file.edition.tables.first().map(|table| table.rows);
+        let edition = plan.file.edition.file;
 
         let is_wanted = || !handle.stop.is_cancelled() && !self.is_removed(target);
         match publisher.commit_if(target.dataset, plan, is_wanted).await {
             Ok(Some(is_new)) => {
-                Ok(if is_new { JobOutcome::Published } else { JobOutcome::Unchanged })
+                Ok((if is_new { JobOutcome::Published } else { JobOutcome::Unchanged }, edition))
             }
             Ok(None) => Err(Reason::Removed.because("the file was removed during the run")),
             Err(CommitError::Held { findings, .. }) => {
@@ -243,7 +256,7 @@ impl Jobs {
                     findings.into_iter().take(REASONS_LOGGED).map(|finding| finding.message);
                 run.message = Some(reasons.collect::<Vec<_>>().join(" "));
                 run.hint = Some("`dela held` lists the editions that wait for review".to_owned());
-                Ok(JobOutcome::Held)
+                Ok((JobOutcome::Held, edition))
             }
             Err(error) => Err(PublishError::from(error).into()),
         }

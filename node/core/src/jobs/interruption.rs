@@ -73,6 +73,7 @@ impl Jobs {
                     series.interruption.take_if(|cause| Some(*cause) <= reviewed);
                 }
             }
+            self.follow_redaction(&mut target, editions)?;
             let removals = self.new_removals(&target);
             let state = &mut target.state;
             if removals.iter().all(|removal| is_of_old_edition(removal, editions)) {
@@ -90,22 +91,46 @@ impl Jobs {
         Ok(files)
     }
 
+    /// Notes that a person has redacted a job's edition, which leaves it the job's own.
+    fn follow_redaction(
+        &self,
+        target: &mut Target,
+        editions: &[Edition],
+    ) -> Result<(), PublishError> {
+        let public = editions.first().map(|edition| edition.file);
+        if let Some(last) = target.state.delivered.as_mut().filter(|last| Some(last.file) != public)
+        {
+            let contract = self.0.publisher.stored_contract(target.dataset, &target.name)?;
+            let file = contract.published_form(last.file);
+            if contract.job_edition == Some(file) {
+                last.original = last.original.or(contract.job_originals.first().copied());
+                last.file = file;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns a job's held file, if it has been published since.
     fn accepted_hold(
         &self,
         target: &Target,
         editions: &[Edition],
     ) -> Result<Option<Delivery>, PublishError> {
-        let Some(held) = target.state.held else { return Ok(None) };
+        let Some(fetched) = target.state.held else { return Ok(None) };
         // The contract remembers an edition that has expired.
         let contract = self.0.publisher.stored_contract(target.dataset, &target.name)?;
+        // The same original may have been published before, under other rules.
+        let is_since = Some(contract.job_edition_at) >= target.state.held_at;
+        let held = if is_since { contract.published_form(fetched) } else { fetched };
         let remembered = (contract.job_edition == Some(held)).then_some(contract.job_edition_at);
         let listed = editions.iter().find(|edition| edition.file == held);
         let published_at = listed.map(|edition| edition.issued_at).or(remembered);
         // An older edition may have had the same bytes.
         let is_accepted = editions.first().is_some_and(|public| public.file == held)
             || target.state.held_at.is_some_and(|held_at| published_at >= Some(held_at));
-        Ok(published_at.filter(|_| is_accepted).map(|at| Delivery::reviewed(held, at)))
+        Ok(published_at
+            .filter(|_| is_accepted)
+            .map(|at| Delivery::reviewed(fetched, at).published_as(held)))
     }
 
     /// Returns the removals in one of the agency's datasets.

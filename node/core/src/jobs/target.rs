@@ -58,6 +58,12 @@ pub(super) struct Delivery {
     /// When the file in a folder was last modified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) modified_at: Option<Timestamp>,
+    /// The file that was fetched, if `file` is its redacted form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) original: Option<FileId>,
+    /// When the redaction rules that it was published under were last changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) rules_changed_at: Option<Timestamp>,
 }
 
 impl Delivery {
@@ -69,11 +75,20 @@ impl Delivery {
             validators: Validators::default(),
             fetched_at,
             modified_at: None,
+            original: None,
+            rules_changed_at: None,
         }
+    }
+
+    /// Records the edition that it has become, which is another if it was redacted.
+    pub(super) fn published_as(self, file: FileId) -> Self {
+        let original = self.original.or(Some(self.file)).filter(|original| *original != file);
+        Self { file, original, ..self }
     }
 
     /// Returns whether it has the same bytes, or the same rows in another order.
     pub(super) fn has_same_rows(&self, other: &Self) -> bool {
-        self.file == other.file || (self.digest.is_some() && self.digest == other.digest)
+        self.original.unwrap_or(self.file) == other.file
+            || (self.digest.is_some() && self.digest == other.digest)
     }
 }

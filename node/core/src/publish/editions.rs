@@ -85,7 +85,7 @@ impl PublishGuard {
     pub(super) async fn store(&self, file: ReadFile) -> Result<Draft, PublishError> {
         self.blocking(move |this| {
             this.files.keep(&file.received, &file.tables)?;
-            Ok(file.received.draft)
+            Ok(file.into_submitted().draft)
         })
         .await
     }
@@ -107,13 +107,15 @@ fn restricted() -> PublishError {
 
 /// Returns the earlier editions of a file that had privacy findings when they were shared.
 pub fn earlier_with_findings(files: &Files, file: &DataFile) -> Vec<FileId> {
+    let mut earlier = earlier_editions(file);
+    earlier.retain(|hash| files.contents(hash).is_ok_and(|contents| !contents.findings.is_empty()));
+    earlier
+}
+
+/// Returns the editions of a file other than the newest.
+pub(super) fn earlier_editions(file: &DataFile) -> Vec<FileId> {
     let newest = file.newest().map(|newest| newest.file);
-    let mut earlier = hashes(core::slice::from_ref(file));
-    earlier.retain(|hash| {
-        Some(*hash) != newest
-            && files.contents(hash).is_ok_and(|contents| !contents.findings.is_empty())
-    });
-    earlier.into_iter().collect()
+    hashes(core::slice::from_ref(file)).into_iter().filter(|hash| Some(*hash) != newest).collect()
 }
 
 /// Returns the statement to sign after files were removed: the remaining editions, or a withdrawal

@@ -3,6 +3,7 @@
 //! Each is a thin wrapper over the method that the node itself calls: `prepare` and `commit` for
 //! files, and otherwise the one that its comment names.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use dela_catalogue::check::CheckOptions;
@@ -18,8 +19,9 @@ use dela_protocol::record::RecordKind;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    EditionOptions, EditionPlan, EditionSource, FileOptions, ImportRequest, PublishError,
-    Publisher, ReadFile, RemovalRequest, Submitter, UploadPolicy, UploadReport,
+    CommitError, EditionOptions, EditionPlan, EditionSource, FileOptions, HeldEdition,
+    ImportRequest, PendingEdition, PublishError, Publisher, ReadFile, RemovalRequest, Submitter,
+    UploadPolicy, UploadReport, refused,
 };
 use crate::files::uploads::UploadId;
 use crate::query::DatasetName;
@@ -217,6 +219,39 @@ impl Publisher {
             None => None,
         };
         Ok(Box::pin(self.publish_entry(kind, description, options, plan)).await?)
+    }
+
+    /// Returns a held edition and the path of its bytes. Unlike [`Self::held_download`], it cannot
+    /// redact, and so refuses an original.
+    #[doc(hidden)]
+    pub async fn held_file(&self, id: &str) -> Result<(HeldEdition, PathBuf), CommitError> {
+        let (held, path) = self.find_held(id).await?;
+        if held.is_original {
+            return Err(refused("the held edition must be redacted", "use `held_download`").into());
+        }
+        Ok((held, path))
+    }
+
+    /// Like [`Self::prepare_held_with`], under the redaction rules that the file has.
+    #[doc(hidden)]
+    pub async fn prepare_held(
+        &self,
+        id: &str,
+        anyway: bool,
+        language: Language,
+    ) -> Result<EditionPlan, CommitError> {
+        self.prepare_held_with(id, anyway, None, language).await
+    }
+
+    /// Like [`Self::accept_edition_with`], under the redaction rules that the file has.
+    #[doc(hidden)]
+    pub async fn accept_edition(
+        &self,
+        id: &str,
+        anyway: bool,
+        language: Language,
+    ) -> Result<PendingEdition, CommitError> {
+        self.accept_edition_with(id, anyway, None, language).await
     }
 
     async fn prepare_new(

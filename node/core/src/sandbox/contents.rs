@@ -35,7 +35,7 @@ fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport, how: &Instructi
 
 /// A data file, which is read in parts.
 #[derive(Debug)]
-struct DataFile(File);
+pub(super) struct DataFile(pub(super) File);
 
 impl Storage for DataFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
@@ -125,7 +125,7 @@ pub(super) fn serve_owned(
     })
 }
 
-fn serve_confined(
+pub(super) fn serve_confined(
     allowance: Allowance,
     make: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> ExitCode {
@@ -297,7 +297,7 @@ fn after_death(
 }
 
 /// Returns the reason that a file has no tables after its worker died.
-fn crash_refusal(death: WorkerExit, allowance: Allowance) -> Refusal {
+pub(super) fn crash_refusal(death: WorkerExit, allowance: Allowance) -> Refusal {
     let limits = allowance.limits();
     let (memory, seconds) = (limits.memory_bytes >> 20, limits.processor_seconds);
     let (swedish, english) = match death {

@@ -4,6 +4,7 @@
 //! its schema does not count as confirmed.
 
 use dela_files::{EditionSchema, Instructions};
+use dela_tables::redaction::{is_notice, is_redacted};
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
 use dela_tables::{Hint, Input, Sentence, Table, Unreadable, Warning, WarningCode, read_input};
 
@@ -22,8 +23,10 @@ pub(super) fn read(
     how: &Instructions,
 ) -> Result<Vec<Table>, Unreadable> {
     match how {
-        Instructions::Supplied(schemas) => read_input(file, hint, schemas),
-        Instructions::Carried(schemas) => carried(file, hint, schemas),
+        Instructions::Supplied(schemas) => {
+            Ok(with_notices(read_input(file, hint, schemas)?, schemas))
+        }
+        Instructions::Carried(schemas) => Ok(with_notices(carried(file, hint, schemas)?, schemas)),
         Instructions::Outlined(outlines) => outlined::read(file, hint, outlines),
         Instructions::Signed(schemas) => {
             let mut tables = read_input(file, hint, schemas)?;
@@ -37,6 +40,15 @@ pub(super) fn read(
             Ok(tables)
         }
     }
+}
+
+/// Gives tables the notices of a redaction from their schemas, which no reading can find.
+fn with_notices(mut tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
+    for (table, schema) in tables.iter_mut().zip(schemas).filter(|_| is_redacted(schemas)) {
+        let notices = schema.warnings.iter().filter(|warning| is_notice(warning));
+        table.set_warnings(notices.chain(table.warnings()).cloned().collect());
+    }
+    tables
 }
 
 /// Reads a new edition by the confirmed schemas of an earlier one.

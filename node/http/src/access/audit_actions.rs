@@ -117,6 +117,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "changed|change the contract of {file} in {dataset}",
     ),
     (
+        &["PATCH /api/v1/datasets/{id}/redaction"],
+        "ändrade|ändra maskeringen av {file} i {dataset}",
+        "changed|change the redaction of {file} in {dataset}",
+    ),
+    (
         &["POST /share/files/guard", "PATCH /api/v1/datasets/{id}/guard"],
         "ändrade|ändra kontrollen av nya utgåvor i {dataset}",
         "changed|change how new editions of {dataset} are checked",

@@ -20,7 +20,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(get_contract, change_contract))
 }
 
-/// What a file's next edition must meet to be published without a review.
+/// The rules that a file's next edition must meet to be published without a review.
 #[derive(Debug, Serialize, ToSchema)]
 struct FileContract {
     /// The rules. A file without a table has none.
@@ -32,7 +32,7 @@ struct FileContract {
 struct ContractRule {
     /// Its name, such as `rows` or `new-columns`. Later releases may add rules.
     rule: &'static str,
-    /// What it demands of the main table, in plain words.
+    /// Its requirement for the main table, in plain words.
     text: String,
     /// Whether it is turned off for this file.
     is_relaxed: bool,
@@ -89,7 +89,8 @@ async fn get_contract(
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<FileContract>> {
-    let (name, language) = (parameters.one("name")?, parameters.language()?);
+    let name = parameters.one("name")?;
+    let language = parameters.language()?;
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let name = app.publisher.name_or_only_file(dataset, name).await?;
@@ -124,7 +125,8 @@ async fn change_contract(
     headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Json<FileContract>> {
-    let (name, language) = (parameters.one("name")?, parameters.language()?);
+    let name = parameters.one("name")?;
+    let language = parameters.language()?;
     let change: ContractChange = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let name = app.publisher.name_or_only_file(dataset, name).await?;

@@ -20,6 +20,7 @@ use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended};
 use dela_protocol::id::FileId;
 
+use super::redaction::RedactParameter;
 use super::schemas::{FileReport, Supplied};
 use super::uploads;
 use crate::app::App;
@@ -52,6 +53,9 @@ mod content;
 /// change, which is mostly a breach of the file's contract, is published with a warning.
 /// With `guard`, or if the dataset's guard is on, it is held for review instead.
 ///
+/// If the file has redaction rules, the node publishes a redacted file instead of the upload. One that
+/// the rules do not fit is held, also with `anyway`.
+///
 /// A file can have at most 1 GiB. A larger `Content-Length` gets status 413 at once.
 ///
 /// Instead of sending a body, you can name a completed resumable upload with `upload`.
@@ -81,6 +85,7 @@ mod content;
             has another name"),
         ("conforms_to" = Option<Vec<String>>, Query,
             description = "A specification for the dataset to join, by its IRI or id (repeatable)"),
+        RedactParameter,
         DryRunParameter,
         LanguageParameter,
     ),
@@ -108,6 +113,7 @@ pub(crate) async fn put(
     let mut options = EditionOptions::new(None, &name, submitter, language);
     options.media_type = media_type(&headers).map(str::to_owned);
     (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
+    options.redaction = RedactParameter::read(&mut parameters)?;
     options.file.replaces = parameters.one("replaces")?;
     options.conforms_to = parameters.many("conforms_to");
     let (upload, schema) = (uploads::named(&mut parameters)?, Supplied::named(&mut parameters)?);

@@ -19,6 +19,7 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::redaction::RedactParameter;
 use super::schemas::FilePreview;
 use super::{files, schemas};
 use crate::app::App;
@@ -63,7 +64,7 @@ struct WaitingEdition {
     is_linked: bool,
     /// Since when the file has waited for review.
     since: Timestamp,
-    /// The reasons: `file-content`, `failed-export`, `partial-table` or `sharp-change`.
+    /// The reasons: `file-content`, `failed-export`, `partial-table`, `redaction` or `sharp-change`.
     findings: Vec<Finding>,
     /// The rules of the file's contract that it breaks.
     broken_rules: BTreeSet<&'static str>,
@@ -139,7 +140,11 @@ async fn list_held(app: App, mut parameters: Parameters) -> ApiResult<Json<Waiti
     operation_id = "compare_held",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "The id of the held edition"), LanguageParameter),
+    params(
+        ("id" = String, Path, description = "The id of the held edition"),
+        RedactParameter,
+        LanguageParameter,
+    ),
     responses((status = 200, body = FilePreview, description = "The comparison"))
 )]
 async fn compare_held(
@@ -148,13 +153,16 @@ async fn compare_held(
     mut parameters: Parameters,
 ) -> ApiResult<Json<FilePreview>> {
     let language = parameters.language()?;
+    let redaction = RedactParameter::read(&mut parameters)?;
     parameters.finish()?;
-    let plan = Box::pin(app.publisher.prepare_held(&id, false, language)).await?;
+    let plan = Box::pin(app.publisher.prepare_held_with(&id, false, redaction, language)).await?;
     let (plan, tables) = schemas::describe(plan).await?;
     Ok(Json(FilePreview::new(plan, tables, language)))
 }
 
 /// Download a held edition
+///
+/// A file with redaction rules is sent in its redacted form.
 #[utoipa::path(
     get,
     path = "/api/v1/held/{id}/file",
@@ -165,6 +173,7 @@ async fn compare_held(
     responses(
         (status = 200, body = Vec<u8>, content_type = "application/octet-stream",
             description = "The file"),
+        (status = 422, description = "Its redaction rules do not fit it"),
     )
 )]
 async fn download_held(
@@ -189,6 +198,7 @@ async fn download_held(
         ("id" = String, Path, description = "The id of the edition"),
         ("anyway" = Option<bool>, Query,
             description = "Publish it despite privacy findings or a failed export"),
+        RedactParameter,
         LanguageParameter,
     ),
     responses(
@@ -203,9 +213,11 @@ async fn accept_held(
     mut parameters: Parameters,
 ) -> ApiResult<Json<WaitingEdition>> {
     let (anyway, language) = (parameters.flag("anyway")?, parameters.language()?);
+    let redaction = RedactParameter::read(&mut parameters)?;
     parameters.finish()?;
     let publisher = app.publisher.clone();
-    let accept = async move { publisher.accept_edition(&id, anyway, language).await };
+    let accept =
+        async move { publisher.accept_edition_with(&id, anyway, redaction, language).await };
     decided(app, &about, run_to_completion(Box::pin(accept)).await?, language).await
 }
 

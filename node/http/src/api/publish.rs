@@ -13,6 +13,7 @@ use serde_json::{Map, Value};
 
 use super::check::check_options;
 use super::imports::format_and_base;
+use super::redaction::RedactParameter;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{files, uploads};
 use crate::app::App;
@@ -47,6 +48,7 @@ const REASON_CHARS_MAX: usize = 1_000;
             description = "The id of a completed upload at `/api/v1/uploads`, to share with the \
             dataset"),
         ("name" = Option<String>, Query, description = "The name of the uploaded file"),
+        RedactParameter,
         ("schema" = Option<String>, Query,
             description = "The id of a completed upload with a Table Schema or CSVW document for \
             the file"),
@@ -80,6 +82,8 @@ pub(crate) async fn publish(
         let name = upload.iter().map(|_| files::named(&mut parameters)).next().transpose()?;
         let anyway = parameters.flag("anyway")?;
         let schema = if upload.is_some() { Supplied::named(&mut parameters)? } else { None };
+        let redaction =
+            if upload.is_some() { RedactParameter::read(&mut parameters)? } else { None };
         parameters.finish()?;
         let (dataset, mut details) = new_dataset(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
         run_to_completion(Box::pin(async move {
@@ -88,6 +92,7 @@ pub(crate) async fn publish(
                 let supplied = Supplied::uploaded(&app, schema, language).await?;
                 let mut edition = EditionOptions::new(None, &name, PROGRAM, language);
                 (edition.anyway, edition.conforms_to) = (anyway, names);
+                edition.redaction = redaction;
                 let received = uploads::completed(&app, upload).await?;
                 let (mut plan, more) = supplied.prepare(&app, received, edition).await?;
                 let joining = core::mem::take(&mut plan.joining);

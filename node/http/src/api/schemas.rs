@@ -20,6 +20,7 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::redaction::{FileRedaction, RedactParameter};
 use super::specifications::conformance;
 use super::{files, uploads};
 use crate::api::rows::TableParameters;
@@ -53,6 +54,9 @@ pub(crate) struct TableNotices {
     /// How the file conforms to each of the dataset's first three specifications.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) conformance: Vec<FileConformance>,
+    /// The redaction rules that were applied to the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    redaction: Option<FileRedaction>,
 }
 
 /// The report of an upload or of a corrected schema.
@@ -65,7 +69,8 @@ pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, Table
         let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
         let schemas = tables.map_while(|table| exchange::export_stored(&table).ok()).collect();
         let difference = file.difference.clone();
-        let notices = TableNotices { schemas, difference, conformance: Vec::new() };
+        let redaction = file.redacted().map(|_| FileRedaction::from_file(file, plan.language()));
+        let notices = TableNotices { schemas, difference, conformance: Vec::new(), redaction };
         Ok::<_, ApiError>((plan, notices))
     })
     .await
@@ -287,6 +292,7 @@ impl FilePreview {
         ("conforms_to" = Option<Vec<String>>, Query,
             description = "A specification to check against, by its IRI or id (repeatable)"),
         ("anyway" = Option<bool>, Query, description = "Preview the file despite privacy findings"),
+        RedactParameter,
         LanguageParameter,
     ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream",
@@ -304,6 +310,7 @@ pub(crate) async fn preview(
     let language = parameters.language()?;
     let mut options = EditionOptions::new(None, &name, PROGRAM, language);
     (options.anyway, options.conforms_to) = (anyway, parameters.many("conforms_to"));
+    options.redaction = RedactParameter::read(&mut parameters)?;
     parameters.finish()?;
     let work = async {
         let supplied = Supplied::uploaded(&app, schema, language).await?;

@@ -173,7 +173,7 @@ impl App {
 
     /// Responds with the file of a held edition.
     pub async fn send_held(&self, id: &str, request: Request) -> ApiResult<Response> {
-        let (held, path) = self.publisher.held_file(id).await?;
-        send_private(&path, &held.name, request).await
+        let (name, file) = self.publisher.held_download(id).await?;
+        send_private(file.path(), &name, request).await
     }
 }

@@ -56,7 +56,7 @@ pub const REGISTRY: &[Name] = &[
     .urgent("Utgåvan kan inte granskas. Ta bort dess mapp och lämna in filen igen."),
     Name::new(
         "held/*/*",
-        "A held edition. One with a privacy finding is not backed up",
+        "A held edition. One with a privacy finding or redaction rules is not backed up",
         "The edition cannot be accepted. Discard it, and submit the file again.",
     )
     .encoded(Hashed)
@@ -78,6 +78,13 @@ pub const REGISTRY: &[Name] = &[
     .sealed("dela contract 1")
     .with_cells(Cells::Erased)
     .warns("Kontraktet lärs in igen från de sparade utgåvorna. Se över dess regler och enheter."),
+    Name::new(
+        "redactions/*",
+        "A file's redaction rules",
+        "No edition of the file is published until you state its rules again.",
+    )
+    .sealed("dela redaction 1")
+    .urgent("Ingen utgåva av filen publiceras förrän du har angett reglerna för maskering igen."),
     Name::new(
         "withdrawals",
         "Withdrawals that can still be undone",

@@ -326,3 +326,42 @@ async fn an_export_that_has_stopped_is_a_problem_until_it_is_written_again() {
         assert_eq!(ledger.problems(), []);
     }
 }
+
+#[tokio::test]
+async fn a_new_month_must_follow_the_contract_and_gets_the_schema_of_the_last() {
+    let ledger = Ledger::with_two_months().await;
+    let path = |month| format!("/api/v1/datasets/{}/schema?_file=m-0{month}.csv", ledger.dataset);
+    let mut schema: Value = get(&ledger.node, &path(2)).await.json();
+    schema["fields"][2]["dela:unit"] = json!("tusental");
+    assert_eq!(
+        write(&ledger.node, "PUT", &path(2), "application/json", &schema.to_string()).await.status,
+        200
+    );
+    for (content, rule) in [
+        (table(20, 3).replace('\n', ";x\n"), "new-columns"),
+        (table(20, 300_000), "magnitudes"),
+        (table(21, 2), "repeats"),
+        (table(4, 3), "rows"),
+    ] {
+        ledger.export(3, &content);
+        assert_eq!(ledger.run().await[2], "held", "{rule}");
+        assert_eq!(waiting(&ledger.node).await[0]["broken_rules"], json!([rule]));
+    }
+    ledger.export(3, &table(10, 3));
+    assert_eq!(ledger.run().await[2], "published");
+    assert!(get(&ledger.node, &path(3)).await.text().contains("tusental"));
+}
+
+#[tokio::test]
+async fn every_month_is_redacted_by_the_rules_for_every_file() {
+    let ledger = Ledger::new().await;
+    let path = format!("/api/v1/datasets/{}/redaction?name=*&future=true", ledger.dataset);
+    let rules = r#"{"rules": [{"action": "drop-columns", "columns": ["badplats"]}]}"#;
+    assert_eq!(write(&ledger.node, "PATCH", &path, "application/json", rules).await.status, 200);
+    ledger.export(1, &table(20, 1));
+    ledger.export(2, &table(20, 2));
+    ledger.export(3, &table(20, 3).replace("badplats", "plats"));
+    assert_eq!(ledger.run().await, ["published", "published", "held"]);
+    assert!(!ledger.public(2).await.unwrap().contains("Strand"));
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged", "held"]);
+}

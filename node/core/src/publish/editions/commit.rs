@@ -15,8 +15,9 @@ use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::record::{Position, Statement};
+use dela_tables::contract::Rule;
 
-use super::file_warnings;
+use super::{earlier_editions, file_warnings};
 use crate::publish::review::concerns;
 use crate::publish::storage::own_files::{FileIntent, hashes};
 use crate::publish::{
@@ -33,6 +34,14 @@ pub enum CommitError {
         /// The name of the file.
         name: String,
         /// The findings.
+        findings: Vec<Finding>,
+    },
+    /// Its redaction rules are lost or do not fit it. Nobody can override that.
+    #[error("{name} cannot be redacted by its rules")]
+    NotRedacted {
+        /// The name of the file.
+        name: String,
+        /// The reasons.
         findings: Vec<Finding>,
     },
     /// It was stored for a person to decide on.
@@ -55,9 +64,9 @@ impl From<CommitError> for PublishError {
     fn from(error: CommitError) -> Self {
         let findings = match error {
             CommitError::Publish(error) => return error,
-            CommitError::Refused { ref findings, .. } | CommitError::Held { ref findings, .. } => {
-                findings.as_slice()
-            }
+            CommitError::Refused { ref findings, .. }
+            | CommitError::NotRedacted { ref findings, .. }
+            | CommitError::Held { ref findings, .. } => findings.as_slice(),
             CommitError::NotPending(_) => &[],
         };
         let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
@@ -80,6 +89,9 @@ impl EditionPlan {
         let options = &self.options;
         let language = self.options.language;
         let privacy = if self.is_submitted { self.file.contents.findings.as_slice() } else { &[] };
+        if let Some(verdict) = self.redaction_verdict()? {
+            return Ok(verdict);
+        }
         let is_refused = match options.submitter {
             Submitter::Link | Submitter::Job => {
                 let is_private = self.is_submitted && self.has_new_privacy_findings();
@@ -98,8 +110,7 @@ impl EditionPlan {
             self.file.demand_fit(count)?;
         }
         if is_refused {
-            let name = self.file.name.clone();
-            return Err(CommitError::Refused { name, findings: self.errors() });
+            return Err(self.refusal());
         }
         let is_guarded = match options.submitter {
             Submitter::Program { is_guarded } => is_guarded || self.comparison.holds_uploads,
@@ -107,6 +118,48 @@ impl EditionPlan {
         };
         let is_held = is_guarded && self.has(ConcernKind::SharpChange);
         Ok(if is_held { Verdict::Hold } else { Verdict::Publish })
+    }
+
+    /// Stops a file that its redaction rules may not cover. A script cannot override that with a
+    /// habitual `anyway`, unless it changes the rules in the same request.
+    fn redaction_verdict(&self) -> Result<Option<Verdict>, CommitError> {
+        let options = &self.options;
+        let is_attended = self.file.rules.is_changed
+            || matches!(options.submitter, Submitter::Person | Submitter::Reviewer);
+        let keeps_numbers =
+            self.file.rules.rewrites.is_some() && !self.file.contents.findings.is_empty();
+        let is_doubtful = keeps_numbers || !self.redaction_doubts().is_empty();
+        let is_stopped = if is_attended {
+            is_doubtful && !options.anyway
+        } else {
+            let moves_cells = |concern: &Concern| {
+                matches!(
+                    concern.rule,
+                    Some(Rule::NewColumns | Rule::Swaps | Rule::Damage | Rule::Encoding)
+                )
+            };
+            is_doubtful
+                || (self.file.redacted.is_some()
+                    && self.comparison.concerns.iter().any(moves_cells))
+        };
+        let is_misfit = self.redaction_misfit().is_some();
+        let is_failed_upload = self.content.is_failure() && !options.submitter.is_unattended();
+        let may_be_held = self.is_submitted && !options.dry_run && !is_failed_upload;
+        if !is_misfit && !is_stopped {
+            Ok(None)
+        } else if is_attended || (is_misfit && !may_be_held) {
+            Err(self.refusal())
+        } else {
+            Ok(Some(Verdict::Hold))
+        }
+    }
+
+    pub(crate) fn refusal(&self) -> CommitError {
+        let name = self.file.name.clone();
+        match self.redaction_misfit() {
+            Some(_) => CommitError::NotRedacted { name, findings: self.errors() },
+            None => CommitError::Refused { name, findings: self.errors() },
+        }
     }
 
     fn all_concerns(&self) -> Vec<Concern> {
@@ -168,6 +221,7 @@ impl PublishGuard {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         let plan = self.blocking(move |this| {
             *plan.comparison = this.compare_plan(&plan, Some(dataset))?;
+            this.check_rules(dataset, &plan)?;
             Ok(plan)
         });
         let plan = plan.await?;
@@ -231,10 +285,19 @@ impl PublishGuard {
         let mut editions = self.editions(dataset).await?;
         let is_new = file.enter(&mut editions)?;
         let hash = file.edition.file;
+        let hides_more = file.rules.hides_more();
         let signed = editions.files.into_iter().find(|signed| signed.name == file.name);
         let checked = self.blocking(move |this| {
-            let flagged = signed.map(|file| earlier_with_findings(&this.files, &file));
-            Ok((this.files.condition(&hash) == Condition::Intact, flagged.unwrap_or_default()))
+            let mut flagged = BTreeSet::new();
+            if let Some(file) = signed {
+                flagged.extend(earlier_with_findings(&this.files, &file));
+                if hides_more {
+                    flagged.extend(earlier_editions(&file));
+                } else {
+                    flagged.extend(this.less_redacted_editions(dataset, &file)?);
+                }
+            }
+            Ok((this.files.condition(&hash) == Condition::Intact, Vec::from_iter(flagged)))
         });
         let (was_intact, editions_with_findings) = checked.await?;
         let mut more = UploadNotices::default();
@@ -259,11 +322,13 @@ impl PublishGuard {
         let EditionPlan { file, options, joining, is_linked, comparison, .. } = plan;
         let mut held = HeldEdition {
             dataset,
-            name: file.name,
-            edition: file.edition.file,
-            bytes: file.edition.bytes,
-            media_type: file.edition.media_type,
-            replaces: file.replaces,
+            name: file.name.clone(),
+            edition: file.submitted().file,
+            bytes: file.submitted().bytes,
+            media_type: file.edition.media_type.clone(),
+            replaces: file.replaces.clone(),
+            is_original: file.redacted.is_some(),
+            series: options.series,
             is_linked,
             is_stored: true,
             concerns,
@@ -276,8 +341,12 @@ impl PublishGuard {
             declared: options.declared,
             conforms_to: joining.iris,
         };
-        let upload = file.received.draft;
+        let rules = file.rules.clone();
+        let upload = file.into_submitted().draft;
         self.blocking(move |this| {
+            if rules.is_changed {
+                this.save_rules(dataset, &held.name, &rules.after)?;
+            }
             held.known_editions = this.shared_editions(&held)?;
             let held = this.held.hold(held, upload.path())?;
             upload.forget();
@@ -305,6 +374,10 @@ impl PublishGuard {
         let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
         let intent = FileIntent { released: expired, uploaded };
         let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
+        // The rules come before the edition, which would otherwise show them as lost.
+        let name = file.name.clone();
+        let rules = file.rules.after.clone();
+        self.blocking(move |this| this.save_rules(dataset, &name, &rules)).await?;
         // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
         let upload = self.store(file).await?;
         let editions = (editions != signed).then(|| editions.statement());

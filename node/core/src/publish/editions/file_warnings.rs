@@ -139,7 +139,11 @@ pub(crate) fn from_backup(name: &str, language: Language) -> Finding {
 pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Language) -> Finding {
     let message = in_language(&warning.message, language);
     let message = if source.is_empty() { message } else { format!("{source}: {message}") };
-    let remedy = if warning.is(WarningCode::MandatoryNote) {
+    let remedy = if warning.is_any_of(&[
+        WarningCode::MandatoryNote,
+        WarningCode::Redacted,
+        WarningCode::RowsRedacted,
+    ]) {
         words("ingen: anmärkningen visas med tabellen", "none: the note is shown with the table")
     } else if warning.is(WarningCode::PartialTable) {
         words(

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::id::EntityId;
 use dela_tables::WarningCode;
+use dela_tables::redaction::is_notice;
 use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
 
 use crate::files::cache::DatasetRef;
@@ -76,7 +77,9 @@ fn with_mapping(new: &TableSchema, old: &TableSchema) -> Option<TableSchema> {
         column.maps_to = mapped.get(header(column)).map(|term| (*term).clone());
     }
     // Stating the dialect would hide the warnings about guessing it.
-    table.dialect = Dialect::default();
+    if !new.warnings.iter().any(is_notice) {
+        table.dialect = Dialect::default();
+    }
     table.columns.iter().any(|column| column.maps_to.is_some()).then_some(table)
 }
 
@@ -87,5 +90,6 @@ fn stated_part(table: &TableSchema) -> TableSchema {
     }
     let mut named = TableSchema::default();
     named.source.clone_from(&table.source);
+    named.warnings.clone_from(&table.warnings);
     named
 }

@@ -6,14 +6,18 @@
 use dela_catalogue::language::Language;
 use dela_files::Received;
 use dela_protocol::id::{EntityId, FileId};
+use dela_tables::Sentence;
 use dela_tables::contract::Profile;
+use dela_tables::redaction::is_redacted;
 use dela_tables::schema::{Status, TableSchema};
 
 use crate::publish::community::specifications::Joining;
 use crate::publish::review::comparison::Comparison;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
-use crate::publish::{Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile};
+use crate::publish::{
+    Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile, RedactionChange,
+};
 
 /// The bytes of an edition.
 #[derive(Debug)]
@@ -83,6 +87,10 @@ pub struct EditionOptions {
     pub succeeds: Option<FileId>,
     /// A reason to review it, whatever it contains.
     pub review: Option<Concern>,
+    /// A change to its file's redaction rules.
+    pub redaction: Option<RedactionChange>,
+    /// Another file of the dataset, whose schema, contract and redaction rules a new file starts from.
+    pub series: Option<String>,
     /// Whether committing only reports the result.
     pub dry_run: bool,
     /// The language of findings and warnings.
@@ -112,6 +120,8 @@ impl EditionOptions {
             is_from_job: submitter == Submitter::Job,
             succeeds: None,
             review: None,
+            redaction: None,
+            series: None,
             dry_run: false,
             language,
         }
@@ -140,12 +150,35 @@ pub struct EditionPlan {
 impl EditionPlan {
     /// Returns the concerns other than privacy findings, which are in the file's contents.
     pub fn concerns(&self) -> Vec<Concern> {
-        let mut concerns = self.comparison.concerns.clone();
+        if let Some(misfit) = self.redaction_misfit() {
+            // The other concerns are about an empty file.
+            return concerns::failure(self.content)
+                .into_iter()
+                .chain([concerns::redaction(misfit)])
+                .collect();
+        }
+        let mut concerns = [self.redaction_doubts(), self.comparison.concerns.clone()].concat();
         // A failed export also lacks rows and columns, so those concerns are redundant.
         if self.has(ConcernKind::FailedExport) {
             concerns.retain(|concern| concern.kind != ConcernKind::SharpChange);
         }
         concerns
+    }
+
+    /// Returns the language of its findings.
+    pub const fn language(&self) -> Language {
+        self.options.language
+    }
+
+    /// Returns the reason that the file could not be redacted. Such a plan is never signed.
+    pub fn redaction_misfit(&self) -> Option<&Sentence> {
+        self.file.redacted()?.report.misfit.as_ref()
+    }
+
+    pub(crate) fn redaction_doubts(&self) -> Vec<Concern> {
+        let Some(redacted) = self.file.redacted() else { return Vec::new() };
+        let of_link = (self.options.submitter == Submitter::Link).then(concerns::redacted_link);
+        redacted.report.doubts.iter().map(concerns::redaction).chain(of_link).collect()
     }
 
     pub(crate) fn has(&self, kind: ConcernKind) -> bool {
@@ -161,7 +194,7 @@ impl Publisher {
         source: EditionSource,
         options: EditionOptions,
     ) -> Result<EditionPlan, PublishError> {
-        let EditionOptions { dataset, name, media_type, .. } = &options;
+        let EditionOptions { dataset, name, .. } = &options;
         if let Some(dataset) = dataset {
             self.refuse_restricted(*dataset).await?;
         }
@@ -169,21 +202,12 @@ impl Publisher {
         let is_submitted = matches!(source, EditionSource::New(_));
         let file = match source {
             EditionSource::New(received) => {
-                let kind = (name.as_str(), media_type.as_deref());
-                Box::pin(self.read_declared(
-                    received,
-                    kind,
-                    *dataset,
-                    &options.file,
-                    options.declared.clone(),
-                ))
-                .await?
+                Box::pin(self.read_submitted(received, &options)).await?
             }
-            EditionSource::Current => {
-                Box::pin(self.read_shared(published()?, name, options.file.schemas.clone())).await?
-            }
+            EditionSource::Current => Box::pin(self.read_current(published()?, &options)).await?,
             EditionSource::Earlier(hash) => {
-                Box::pin(self.read_earlier(published()?, name, hash)).await?
+                let rules = Box::new(self.planned_rules(&options).await?);
+                ReadFile { rules, ..Box::pin(self.read_earlier(published()?, name, hash)).await? }
             }
         };
         self.plan(file, options, is_submitted).await
@@ -199,7 +223,7 @@ impl Publisher {
         let names = options.conforms_to.clone();
         let joining = self.plan_joining(options.dataset, names, options.language).await?;
         self.blocking(move |this| {
-            let content = ContentKind::from_file(file.received.draft.path())?;
+            let content = ContentKind::from_file(file.submitted().draft.path())?;
             let hash = file.edition.file;
             let mut is_linked = options.submitter == Submitter::Link;
             if is_submitted && this.is_removed_as_personal_data(&hash) {
@@ -212,10 +236,11 @@ impl Publisher {
                 }
             }
             let mut is_held = false;
+            let mut signed = Vec::new();
             if let Some(dataset) = options.dataset {
                 // Held bytes keep their origin, however they are submitted again.
                 let held = this.held.find(&dataset, &file.name);
-                if let Some(held) = held.filter(|held| held.edition == hash) {
+                if let Some(held) = held.filter(|held| held.edition == file.submitted().file) {
                     is_held = true;
                     is_linked |= held.is_linked;
                     options.is_paged |= held.is_paged;
@@ -224,7 +249,11 @@ impl Publisher {
                     }
                 }
                 // A new reading of a page is still a page.
-                let signed = this.signed_schemas(dataset, &file.name, &hash)?;
+                signed = this.signed_schemas(
+                    dataset,
+                    file.replaces.as_ref().unwrap_or(&file.name),
+                    &hash,
+                )?;
                 if let Some(message) = (Shape { outlines: &[], schemas: &signed }).partial() {
                     file.mark_partial(message.clone());
                 }
@@ -232,6 +261,9 @@ impl Publisher {
             if options.is_paged && matches!(content, ContentKind::Other | ContentKind::BrokenOff) {
                 file.mark_partial(may_be_a_page());
             }
+            file.mark_redacted(&signed);
+            // A redacted file no longer has its link's bytes, so a person publishes it as an upload.
+            is_linked &= file.redacted.is_none() || options.submitter == Submitter::Link;
             file.is_uploaded &= !is_linked;
             let dataset = options.dataset;
             let comparison = Box::default();
@@ -269,7 +301,9 @@ impl Publisher {
             Ok((edition.media_type, this.signed_schemas(dataset, &wanted, &hash)?))
         });
         let (media_type, mut schemas) = found.await?;
-        schemas.retain(|schema| schema.status != Status::Inferred);
+        if !is_redacted(&schemas) {
+            schemas.retain(|schema| schema.status != Status::Inferred);
+        }
         let options = FileOptions { schemas: Some(schemas), replaces: None };
         let received = self.stored_bytes(name, hash).await?;
         let kind = (name, Some(media_type.as_str()));
@@ -281,8 +315,8 @@ impl Publisher {
 
 /// The warning for a table from a paged API, in a format that does not show whether more rows
 /// follow.
-fn may_be_a_page() -> dela_tables::Sentence {
-    dela_tables::Sentence {
+fn may_be_a_page() -> Sentence {
+    Sentence {
         swedish:
             "Tabellen kan vara ofullständig. Den är hämtad från ett API som lämnar ut raderna \
                   sidvis, och filen visar inte om det finns fler rader."

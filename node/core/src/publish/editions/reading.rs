@@ -16,6 +16,7 @@ use dela_protocol::edition::{DataFile, Edition, Editions, is_bidi_control, is_fi
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_tables::diff::{self, Difference};
+use dela_tables::redaction::{is_notice, is_redacted};
 use dela_tables::schema::{Dialect, Status, TableSchema};
 use dela_tables::{Kind, Sentence, Table, TableFile, Warning, WarningCode};
 
@@ -23,7 +24,10 @@ use super::add;
 use super::file_warnings;
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{file_schemas, instructions};
-use crate::publish::{PublishError, Publisher, blocking, refused};
+use crate::publish::redaction::PlannedRules;
+use crate::publish::{
+    EditionOptions, PublishError, Publisher, Redacted, Submitter, blocking, refused,
+};
 use crate::sandbox::Contents;
 
 /// How many warnings about the tables of one file a report lists.
@@ -61,9 +65,12 @@ pub struct ReadFile {
     /// Whether a person uploaded it; otherwise it was read from a link or is shared already.
     pub(crate) is_uploaded: bool,
     /// Whether it was read from the newest edition, which must still be the newest.
-    is_shared: bool,
+    pub(crate) is_shared: bool,
     /// Whether its schema is to be signed.
     pub(crate) has_new_schema: bool,
+    /// Its original, if `received` is a redacted file that the node has just written.
+    pub(crate) redacted: Option<Box<Redacted>>,
+    pub(crate) rules: Box<PlannedRules>,
 }
 
 impl ReadFile {
@@ -201,59 +208,105 @@ impl Publisher {
         dataset: Option<EntityId>,
         options: &FileOptions,
     ) -> Result<ReadFile, PublishError> {
-        self.read_declared(received, kind, dataset, options, None).await
+        let (name, media_type) = kind;
+        let mut all = EditionOptions::new(dataset, name, Submitter::Person, Language::English);
+        all.media_type = media_type.map(str::to_owned);
+        all.file = options.clone();
+        self.read_declared(received, &all).await
     }
 
-    /// Like [`Self::read_for`], with a declared schema in place of inference.
+    /// Like [`Self::read_for`], with a declared schema in place of inference. Redacts nothing.
     pub(crate) async fn read_declared(
         &self,
         received: Received,
-        (name, media_type): (&str, Option<&str>),
-        dataset: Option<EntityId>,
-        options: &FileOptions,
-        declared: Option<TableSchema>,
+        options: &EditionOptions,
     ) -> Result<ReadFile, PublishError> {
-        let mut former = options.replaces.as_deref().filter(|former| *former != name);
-        let mut previous = self.newest(dataset, former.unwrap_or(name)).await?;
-        if let (Some(missing), None) = (former, &previous) {
-            // A repeated request finds the replacement done.
-            previous = self.newest(dataset, name).await?;
-            if previous.as_ref().is_none_or(|previous| previous.edition.file != received.file) {
-                return Err(PublishError::NoFile(missing.to_owned()));
-            }
-            former = None;
-        }
+        let previous = self.previous(options).await?;
         let same = previous.as_ref().filter(|previous| previous.edition.file == received.file);
-        let how = match (&options.schemas, same, &previous) {
-            (Some(schemas), ..) => Instructions::Supplied(schemas.clone()),
-            (None, Some(same), _) => same.how.clone(),
-            (None, None, previous) => {
-                let mut schemas =
-                    previous.as_ref().map(|earlier| earlier.confirmed.clone()).unwrap_or_default();
-                match (schemas.first_mut(), declared) {
-                    (Some(main), Some(declared)) => follow_source(main, declared),
-                    (None, Some(declared)) => {
-                        schemas.push(keep_numbers(declared, previous.as_ref()));
+        let how = match (&options.file.schemas, same) {
+            (Some(schemas), _) => Instructions::Supplied(without_notices(schemas.clone())),
+            (None, Some(same)) => same.how.clone(),
+            (None, None) => {
+                let mut schemas = self.carried_schemas(previous.as_ref(), options).await?;
+                // Those dialects describe a file that the node wrote.
+                if is_redacted(&schemas) && options.declared.is_none() {
+                    for schema in &mut schemas {
+                        schema.dialect = Dialect::default();
                     }
-                    _ => {}
                 }
                 if schemas.is_empty() && previous.is_none() {
                     Instructions::INFER
                 } else {
-                    Instructions::Carried(schemas)
+                    Instructions::Carried(without_notices(schemas))
                 }
             }
         };
-        let is_same = same.is_some();
-        let mut file = self.read_by(received, (name, media_type), &how).await?;
-        if let Some(dataset) = dataset.filter(|_| options.schemas.is_none() && !is_same) {
-            let earlier = previous.as_ref().map(|previous| previous.name.clone());
-            if let Some(schemas) = self.inherited_mapping(dataset, earlier, &file).await? {
-                let how = Instructions::Supplied(schemas);
-                file = self.read_by(file.received, (name, media_type), &how).await?;
+        self.read_after(received, &how, previous, options).await
+    }
+
+    /// Returns the edition that a submission follows.
+    pub(crate) async fn previous(
+        &self,
+        options: &EditionOptions,
+    ) -> Result<Option<PreviousEdition>, PublishError> {
+        for name in options.file.replaces.iter().chain([&options.name]) {
+            if let Some(found) = self.newest(options.dataset, name).await? {
+                return Ok(Some(found));
             }
         }
-        file.replaces = former.map(str::to_owned);
+        Ok(None)
+    }
+
+    /// Returns the schemas that were confirmed for a file or its series, adapted to what its source
+    /// declares.
+    pub(crate) async fn carried_schemas(
+        &self,
+        previous: Option<&PreviousEdition>,
+        options: &EditionOptions,
+    ) -> Result<Vec<TableSchema>, PublishError> {
+        let confirmed = match (previous, &options.series) {
+            (Some(previous), _) => Some(previous.confirmed.clone()),
+            (None, Some(series)) => {
+                self.newest(options.dataset, series).await?.map(|other| other.confirmed)
+            }
+            (None, None) => None,
+        };
+        let mut schemas = confirmed.unwrap_or_default();
+        match (schemas.first_mut(), options.declared.clone()) {
+            (Some(main), Some(declared)) => follow_source(main, declared),
+            (None, Some(declared)) => schemas.push(keep_numbers(declared, previous)),
+            _ => {}
+        }
+        Ok(schemas)
+    }
+
+    /// Reads a file, gives it any inherited mapping, and compares it with its previous edition.
+    pub(crate) async fn read_after(
+        &self,
+        received: Received,
+        how: &Instructions,
+        previous: Option<PreviousEdition>,
+        options: &EditionOptions,
+    ) -> Result<ReadFile, PublishError> {
+        let kind = (options.name.as_str(), options.media_type.as_deref());
+        let is_same =
+            previous.as_ref().is_some_and(|previous| previous.edition.file == received.file);
+        let earlier = previous.as_ref().map(|previous| previous.name.clone());
+        let mut former = options.file.replaces.clone().filter(|former| *former != options.name);
+        // A repeated request finds the replacement done.
+        if let Some(missing) =
+            former.take_if(|former| earlier.as_ref() != Some(former)).filter(|_| !is_same)
+        {
+            return Err(PublishError::NoFile(missing));
+        }
+        let mut file = self.read_by(received, kind, how).await?;
+        if let Some(dataset) =
+            options.dataset.filter(|_| options.file.schemas.is_none() && file.has_new_schema)
+            && let Some(schemas) = self.inherited_mapping(dataset, earlier, &file).await?
+        {
+            file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
+        }
+        file.replaces = former;
         match previous {
             Some(previous) if !is_same => self.compare(file, previous).await,
             _ => Ok(file),
@@ -271,7 +324,7 @@ impl Publisher {
         let PreviousEdition { edition, how, .. } =
             newest.ok_or_else(|| PublishError::NoFile(name.to_owned()))?;
         let received = self.stored_bytes(name, edition.file).await?;
-        let how = schemas.map_or(how, Instructions::Supplied);
+        let how = schemas.map(without_notices).map_or(how, Instructions::Supplied);
         let mut file = self.read_stored(received, name, edition.media_type, &how).await?;
         // An empty placeholder for a signed table cannot be part of a schema.
         if file.contents.schema.is_none() && file.edition.tables.iter().any(|table| table.rows == 0)
@@ -352,6 +405,8 @@ impl Publisher {
             editions_max: EDITIONS_PER_FILE_MAX,
             is_uploaded: true,
             is_shared: false,
+            redacted: None,
+            rules: Box::default(),
             has_new_schema: matches!(how, Instructions::Supplied(_) | Instructions::Carried(_)),
         })
     }
@@ -413,6 +468,14 @@ impl Publisher {
     }
 }
 
+/// Removes the notices that were true of another file's redaction.
+fn without_notices(mut schemas: Vec<TableSchema>) -> Vec<TableSchema> {
+    for schema in &mut schemas {
+        schema.warnings.retain(|warning| !is_notice(warning));
+    }
+    schemas
+}
+
 /// Keeps the columns of numbers that a file already has, unless its source declares every type. Some
 /// APIs send amounts as strings, and queries on those must go on working.
 fn keep_numbers(mut declared: TableSchema, previous: Option<&PreviousEdition>) -> TableSchema {
@@ -455,7 +518,7 @@ fn follow_source(confirmed: &mut TableSchema, declared: TableSchema) {
 }
 
 /// The newest edition of a file, before another is shared.
-struct PreviousEdition {
+pub(crate) struct PreviousEdition {
     name: String,
     edition: Edition,
     /// How it is read.

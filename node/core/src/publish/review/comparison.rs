@@ -2,7 +2,7 @@
 
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::contract::{Approval, Profile, Rule};
+use dela_tables::contract::{Approval, Contract, Deviation, Profile, Rule};
 
 use super::concerns::{self, Shape};
 use super::content_kind::ContentKind;
@@ -22,6 +22,8 @@ pub(crate) struct Comparison {
     /// The state of the guard if the file is published without a review of its concerns.
     pub(crate) doubtful: Option<DoubtfulFile>,
     pub(crate) contract: FileContract,
+    /// Whether the contract is that of the previous file in its series.
+    is_next_file: bool,
     /// The edition that it would replace.
     pub(crate) public: Option<FileId>,
     /// The concern that comes from its job's history, and not from its content.
@@ -42,12 +44,14 @@ impl Publisher {
         };
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
         let guard = self.guards.read(&dataset)?;
-        let signed = self.own_files.signed(&dataset)?.into_iter().find(|file| file.name == *name);
-        let public = signed.as_ref().and_then(DataFile::newest).map(|newest| newest.file);
+        let files = self.own_files.signed(&dataset)?;
+        let find = |name: &String| files.iter().find(|file| file.name == *name);
+        let signed = find(name);
+        let public = signed.and_then(DataFile::newest).map(|newest| newest.file);
         result.public = public;
         result.is_same = public == Some(plan.file.edition.file);
         result.holds_uploads = guard.settings.holds_uploads;
-        if let Some(signed) = &signed {
+        if let Some(signed) = signed {
             result.contract = self.current_contract(dataset, signed, &guard)?;
             result.doubtful = guard.doubtful.get(name).cloned();
             if result.is_same || !plan.is_submitted {
@@ -61,16 +65,32 @@ impl Publisher {
                 public.filter(|_| is_doubtful).map(|public| plan.doubtful(signed, public, &guard));
         } else {
             result.contract = self.stored_contract(dataset, name)?;
+            if let Some(previous) = plan
+                .options
+                .series
+                .as_ref()
+                .and_then(find)
+                .filter(|_| !result.contract.contract.has_table())
+            {
+                result.contract.contract =
+                    self.current_contract(dataset, previous, &guard)?.contract;
+                result.is_next_file = true;
+            }
             result.concerns = plan.first_concerns(&result.contract);
             // The file may have left with its dataset, which a job must not use to change it.
-            if plan.options.submitter.is_unattended() {
-                result.concerns.extend(plan.deviations(&result.contract, &guard));
+            if result.is_next_file || plan.options.submitter.is_unattended() {
+                let check =
+                    if result.is_next_file { Contract::check_next_file } else { Contract::check };
+                result.concerns.extend(plan.deviations(check, &result.contract, &guard));
             }
         }
         let from_job =
             result.contract.job_edition.filter(|_| plan.options.submitter == Submitter::Job);
-        let is_overruled =
-            plan.options.succeeds.or(from_job).is_some_and(|own| public != Some(own));
+        let is_overruled = plan
+            .options
+            .succeeds
+            .or(from_job)
+            .is_some_and(|own| public != Some(result.contract.published_form(own)));
         result.review =
             plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
         result.concerns.splice(..0, result.review.clone());
@@ -99,7 +119,7 @@ impl Publisher {
         let schemas = self.signed_schemas(dataset, &signed.name, &approved.file)?;
         let approved = Shape { outlines: &[], schemas: &schemas };
         found.extend(concerns::left_specifications(&approved, &new, &plan.joining.specifications));
-        found.extend(plan.deviations(contract, guard));
+        found.extend(plan.deviations(Contract::check, contract, guard));
         let is_unapproved = !contract.contract.has_table() && new.has_rows();
         if is_unapproved && plan.options.submitter.is_unattended() && !plan.options.is_public_link {
             found.push(concerns::not_comparable());
@@ -150,7 +170,12 @@ impl EditionPlan {
     }
 
     /// Returns the deviations from a contract that are not known to be intended.
-    fn deviations(&self, contract: &FileContract, guard: &Guard) -> Vec<Concern> {
+    fn deviations(
+        &self,
+        check: fn(&Contract, &Profile) -> Vec<Deviation>,
+        contract: &FileContract,
+        guard: &Guard,
+    ) -> Vec<Concern> {
         let options = &self.options;
         let is_restated = options.submitter == Submitter::Person
             && options.file.schemas.is_some()
@@ -162,12 +187,17 @@ impl EditionPlan {
             && self.shape().columns(0).len() == 1;
         let is_intended = |rule: Rule| match rule {
             Rule::Columns | Rule::NewColumns | Rule::Wording | Rule::Damage if is_prose => true,
+            Rule::Columns | Rule::Wording
+                if self.file.rules.hides_more() && self.file.rules.is_changed =>
+            {
+                true
+            }
             Rule::Columns | Rule::Types | Rule::Wording => is_restated,
             Rule::NewColumns => is_restated || options.is_public_link,
             Rule::Contacts => options.is_public_link,
             _ => guard.settings.relaxes(rule),
         };
-        let found = contract.contract.check(&self.profile).into_iter();
+        let found = check(&contract.contract, &self.profile).into_iter();
         found.filter(|deviation| !is_intended(deviation.rule)).map(Concern::from).collect()
     }
 
@@ -203,6 +233,17 @@ impl EditionPlan {
         if self.options.is_from_job || self.is_held {
             next.job_edition = Some(hash);
             next.job_edition_at = self.file.edition.issued_at;
+            next.job_originals =
+                Vec::from_iter(self.file.redacted().map(|redacted| redacted.original.file));
+        } else if let Some(source) = self
+            .file
+            .rules
+            .rewrites
+            .filter(|source| next.job_edition.is_none_or(|own| own == *source))
+        {
+            // The job applies the same rules, so its next edition undoes nothing.
+            next.job_edition = Some(hash);
+            next.job_originals.push(source);
         }
         if self.options.file.schemas.is_some() {
             next.confirmed.clear();
@@ -238,6 +279,9 @@ impl EditionPlan {
             let approval =
                 if concerns.is_empty() { Approval::Automatic } else { Approval::Reviewed };
             next.learn(hash, &self.profile, approval);
+            if self.comparison.is_next_file {
+                next.contract.begin_next_file();
+            }
         }
         next
     }

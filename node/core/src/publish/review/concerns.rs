@@ -34,6 +34,8 @@ pub enum ConcernKind {
     PartialTable,
     /// The file breaks its contract or its specification, or would undo a person's change.
     SharpChange,
+    /// The file's redaction rules do not fit it, or may miss some of its rows.
+    Redaction,
 }
 
 /// A reason to review an edition before it is published.
@@ -82,6 +84,13 @@ impl Concern {
             ConcernKind::PartialTable => (
                 PARTIAL_TABLE,
                 words("dela en export med alla rader", "share an export that has all rows"),
+            ),
+            ConcernKind::Redaction => (
+                "redaction",
+                words(
+                    "rätta exporten eller reglerna för maskering",
+                    "correct the export or the redaction rules",
+                ),
             ),
             ConcernKind::SharpChange => (
                 "sharp-change",
@@ -148,6 +157,19 @@ pub(crate) fn privacy(findings: &[dela_tables::Finding]) -> Vec<Concern> {
         rule: None,
     };
     findings.iter().take(PRIVACY_FINDINGS_MAX).map(concern).collect()
+}
+
+pub(crate) fn redaction(message: &Sentence) -> Concern {
+    Concern { kind: ConcernKind::Redaction, message: message.clone(), rule: None }
+}
+
+/// Returns the concern about a link to a file that has redaction rules.
+pub(crate) fn redacted_link() -> Concern {
+    Concern::new(
+        ConcernKind::Redaction,
+        "Filen ska maskeras, men datamängden länkar till originalet. Ta bort länken och använd ett jobb.",
+        "The file must be redacted, but its dataset links to the original. Remove the link, and use a job.",
+    )
 }
 
 /// Returns the privacy finding for bytes that the agency has removed as personal data.

@@ -38,6 +38,8 @@ pub(crate) struct FileContract {
     pub(crate) job_edition: Option<FileId>,
     /// When that edition was published.
     pub(crate) job_edition_at: Timestamp,
+    /// The hashes that it had before it was redacted, oldest first.
+    pub(crate) job_originals: Vec<FileId>,
     /// The schemas that a person last confirmed, which outlive their edition.
     pub(crate) confirmed: Vec<TableSchema>,
     /// The concerns about a public edition that no person has seen.
@@ -63,6 +65,11 @@ pub struct ContractTerm {
 }
 
 impl FileContract {
+    /// Returns the edition that a job's file has become, which is another if it was redacted.
+    pub(crate) fn published_form(&self, file: FileId) -> FileId {
+        self.job_edition.filter(|_| self.job_originals.contains(&file)).unwrap_or(file)
+    }
+
     pub(crate) fn learn(&mut self, edition: FileId, profile: &Profile, approval: Approval) {
         self.contract.learn(profile, approval);
         self.approved = Some(edition);
@@ -204,7 +211,7 @@ impl Publisher {
         state_file::remove(&self.contract_path(dataset, name_hash(name)))
     }
 
-    pub(super) fn signed_file(
+    pub(crate) fn signed_file(
         &self,
         dataset: EntityId,
         name: &str,
@@ -223,10 +230,7 @@ impl Publisher {
         self.blocking(move |this| match (name, this.own_files.signed(&dataset)?.as_slice()) {
             (Some(name), _) => Ok(name),
             (None, [only]) => Ok(only.name.clone()),
-            (None, []) => Err(refused(
-                "the dataset has no files",
-                "a file gets its contract when it is shared",
-            )),
+            (None, []) => Err(refused("the dataset has no files", "share a file first")),
             (None, files) => {
                 let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
                 Err(refused(
@@ -266,7 +270,8 @@ impl Publisher {
         relax: &[String],
         enforce: &[String],
     ) -> Result<Vec<ContractTerm>, PublishError> {
-        let (relax, enforce) = (parse_rules(relax)?, parse_rules(enforce)?);
+        let relax = parse_rules(relax)?;
+        let enforce = parse_rules(enforce)?;
         if let Some(both) = relax.intersection(&enforce).next() {
             let message = format!("the rule `{}` is to be both relaxed and enforced", both.name());
             return Err(refused(message, "name each rule once"));

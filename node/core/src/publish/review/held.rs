@@ -6,6 +6,7 @@
 use std::path::PathBuf;
 
 use dela_catalogue::language::Language;
+use dela_files::Draft;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
@@ -19,7 +20,7 @@ use crate::links::entry::LinkEntry;
 use crate::publish::storage::dataset_state;
 use crate::publish::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
-    Publisher, Submitter, UploadReport, blocking, refused, title_of,
+    Publisher, RedactionChange, Submitter, UploadReport, blocking, refused, title_of,
 };
 use crate::query::{DatasetName, IndexError};
 
@@ -185,8 +186,7 @@ impl Publisher {
     }
 
     /// Finds a held edition by its id, and returns it with the path of its bytes.
-    #[doc(hidden)]
-    pub async fn held_file(&self, id: &str) -> Result<(HeldEdition, PathBuf), CommitError> {
+    pub(crate) async fn find_held(&self, id: &str) -> Result<(HeldEdition, PathBuf), CommitError> {
         match self.pending_edition(id).await? {
             PendingEdition::Held(held) if held.is_stored => {
                 let path = self.held.path(&held);
@@ -200,6 +200,20 @@ impl Publisher {
         }
     }
 
+    /// Returns the name and the bytes of a held edition for staff to download, after any redaction.
+    #[doc(hidden)]
+    pub async fn held_download(&self, id: &str) -> Result<(String, Draft), CommitError> {
+        let (held, path) = self.find_held(id).await?;
+        if !held.is_original {
+            return Ok((held.name, Draft::waiting(path)));
+        }
+        let plan = Box::pin(self.prepare_held_with(id, false, None, Language::English)).await?;
+        match plan.redaction_misfit() {
+            Some(_) => Err(plan.refusal()),
+            None => Ok((held.name, plan.file.received.draft)),
+        }
+    }
+
     /// Returns the verified bytes of a held edition, and the options that it came with.
     #[doc(hidden)]
     pub async fn reopen_held(
@@ -207,7 +221,7 @@ impl Publisher {
         id: &str,
         language: Language,
     ) -> Result<(dela_files::Received, EditionOptions), CommitError> {
-        let (held, path) = self.held_file(id).await?;
+        let (held, path) = self.find_held(id).await?;
         let files = self.files.clone();
         let received = blocking(move || Ok(files.receive_from(&path).ok())).await?;
         let received = received.filter(|received| received.file == held.edition);
@@ -217,6 +231,7 @@ impl Publisher {
             file: FileOptions { schemas: held.schemas, replaces: held.replaces },
             conforms_to: held.conforms_to,
             declared: held.declared,
+            series: held.series,
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };
         Ok((received, options))
@@ -224,29 +239,37 @@ impl Publisher {
 
     /// Reads a held edition, and compares it with the public one.
     #[doc(hidden)]
-    pub async fn prepare_held(
+    pub async fn prepare_held_with(
         &self,
         id: &str,
         anyway: bool,
+        redaction: Option<RedactionChange>,
         language: Language,
     ) -> Result<EditionPlan, CommitError> {
         let (received, options) = self.reopen_held(id, language).await?;
-        Ok(self.prepare(EditionSource::New(received), EditionOptions { anyway, ..options }).await?)
+        Ok(self
+            .prepare(EditionSource::New(received), EditionOptions { anyway, redaction, ..options })
+            .await?)
     }
 
     /// Publishes a held edition, or keeps a published change. `anyway` is needed for a privacy
     /// finding or a failed export.
     #[doc(hidden)]
-    pub async fn accept_edition(
+    pub async fn accept_edition_with(
         &self,
         id: &str,
         anyway: bool,
+        redaction: Option<RedactionChange>,
         language: Language,
     ) -> Result<PendingEdition, CommitError> {
         let pending = self.pending_edition(id).await?;
         match &pending {
             PendingEdition::Held(_) => {
-                self.commit(self.prepare_held(id, anyway, language).await?).await?;
+                self.commit(self.prepare_held_with(id, anyway, redaction, language).await?).await?;
+            }
+            PendingEdition::Published(change) if redaction.is_some() => {
+                let message = format!("this edition of \"{}\" is public, not held", change.name);
+                return Err(refused(message, "`dela redact` redacts a public edition").into());
             }
             PendingEdition::Published(change) => {
                 let change = change.clone();

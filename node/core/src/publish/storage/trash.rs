@@ -9,6 +9,7 @@ use dela_protocol::api::{EditionReport, Extended, TrashList, TrashedFile, Upload
 use dela_protocol::edition::{Edition, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
+use dela_tables::redaction::is_redacted;
 
 use super::own_files::{DatasetVisibility, TrashEntry, TrashOrigin, hashes};
 use super::removal::trashed_editions;
@@ -285,6 +286,9 @@ impl Publisher {
 /// Returns the instructions by which an edition in the trash was last read.
 fn as_before(entry: &TrashEntry, edition: &FileId) -> Instructions {
     match contents_beside(&entry.path(edition)) {
+        Ok(Contents { schema: Some(schema), .. }) if is_redacted(&schema.tables) => {
+            Instructions::Supplied(schema.tables)
+        }
         Ok(Contents { schema: Some(schema), .. }) => Instructions::Carried(schema.confirmed()),
         Ok(contents) => Instructions::Outlined(contents.tables),
         Err(_) => Instructions::INFER,

@@ -33,6 +33,7 @@ const HELD_BYTES_MAX: u64 = 4 * SHARED_FILE_BYTES_MAX;
 /// An edition that waits for a person's decision.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct HeldEdition {
     /// The dataset.
     pub dataset: EntityId,
@@ -63,6 +64,12 @@ pub struct HeldEdition {
     /// The editions that its file had then.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) known_editions: Vec<FileId>,
+    /// Whether its bytes are an original that must be redacted.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(crate) is_original: bool,
+    /// The file whose schema, contract and redaction rules it starts from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) series: Option<String>,
     /// Whether its URL is that of a paged API.
     pub(crate) is_paged: bool,
     /// The schemas that were supplied with it.
@@ -84,6 +91,7 @@ impl HeldEdition {
     pub fn may_back_up(bytes: &Path) -> bool {
         HELD.peek(&bytes.with_file_name(LABEL)).is_ok_and(|held| {
             bytes.ends_with(held.edition.to_string())
+                && !held.is_original
                 && held.concerns.iter().all(|concern| concern.kind != ConcernKind::Privacy)
         })
     }
@@ -160,6 +168,17 @@ impl HeldFolder {
         }
         atomic_file::sync_folder(&self.0)?;
         Ok(held)
+    }
+
+    /// Notes that a file has got redaction rules, which apply to its held edition too.
+    pub(crate) fn mark_as_original(&self, dataset: &EntityId, name: &str) -> io::Result<()> {
+        let Some(held) = self.find(dataset, name).filter(|held| !held.is_original) else {
+            return Ok(());
+        };
+        HELD.write(
+            &self.folder(dataset, name).join(LABEL),
+            &HeldEdition { is_original: true, ..held },
+        )
     }
 
     /// Deletes the held edition of a file, if it has one.

@@ -1,0 +1,82 @@
+//! Redaction of the agency's files: `rules` stores each file's rules, `reading` applies them to a new
+//! edition, and `changing` changes them for a file that is already shared.
+//!
+//! Invariants:
+//! - An original is never signed, served or backed up. It is deleted when its edition is signed.
+//! - No submitter can override rules that are lost or do not fit.
+//! - An edition is signed only under the rules that its file has at that moment.
+
+use dela_files::Received;
+use dela_protocol::id::FileId;
+use dela_protocol::time::Timestamp;
+use dela_tables::Sentence;
+use dela_tables::redaction::{Redaction, Report, Rule};
+
+use self::rules::StoredRules;
+
+pub(super) mod changing;
+mod reading;
+pub(super) mod rules;
+
+/// A change to a file's redaction rules.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub enum RedactionChange {
+    /// Adds rules to those that the file has.
+    Add(Vec<Rule>),
+    /// Replaces all rules. An empty list ends the redaction.
+    Replace(Vec<Rule>),
+    /// Replaces the rules during a review. Rules that somebody else has stored meanwhile are kept.
+    Reviewed {
+        /// The rules, and the layout that an earlier reading has recorded.
+        redaction: Box<Redaction>,
+        /// The time of the stored rules that the reviewer has seen.
+        seen: Option<Timestamp>,
+    },
+}
+
+/// How a file was redacted.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Redacted {
+    /// The file as it was submitted.
+    pub original: Received,
+    /// The result of applying the rules.
+    pub report: Report,
+    /// The file whose rules it has taken over, if it is new in its dataset.
+    pub inherited_from: Option<String>,
+}
+
+/// The rules under which an edition was prepared.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct PlannedRules {
+    /// The file's own rules at that time.
+    pub(crate) before: StoredRules,
+    /// Its rules once the edition is signed.
+    pub(crate) after: StoredRules,
+    /// Whether the submitter has changed them.
+    pub(crate) is_changed: bool,
+    /// The public edition that was redacted, if no new file was submitted.
+    pub(crate) rewrites: Option<FileId>,
+}
+
+impl PlannedRules {
+    /// Returns whether the earlier editions have something that this one hides.
+    pub(crate) fn hides_more(&self) -> bool {
+        self.after.tightened_at != self.before.tightened_at
+    }
+}
+
+/// Returns the reason that a file with lost rules cannot be published.
+pub fn lost_rules() -> Sentence {
+    Sentence {
+        swedish:
+            "Filen ska maskeras, men dess regler saknas på noden eller är inaktuella. Ange alla \
+                  regler på nytt."
+                .to_owned(),
+        english:
+            "The file must be redacted, but its rules are missing from this node or are outdated. \
+                  State all rules again."
+                .to_owned(),
+    }
+}
