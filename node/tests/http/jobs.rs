@@ -19,6 +19,7 @@ use super::{get, write};
 
 mod contracts;
 mod freshness;
+mod redaction;
 mod series;
 
 /// Only a failing test waits this long.

@@ -23,6 +23,7 @@ pub(super) mod own_specifications;
 pub(super) mod picture;
 pub(super) mod quote;
 pub(super) mod reading;
+pub(super) mod redaction;
 pub(super) mod replicas;
 pub(super) mod review;
 pub(super) mod search;

@@ -20,7 +20,7 @@ impl Steward {
         fs::read_to_string(files.next().unwrap().unwrap().path()).unwrap()
     }
 
-    fn path(&self, rest: &str) -> String {
+    pub(super) fn path(&self, rest: &str) -> String {
         format!("/api/v1/datasets/{}/{rest}", self.dataset)
     }
 
@@ -29,7 +29,7 @@ impl Steward {
         write(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
     }
 
-    async fn upload(&self, content: &str) -> Answer {
+    pub(super) async fn upload(&self, content: &str) -> Answer {
         write(
             &self.node,
             "POST",

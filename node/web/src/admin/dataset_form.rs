@@ -123,7 +123,7 @@ fn file_notices(ui: &AdminUi<'_>, shown: &FormView<'_>, file: &WaitingFile) -> M
                 (ui.text(files::FILE_GONE)) ". " a href="#file" { (ui.text(files::FILE_GONE_TEXT)) }
             }
         }
-        (review::privacy_findings(ui.frame, file))
+        (review::privacy_findings(ui, Chosen::Draft(&shown.saved.id), file))
         (shown.following.notice(ui))
     }
 }

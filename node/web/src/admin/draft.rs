@@ -19,6 +19,7 @@ use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, RecordId};
 use dela_protocol::record::RecordKind;
+use dela_tables::Sentence;
 
 use super::Workspaces as _;
 use super::auth::SignedIn;
@@ -181,6 +182,21 @@ impl SavedDraft {
         }
         saved.file = Some(file);
         Ok(saved)
+    }
+
+    /// Updates a suggested description that nobody has edited, after the file has lost columns.
+    pub(super) fn follow_file(&mut self, suggested_before: &Sentence) {
+        let Some(file) = &self.file else { return };
+        let suggested = &file.read.contents.about.description;
+        if suggested.english.is_empty() || suggested_before.english.is_empty() {
+            return;
+        }
+        if self.draft.description_sv == suggested_before.swedish {
+            self.draft.description_sv.clone_from(&suggested.swedish);
+        }
+        if self.draft.description_en == suggested_before.english {
+            self.draft.description_en.clone_from(&suggested.english);
+        }
     }
 
     /// Validates the draft and builds its description. Errors refer to the fields of a form in

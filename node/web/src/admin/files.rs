@@ -117,7 +117,10 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let membership = Membership::load(index, &view, is_from_source)?;
         let waiting = waiting.as_ref().map(|file| (file, &following));
         let editions = held::of_dataset(ui, &publisher, &view)?;
-        Ok(shown(ui, (&view, &membership, &editions), &done, waiting, &publisher))
+        let unredacted =
+            view.files.iter().map(|file| publisher.less_redacted_editions(view.summary.id, file));
+        let unredacted = unredacted.collect::<Result<Vec<_>, _>>()?;
+        Ok(shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher))
     };
     Ok(signed.show(app, make).await)
 }
@@ -127,6 +130,7 @@ fn shown(
     (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
     done: &str,
     waiting: Option<(&WaitingFile, &Following)>,
+    unredacted: &[Vec<FileId>],
     publisher: &Publisher,
 ) -> Markup {
     let (title, lang) = ui.frame.title(&view.summary.title);
@@ -158,9 +162,10 @@ fn shown(
             p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
         }
         (removal::notices(ui, publisher, view, done))
-        @if done == "corrected" { (removal::offer_after_correction(ui, view)) }
-        @for file in &view.files {
-            @for edition in earlier_with_findings(publisher.files(), file) {
+        @if done == "corrected" && unredacted.iter().all(Vec::is_empty) { (removal::offer_after_correction(ui, view)) }
+        @for (file, unredacted) in view.files.iter().zip(unredacted) {
+            (removal::offer_after_redaction(ui, &id, &file.name, unredacted))
+            @for edition in earlier_with_findings(publisher.files(), file).into_iter().filter(|hash| !unredacted.contains(hash)) {
                 div.errors role="alert" {
                     p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
                     (take_back_form(ui, &id, file, Some(edition)))
@@ -274,7 +279,7 @@ fn decide(
             @if done == "look-again" { p.errors role="alert" { (ui.text(correct::LOOK_AGAIN)) } }
             (placement::question(ui, dataset, file, done == "unanswered"))
             p { (ui.text(msg::WILL_BE_SEEN)) }
-            (review::result(ui.frame, file, file.table().as_ref()))
+            (review::result(ui, target, file, file.table().as_ref()))
             (review::misfit(ui, target, file))
             (review::candidates(ui, target, file))
             (following.panel(ui, target, None))

@@ -222,7 +222,12 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
         let placement = held.file.replaces.map_or(Placement::Adds, Placement::Replaces);
         let kind = (
             held.name.as_str(),
-            Arrival { media_type: held.media_type, declared: held.declared, ..Arrival::default() },
+            Arrival {
+                media_type: held.media_type,
+                declared: held.declared,
+                series: held.series,
+                ..Arrival::default()
+            },
         );
         let mut file =
             WaitingFile::from_upload(publisher, received, kind, held.dataset, placement).await?;

@@ -68,7 +68,7 @@ pub(super) fn page(
         div.preview { (seen(ui.language(), &resource, !files.is_empty())) }
         @if let Some((file, _)) = file {
             div.preview {
-                (review::result(ui.frame, file, file.table().as_ref()))
+                (review::result(ui, Chosen::Draft(draft), file, file.table().as_ref()))
                 p { (review::correct_link(ui, Chosen::Draft(draft), file)) }
                 @if let Some(following) = following { (following.panel(ui, Chosen::Draft(draft), None)) }
             }

@@ -16,8 +16,8 @@ use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::layout::redirect;
 use super::{AdminUi, files, replicas};
 use crate::admin::Workspaces as _;
-use crate::i18n::files as msg;
 use crate::i18n::replicas::FOLLOW_REMOVAL;
+use crate::i18n::{files as msg, redaction};
 use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
@@ -123,6 +123,26 @@ pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Ma
     }
 }
 
+/// Offers to delete the editions that were published before a redaction rule was added.
+pub(super) fn offer_after_redaction(
+    ui: &AdminUi<'_>,
+    dataset: &str,
+    name: &str,
+    editions: &[FileId],
+) -> Markup {
+    html! {
+        @if !editions.is_empty() {
+            div.errors #unredacted role="alert" {
+                p { strong { (name) } ": " (ui.text(redaction::EARLIER_PUBLIC)) }
+                (ui.form(PATH, &[("dataset", &dataset), ("name", &name)], &html! {
+                    @for edition in editions { input type="hidden" name="edition" value=(edition); }
+                    (ui.button(redaction::DELETE_EARLIER, &name))
+                }))
+            }
+        }
+    }
+}
+
 /// A control for each edition of a file that has several.
 pub(super) fn editions(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
     let dataset = view.summary.id.to_string();
@@ -192,13 +212,14 @@ pub(super) async fn next_steps(app: App, signed: SignedIn) -> Response {
         .await
 }
 
-/// Removes a file, or one of its editions.
+/// Removes a file, or some of its editions.
 pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = dataset.parse::<DatasetName>()?;
-    let edition = Some(fields.one("edition")).filter(|hash| !hash.is_empty());
-    let edition =
-        edition.map(str::parse::<FileId>).transpose().map_err(|_| csrf_failure(language))?;
+    let hashes = fields.pairs().filter(|(field, hash)| *field == "edition" && !hash.is_empty());
+    let editions: Result<Vec<FileId>, _> = hashes.map(|(_, hash)| hash.parse()).collect();
+    let mut others = editions.map_err(|_| csrf_failure(language))?;
+    let edition = others.pop();
     let (name, is_personal_data) = (fields.one("name"), fields.one("personal_data") == "yes");
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
@@ -207,7 +228,15 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
             .take_if(|(of, file)| of == dataset && file.name() == name && file.upload().is_none());
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
-    let done = match run_to_completion(async move { app.publisher.remove(request).await }).await? {
+    let remove = async move {
+        for other in others {
+            app.publisher
+                .remove(RemovalRequest { edition: Some(other), ..request.clone() })
+                .await?;
+        }
+        app.publisher.remove(request).await
+    };
+    let done = match run_to_completion(remove).await? {
         report if report.is_pending => "removal-pending",
         _ if edition.is_some() => "edition-deleted",
         _ => "taken-back",

@@ -27,6 +27,7 @@ mod columns;
 mod coordinates;
 mod corrections;
 mod layout;
+mod redaction;
 mod row_pages;
 mod values;
 
@@ -46,12 +47,20 @@ const CHANGES_SHOWN: usize = 12;
 
 /// Shows a file as the public will see it, followed by its privacy findings. `table` is its main
 /// table. Reads the disk.
-pub(super) fn result(frame: &Frame, file: &WaitingFile, table: Option<&TableFile>) -> Markup {
-    html! { (contents(frame, file, table)) (privacy_findings(frame, file)) }
+pub(super) fn result(
+    ui: &AdminUi<'_>,
+    target: Chosen<'_>,
+    file: &WaitingFile,
+    table: Option<&TableFile>,
+) -> Markup {
+    html! { (contents(ui.frame, file, table)) (privacy_findings(ui, target, file)) }
 }
 
 /// Shows a file as the public will see it. Reads the disk.
 pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFile>) -> Markup {
+    if file.is_unredactable() {
+        return html! { h2 { (file.name()) } (redaction::summary(frame, file)) };
+    }
     // Only the map needs the rows. A table that is too large to load is shown without one.
     let loaded = table.and_then(|table| table.load().ok());
     let table = loaded.as_ref().or(table.map(TableFile::outline));
@@ -75,6 +84,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
             (reading::no_table(frame, refusal))
             p { (frame.text(words::CAN_BE_DOWNLOADED)) }
         }
+        (redaction::summary(frame, file))
         (difference(frame, file))
         @if let Some(outline) = glance.outline {
             (glance.show(frame))
@@ -94,10 +104,15 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
     }
 }
 
+/// Lists the findings of an upload, and offers to mask its identity numbers.
+pub(super) fn privacy_findings(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+    html! { (findings_list(ui.frame, file)) (redaction::offer(ui, target, file)) }
+}
+
 /// Lists the personal identity numbers, the hidden content and the sharp changes of an upload.
-pub(super) fn privacy_findings(frame: &Frame, file: &WaitingFile) -> Markup {
+fn findings_list(frame: &Frame, file: &WaitingFile) -> Markup {
     html! {
-        @if file.has_findings() {
+        @if file.has_findings() && !file.is_unredactable() {
             div.errors role="alert" {
                 h2 { (frame.text(words::LOOK_FIRST)) }
                 ul { @for found in file.read.contents.findings.iter().take(LISTED) { li {
@@ -176,6 +191,7 @@ pub(super) fn correct_link(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingF
             }
             " "
             a.button.second href=(ui.path_with(PATH, [target.pair()])) { (ui.text(msg::CORRECT)) }
+            " " (redaction::link(ui, target))
         }
     }
 }
@@ -183,7 +199,8 @@ pub(super) fn correct_link(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingF
 /// Explains why a file that does not fit its schema cannot be accepted, and offers the new reading.
 pub(super) fn misfit(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
     html! {
-        @if file.is_misfit() {
+        @if file.is_unredactable() { (redaction::misfit(ui, target, file)) }
+        @else if file.is_misfit() {
             form.errors #misfit tabindex="-1" method="post" action=(ui.path(PATH)) {
                 (hidden_fields(ui, target, file))
                 h3 { (ui.text(msg::MISFIT)) }
@@ -242,6 +259,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let file = find(&app, &signed, Chosen::from_fields(&dataset, &draft));
     let file = file.ok_or_else(|| gone(signed.language()))?;
     let (done, from) = (signed.param("done"), signed.param("from").parse().unwrap_or_default());
+    let is_redacting = signed.param(redaction::VIEW.0) == redaction::VIEW.1;
     let place = row_pages::RowPage::from_query(&signed);
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let target = Chosen::from_fields(&dataset, &draft);
@@ -250,7 +268,11 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         }
         let table = file.table();
         let forms = corrections::Forms { ui, target, file: &file, table: table.as_ref() };
-        Ok(corrections::page(&forms, &done, from))
+        Ok(if is_redacting {
+            redaction::page(&forms, &done)
+        } else {
+            corrections::page(&forms, &done, from)
+        })
     };
     Ok(signed.show(app, make).await)
 }
@@ -263,6 +285,9 @@ pub(super) async fn change(app: App, submitted: Submitted) -> PageResult {
         ("begin", _) => Box::pin(begin(&app, &submitted)).await,
         (_, None) => Err(gone(signed.language())),
         ("place" | "ask-again", Some(file)) => Box::pin(place(&app, &submitted, file)).await,
+        (action, Some(file)) if action.starts_with(redaction::ACTIONS) => {
+            Box::pin(redaction::submit(&app, &submitted, target, file)).await
+        }
         (_, Some(file)) => Box::pin(corrections::submit(&app, &submitted, target, file)).await,
     }
 }

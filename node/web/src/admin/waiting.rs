@@ -9,12 +9,13 @@ use dela_catalogue::language::Language;
 use dela_core::files::uploads::UploadId;
 use dela_core::publish::{
     Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher,
-    ReadFile, Submitter, blocking,
+    ReadFile, RedactionChange, Submitter, blocking,
 };
 use dela_files::Received;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
+use dela_tables::redaction::Rule;
 use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
 use dela_tables::{Chart, TableFile, WarningCode};
 
@@ -35,6 +36,8 @@ pub(super) struct Arrival {
     pub(super) media_type: Option<String>,
     pub(super) declared: Option<TableSchema>,
     pub(super) is_paged: bool,
+    /// The file whose schema, contract and redaction rules a new file starts from.
+    pub(super) series: Option<String>,
     /// The job that fetched them, which is added when they are published.
     pub(super) job: Option<NewJob>,
 }
@@ -57,6 +60,8 @@ pub(super) struct WaitingFile {
     pub(super) placement: Placement,
     /// The schemas that it was last read by, once the publisher has corrected something.
     corrections: Option<Vec<TableSchema>>,
+    /// The redaction rules, once the publisher has changed them.
+    redaction: Option<RedactionChange>,
     pub(super) read: Arc<ReadFile>,
     /// The reasons to doubt it, beside its privacy findings.
     pub(super) concerns: Vec<Concern>,
@@ -95,13 +100,14 @@ impl WaitingFile {
             media_type: options.media_type,
             declared: options.declared,
             is_paged: options.is_paged,
+            series: options.series,
             ..
         } = about.clone();
         options.file.replaces = placement.replaced();
         let plan = publisher.prepare(EditionSource::New(received), options).await?;
         let uploads = publisher.uploads().clone();
         blocking(move || {
-            let upload = uploads.hold(&plan.file.received)?;
+            let upload = uploads.hold(plan.file.submitted())?;
             Ok(Self::new(
                 Origin::Upload { upload, about: Box::new(about), dataset },
                 placement,
@@ -142,6 +148,7 @@ impl WaitingFile {
             origin,
             placement,
             corrections,
+            redaction: None,
             read: Arc::new(read),
             concerns,
             replaced_edition,
@@ -173,7 +180,8 @@ impl WaitingFile {
     /// Returns whether the publisher must confirm its privacy findings or concerns.
     pub(super) fn has_findings(&self) -> bool {
         let is_private = !self.read.contents.findings.is_empty();
-        self.upload().is_some() && (is_private || !self.concerns.is_empty())
+        let is_new = self.upload().is_some() || self.read.redacted().is_some();
+        is_new && (is_private || !self.concerns.is_empty())
     }
 
     /// Returns the file as its dataset will list it.
@@ -186,15 +194,22 @@ impl WaitingFile {
         self.read.table_file(0).ok().flatten()
     }
 
-    /// Returns whether some table does not fit the schema that it was read by.
+    /// Returns whether some table does not fit the schema that it was read by, or the file does not
+    /// fit its redaction rules.
     pub(super) fn is_misfit(&self) -> bool {
-        self.schemas.iter().any(is_misfit)
+        self.schemas.iter().any(is_misfit) || self.is_unredactable()
+    }
+
+    pub(super) fn is_unredactable(&self) -> bool {
+        self.read.redacted().is_some_and(|redacted| redacted.report.misfit.is_some())
     }
 
     /// Identifies the file and the way it is read, so that a form from an earlier view is noticed.
     pub(super) fn fingerprint(&self) -> String {
         let replaced = self.placement.replaced();
-        let state = (self.read.edition.file, self.name(), replaced, &self.schemas, &self.joins);
+        let rules = &self.read.redaction_rules().redaction.rules;
+        let state =
+            (rules, self.read.edition.file, self.name(), replaced, &self.schemas, &self.joins);
         blake3::hash(&serde_json::to_vec(&state).unwrap_or_default()).to_string()
     }
 
@@ -229,6 +244,21 @@ impl WaitingFile {
         schemas: Vec<TableSchema>,
     ) -> Result<Self, PublishError> {
         Ok(Self { is_corrected: true, ..self.reread(publisher, Some(schemas)).await? })
+    }
+
+    /// Reads the file again under other redaction rules.
+    pub(super) async fn redacted_by(
+        mut self,
+        publisher: &Publisher,
+        rules: Vec<Rule>,
+    ) -> Result<Self, PublishError> {
+        if rules.is_empty() && self.read.redacted().is_some() {
+            // They may describe the redacted file.
+            self.corrections = None;
+        }
+        self.redaction = Some(self.read.reviewed_under(rules));
+        self.is_corrected = true;
+        self.reread(publisher, self.corrections.clone()).await
     }
 
     /// Reads the file again if `map` changes the mapping of its main table's columns.
@@ -334,18 +364,30 @@ impl WaitingFile {
     ) -> Result<Self, PublishError> {
         let (origin, placement) = (self.origin.clone(), self.placement.clone());
         let file = blocking(move || Ok(Self::new(origin, placement, corrections, read))).await?;
-        Ok(Self { is_corrected: self.is_corrected, joins: self.joins.clone(), ..file })
+        let rules = file.read.redaction_rules().redaction.rules.clone();
+        let redaction = self.redaction.as_ref().map(|_| file.read.reviewed_under(rules));
+        Ok(Self { redaction, is_corrected: self.is_corrected, joins: self.joins.clone(), ..file })
     }
 
     fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {
-        let (dataset, Arrival { media_type, declared, is_paged, .. }) = match &self.origin {
+        let (dataset, Arrival { media_type, declared, is_paged, series, .. }) = match &self.origin {
             Origin::Shared(dataset) => (Some(*dataset), Arrival::default()),
             Origin::Upload { about, dataset, .. } => (*dataset, *about.clone()),
         };
         let file = FileOptions { schemas, replaces: self.placement.replaced() };
         let options = EditionOptions::new(dataset, self.name(), Submitter::Person, language);
         let is_from_job = self.job().is_some();
-        EditionOptions { media_type, file, declared, is_paged, is_from_job, ..options }
+        let redaction = self.redaction.clone();
+        EditionOptions {
+            media_type,
+            file,
+            declared,
+            is_paged,
+            is_from_job,
+            redaction,
+            series,
+            ..options
+        }
     }
 
     /// Reads the file again with `schemas`, for review. The language does not matter, because

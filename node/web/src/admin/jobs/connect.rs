@@ -158,7 +158,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         } else {
             placement
         };
-        let about = Arrival { media_type: None, declared, is_paged, job: Some(job.clone()) };
+        let about = Arrival { declared, is_paged, job: Some(job.clone()), ..Arrival::default() };
         Ok(WaitingFile::from_upload(&publisher, received, (&name, about), dataset, placement)
             .await?)
     };

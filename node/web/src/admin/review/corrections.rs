@@ -19,6 +19,7 @@ use crate::admin::field::Fields;
 use crate::admin::files::{self, Chosen};
 use crate::admin::layout::redirect;
 use crate::admin::waiting::{WaitingFile, is_misfit};
+use crate::i18n::redaction::LAYOUT_FIXED;
 use crate::i18n::review as msg;
 use crate::page::PageResult;
 
@@ -79,13 +80,15 @@ pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
         @else if is_chosen && file.chart.is_none() { p.errors role="alert" { (ui.text(msg::NOT_DRAWN)) } }
         @else if done == "corrected" { p.done role="status" { (ui.text(msg::IS_CORRECTED)) } }
         (chart::candidates(ui, target, file))
-        div.preview { (result(ui.frame, file, table)) }
+        div.preview { (result(ui, target, file, table)) }
         (misfit(ui, target, file))
-        p.buttons { a.button href=(back) { (ui.text(msg::DONE)) } }
+        p.buttons { a.button href=(back) { (ui.text(msg::DONE)) } (super::redaction::link(ui, target)) }
         @if let Some(schema) = schema {
             (layout::main_table(forms))
-            (layout::letters(forms, &schema.dialect))
-            (layout::rows(forms, &schema.dialect))
+            @if file.read.redacted().is_some() { p.quiet { (ui.text(LAYOUT_FIXED)) } } @else {
+                (layout::letters(forms, &schema.dialect))
+                (layout::rows(forms, &schema.dialect))
+            }
             (columns::form(forms, schema, from))
             (coordinates::form(forms, schema))
             (chart::form(forms, schema))
