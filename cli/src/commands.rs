@@ -25,6 +25,7 @@ mod peers;
 mod publish;
 mod put;
 mod quality;
+mod redact;
 mod reference;
 mod removal;
 mod replicas;
@@ -70,6 +71,7 @@ pub(crate) enum Command {
     Job(job::JobArgs),
     Held(held::HeldArgs),
     Contract(contract::ContractArgs),
+    Redact(redact::RedactArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
     Replicas(replicas::ReplicasArgs),
@@ -115,6 +117,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Publish(args) => args.run(global, output),
         Command::Put(args) => args.run(global, output),
         Command::Job(args) => args.run(global, output),
+        Command::Redact(args) => args.run(global, output),
         Command::Contract(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),

@@ -278,7 +278,7 @@ impl Error {
             ("faulty", _) if error.findings.iter().any(|found| found.rule == "file-content") => {
                 error.hint(
                     "nothing was shared; correct the file, or share it as it is with `--force`",
-                )
+                ).hint("`--mask COLUMNS` masks the name and the number in each row that has an identity number")
             }
             ("faulty", _) => error
                 .hint("nothing was changed; fix the errors, which `dela check FILE` lists in full")

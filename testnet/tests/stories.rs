@@ -149,3 +149,8 @@ fn campaign() {
 fn report() {
     play("report");
 }
+
+#[test]
+fn redact() {
+    play("redact");
+}

@@ -44,8 +44,15 @@ impl Client {
     }
 
     /// `GET /api/v1/held/{id}`: compares a held edition with the public one.
-    pub(crate) fn compare_held(&self, id: &str, language: &str) -> ApiResult<FilePreview> {
-        self.call(Method::GET, &["held", id], &[("language", language)])
+    pub(crate) fn compare_held(
+        &self,
+        id: &str,
+        redact: Option<&str>,
+        language: &str,
+    ) -> ApiResult<FilePreview> {
+        let mut query = vec![("language", language)];
+        query.extend(redact.map(|change| ("redact", change)));
+        self.call(Method::GET, &["held", id], &query)
     }
 
     /// `GET /api/v1/held/{id}/file`: downloads a held edition.
@@ -54,8 +61,15 @@ impl Client {
     }
 
     /// `POST /api/v1/held/{id}/accept`: publishes or keeps an edition.
-    pub(crate) fn accept_held(&self, id: &str, anyway: bool) -> ApiResult<WaitingEdition> {
-        self.call(Method::POST, &["held", id, "accept"], flag("anyway", anyway).as_slice())
+    pub(crate) fn accept_held(
+        &self,
+        id: &str,
+        redact: Option<&str>,
+        anyway: bool,
+    ) -> ApiResult<WaitingEdition> {
+        let mut query = Vec::from_iter(flag("anyway", anyway));
+        query.extend(redact.map(|change| ("redact", change)));
+        self.call(Method::POST, &["held", id, "accept"], &query)
     }
 
     /// `DELETE /api/v1/held/{id}`: deletes or undoes an edition.

@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use ureq::http::Method;
 
-use super::{ApiBody, ApiResult, Client, ClientError, PublishOptions, PutOptions, Upload};
+use super::{
+    ApiBody, ApiResult, Client, ClientError, FileRedaction, PublishOptions, PutOptions, Upload,
+};
 
 /// A completed upload, with the options for reading and sharing it.
 #[derive(Debug, Clone, Copy, Default)]
@@ -20,6 +22,8 @@ pub(crate) struct UploadedFile<'a> {
     pub(crate) replaces: Option<&'a str>,
     /// The IRIs or ids of specifications that an existing dataset joins.
     pub(crate) conforms_to: &'a [String],
+    /// A change to its redaction rules, as JSON.
+    pub(crate) redact: Option<&'a str>,
     pub(crate) options: PutOptions,
     /// The query flag that selects how a sharp change is handled: `guard` or `ask`.
     pub(crate) on_change: Option<&'static str>,
@@ -35,6 +39,7 @@ impl<'a> UploadedFile<'a> {
         query.extend(self.schema.map(|schema| ("schema", schema)));
         query.extend(self.replaces.map(|former| ("replaces", former)));
         query.extend(self.conforms_to.iter().map(|name| ("conforms_to", name.as_str())));
+        query.extend(self.redact.map(|change| ("redact", change)));
         query.extend(self.options.parameters());
         query.extend(self.on_change.map(|flag| (flag, "true")));
         query
@@ -48,6 +53,7 @@ pub(crate) struct TableNotices {
     pub(crate) schemas: Vec<Value>,
     pub(crate) difference: Option<Difference>,
     pub(crate) conformance: Vec<FileConformance>,
+    pub(crate) redaction: FileRedaction,
 }
 
 /// A preview of a file that has not been shared.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::builder::BoolishValueParser;
 use clap::{Args, Subcommand};
 
+use super::redact::{self, RuleArgs};
 use super::tables;
 use super::trash::save_new;
 use crate::args::{Global, TokenArgs};
@@ -36,7 +37,12 @@ enum HeldSubcommand {
         token: TokenArgs,
     },
     /// Compare a held edition with the public one
-    Show(EditionArgs),
+    Show {
+        #[command(flatten)]
+        edition: EditionArgs,
+        #[command(flatten)]
+        rules: RuleArgs,
+    },
     /// Save a held edition on this machine, without sharing it
     Save {
         #[command(flatten)]
@@ -52,6 +58,8 @@ enum HeldSubcommand {
         /// Publish it even if it has a privacy finding or looks like a failed export
         #[arg(long)]
         force: bool,
+        #[command(flatten)]
+        rules: RuleArgs,
     },
     /// Delete a held edition, or undo a sharp change that is already published
     Discard(EditionArgs),
@@ -93,7 +101,7 @@ impl HeldArgs {
                 HeldSubcommand::List { token } | HeldSubcommand::Guard(GuardArgs { token, .. }),
             ) => token,
             Some(
-                HeldSubcommand::Show(edition)
+                HeldSubcommand::Show { edition, .. }
                 | HeldSubcommand::Discard(edition)
                 | HeldSubcommand::Save { edition, .. }
                 | HeldSubcommand::Accept { edition, .. },
@@ -104,13 +112,20 @@ impl HeldArgs {
             None | Some(HeldSubcommand::List { .. }) => {
                 output.json_or(&client.held(output.language())?, list)
             }
-            Some(HeldSubcommand::Show(edition)) => show(&client, &edition.id, output),
+            Some(HeldSubcommand::Show { edition, rules }) => {
+                show(&client, &edition.id, rules, output)
+            }
             Some(HeldSubcommand::Save { edition, path }) => {
                 save_new(path, || client.held_file(&edition.id), output)
             }
-            Some(HeldSubcommand::Accept { edition, force }) => {
-                let answer = client.accept_held(&edition.id, *force)?;
-                decided(&answer, ["Published the held edition", "Kept the new edition"], output)
+            Some(HeldSubcommand::Accept { edition, force, rules }) => {
+                let answer =
+                    client.accept_held(&edition.id, rules.parameter()?.as_deref(), *force)?;
+                decided(&answer, ["Published the held edition", "Kept the new edition"], output)?;
+                if rules.change()?.is_some() {
+                    output.suggest("any earlier editions stay public; `dela redact --remove-earlier` deletes them");
+                }
+                Ok(())
             }
             Some(HeldSubcommand::Discard(edition)) => {
                 let done = ["Deleted the held edition", "Went back to the earlier edition"];
@@ -141,14 +156,15 @@ fn list(held: &WaitingEditions, output: &mut Output) -> Result<(), Error> {
     Ok(())
 }
 
-fn show(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
-    let answer = client.compare_held(id, output.language())?;
+fn show(client: &Client, id: &str, rules: &RuleArgs, output: &mut Output) -> Result<(), Error> {
+    let answer = client.compare_held(id, rules.parameter()?.as_deref(), output.language())?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
     let (notices, held): (TableNotices, _) = (answer.extension(), answer.value);
     output.line(&format!("Held edition of {}:", clean(&held.name)))?;
     tables::outlines(&held.edition, held.no_table.as_deref(), output)?;
+    redact::show(&notices.redaction, output)?;
     if let Some(difference) = &notices.difference {
         tables::difference(difference, output)?;
     }

@@ -5,6 +5,7 @@ use core::time::Duration;
 use clap::{Args, Subcommand};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobOutcome, JobState, NewJob};
 
+use super::redact::RuleArgs;
 use super::sources::parse_minutes;
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
@@ -43,6 +44,8 @@ enum JobSubcommand {
         settings: Settings,
         #[command(flatten)]
         token: TokenArgs,
+        #[command(flatten)]
+        rules: Box<RuleArgs>,
     },
     /// Run a job now and wait; exits with 1 if the run fails or its file is held
     Run(OneJob),
@@ -107,12 +110,13 @@ impl JobArgs {
             Log(job) => return output.json_or(&client.job_log(&job.id)?, log),
             Files(job) => return output.json_or(&client.job(&job.id)?, files),
             Run(job) => return run(&client, &job.id, output),
-            Add { dataset, file, from, settings: Settings { query, every, at }, .. } => {
+            Add { dataset, file, from, settings: Settings { query, every, at }, rules, .. } => {
                 let mut new = NewJob::default();
                 new.dataset = dataset.resolve(&client)?;
                 new.file = file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
                 new.from = from;
                 (new.query, new.every_minutes, new.at) = (query, every, at);
+                rules.set_for_job(&client, &new, output)?;
                 ("Added", client.add_job(&new).map_err(old)?)
             }
             Set { from, settings: Settings { query, every, at }, pause, resume, job } => {

@@ -18,6 +18,7 @@ use tempfile::NamedTempFile;
 
 use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
+use super::redact::{self, RuleArgs};
 use super::removal::RemovalArgs;
 use super::spec::joining::{JoiningArgs, show_conformance};
 use super::{schema, tables};
@@ -54,8 +55,8 @@ const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// conforms. No row is dropped for a cell that deviates.
 ///
 /// A file with personal identity numbers or hidden content, or one that could be checked only in
-/// part, is refused unless you pass --force. Files cannot be added to a restricted or non-public
-/// dataset.
+/// part, is refused unless you mask the numbers with --mask, or pass --force. Files cannot be added to
+/// a restricted or non-public dataset.
 ///
 /// An empty file, a web page or an error message does not replace a table unless you pass --force.
 /// A sharp change, which is mostly a breach of the file's contract, needs confirmation at
@@ -65,12 +66,13 @@ const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// command.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("described").args(["description", "dry_run"]).multiple(true))]
-#[command(group = ArgGroup::new("shared").args(["remove", "revert"]))]
+#[command(group = ArgGroup::new("shared").args(["remove", "revert"]).conflicts_with("RuleArgs"))]
 #[command(after_help = "\
 Examples:
   dela put badvatten.csv --dataset 5d2f9a1c --dry-run
   dela put badvatten.csv --new --dry-run --save-schema schema.json
   dela put badplatser.csv --dataset 5d2f9a1c --conforms-to https://spec.example/badplatser/1.0
+  dela put fakturor.csv --dataset 5d2f9a1c --mask leverantör,orgnr --drop-column anteckning
   dela put prover_12.xlsx --dataset 5d2f9a1c --replaces prover_11.xlsx
   psql --csv -c 'table prover' | dela put - --name prover.csv --dataset 5d2f9a1c --guard
   dela put badvatten_2024.csv --new --description 'Prover från sommarens badplatser@sv'")]
@@ -139,6 +141,8 @@ pub(crate) struct PutArgs {
     confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
+    #[command(flatten)]
+    rules: RuleArgs,
 }
 
 impl PutArgs {
@@ -177,6 +181,7 @@ impl PutArgs {
             send(&client, path, path, output)
         });
         let schema = schema.transpose()?;
+        let redact = self.rules.parameter()?;
         let upload = send(&client, path, &name, output)?;
         let (anyway, dry_run) = (self.force, self.dry_run);
         let file = UploadedFile {
@@ -184,6 +189,7 @@ impl PutArgs {
             upload: &upload,
             schema: schema.as_deref(),
             replaces: self.replaces.as_deref(),
+            redact: redact.as_deref(),
             conforms_to: &self.joining.conforms_to,
             options: PutOptions { anyway, dry_run, language: output.request_language() },
             on_change: match (self.guard, !dry_run && self.confirm.can_ask()) {
@@ -306,6 +312,7 @@ impl PutArgs {
             core::mem::take(&mut answer.value.warnings).into_iter().partition(is_about_file);
         answer.value.warnings = others;
         publish::show_described(&answer.value, Some(DescribedBy::Put), output)?;
+        redact::show(&notices.redaction, output)?;
         show_conformance(&notices.conformance, client, output)?;
         tables::warn(&about_file, output);
         Ok(())
@@ -325,6 +332,7 @@ impl PutArgs {
         let preview = answer.value;
         output.line(&format!("Public preview of {}:", clean(&preview.name)))?;
         tables::outlines(&preview.edition, preview.no_table.as_deref(), output)?;
+        redact::show(&notices.redaction, output)?;
         tables::schemas(&notices.schemas, output)?;
         show_conformance(&notices.conformance, client, output)?;
         tables::warn(&preview.warnings, output);
@@ -485,6 +493,7 @@ fn show(
     }
     output.field("replaces", &clean(file.replaces.unwrap_or_default()))?;
     tables::outlines(&report.edition, report.no_table.as_deref(), output)?;
+    redact::show(&notices.redaction, output)?;
     output.field("bytes", &number(report.edition.bytes))?;
     output.field("blake3", &report.edition.file.to_string())?;
     if let Some(difference) = &notices.difference {

@@ -1,0 +1,250 @@
+//! `dela redact`, and the flags for redaction rules that other commands share with it.
+
+use clap::Args;
+use dela_protocol::api::NewJob;
+use dela_protocol::id::FileId;
+use dela_tables::redaction::{Action, Rule};
+use serde_json::{Value, json};
+
+use super::federation::confirm::ConfirmArgs;
+use super::tables;
+use crate::args::{Global, TokenArgs};
+use crate::client::{Client, FileRedaction};
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Output, clean, number};
+
+const HEADING: &str = "Redaction (the rules also apply to every later edition)";
+
+/// Mask or leave out parts of a file, now and in every later edition
+///
+/// The node publishes a new file that it writes itself, and never the original. Without rules, this
+/// shows those that the file has. New rules are added to them, and are applied to the public edition.
+/// To redact a file from its first edition, give the same flags to `dela put` or `dela job add`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  dela redact 5d2f9a1c --mask leverantör,orgnr --drop-column anteckning --dry-run
+  dela redact 5d2f9a1c fakturor.csv --drop-rows förvaltning=Socialtjänsten --remove-earlier
+  dela redact 5d2f9a1c fakturor.csv --mask-rows konto__startswith=45 leverantör,orgnr")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+pub(crate) struct RedactArgs {
+    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+    /// The name of the file, unless it is the dataset's only one
+    #[arg(value_name = "FILE")]
+    file: Option<String>,
+    /// Remove all rules, so that later editions are published as they are
+    #[arg(long, conflicts_with = "RuleArgs")]
+    end: bool,
+    /// Allow the name of a file that is not shared yet
+    #[arg(long, requires = "file")]
+    future: bool,
+    /// Permanently delete the earlier editions, which lack the new rules
+    #[arg(long, conflicts_with_all = ["dry_run", "end"])]
+    remove_earlier: bool,
+    /// Show the result without changing anything
+    #[arg(long)]
+    dry_run: bool,
+    /// Add a rule although it matches no row
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
+    token: TokenArgs,
+    #[command(flatten)]
+    rules: RuleArgs,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct RuleArgs {
+    /// Mask these columns in the rows that have a personal identity number
+    #[arg(long, value_name = "COLUMNS", value_delimiter = ',', help_heading = HEADING)]
+    mask: Vec<String>,
+    /// Mask columns in the rows that match a filter, such as `konto__startswith=45`; can be repeated
+    #[arg(long, num_args = 2, value_names = ["FILTER", "COLUMNS"], help_heading = HEADING)]
+    mask_rows: Vec<String>,
+    /// Leave out the rows that match a filter, such as `nämnd=Socialnämnden`; can be repeated
+    #[arg(long, value_name = "FILTER", help_heading = HEADING)]
+    drop_rows: Vec<String>,
+    /// Leave out these columns
+    #[arg(long, alias = "drop-columns", value_name = "COLUMNS", value_delimiter = ',', help_heading = HEADING)]
+    drop_column: Vec<String>,
+    /// Leave out this sheet; can be repeated
+    #[arg(long, value_name = "SHEET", help_heading = HEADING)]
+    drop_sheet: Vec<String>,
+    /// Read rules from a JSON file, as `dela redact --json` prints them
+    #[arg(long, value_name = "FILE", help_heading = HEADING)]
+    rules: Option<String>,
+    /// Replace all the file's rules with these, instead of adding to them
+    #[arg(long, help_heading = HEADING)]
+    replace_rules: bool,
+}
+
+impl RuleArgs {
+    /// Returns the change as the API takes it, or `None` if no flag is set.
+    pub(super) fn change(&self) -> Result<Option<Value>, Error> {
+        let mut rules = Vec::new();
+        for (action, columns) in
+            [(Action::Mask, &self.mask), (Action::DropColumns, &self.drop_column)]
+        {
+            rules.extend((!columns.is_empty()).then(|| Rule::new(action, columns.clone())));
+        }
+        for [filter, columns] in self.mask_rows.as_chunks().0 {
+            let columns = columns.split(',').map(str::to_owned).collect();
+            rules.push(with_filter(Rule::new(Action::Mask, columns), filter)?);
+        }
+        for filter in &self.drop_rows {
+            rules.push(with_filter(Rule::new(Action::DropRows, Vec::new()), filter)?);
+        }
+        rules.extend(self.drop_sheet.iter().map(|name| Rule::drop_sheet(name)));
+        let mut rules: Vec<Value> = rules.iter().map(|rule| json!(rule)).collect();
+        rules.extend(self.rules.as_deref().map(read_rules).transpose()?.into_iter().flatten());
+        Ok((self.replace_rules || !rules.is_empty())
+            .then(|| json!({"rules": rules, "replace": self.replace_rules})))
+    }
+
+    /// Gives a job's file its rules. This comes before the job, which runs as soon as it is added.
+    pub(super) fn set_for_job(
+        &self,
+        client: &Client,
+        job: &NewJob,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let Some(change) = self.change()? else { return Ok(()) };
+        let query = [("name", job.file.as_str()), ("future", "true")];
+        let redaction = client.redaction(&job.dataset, &query, Some(&change))?.value;
+        if redaction.file.as_ref().is_some_and(|file| !file.more.editions_with_findings.is_empty())
+        {
+            output.warning("the file's earlier editions stay public; `dela redact --remove-earlier` deletes them");
+        }
+        if output.is_json() { Ok(()) } else { show(&redaction, output) }
+    }
+
+    /// Returns the change as the value of the parameter `redact`.
+    pub(super) fn parameter(&self) -> Result<Option<String>, Error> {
+        Ok(self.change()?.as_ref().map(Value::to_string))
+    }
+}
+
+fn with_filter(rule: Rule, filter: &str) -> Result<Rule, Error> {
+    let (parameter, value) = filter.split_once('=').ok_or_else(|| {
+        Error::usage(format!("`{}` is not a filter", clean(filter)))
+            .hint("write COLUMN=VALUE, or for example COLUMN__contains=TEXT")
+    })?;
+    Ok(rule.with_condition(parameter, value))
+}
+
+fn read_rules(path: &str) -> Result<Vec<Value>, Error> {
+    let bytes = std::fs::read(path).map_err(|error| Error::cannot_read(path, &error))?;
+    let hint =
+        r#"expected JSON such as {"rules": [{"action": "mask", "columns": ["namn", "orgnr"]}]}"#;
+    let json: Value = serde_json::from_str(&dela_tables::read_text(&bytes).unwrap_or_default())
+        .map_err(|error| Error::refused(format!("{path} is not JSON: {error}")).hint(hint))?;
+    let rules = json.get("rules").unwrap_or(&json).as_array().filter(|rules| !rules.is_empty());
+    rules.cloned().ok_or_else(|| Error::refused(format!("{path} has no rules")).hint(hint))
+}
+
+impl RedactArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let without_rules =
+            (self.end || self.remove_earlier).then(|| json!({"rules": [], "replace": self.end}));
+        let change = self.rules.change()?.or(without_rules);
+        let client = global.writing_client(&self.token, output);
+        let dataset = self.dataset.resolve(&client)?;
+        let mut query = vec![("language", output.language())];
+        query.extend(self.file.as_deref().map(|name| ("name", name)));
+        for (name, is_set) in
+            [("dry_run", self.dry_run), ("anyway", self.force), ("future", self.future)]
+        {
+            query.extend((is_set && change.is_some()).then_some((name, "true")));
+        }
+        let answer = client.redaction(&dataset, &query, change.as_ref())?;
+        if output.is_json() {
+            output.json(&answer.json)?;
+        } else {
+            self.show_result(&answer.value, change.is_some(), output)?;
+        }
+        match answer.value.file.filter(|_| !self.dry_run) {
+            Some(file) => self.remove_earlier(
+                &client,
+                (&dataset, &file.name),
+                &file.more.editions_with_findings,
+                output,
+            ),
+            None => Ok(()),
+        }
+    }
+
+    fn show_result(
+        &self,
+        redaction: &FileRedaction,
+        is_changed: bool,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        match &redaction.file {
+            _ if !is_changed => {}
+            _ if self.dry_run => output.line("Nothing was changed. The result would be:")?,
+            Some(file) if file.is_new => {
+                output.done(&format!("Shared a redacted edition of {}", clean(&file.name)))?;
+            }
+            _ => output.done("Saved the rules, which apply from the next edition")?,
+        }
+        if redaction.rules.is_empty() && !redaction.is_lost {
+            output.say("the file has no redaction rules");
+        }
+        show(redaction, output)?;
+        if let Some(file) = redaction.file.as_ref().filter(|file| file.is_new) {
+            tables::outlines(&file.edition, None, output)?;
+            let warnings = file.more.warnings.iter();
+            tables::warn(
+                warnings.filter(|warning| warning.rule != "earlier-edition-has-findings"),
+                output,
+            );
+        }
+        Ok(())
+    }
+
+    fn remove_earlier(
+        &self,
+        client: &Client,
+        (dataset, name): (&str, &str),
+        editions: &[FileId],
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        if editions.is_empty() {
+            return Ok(());
+        }
+        let fact =
+            format!("earlier editions without these rules are still public: {}", editions.len());
+        if !self.remove_earlier
+            && !self.confirm.offer(&[&fact], "permanently delete them?", output)?
+        {
+            output.warning(&format!("{fact}; --remove-earlier deletes them"));
+            return Ok(());
+        }
+        for edition in editions {
+            client.take_back_edition(dataset, name, edition)?;
+        }
+        output.say(&format!("earlier editions removed: {}", editions.len()));
+        Ok(())
+    }
+}
+
+/// Prints a file's rules, with the number of rows that each has selected.
+pub(super) fn show(redaction: &FileRedaction, output: &mut Output) -> Result<(), Error> {
+    output.field("rules from", &clean(redaction.inherited_from.as_deref().unwrap_or_default()))?;
+    for rule in &redaction.rules {
+        let rows = rule.rows.map(|rows| format!(" (rows: {})", number(rows))).unwrap_or_default();
+        output.field("redaction", &format!("{}{rows}", clean(&rule.text)))?;
+    }
+    output.field("original has", &clean(&redaction.original_columns.join(", ")))?;
+    if redaction.is_lost {
+        output.warning(
+            "the file's rules are lost or outdated; state them all again with --replace-rules",
+        );
+    }
+    Ok(())
+}
