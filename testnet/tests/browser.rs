@@ -14,5 +14,6 @@ mod journey;
 mod phone_tables;
 mod pictures;
 mod quoting;
+mod redaction;
 mod replicas;
 mod site;

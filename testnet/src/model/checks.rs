@@ -26,6 +26,7 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
     let running = (0..model.nodes.len()).filter(|node| model.nodes[*node].is_running());
     let checks: Vec<Check<'_>> = running.map(|node| Check { system, model, node }).collect();
     let stages = [
+        Check::redacted_cells,
         Check::own_files,
         Check::local_state,
         Check::titles,

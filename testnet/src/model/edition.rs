@@ -16,6 +16,9 @@ pub const SEARCH_WORD: &str = "Berit";
 const MARKER: &str = "zyxmark";
 const MARKER_DIGITS: usize = 4;
 
+/// The number in the marker of every cell that a redaction removes. No edition has it.
+pub const REDACTED: EditionId = 9_999;
+
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 /// The dictionary with which the store compresses records.
 const DICTIONARY: &[u8] = include_bytes!("../../../node/store/src/record.zdict");
@@ -29,7 +32,7 @@ pub enum Shape {
     Short,
     /// A whole table with every row twice.
     Doubled,
-    /// A whole table with a personal identity number.
+    /// A whole table with a personal identity number. In a redacted file, the masked column is renamed.
     Private,
     /// A login page.
     Page,
@@ -45,6 +48,8 @@ pub struct Edition {
     pub file: usize,
     /// The name of its file at the time.
     pub name: String,
+    /// Whether its file has redaction rules.
+    pub is_redacted: bool,
 }
 
 impl Edition {
@@ -58,9 +63,34 @@ impl Edition {
         self.amounts().sum()
     }
 
-    /// Returns the file's content.
+    /// Returns the file's public content.
     pub fn text(&self) -> String {
-        let cell = format!("{SEARCH_WORD} {MARKER}{:0MARKER_DIGITS$}", self.id);
+        let text = self.plain_text();
+        if self.is_redacted { format!("\u{feff}{}", text.replace("Plats 1", "***")) } else { text }
+    }
+
+    /// Returns the content that is uploaded or exported.
+    pub fn original(&self) -> String {
+        let text = self.plain_text();
+        let Some((_, rows)) = text.split_once('\n').filter(|_| self.is_redacted) else {
+            return text;
+        };
+        let secret = marker(REDACTED);
+        let rows = rows.lines().map(|row| match row.strip_prefix("Plats 1") {
+            Some(amount) => format!("{secret}{amount};121212-1212;{secret}\n"),
+            None => format!("{row};556036-0793;{secret}\n"),
+        });
+        let name = if self.shape == Shape::Private { "supplier" } else { "name" };
+        format!("{name};amount;number;note\n{}", rows.collect::<String>())
+    }
+
+    /// Returns the hash by which the API names the edition while it is held.
+    pub fn held_hash(&self) -> String {
+        blake3::hash(self.original().as_bytes()).to_string()
+    }
+
+    fn plain_text(&self) -> String {
+        let cell = format!("{SEARCH_WORD} {}", marker(self.id));
         if self.shape == Shape::Page {
             return format!("<!DOCTYPE html><html><body><form>{cell}</form></body></html>");
         }
@@ -77,6 +107,11 @@ impl Edition {
     pub fn hash(&self) -> String {
         blake3::hash(self.text().as_bytes()).to_string()
     }
+}
+
+/// Returns the word that [`markers`] finds for a number.
+pub fn marker(id: EditionId) -> String {
+    format!("{MARKER}{id:0MARKER_DIGITS$}")
 }
 
 /// Returns the editions whose markers are in these bytes, or in a Zstandard frame among them.

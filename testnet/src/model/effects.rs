@@ -176,6 +176,7 @@ impl Model {
                     self.share(operation, edition, true);
                 }
             }
+            Kind::Redact => self.nodes[index].redacts = true,
             Kind::Discard => self.nodes[index].drop_held(),
             Kind::NextHour | Kind::NextMonth => {
                 (0..self.nodes.len()).for_each(|node| self.run_on_schedule(node));
@@ -260,7 +261,8 @@ impl Model {
         let id = self.editions.len();
         let name = self.file(target).name.clone();
         let Operation { node: publisher, dataset, file, .. } = target;
-        self.editions.push(Edition { id, shape, publisher, dataset, file, name });
+        let is_redacted = self.nodes[publisher].redacts && dataset == 0 && file == 0;
+        self.editions.push(Edition { id, shape, publisher, dataset, file, name, is_redacted });
         id
     }
 

@@ -23,8 +23,8 @@ pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[K
     // Most operations concern one agency's first file, so that they affect each other.
     let favourite = chance.index(model.nodes.len());
     let mut operations: Vec<Operation> = Vec::new();
-    if kinds.contains(&Kind::Publish) {
-        let first = Operation::new(Kind::Publish, [favourite, 0, 0]);
+    for kind in [Kind::Publish, Kind::Redact].into_iter().take_while(|kind| kinds.contains(kind)) {
+        let first = Operation::new(kind, [favourite, 0, 0]);
         model.apply(first);
         operations.push(first);
     }
@@ -70,6 +70,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
             &[Kind::Run]
         }
         Kind::Repoint | Kind::NextHour => &[Kind::Run, Kind::NextHour],
+        Kind::Redact => &[Kind::Run, Kind::RunPrivate, Kind::BackUp],
         Kind::DamageJob => &[Kind::Run, Kind::BackUp],
         Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],
         Kind::DropSource | Kind::DamageSource => &[Kind::Harvest],

@@ -57,13 +57,15 @@ pub enum Kind {
     Erase,
     /// Remove a file's newest edition as personal data
     EraseEdition,
+    /// Give the job's file redaction rules, before its first edition
+    Redact,
     /// Add or resume the job, and run it on a good export
     Run,
     /// Run the job on an export that has lost most rows
     RunShort,
     /// Run the job on an export that has every row twice, which breaks its contract
     RunDoubled,
-    /// Run the job on an export with an identity number
+    /// Run the job on an export with an identity number that no rule masks
     RunPrivate,
     /// Run the job without an export
     RunMissing,

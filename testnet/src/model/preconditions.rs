@@ -100,6 +100,11 @@ impl Model {
             Kind::Revert | Kind::EraseEdition => {
                 is_public && !is_job_busy && file.editions.len() > 1
             }
+            Kind::Redact => {
+                let is_unused =
+                    self.editions.iter().all(|edition| edition.publisher != operation.node);
+                is_public && is_unused && !node.redacts && node.backup.is_none()
+            }
             Kind::Run => is_public && node.local.job != Some(Job::Damaged),
             // A contract learns that a table often shrinks.
             Kind::RunShort if node.accepted_holds > 1 => false,

@@ -36,6 +36,8 @@ pub struct Node {
     /// The files that the job can read, of which it should use the last. `None` is a missing file.
     pub exports: Vec<Option<EditionId>>,
     pub accepted_holds: usize,
+    /// Whether its job's file has redaction rules.
+    pub redacts: bool,
     pub standing: Standing,
     pub process: Process,
     pub disk: Disk,

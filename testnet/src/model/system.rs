@@ -140,6 +140,7 @@ impl System {
             }
             Kind::Upload | Kind::Rename | Kind::Expire => return self.upload(step),
             Kind::UploadPage => self.upload_page(step)?,
+            Kind::Redact => self.redact(step)?,
             Kind::Revert => self.revert(step)?,
             Kind::Remove | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
             Kind::EmptyTrash => self.empty_trash(node)?,
@@ -266,7 +267,8 @@ fn require_success(output: &Output) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn poll<T>(
+/// Repeats an attempt until it succeeds, or `patience` runs out.
+pub fn poll<T>(
     patience: Duration,
     mut attempt: impl FnMut() -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {

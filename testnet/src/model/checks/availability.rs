@@ -1,7 +1,7 @@
 //! Checks that nothing is lost, and that nothing has replaced a person's choice.
 
 use super::Check;
-use crate::model::edition::{EditionId, markers};
+use crate::model::edition::{Edition, EditionId, markers};
 use crate::model::operation::NODES;
 use crate::model::state::{Access, File, Held, Job, Source};
 use crate::model::system::items;
@@ -13,7 +13,9 @@ impl Check<'_> {
         for (index, dataset) in datasets {
             for file in &dataset.files {
                 if dataset.is_closed() {
-                    file.editions.iter().try_for_each(|id| self.lists("/api/v1/trash", *id))?;
+                    file.editions
+                        .iter()
+                        .try_for_each(|id| self.lists("/api/v1/trash", *id, Edition::hash))?;
                 } else {
                     self.serves(self.node, index, file)?;
                 }
@@ -63,7 +65,7 @@ impl Check<'_> {
     pub(super) fn local_state(self) -> anyhow::Result<()> {
         let local = &self.model.nodes[self.node].local;
         if let Some(Held::Waiting(edition)) = local.held {
-            self.lists("/api/v1/held", edition)?;
+            self.lists("/api/v1/held", edition, Edition::held_hash)?;
         }
         if local.job.is_some_and(|job| job != Job::Damaged) {
             self.has_one("jobs")?;
@@ -80,11 +82,16 @@ impl Check<'_> {
         })
     }
 
-    fn lists(self, path: &str, edition: EditionId) -> anyhow::Result<()> {
+    fn lists(
+        self,
+        path: &str,
+        edition: EditionId,
+        hash: fn(&Edition) -> String,
+    ) -> anyhow::Result<()> {
         self.system.wait(|| {
             let list = self.system.apis[self.node].read(path)?.to_string();
             Invariant::NothingLost
-                .require(list.contains(&self.model.editions[edition].hash()), || {
+                .require(list.contains(&hash(&self.model.editions[edition])), || {
                     format!("{path} at {} lacks edition {edition}", NODES[self.node])
                 })
         })

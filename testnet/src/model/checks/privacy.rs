@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::Check;
-use crate::model::edition::{EditionId, SEARCH_WORD, markers, markers_in_folder};
+use crate::model::edition::{EditionId, REDACTED, SEARCH_WORD, markers, markers_in_folder};
 use crate::model::operation::NODES;
 use crate::model::state::{Process, Reason, Standing, Store};
 use crate::model::system::items;
@@ -47,13 +47,28 @@ impl Check<'_> {
     pub(super) fn held_editions(self) -> anyhow::Result<()> {
         let secrets = &self.model.nodes[self.node].catalogue.secrets;
         let removed = secrets.iter().filter(|(_, secret)| secret.reason >= Reason::Removed);
-        let hashes: Vec<String> = removed.map(|(id, _)| self.model.editions[*id].hash()).collect();
+        let hashes: Vec<String> =
+            removed.map(|(id, _)| self.model.editions[*id].held_hash()).collect();
         self.system.wait(|| {
             let list = self.system.apis[self.node].read("/api/v1/held")?.to_string();
             Invariant::NothingPrivate
                 .require(!hashes.iter().any(|hash| list.contains(hash)), || {
                     format!("an edition of a removed file waits for review at {}", NODES[self.node])
                 })
+        })
+    }
+
+    /// Checks that the data folder has no redacted cell, except in a held original.
+    pub(super) fn redacted_cells(self) -> anyhow::Result<()> {
+        if !self.model.nodes.iter().any(|node| node.redacts) {
+            return Ok(());
+        }
+        let data = self.system.data(self.node);
+        self.system.wait(|| {
+            let mut found = markers_in_folder(data);
+            found.retain(|(id, path)| *id == REDACTED && !path.starts_with(data.join("held")));
+            Invariant::NothingPrivate
+                .require(found.is_empty(), || format!("redacted cells remain: {found:?}"))
         })
     }
 

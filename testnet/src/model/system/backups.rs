@@ -8,7 +8,7 @@ use anyhow::{Context as _, ensure};
 
 use super::{Step, System, require_success};
 use crate::chance::Chance;
-use crate::model::edition::{Shape, markers};
+use crate::model::edition::{REDACTED, Shape, markers};
 use crate::model::operation::NODES;
 use crate::model::state::{Access, HUB};
 use crate::model::violation::Invariant;
@@ -30,9 +30,11 @@ impl System {
         }
         require_success(&output)?;
         let mut saved = markers(&fs::read(path)?).into_iter();
-        let private = saved.find(|edition| step.before.editions[*edition].shape == Shape::Private);
+        let private = saved.find(|edition| {
+            *edition == REDACTED || step.before.editions[*edition].shape == Shape::Private
+        });
         Invariant::NothingPrivate.require(private.is_none(), || {
-            format!("the backup of {} has a file that the privacy check stopped", NODES[node])
+            format!("the backup of {} has a file that is stopped or unredacted", NODES[node])
         })
     }
 

@@ -16,7 +16,7 @@ impl System {
         let folder = self.outside(node, "exports");
         for (number, export) in model.nodes[node].exports.iter().enumerate() {
             let path = folder.join(format!("{number}.csv"));
-            let wanted = export.map(|edition| model.editions[edition].text());
+            let wanted = export.map(|edition| model.editions[edition].original());
             match wanted {
                 _ if fs::read_to_string(&path).ok() == wanted => {}
                 Some(content) => {

@@ -1,7 +1,7 @@
 //! The operations of staff and visitors on datasets, files and submissions.
 
 use anyhow::{Context as _, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::catalogues::{SPECIFICATION, describe};
 use super::{Outcome, Response, Step, System, text};
@@ -104,7 +104,7 @@ impl System {
             path = format!("{path}&replaces={}", step.file(step.before).name);
         }
         for edition in &step.after.editions[step.before.editions.len()..] {
-            let response = self.send(step, "POST", &path, "text/csv", &edition.text())?;
+            let response = self.send(step, "POST", &path, "text/csv", &edition.original())?;
             if !response.is_success() && step.has_full_disk() {
                 return Ok(Outcome::Refused);
             }
@@ -116,9 +116,19 @@ impl System {
     pub(super) fn upload_page(&self, step: Step<'_>) -> anyhow::Result<()> {
         let page = step.after.editions.last().context("the model made no edition")?;
         let path = format!("{}/files?name={}", self.dataset_path(step), page.name);
-        let response = self.send(step, "POST", &path, "text/csv", &page.text())?;
+        let response = self.send(step, "POST", &path, "text/csv", &page.original())?;
         Invariant::NoFalseGreen
             .require(response.status == 422, || format!("a login page is not refused: {response}"))
+    }
+
+    pub(super) fn redact(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let name = &step.file(step.after).name;
+        let path = format!("{}/redaction?name={name}&future=true", self.dataset_path(step));
+        let rules = json!({"rules": [
+            {"action": "mask", "columns": ["name"]},
+            {"action": "drop-columns", "columns": ["number", "note"]},
+        ]});
+        self.apis[step.operation.node].change("PATCH", &path, &rules).map(drop)
     }
 
     pub(super) fn revert(&self, step: Step<'_>) -> anyhow::Result<()> {
