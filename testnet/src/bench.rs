@@ -164,6 +164,8 @@ enum Measurement {
     Analysis,
     /// CPU time to share and query a table with ten times the columns
     WideTables,
+    /// CPU time that a contract and a redaction add to an upload
+    Safeguards,
     /// Peak memory while ten visitors query large tables and two download
     TableVisitors,
     /// Time and memory of a table combined from many files, beside one table of the same rows
@@ -218,6 +220,7 @@ impl Measurement {
             Self::Tables => tables::measure(settings),
             Self::Analysis => tables::analysis::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
+            Self::Safeguards => tables::safeguards::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
             Self::Combined => tables::combined::measure(settings),
             Self::Transfer => replicas::transfer::measure(settings),
@@ -245,6 +248,7 @@ impl Measurement {
             Self::Tables => tables::NAME,
             Self::Analysis => tables::analysis::NAME,
             Self::WideTables => tables::wide::NAME,
+            Self::Safeguards => tables::safeguards::NAME,
             Self::TableVisitors => tables::visitors::NAME,
             Self::Combined => tables::combined::NAME,
             Self::Transfer => replicas::transfer::NAME,

@@ -7,8 +7,13 @@ use std::process::Command;
 
 use serde_json::Value;
 
-const NEED_LINUX: [&str; 4] =
-    ["--skip=hubs", "--skip=wide-tables", "--skip=table-visitors", "--skip=combined"];
+const NEED_LINUX: [&str; 5] = [
+    "--skip=hubs",
+    "--skip=wide-tables",
+    "--skip=table-visitors",
+    "--skip=combined",
+    "--skip=safeguards",
+];
 
 #[test]
 fn a_quick_bench_prints_a_row_for_every_target() {
@@ -55,6 +60,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         assert_eq!(targets("wide-tables"), 4, "{talk}");
         assert_eq!(targets("table-visitors"), 3, "{talk}");
         assert_eq!(targets("combined"), 6, "{talk}");
+        assert_eq!(targets("safeguards"), 1, "{talk}");
         assert_eq!(targets("hubs"), 1, "{talk}");
         for (name, what) in [("replica-idle", "total, traffic"), ("replica-planner", "listing")] {
             let is_it = |row: &Value| row["what"].as_str().unwrap().contains(what);

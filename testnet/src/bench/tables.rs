@@ -8,6 +8,7 @@ pub(super) mod combined;
 mod duckdb;
 mod ledger;
 mod node;
+pub(super) mod safeguards;
 pub(super) mod visitors;
 pub(super) mod wide;
 

@@ -36,6 +36,9 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(600);
 /// The first word of every title.
 pub(super) const TITLE: &str = "Leverantörsfakturor";
 
+/// The name of every shared file.
+const FILE: &str = "tabell.csv";
+
 /// A node without peers.
 #[derive(Debug)]
 pub(super) struct Node {
@@ -105,6 +108,27 @@ impl Node {
 
     /// Shares a CSV file in a new dataset, with all checks, and returns the dataset's id.
     pub(super) fn share(&self, path: &Path, rows: u64) -> anyhow::Result<String> {
+        let dataset = self.describe(rows)?;
+        self.put(&dataset, path)?;
+        Ok(dataset)
+    }
+
+    /// Sets the redaction rules for the file that [`Self::put`] shares.
+    pub(super) fn redact(&self, dataset: &str, rules: &Value) -> anyhow::Result<()> {
+        let Client { agent, base, .. } = self.client(0);
+        let url = format!("{base}/api/v1/datasets/{dataset}/redaction?name={FILE}&future=true");
+        let status =
+            agent.patch(url).header("Authorization", self.bearer()?).send_json(rules)?.status();
+        ensure!(status.is_success(), "could not set redaction rules: {status}");
+        Ok(())
+    }
+
+    fn bearer(&self) -> anyhow::Result<String> {
+        Ok(format!("Bearer {}", fs::read_to_string(self.member().data.join("token"))?.trim()))
+    }
+
+    /// Publishes a dataset without a file, and returns its id.
+    pub(super) fn describe(&self, rows: u64) -> anyhow::Result<String> {
         let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
         self.datasets.set(self.datasets.get() + 1);
         let dataset = NewDataset {
@@ -113,9 +137,7 @@ impl Node {
             ..NewDataset::default()
         };
         let client = &self.member().client;
-        let dataset = client.publish(&dataset, PublishOptions::default())?.value.id.to_string();
-        self.put(&dataset, path)?;
-        Ok(dataset)
+        Ok(client.publish(&dataset, PublishOptions::default())?.value.id.to_string())
     }
 
     /// Publishes another organisation's dataset that follows a specification, and returns its id.
@@ -134,10 +156,9 @@ impl Node {
 
     /// Posts to a collection of the API with the node's token, and returns the new entry's id.
     pub(super) fn create(&self, collection: &str, body: &Value) -> anyhow::Result<String> {
-        let token = fs::read_to_string(self.member().data.join("token"))?;
         let Client { agent, base, .. } = self.client(0);
         let request = agent.post(format!("{base}/api/v1/{collection}"));
-        let request = request.header("Authorization", format!("Bearer {}", token.trim()));
+        let request = request.header("Authorization", self.bearer()?);
         let answer: Value = request.send_json(body)?.body_mut().read_json()?;
         let id = answer["id"].as_str().map(str::to_owned);
         id.with_context(|| format!("could not add to {collection}: {answer}"))
@@ -153,7 +174,7 @@ impl Node {
             format: None,
             base: None,
         };
-        self.member().client.put(dataset, "tabell.csv", false, None, upload)?;
+        self.member().client.put(dataset, FILE, false, None, upload)?;
         Ok(())
     }
 
