@@ -153,15 +153,24 @@ impl Contract {
             Rule::Rows => is_short,
             _ => true,
         });
-        let copy = main.and_then(|(known, table)| rows::check_copy(known, table));
-        found.extend(copy.filter(|copy| !self.relaxed.contains(&copy.rule)));
         found
+    }
+
+    /// Finds that the next file of a series has the rows of the file whose contract is `other`.
+    pub fn check_overlap(&self, other: &Self, edition: &Profile) -> Option<Deviation> {
+        let is_allowed = self.habits.files_overlap || self.relaxed.contains(&Rule::Repeats);
+        rows::check_copy(other.tables.first()?, edition.tables.first()?).filter(|_| !is_allowed)
     }
 
     /// Forgets the rows of all editions but the last, which is the first of its own file.
     pub fn begin_next_file(&mut self) {
         self.habits.replaces_periods = false;
         for table in &mut self.tables {
+            if let [new, last, ..] = &*table.editions {
+                self.habits.files_overlap |= new.is_reviewed
+                    && new.digest != last.digest
+                    && rows::overlap(&new.sketch, &last.sketch);
+            }
             table.editions.truncate(1);
         }
     }

@@ -406,3 +406,6 @@ pub const REDACTION_RULES_MAX: usize = 200;
 
 /// The most bytes of those rules as JSON.
 pub const REDACTION_BYTES_MAX: usize = 16_000;
+
+/// The most damaged rows that a redaction remembers as reviewed. With as many, every edition is held.
+pub(crate) const BROKEN_ROWS_MAX: usize = 1_000;

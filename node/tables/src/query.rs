@@ -72,7 +72,7 @@ pub enum Comparison {
 }
 
 impl Comparison {
-    const fn is_order(self) -> bool {
+    pub(crate) const fn is_order(self) -> bool {
         matches!(self, Self::Greater | Self::Less | Self::StrictlyGreater | Self::StrictlyLess)
     }
 }

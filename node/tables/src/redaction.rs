@@ -11,6 +11,7 @@
 mod evidence;
 mod identities;
 mod notices;
+mod original;
 mod output;
 mod rule;
 mod schemas;
@@ -96,6 +97,15 @@ pub struct Report {
 }
 
 impl Redaction {
+    /// Adds the rules of another file of the same kind.
+    pub fn merge(&mut self, other: &Self) -> Result<(), Sentence> {
+        self.evidence.merge(&other.evidence);
+        if self.layouts.is_empty() {
+            self.take_layouts(other);
+        }
+        self.add(&other.rules)
+    }
+
     /// Reads originals as an earlier reading of the same file did.
     pub fn take_layouts(&mut self, earlier: &Self) {
         self.layouts.clone_from(&earlier.layouts);

@@ -315,3 +315,21 @@ fn tables_may_be_renamed_and_reordered_and_a_series_of_them_may_go_on() {
     assert_eq!(with(("2025-03", "namn")), [Rule::NewColumns]);
     assert_eq!(with(("intern", "ort")), [Rule::NewColumns]);
 }
+
+#[test]
+fn a_fault_in_only_the_new_rows_of_a_ledger_is_found() {
+    let first = ledger(0..200);
+    let huge = ledger_with(200..220, |cells| cells[4] = cells[4].replace(',', " 000,"));
+    let huge: Vec<_> = huge.split_inclusive('\n').skip(1).collect();
+    let sum: usize = (0..200).map(|row| (1 + row % 9) * 1000 + row * 37 % 1000).sum();
+    for (next, rules) in [
+        (format!("{first}{}", huge.concat()), vec![Rule::Magnitudes]),
+        (format!("{first}{}", huge[0]), vec![]),
+        (ledger((0..220).chain(200..220)), vec![Rule::Repeats]),
+        (ledger((0..220).chain(218..220)), vec![]),
+        (ledger(0..220).replace("F210;Åkeri ", "F210;Åkeri\n"), vec![Rule::Damage]),
+        (format!("{first}F200;Okänd;Gata;2020-11-01;{},00\n", sum + 100), vec![Rule::Damage]),
+    ] {
+        assert_eq!(broken_after(&first, &next), rules, "{}", &next[first.len()..]);
+    }
+}

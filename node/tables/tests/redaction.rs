@@ -127,7 +127,7 @@ fn a_file_gives_the_same_result_however_it_was_saved() {
 
 #[test]
 fn a_person_is_masked_where_the_number_is_mistyped_or_missing_or_the_name_repeated() {
-    let more = "Carl Zyx;101010-1011;Skola;1,00;\nBERIT ZYX;;Skola;2,00;\nAcme Ltd;;Skola;3,00;\n\
+    let more = "Carl Zyx;101010-1011;Skola;1,00;\nErik Zyx;850312-XXXX;Skola;2,00;\nAcme Ltd;;Skola;3,00;\n\
                 Dora Zyx;101010-1010;Arvode Dora Zyx;4,00;\n";
     let outcome = run(&usual(), [LEDGER, more].concat());
     let end = "***;***;Skola;1,00\n***;***;Skola;2,00\nAcme Ltd;;Skola;3,00\n***;***;***;4,00\n";
@@ -154,9 +154,11 @@ fn nothing_is_written_if_a_rule_does_not_fit() {
 
 #[test]
 fn a_corrected_copy_of_the_redacted_file_passes() {
-    let published = run(&usual(), long_ledger());
-    let corrected = published.text().replace("50,25", "60,25");
-    let outcome = run(&after(usual(), &long_ledger()), &corrected);
+    let mut task = usual();
+    task.redaction.add(&[drop_rows("nämnd", "Social")]).unwrap();
+    let published = run(&task, long_ledger());
+    let corrected = published.text().replace("300,00", "310,00");
+    let outcome = run(&after(task, &long_ledger()), &corrected);
     assert_eq!((outcome.text(), &*outcome.doubts()), (&*corrected, ""));
 }
 
@@ -170,7 +172,7 @@ fn a_rule_that_stops_finding_its_rows_is_in_doubt() {
     for (changed, doubt) in [
         (ledger.replace("Social", "Omsorg"), "matches 0 rows, where 20 were expected"),
         (ledger.replacen("Social", "Omsorg", 1), "has not had before"),
-        (ledger.replace("121212-1212", "1,21E+09"), "matches 0 rows"),
+        (ledger.replace("121212-1212", "1,21E+09").replace("556", "5,56E"), "matches 0 rows"),
         (format!("{ledger}\nBelopp i tkr enligt Zyx\n"), "new text outside the table"),
     ] {
         assert!(run(&next, changed).doubts().contains(doubt), "{doubt}");
@@ -272,4 +274,36 @@ fn incomplete_and_oversized_rules_and_those_with_an_identity_number_are_refused(
 fn the_suggested_mask_has_the_number_and_the_name() {
     let read = tables(LEDGER.as_bytes());
     assert_eq!(suggested_mask(&[read[0].schema()], &findings(&read)), ["leverantör", "orgnr"]);
+}
+
+#[test]
+fn a_name_is_masked_unless_something_shows_that_it_is_an_organisations() {
+    let file = "kopare_orgnr;leverantör;orgnr\n".to_owned()
+        + &["Verket;556036-0793", "Verket;", "Müller;DE811569869", "Berit Zyx;", "Zyx;1,21E+09"]
+            .map(|row| format!("556000-0001;{row}\n"))
+            .concat();
+    let table = run(&task("f.csv", &[mask("leverantör orgnr")]), file).table();
+    let names: Vec<_> = (0..5).map(|row| table.columns()[1].value(row)).collect();
+    assert_eq!(names, ["Verket", "Verket", "Müller", "***", "***"]);
+}
+
+#[test]
+fn each_newly_damaged_row_is_in_doubt() {
+    let reviewed = long_ledger().replacen("ring Zyx", "ring;betald", 1);
+    let next = after(usual(), &reviewed);
+    assert_eq!(run(&next, &reviewed).doubts(), "");
+    for (note, row) in [("ring;Zyx", "cells: 6."), ("ring\nZyx", "cells: 7.")] {
+        let doubts = run(&next, reviewed.replacen("ring Zyx", note, 1)).doubts();
+        assert!(doubts.contains(row), "{doubts}");
+    }
+}
+
+#[test]
+fn a_swap_with_a_left_out_column_and_a_new_format_of_a_code_are_in_doubt() {
+    let swapped = long_ledger().replace("nämnd;belopp;notering", "notering;belopp;nämnd");
+    assert!(run(&after(usual(), &long_ledger()), swapped).doubts().contains("exchanged"));
+    let coded = long_ledger().replace("Skola", "6010").replace("Social", "4510");
+    let next = after(task("f.csv", &[drop_rows("nämnd", "4510")]), &coded);
+    assert_eq!(run(&next, coded.replacen("6010", "6020", 1)).doubts(), "");
+    assert!(run(&next, coded.replacen("4510", "4510 Vård", 1)).doubts().contains("format"));
 }

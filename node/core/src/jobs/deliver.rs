@@ -158,7 +158,16 @@ impl Jobs {
     ) -> Result<Baseline<'a>, JobError> {
         let publisher = self.0.publisher.clone();
         let Target { dataset, name, .. } = target.clone();
-        let rules = blocking(move || publisher.redaction_rules(dataset, &name)).await?;
+        let names =
+            [Some(name), attempt.definition.is_every_file().then(|| NewJob::EVERY_FILE.to_owned())];
+        let rules = blocking(move || {
+            names
+                .iter()
+                .flatten()
+                .map(|name| publisher.redaction_rules(dataset, name))
+                .collect::<Result<Vec<_>, _>>()
+        });
+        let rules_changed_at = rules.await?.iter().filter_map(|rules| rules.changed_at).max();
         let files = self.0.publisher.files();
         let public = public.map(|edition| edition.file).filter(|file| files.find(file).is_some());
         // A person who fetches a new month does not mean to reopen the corrections of old ones.
@@ -170,7 +179,7 @@ impl Jobs {
             held: target.state.held,
             public,
             is_requested: attempt.is_requested && is_meant,
-            rules_changed_at: rules.changed_at,
+            rules_changed_at,
         })
     }
 

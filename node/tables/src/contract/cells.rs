@@ -2,7 +2,7 @@
 
 use super::history::{ColumnHistory, TableHistory};
 use super::patterns::Contact;
-use super::profile::{ColumnProfile, TableProfile};
+use super::profile::{ColumnProfile, HIGH_RANK, TableProfile};
 use super::{Deviation, Rule, percent, share};
 use crate::text::kind::Kind;
 use crate::text::sentence::sentence;
@@ -47,7 +47,11 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
     }
     for (old, new) in &pairs {
         found.extend(check_fill(old, new, table.rows, fewer).or_else(|| check_variety(old, new)));
-        found.extend(check_magnitude(old, new).or_else(|| check_sign(old, new)));
+        found.extend(
+            check_magnitude(old, new)
+                .or_else(|| check_sign(old, new))
+                .or_else(|| check_highs(old, new).filter(|_| more <= 3 * fewer)),
+        );
     }
     found.extend(check_swaps(&pairs).filter(|_| fewer >= CELLS_MIN / 2));
     found
@@ -166,6 +170,20 @@ pub(super) fn check_magnitude(old: &ColumnHistory, new: &ColumnProfile) -> Optio
         return None;
     };
     Some(Rule::Magnitudes.broken(message))
+}
+
+/// Finds a batch of rows in another unit, which is too small to move the median.
+fn check_highs(old: &ColumnHistory, new: &ColumnProfile) -> Option<Deviation> {
+    let (usual, record) = old.highs?;
+    let (high, _) = new.highs?;
+    let name = &new.name;
+    let times = rounded(high / usual);
+    (high > usual * MAGNITUDE_FACTOR && high > record).then(|| {
+        Rule::Magnitudes.broken(sentence!(
+            "Minst {HIGH_RANK} tal i ”{name}” är ungefär {times} gånger större än de största brukar vara.",
+            "At least {HIGH_RANK} numbers in “{name}” are about {times} times larger than the largest usually are."
+        ))
+    })
 }
 
 /// Rounds a factor to one significant digit.

@@ -23,6 +23,8 @@ pub(super) struct Habits {
     pub(super) replaces_periods: bool,
     /// Whether rows return to earlier states, as in a list of closed roads.
     pub(super) may_return: bool,
+    /// Whether the files of a series share rows, as monthly copies of a register do.
+    pub(super) files_overlap: bool,
 }
 
 impl Habits {
@@ -83,6 +85,7 @@ pub(super) struct ColumnHistory {
     pub(super) values: ValueSketch,
     pub(super) size: Option<f64>,
     pub(super) amounts: usize,
+    pub(super) highs: Option<(f64, f64)>,
     /// The lowest and the highest share of negative numbers in any edition.
     pub(super) negatives: Option<(f32, f32)>,
     /// Whether an edition has had the same value in all its rows.
@@ -182,6 +185,7 @@ impl ColumnHistory {
         self.values = new.values.clone();
         self.size = new.size;
         self.amounts = new.amounts;
+        self.highs = new.highs;
         self.was_constant |= cells::is_constant(new);
         if new.amounts > 0 {
             let (lowest, highest) = self.negatives.unwrap_or((1.0, 0.0));

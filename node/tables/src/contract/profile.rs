@@ -17,11 +17,14 @@ use crate::schema::{ColumnSchema, Status};
 use crate::store::scan::{BLOCK, Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
-use crate::text::sentence::excerpt;
-use crate::text::warning::Warning;
+use crate::text::sentence::{Sentence, excerpt};
+use crate::text::warning::{Warning, WarningCode};
 
 /// How many distinct rows are sampled. A share is then known to about one percentage point.
 const SAMPLED_ROWS: usize = 2_048;
+
+/// So many huge numbers are a faulty batch, and not an unusual payment.
+pub(super) const HIGH_RANK: u32 = 8;
 
 pub(super) type RowSketch = Sketch<256>;
 pub(super) type ValueSketch = Sketch<32>;
@@ -80,6 +83,8 @@ pub(super) struct ColumnProfile {
     pub(super) size: Option<f64>,
     /// For a measure, how many of the sampled rows that size is based on.
     pub(super) amounts: usize,
+    /// For a measure with many values, the [`HIGH_RANK`]th largest and the largest.
+    pub(super) highs: Option<(f64, f64)>,
     /// The share of those numbers that are negative.
     pub(super) negatives: f32,
 }
@@ -147,6 +152,11 @@ impl TableProfile {
             if column.filled * 2 > table.rows {
                 dates.extend(periods::measure(&cells, &column.name, &codes));
             }
+        }
+        // Among few numbers, one can be the sum of the others by chance.
+        if file.fields().iter().any(|field| field.facts.sum_row.is_some() && field.distinct() > 10)
+        {
+            table.warnings.push(Warning::from_code(WarningCode::TotalRow, Sentence::default()));
         }
         table.period = periods::choose(dates);
         let last_row = u32::try_from(table.rows).ok().and_then(|rows| rows.checked_sub(1));
@@ -273,6 +283,16 @@ impl ColumnProfile {
         self.size = sizes.get(sizes.len() / 2).map(|size| size.abs());
         if matches!(column.kind, Kind::Number | Kind::Geometry) && cells.role() != Role::Time {
             self.amounts = sizes.len();
+        }
+        if column.kind == Kind::Number
+            && cells.role() == Role::Measure
+            && column.ranked >= 5 * HIGH_RANK
+        {
+            let number =
+                |rank: u32| column.parse(&cells.text(column.ranked - rank), column.writing);
+            self.highs = number(HIGH_RANK)
+                .zip(number(1))
+                .filter(|(high, largest)| *high > 0.0 && largest.is_finite());
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::history::{EditionFigures, Habits, RECENT, TableHistory};
 use super::periods::{self, day_text};
-use super::profile::TableProfile;
+use super::profile::{RowSketch, TableProfile};
 use super::structure::warning_hash;
 use super::{Deviation, Rule, percent, share};
 use crate::text::sentence::{say, sentence};
@@ -27,16 +27,16 @@ const FEW_ROWS: usize = 3;
 /// How far the share of repeated rows may exceed its highest.
 const REPEATS_MARGIN: f32 = 0.25;
 
+/// The same in a table whose rows seldom repeat, as a share and as a number of rows.
+const REPEATS_MARGIN_MIN: f32 = 0.02;
+const REPEATED_ROWS_MIN: usize = 10;
+
 /// A return to one of this many last editions is an ordinary correction.
 const CORRECTED_EDITIONS: usize = 3;
 
 /// The reader's warnings that indicate damage. Their own messages may quote cells.
 const DAMAGE: [(WarningCode, &str, &str); 8] = [
-    (
-        WarningCode::TotalRow,
-        "Den sista raden är en summa av de andra.",
-        "The last row is a total of the others.",
-    ),
+    (WarningCode::TotalRow, "En rad är en summa av de andra.", "A row is a total of the others."),
     (
         WarningCode::RowsUneven,
         "Raderna har olika många celler.",
@@ -165,12 +165,17 @@ fn highest_repeats(known: &TableHistory) -> f32 {
 /// Returns the largest share of rows that may repeat another. Doubling a table always exceeds it.
 pub(super) fn repeats_max(known: &TableHistory) -> f32 {
     let highest = highest_repeats(known);
-    highest + REPEATS_MARGIN * (1.0 - highest)
+    let margin = (4.0 * highest)
+        .max(share(REPEATED_ROWS_MIN, known.rows()))
+        .clamp(REPEATS_MARGIN_MIN, REPEATS_MARGIN);
+    highest + margin * (1.0 - highest)
 }
 
 fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
-    let (now, usual) = (percent(table.repeats), percent(highest_repeats(known)));
-    (table.rows > FEW_ROWS && table.repeats > repeats_max(known)).then(|| {
+    let now = percent(table.repeats);
+    let usual = percent(highest_repeats(known));
+    let by_chance = share(REPEATED_ROWS_MIN, table.rows).min(REPEATS_MARGIN);
+    (table.rows > FEW_ROWS && table.repeats > repeats_max(known).max(by_chance)).then(|| {
         Rule::Repeats.broken(sentence!(
             "{now} av raderna upprepar en annan rad, mot högst {usual} tidigare.",
             "{now} of the rows repeat another row, compared with at most {usual} before."
@@ -178,10 +183,15 @@ fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation
     })
 }
 
-/// Finds that the next file of a series repeats the last one, so that sums would count it twice.
+/// Returns whether two files have many rows in common.
+pub(super) fn overlap(one: &RowSketch, other: &RowSketch) -> bool {
+    one.overlap(other).similarity() > 0.3
+}
+
+/// Finds that the next file of a series repeats another, so that sums would count it twice.
 pub(super) fn check_copy(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
     let last = known.editions.first().filter(|_| table.rows > FEW_ROWS)?;
-    (last.sketch.overlap(&table.sketch).similarity() > 0.4).then(|| {
+    overlap(&last.sketch, &table.sketch).then(|| {
         Rule::Repeats.broken(say(
             "Många av raderna finns redan i en annan fil i samma serie.",
             "Many of the rows are already in another file of the same series.",

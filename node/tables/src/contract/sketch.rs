@@ -18,18 +18,18 @@ pub(super) const fn shorten(hash: u64) -> u32 {
 
 /// The `K` smallest hashes of a set, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Sketch<const K: usize>(Vec<u32>);
+pub(crate) struct Sketch<const K: usize>(Vec<u32>);
 
 /// A comparison of two sets, by a sample of their union.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Overlap {
+pub(crate) struct Overlap {
     pub(super) sampled: usize,
     /// How many of the sampled items only one set has.
     pub(super) differing: usize,
 }
 
 impl<const K: usize> Sketch<K> {
-    pub(super) fn insert(&mut self, hash: u64) {
+    pub(crate) fn insert(&mut self, hash: u64) {
         let hash = shorten(hash);
         if self.0.get(K - 1).is_none_or(|largest| hash < *largest)
             && let Err(position) = self.0.binary_search(&hash)
@@ -48,7 +48,7 @@ impl<const K: usize> Sketch<K> {
         self.0.iter().any(|hash| other.0.binary_search(hash).is_ok())
     }
 
-    pub(super) fn overlap(&self, other: &Self) -> Overlap {
+    pub(crate) fn overlap(&self, other: &Self) -> Overlap {
         let union: BTreeSet<u32> = self.0.iter().chain(&other.0).copied().collect();
         let differs = |hash: &&u32| {
             self.0.binary_search(hash).is_err() || other.0.binary_search(hash).is_err()
@@ -62,7 +62,7 @@ impl<const K: usize> Sketch<K> {
 
 impl Overlap {
     /// Returns the Jaccard similarity, from 0 to 1.
-    pub(super) fn similarity(self) -> f32 {
+    pub(crate) fn similarity(self) -> f32 {
         super::share(self.sampled - self.differing, self.sampled)
     }
 }

@@ -38,6 +38,18 @@ pub struct Table {
     pub(crate) hidden: Vec<Hidden>,
     pub(crate) head: Vec<HeadRow>,
     pub(crate) row_numbers: Vec<usize>,
+    pub(crate) broken_rows: BrokenRows,
+}
+
+/// The index of each row that had the wrong number of cells, and its number in the file. They describe
+/// the file and not the table, so they are neither stored nor compared.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct BrokenRows(pub(crate) Vec<(usize, usize)>);
+
+impl PartialEq for BrokenRows {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 /// One of the first rows of a file or sheet, before it was taken as title, header or data.
@@ -208,6 +220,7 @@ impl Table {
             hidden: Vec::new(),
             head: Vec::new(),
             row_numbers: Vec::new(),
+            broken_rows: BrokenRows::default(),
         }
     }
 

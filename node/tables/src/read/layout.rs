@@ -4,6 +4,7 @@
 //! the repeated header rows that were skipped. The table depends only on the [`Layout`], which is
 //! recorded as its dialect, so reading by that dialect gives the same table.
 
+mod broken_rows;
 mod checks;
 mod doubt;
 mod evidence;
@@ -16,9 +17,9 @@ mod units;
 
 use core::ops::Range;
 
-use crate::limits::{HEAD_PREVIEW_CELLS, HEAD_PREVIEW_CHARS, HEAD_PREVIEW_ROWS};
+use crate::limits::{BROKEN_ROWS_MAX, HEAD_PREVIEW_CELLS, HEAD_PREVIEW_CHARS, HEAD_PREVIEW_ROWS};
 use crate::model::grid::{Grid, Marks};
-use crate::model::table::{HeadRow, Table};
+use crate::model::table::{BrokenRows, HeadRow, Table};
 use crate::schema::Dialect;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use sample::Sheet;
@@ -97,10 +98,14 @@ pub(crate) fn table(grid: Grid, around: SheetContext) -> Option<Table> {
     let (dialect, head) = (layout.dialect(&sheet), head(&grid));
     let numbered = rows.iter().filter(|_| around.dialect.keeps_places);
     let row_numbers = numbered.map(|row| grid.row_number(*row)).collect();
+    let broken = broken_rows::find(&layout, &around.lengths)
+        .filter_map(|row| Some((rows.binary_search(&row).ok()?, grid.row_number(row))));
+    let broken = BrokenRows(broken.take(BROKEN_ROWS_MAX).collect());
 
     let mut table = Table::new(grid, headings, &rows, around.marks);
     (table.title, table.dialect, table.head) = (title, dialect, head);
     table.row_numbers = row_numbers;
+    table.broken_rows = broken;
     for note in notes {
         table.note(note);
     }

@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::selection::{RedactedTable, Selection, find, header};
-use super::{Action, Rule, SourceTable, Task, output};
-use crate::contract::patterns::lasting_words;
+use super::original::Original;
+use super::selection::{RedactedTable, Selection, codes_in, find, header};
+use super::{Action, Rule, SourceTable, Task};
 use crate::contract::sketch::hash;
-use crate::model::table::{Hidden, Table, fold_name};
+use crate::model::table::{Table, fold_name};
 use crate::store::bits::Bits;
 use crate::text::kind::Kind;
-use crate::text::sentence::{Sentence, say, sentence};
+use crate::text::sentence::{Sentence, is_blank, say, sentence};
 
 /// A column with more values than this is not a list of categories, such as departments.
 const CATEGORIES_MAX: usize = 30;
@@ -24,7 +24,7 @@ const CATEGORIES_MAX: usize = 30;
 const ROWS_PER_CATEGORY_MIN: usize = 5;
 
 /// With fewer expected matches, an edition can lack them by chance.
-const EXPECTED_ROWS_MIN: usize = 8;
+const EXPECTED_ROWS_MIN: usize = 6;
 
 /// A rule is in doubt if it finds this many times fewer rows than expected.
 const FALL_FACTOR: usize = 5;
@@ -36,10 +36,7 @@ pub(super) struct Evidence {
     /// The hashes of the names of sheets and columns.
     sheets: BTreeSet<u64>,
     columns: BTreeSet<u64>,
-    /// The hashes of the lines around the tables that are not copied.
-    omitted_lines: BTreeSet<u64>,
-    has_hidden_rows: bool,
-    hidden_columns: usize,
+    original: Original,
     /// By the hash of the rule.
     effects: BTreeMap<u64, Effect>,
 }
@@ -62,11 +59,20 @@ impl Evidence {
     pub(super) fn update(&mut self, selection: &Selection<'_>, task: &Task) -> Vec<Sentence> {
         let mut doubts = Vec::new();
         if task.applied.is_empty() {
-            self.update_tables(&selection.tables, &mut doubts);
+            let originals = || selection.tables.iter().map(|table| table.original);
+            self.sheets = originals().map(|table| name_hash(&table.source)).collect();
+            self.columns = originals().flat_map(column_hashes).collect();
+            doubts = self.original.update(&selection.tables);
         }
         let mut effects = BTreeMap::new();
         for (rule, effect) in task.redaction.rules.iter().zip(&selection.effects) {
             let known = self.effects.get(&key(rule));
+            // A corrected copy of the redacted file says nothing about the number of left-out rows.
+            let uncounted = Effect { rows: Some(0), searched_rows: 0, ..effect.clone() };
+            let is_copy = selection.is_redacted_copy
+                && rule.action == Action::DropRows
+                && effect.rows == Some(0);
+            let effect = if is_copy { &uncounted } else { effect };
             // An earlier redaction may have removed the identity numbers that a new rule looks for.
             let needs_match = !rule.filter.is_empty() || !task.applied.is_empty();
             if let Some(Sentence { swedish, english }) = effect.doubt(known, needs_match) {
@@ -79,37 +85,14 @@ impl Evidence {
         doubts
     }
 
-    fn update_tables(&mut self, tables: &[RedactedTable<'_>], doubts: &mut Vec<Sentence>) {
-        let originals = || tables.iter().map(|table| table.original);
-        let lines = originals().flat_map(output::omitted_lines);
-        let lines: BTreeSet<_> =
-            lines.map(|line| lasting_words(line).into_iter().fold(0, hash)).collect();
-        if !self.columns.is_empty() && !lines.is_subset(&self.omitted_lines) {
-            doubts.push(say(
-                "Originalet har ny text utanför tabellen, som inte publiceras. Kontrollera att den inte \
-                 är en rad med data eller en ny enhet.",
-                "The original has new text outside the table, which is not published. Check that it is \
-                 not a row of data or a new unit.",
-            ));
+    /// Takes over the facts about another file's rules, so that they do not count as new.
+    pub(super) fn merge(&mut self, other: &Self) {
+        if self.columns.is_empty() {
+            self.clone_from(other);
         }
-        let hidden = || originals().flat_map(Table::hidden);
-        let has_hidden_rows = hidden().any(|part| matches!(part, Hidden::Rows(_)));
-        let hidden_columns =
-            hidden().map(|part| if let Hidden::Columns(count) = part { *count } else { 0 }).sum();
-        if (has_hidden_rows && !self.has_hidden_rows) || hidden_columns > self.hidden_columns {
-            doubts.push(say(
-                "Originalet har dolda rader eller kolumner. De blir synliga om ingen regel utelämnar dem.",
-                "The original has hidden rows or columns. They become visible unless a rule leaves them out.",
-            ));
+        for (key, effect) in &other.effects {
+            self.effects.entry(*key).or_insert_with(|| effect.clone());
         }
-        // A corrected copy of the redacted file has no such lines.
-        if !lines.is_empty() {
-            self.omitted_lines = lines;
-        }
-        self.has_hidden_rows = has_hidden_rows;
-        self.hidden_columns = hidden_columns;
-        self.sheets = originals().map(|table| name_hash(&table.source)).collect();
-        self.columns = originals().flat_map(column_hashes).collect();
     }
 
     /// Returns whether the column or sheet that a rule used to leave out is gone, and not renamed.
@@ -171,8 +154,8 @@ impl Effect {
         }
         (known.has_categories() && !self.categories.is_subset(&known.categories)).then(|| {
             say(
-                "släpper igenom ett värde som kolumnen inte har haft förut. Kontrollera om det ska döljas.",
-                "lets through a value that the column has not had before. Check whether it must be hidden.",
+                "släpper igenom ett värde eller format som kolumnen inte har haft förut. Kontrollera om det ska döljas.",
+                "lets through a value or a format that the column has not had before. Check whether it must be hidden.",
             )
         })
     }
@@ -198,19 +181,30 @@ impl Effect {
 /// Returns the hashes of the texts that a filter's columns have outside the `selected` rows.
 pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeSet<u64> {
     let mut hashes = BTreeSet::new();
-    let columns = rule.conditions().flat_map(|filter| find(table, &filter.column));
-    for (_, column) in columns.filter(|(_, column)| column.kind == Kind::Text) {
-        let mut codes = Bits::none(column.values.len() as usize);
-        for row in (0..).take(table.rows).filter(|row| !selected.contains(*row)) {
-            codes.insert(column.code(row as usize));
+    for filter in rule.conditions() {
+        for (_, column) in find(table, &filter.column) {
+            let codes =
+                codes_in(column, (0..).take(table.rows).filter(|row| !selected.contains(*row)));
+            let texts = codes.iter_from(0).map(|code| column.values.text(code));
+            match column.kind {
+                // These may be names, so only their number is recorded.
+                Kind::Text if codes.count() > CATEGORIES_MAX => {
+                    hashes.extend((0..).take(CATEGORIES_MAX + 1));
+                }
+                Kind::Text => hashes.extend(texts.map(name_hash)),
+                Kind::Code | Kind::Number if !filter.comparison.is_order() => {
+                    hashes.extend(texts.filter(|text| !is_blank(text)).map(format_hash));
+                }
+                _ => {}
+            }
         }
-        if codes.count() > CATEGORIES_MAX {
-            // These may be names, so only their number is recorded.
-            return (0..).take(CATEGORIES_MAX + 1).collect();
-        }
-        hashes.extend(codes.iter_from(0).map(|code| name_hash(column.values.text(code))));
     }
-    hashes
+    hashes.into_iter().take(CATEGORIES_MAX + 1).collect()
+}
+
+/// Returns a hash that all codes of one format share. New accounts are ordinary, but new formats are not.
+fn format_hash(code: &str) -> u64 {
+    hash(0, code.trim().replace(char::is_numeric, "0").replace(char::is_alphabetic, "a"))
 }
 
 /// Names a rule without the values of its filter, which may be private.

@@ -1,65 +1,86 @@
-//! Finds the rows that have a personal identity number.
+//! Finds the rows that have a personal identity number, or that lack an organisation's number.
 //!
 //! Invariant: every row that the privacy check would report is among them.
 
-use std::collections::HashSet;
-
 use super::SourceTable;
-use super::selection::{header, rows_flagged, rows_where};
+use super::selection::{codes_in, header, rows_flagged, rows_where};
 use crate::model::column::Column;
+use crate::model::role::{Likeness, likeness};
 use crate::model::table::{Table, fold_name};
 use crate::privacy::{self, Finding};
 use crate::schema::TableSchema;
 use crate::store::bits::Bits;
 use crate::text::kind::Kind;
+use crate::text::sentence::{is_blank, is_listed};
+
+/// How many values decide which of the masked columns has the names.
+const NAMES_SAMPLED: usize = 1_000;
 
 /// Returns the rows of a table that are about a person. `masked` are the columns to mask in them.
 pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
     let mut rows = Bits::none(table.rows);
-    let mut organisations = None;
+    let mut id_columns = Vec::new();
     for column in table.columns.iter().filter(|column| column.kind != Kind::Geometry) {
-        if let Some(flags) = privacy::values_with_identity_numbers(column) {
-            rows.union(&rows_flagged(table, column, &flags));
+        let flags = privacy::values_with_identity_numbers(column);
+        if let Some(flags) = &flags {
+            rows.union(&rows_flagged(table, column, flags));
         }
         if privacy::lists_legal_ids(header(column), column) {
             // A mistyped number still identifies its owner.
             rows.union(&rows_where(table, column, privacy::has_birth_date_number));
-            let found = rows_where(table, column, privacy::has_organisation_number);
-            organisations.get_or_insert_with(|| Bits::none(table.rows)).union(&found);
+            let is_masked = masked.iter().any(|other| other.key == column.key);
+            id_columns.push((is_masked || flags.is_some(), column));
         }
     }
-    let Some(organisations) = organisations else { return rows };
-    let numbered = rows.clone();
-    for column in masked.iter().filter(|column| column.kind == Kind::Text) {
-        rows.union(&rows_of_same_persons(table, column, &numbered, &organisations));
+    let is_name = |column: &&&Column| {
+        column.kind == Kind::Text && id_columns.iter().all(|(_, id)| id.key != column.key)
+    };
+    let names = masked.iter().rev().filter(is_name).max_by_key(|column| {
+        column.different().take(NAMES_SAMPLED).filter(|name| has_legal_form(name)).count()
+    });
+    // A ledger also has the buyer's number, which varies less than the supplier's.
+    let with_organisations = id_columns
+        .iter()
+        .filter(|(_, column)| column.different().any(privacy::has_organisation_number));
+    if let Some((_, ids)) =
+        with_organisations.max_by_key(|(is_personal, column)| (*is_personal, column.ranked))
+        && let Some(names) = names
+    {
+        rows.union(&unidentified_rows(table, ids, names));
     }
     rows
 }
 
-/// Returns the rows with a name that only persons have, so that a row that lacks its number is found.
-fn rows_of_same_persons(
-    table: &Table,
-    column: &Column,
-    persons: &Bits,
-    organisations: &Bits,
-) -> Bits {
-    let values = column.values.len() as usize;
-    let codes_in = |rows: &Bits| {
-        let mut codes = Bits::none(values);
-        rows.iter_from(0).for_each(|row| codes.insert(column.code(row as usize)));
-        codes
-    };
-    let shared = codes_in(organisations);
-    let personal = codes_in(persons);
-    let names = personal
-        .iter_from(0)
-        .filter(|code| !shared.contains(*code))
-        .map(|code| column.values.text(code));
-    let names: HashSet<_> = names.filter(|name| may_be_name(name)).map(fold_name).collect();
-    let flags = (0..)
-        .zip(column.different())
-        .map(|(code, text)| !shared.contains(code) && names.contains(&fold_name(text)));
-    rows_flagged(table, column, &flags.collect::<Vec<_>>())
+/// Returns the rows with a name that nothing shows to be an organisation's. A person's number may be
+/// missing, partial or rounded by a spreadsheet.
+fn unidentified_rows(table: &Table, ids: &Column, names: &Column) -> Bits {
+    let organisations = rows_where(table, ids, |id| {
+        privacy::has_organisation_number(id) || is_foreign_vat_number(id)
+    });
+    let known = codes_in(names, organisations.iter_from(0));
+    let flags = (0..).zip(names.different()).map(|(code, name)| {
+        !(known.contains(code)
+            || is_blank(name)
+            || has_legal_form(name)
+            || likeness(name) == Some(Likeness::Label))
+    });
+    rows_flagged(table, names, &flags.collect::<Vec<_>>())
+}
+
+fn is_foreign_vat_number(id: &str) -> bool {
+    let country = id.trim().get(..2).unwrap_or_default();
+    country != "SE"
+        && country.bytes().all(|byte| byte.is_ascii_uppercase())
+        && id.bytes().filter(u8::is_ascii_digit).count() >= 7
+}
+
+/// Returns whether a name ends or begins with a legal form that no sole trader has.
+fn has_legal_form(name: &str) -> bool {
+    const FORMS: &str = "ab aktiebolag (publ) hb handelsbolag kb kommun region stiftelsen \
+        förening as a/s aps oy gmbh ag bv ltd limited inc llc";
+    let mut words = name.split_whitespace();
+    let ends = [words.next(), words.next_back()];
+    ends.into_iter().flatten().any(|word| is_listed(&word.to_lowercase().replace('.', ""), FORMS))
 }
 
 /// Returns whether a text has the two words that it takes to name a person.

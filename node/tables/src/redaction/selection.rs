@@ -17,6 +17,8 @@ pub(super) struct Selection<'t> {
     pub(super) tables: Vec<RedactedTable<'t>>,
     /// One for each rule.
     pub(super) effects: Vec<Effect>,
+    /// Whether the file already has the masks, and lacks the columns, that the rules would give it.
+    pub(super) is_redacted_copy: bool,
 }
 
 /// A table of the original, with marks on the parts that are removed.
@@ -98,7 +100,9 @@ impl<'t> Selection<'t> {
             ));
         }
         kept.iter_mut().for_each(RedactedTable::mask_repeated_names);
-        Ok(Self { tables: kept, effects })
+        let changes_columns = rules.iter().any(|rule| !rule.columns.is_empty());
+        let is_redacted_copy = changes_columns && kept.iter().all(RedactedTable::keeps_its_columns);
+        Ok(Self { tables: kept, effects, is_redacted_copy })
     }
 }
 
@@ -126,6 +130,16 @@ impl<'t> RedactedTable<'t> {
 
     pub(super) fn rows(&self) -> impl Iterator<Item = u32> {
         (0..).take(self.original.rows).filter(|row| !self.dropped_rows.contains(*row))
+    }
+
+    fn keeps_its_columns(&self) -> bool {
+        let is_masked_already = |column: &RedactedColumn<'_>| {
+            column.mask.is_none_or(|rows| {
+                !rows.is_empty()
+                    && rows.iter_from(0).all(|row| column.original.value(row as usize) == MASK)
+            })
+        };
+        self.dropped_columns.is_empty() && self.columns().iter().all(is_masked_already)
     }
 
     fn apply(&mut self, rule: &Rule, task: &Task, effect: &mut Effect) -> Result<(), Sentence> {
@@ -223,6 +237,13 @@ fn demand<'t>(table: &'t Table, name: &str) -> Result<Vec<(usize, &'t Column)>, 
 /// Returns the rows whose cell meets a condition, which is tested once for each distinct value.
 pub(super) fn rows_where(table: &Table, column: &Column, holds: impl FnMut(&str) -> bool) -> Bits {
     rows_flagged(table, column, &column.different().map(holds).collect::<Vec<_>>())
+}
+
+/// Returns the codes that a column has in some rows.
+pub(super) fn codes_in(column: &Column, rows: impl Iterator<Item = u32>) -> Bits {
+    let mut codes = Bits::none(column.values.len() as usize);
+    rows.for_each(|row| codes.insert(column.code(row as usize)));
+    codes
 }
 
 /// Returns the rows whose code is flagged.

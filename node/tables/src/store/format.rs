@@ -29,7 +29,7 @@ use crate::limits::{
 use crate::model::column::{Column, Heading, Values};
 use crate::model::crs::Crs;
 use crate::model::infer::{Clues, Notation};
-use crate::model::table::{HeadRow, Hidden, Table};
+use crate::model::table::{BrokenRows, HeadRow, Hidden, Table};
 use crate::schema::{ChartChoice, Dialect, Meaning, Status, TableSchema};
 use crate::store::Storage;
 use crate::store::field::{Facts, Field};
@@ -92,6 +92,8 @@ struct TableFields {
     head: Vec<HeadRow>,
     #[serde(skip)]
     row_numbers: Vec<usize>,
+    #[serde(skip)]
+    broken_rows: BrokenRows,
 }
 
 #[derive(Serialize)]

@@ -117,6 +117,7 @@ async fn a_script_cannot_add_a_column_and_staff_download_only_the_redacted_form(
     expect(&steward.put("name=natt.csv&anyway=true", &wider).await, 409, "nobody has reviewed");
     let (held, _) = only_waiting(&steward.node).await;
     expect(&call(&steward.node, "GET", &format!("{held}/file")).await, 200, "***;***");
+    expect(&steward.put("name=maj.csv", &wider).await, 409, "nobody has reviewed");
 }
 
 #[tokio::test]

@@ -365,3 +365,25 @@ async fn every_month_is_redacted_by_the_rules_for_every_file() {
     assert!(!ledger.public(2).await.unwrap().contains("Strand"));
     assert_eq!(ledger.run().await, ["unchanged", "unchanged", "held"]);
 }
+
+#[tokio::test]
+async fn a_rule_for_any_month_reaches_the_next_and_one_for_every_file_reaches_all() {
+    let ledger = Ledger::with_two_months().await;
+    let drop_row = async |name: &str, id: &str| {
+        let path = format!("/api/v1/datasets/{}/redaction?name={name}&future=true", ledger.dataset);
+        let rules = json!({"rules": [{"action": "drop-rows", "filter": {"id": id}}]}).to_string();
+        assert_eq!(
+            write(&ledger.node, "PATCH", &path, "application/json", &rules).await.status,
+            200
+        );
+    };
+    let rows = async |month| ledger.public(month).await.unwrap().lines().count() - 1;
+    drop_row("m-02.csv", "2").await;
+    drop_row("m-01.csv", "1").await;
+    ledger.export(3, &table(20, 3));
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged", "published"]);
+    drop_row("*", "3").await;
+    ledger.export(4, &table(20, 1));
+    assert_eq!(ledger.run().await, ["published", "published", "published", "held"], "a copy");
+    assert_eq!([rows(1).await, rows(2).await, rows(3).await], [18, 18, 17]);
+}

@@ -1,6 +1,7 @@
 //! Reads an edition under its file's redaction rules.
 
 use dela_files::{Files, Instructions, Received};
+use dela_protocol::api::NewJob;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::redaction::{self, Report, Rule, SourceTable, Task, is_notice};
 use dela_tables::schema::{Dialect, TableSchema};
@@ -45,6 +46,17 @@ impl Publisher {
             && rules.before.are_unset()
             && matches!(options.redaction, None | Some(RedactionChange::Add(_)));
         let Some(dataset) = options.dataset.filter(|_| is_open) else {
+            if let Some(dataset) = options.dataset.filter(|_| options.series.is_some()) {
+                let read = move |this: &Self| this.redaction_rules(dataset, NewJob::EVERY_FILE);
+                let is_replaced =
+                    !matches!(options.redaction, None | Some(RedactionChange::Add(_)));
+                let for_every_file = self.blocking(read).await?;
+                if is_replaced {
+                    rules.after.merged_at = rules.after.merged_at.max(rules.after.changed_at);
+                } else {
+                    rules.after.merge([&for_every_file])?;
+                }
+            }
             // Uploading the public bytes again repairs the file.
             let is_public = shared.first() == Some(&received.file) && !rules.hides_more();
             if is_public && self.was_redacted(options, received.file).await? {
@@ -53,25 +65,22 @@ impl Publisher {
             }
             return self.read_under(received, rules, options).await;
         };
-        let series = options.series.clone();
-        let (mut source, mut base) =
-            self.blocking(move |this| this.rules_of_series(dataset, series)).await?;
-        rules.after = base.changed(options.redaction.as_ref(), options.language)?;
+        let inherit = |tables: Vec<SourceTable>| {
+            let series = options.series.clone();
+            self.blocking(move |this| this.inherited_rules(dataset, series.as_deref(), &tables))
+        };
+        let (_, of_series) = inherit(Vec::new()).await?;
+        rules.after = of_series.changed(options.redaction.as_ref(), options.language)?;
         let mut file = self.read_under(received, rules.clone(), options).await?;
-        let tables = file.source_tables();
-        let has_tables = !tables.is_empty();
-        let similar =
-            self.blocking(move |this| this.rules_of_similar_file(dataset, &tables)).await?;
-        if let Some(found) =
-            similar.filter(|(_, found)| has_tables && found.changed_at > base.changed_at)
-        {
-            (source, base) = found;
+        // Its columns are known only now.
+        let (source, base) = inherit(file.source_tables()).await?;
+        if base != of_series {
             rules.after = base.changed(options.redaction.as_ref(), options.language)?;
             file = self.read_under(file.into_submitted(), rules.clone(), options).await?;
         }
         file.rules.is_changed = rules.after.changed_at != base.changed_at;
-        if let Some(redacted) = file.redacted.as_mut().filter(|_| base.are_in_force()) {
-            redacted.inherited_from = Some(source);
+        if let Some(redacted) = &mut file.redacted {
+            redacted.inherited_from = source;
         }
         Ok(file)
     }

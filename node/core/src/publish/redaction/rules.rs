@@ -39,6 +39,8 @@ pub struct StoredRules {
     pub changed_at: Option<Timestamp>,
     /// When a rule was last added.
     pub(super) tightened_at: Option<Timestamp>,
+    /// Other files' rules up to this time have been taken over, or left out on purpose.
+    pub(super) merged_at: Option<Timestamp>,
     /// Whether the file has had other rules, which this node no longer knows.
     #[serde(skip)]
     pub is_lost: bool,
@@ -88,7 +90,33 @@ impl StoredRules {
         let is_known = |rule| self.redaction.rules.iter().any(|known| known.covers(rule));
         let hides_more = !self.is_lost && !redaction.rules.iter().all(is_known);
         let tightened_at = if hides_more { changed_at } else { self.tightened_at };
-        Ok(Self { redaction, changed_at, tightened_at, is_lost })
+        let is_kept = |rule| redaction.rules.iter().any(|new| new.covers(rule));
+        let merged_at =
+            if self.redaction.rules.iter().all(is_kept) { self.merged_at } else { changed_at };
+        Ok(Self { redaction, changed_at, tightened_at, merged_at, is_lost })
+    }
+
+    /// Adds the rules that other files have got since this one last took over any.
+    pub(super) fn merge<'a>(
+        &mut self,
+        others: impl IntoIterator<Item = &'a Self>,
+    ) -> Result<(), PublishError> {
+        let since = self.merged_at;
+        for other in others.into_iter().filter(|other| other.is_lost || other.tightened_at > since)
+        {
+            let before = self.redaction.rules.clone();
+            self.redaction.merge(&other.redaction).map_err(|reason| {
+                refused(reason.english, "remove some rules from the dataset's files")
+            })?;
+            self.is_lost |= other.is_lost;
+            self.merged_at = self.merged_at.max(other.tightened_at);
+            if self.redaction.rules != before {
+                let later = self.changed_at.map(|at| at.after(Duration::from_millis(1)));
+                self.changed_at = later.max(other.changed_at);
+                self.tightened_at = self.changed_at;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -156,35 +184,31 @@ impl Publisher {
         Ok(earlier)
     }
 
-    /// Returns the rules of the previous file in a series, unless those for every file of a job are newer.
-    pub(super) fn rules_of_series(
+    /// Returns the rules that a new file starts with, and the file that they come from: the previous one
+    /// in its series, or else the last with the same columns. Rules that were since added to other such
+    /// files are included.
+    pub(super) fn inherited_rules(
         &self,
         dataset: EntityId,
-        previous: Option<String>,
-    ) -> Result<(String, StoredRules), PublishError> {
-        let Some(previous) = previous else { return Ok(Default::default()) };
-        let rules = self.rules_for(dataset, NewJob::EVERY_FILE, Some(&previous))?;
-        let is_own = rules.changed_at == self.redaction_rules(dataset, &previous)?.changed_at;
-        Ok((if is_own { previous } else { NewJob::EVERY_FILE.to_owned() }, rules))
-    }
-
-    /// Finds the newest rules among the dataset's files that are of the same kind as these tables.
-    pub(super) fn rules_of_similar_file(
-        &self,
-        dataset: EntityId,
+        series: Option<&str>,
         tables: &[SourceTable],
-    ) -> Result<Option<(String, StoredRules)>, PublishError> {
-        let mut found = Vec::new();
-        for file in self.own_files.signed(&dataset)? {
+    ) -> Result<(Option<String>, StoredRules), PublishError> {
+        let mut sources = Vec::new();
+        for name in series.into_iter().flat_map(|previous| [previous, NewJob::EVERY_FILE]) {
+            sources.push((name.to_owned(), self.redaction_rules(dataset, name)?));
+        }
+        for file in
+            self.own_files.signed(&dataset)?.into_iter().rev().filter(|_| !tables.is_empty())
+        {
             let rules = self.redaction_rules(dataset, &file.name)?;
             if rules.is_lost || rules.redaction.is_made_for(tables) {
-                let issued_at = file.newest().map(|edition| edition.issued_at);
-                found.push((issued_at, file.name, rules));
+                sources.push((file.name, rules));
             }
         }
-        let newest =
-            found.into_iter().max_by_key(|(issued_at, _, rules)| (rules.changed_at, *issued_at));
-        Ok(newest.map(|(_, name, rules)| (name, rules)))
+        let mut rules = sources.first().map(|(_, first)| first.clone()).unwrap_or_default();
+        rules.merge(sources.iter().map(|(_, other)| other))?;
+        let source = sources.into_iter().find(|(_, other)| other.are_in_force());
+        Ok((source.map(|(name, _)| name), rules))
     }
 
     /// Stores a file's rules. The caller holds the publishing lock.

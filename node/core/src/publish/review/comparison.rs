@@ -65,23 +65,35 @@ impl Publisher {
                 public.filter(|_| is_doubtful).map(|public| plan.doubtful(signed, public, &guard));
         } else {
             result.contract = self.stored_contract(dataset, name)?;
-            if let Some(previous) = plan
-                .options
-                .series
-                .as_ref()
-                .and_then(find)
-                .filter(|_| !result.contract.contract.has_table())
-            {
+            let inherited =
+                plan.file.redacted().and_then(|redacted| redacted.inherited_from.as_ref());
+            let previous = plan.options.series.iter().chain(inherited).find_map(find);
+            if let Some(previous) = previous.filter(|_| !result.contract.contract.has_table()) {
                 result.contract.contract =
                     self.current_contract(dataset, previous, &guard)?.contract;
                 result.is_next_file = true;
             }
             result.concerns = plan.first_concerns(&result.contract);
-            // The file may have left with its dataset, which a job must not use to change it.
-            if result.is_next_file || plan.options.submitter.is_unattended() {
-                let check =
-                    if result.is_next_file { Contract::check_next_file } else { Contract::check };
-                result.concerns.extend(plan.deviations(check, &result.contract, &guard));
+            if result.is_next_file {
+                result.concerns.extend(plan.deviations(
+                    Contract::check_next_file,
+                    &result.contract,
+                    &guard,
+                ));
+                for other in &files {
+                    let other = self.current_contract(dataset, other, &guard)?.contract;
+                    result.concerns.extend(
+                        result
+                            .contract
+                            .contract
+                            .check_overlap(&other, &plan.profile)
+                            .map(Concern::from),
+                    );
+                }
+                result.concerns.dedup();
+            } else if plan.options.submitter.is_unattended() {
+                // The file may have left with its dataset, which a job must not use to change it.
+                result.concerns.extend(plan.deviations(Contract::check, &result.contract, &guard));
             }
         }
         let from_job =

@@ -133,7 +133,7 @@ fn other_table(sheet: &Sheet<'_>, layout: &Layout, repeated: &[usize]) -> Option
     gaps().take(LAYOUT_SAMPLE_ROWS).find_map(begins)
 }
 
-/// Finds a row of delimited text that has more cells than the header, a last row that is cut off,
+/// Finds a row of delimited text that has more cells than the header, a row that is cut off or split,
 /// or a majority of rows that the delimiter does not split.
 fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Option<Doubt> {
     let length = |row: usize| around.lengths.get(row).map_or(0, |cells| usize::from(*cells));
@@ -172,6 +172,11 @@ fn uneven_row(sheet: &Sheet<'_>, layout: &Layout, around: &SheetContext) -> Opti
     let unsplit = || data.clone().filter(|row| expected > 1 && length(*row) == 1);
     if unsplit().count() * 2 > data.len() {
         return unsplit().next().map(Doubt::Short);
+    }
+    // Many short rows are headings, and not pieces of rows.
+    let broken = || super::broken_rows::find(layout, &around.lengths);
+    if let Some(row) = broken().next().filter(|_| broken().count() * 20 <= data.len()) {
+        return Some(Doubt::Short(row));
     }
     let last = data.end - 1;
     let are_others_full = (data.start..last).all(|row| length(row) >= expected);
