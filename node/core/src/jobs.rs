@@ -148,6 +148,15 @@ impl Jobs {
         Ok(self.view(self.read(id, |entry| self.snapshot(entry))?))
     }
 
+    /// Returns whether a job is defined with this file name, which may be that for every file.
+    pub fn has_file(&self, dataset: EntityId, name: &str) -> bool {
+        self.0
+            .entries
+            .lock()
+            .values()
+            .any(|job| job.dataset == dataset && job.definition.file == name)
+    }
+
     /// Returns a job's latest runs.
     pub fn log(&self, id: &str) -> Result<JobLog, JobError> {
         let mut log = JobLog::default();

@@ -156,10 +156,27 @@ impl Contract {
         found
     }
 
-    /// Finds that the next file of a series has the rows of the file whose contract is `other`.
+    /// Finds that a file of a series has got the rows of the file whose contract is `other`, so that sums
+    /// would count them twice.
     pub fn check_overlap(&self, other: &Self, edition: &Profile) -> Option<Deviation> {
         let is_allowed = self.habits.files_overlap || self.relaxed.contains(&Rule::Repeats);
-        rows::check_copy(other.tables.first()?, edition.tables.first()?).filter(|_| !is_allowed)
+        (!is_allowed && other.last_rows()?.shares_most(&edition.tables.first()?.sketch)).then(
+            || {
+                Rule::Repeats.broken(say(
+                    "Många av raderna finns redan i en annan fil i samma serie.",
+                    "Many of the rows are already in another file of the same series.",
+                ))
+            },
+        )
+    }
+
+    /// Returns whether the published editions of two files already share most of their rows.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.last_rows().zip(other.last_rows()).is_some_and(|(own, other)| own.shares_most(other))
+    }
+
+    fn last_rows(&self) -> Option<&profile::RowSketch> {
+        Some(&self.tables.first()?.editions.first()?.sketch)
     }
 
     /// Forgets the rows of all editions but the last, which is the first of its own file.
@@ -169,7 +186,7 @@ impl Contract {
             if let [new, last, ..] = &*table.editions {
                 self.habits.files_overlap |= new.is_reviewed
                     && new.digest != last.digest
-                    && rows::overlap(&new.sketch, &last.sketch);
+                    && new.sketch.shares_most(&last.sketch);
             }
             table.editions.truncate(1);
         }

@@ -272,19 +272,27 @@ fn incomplete_and_oversized_rules_and_those_with_an_identity_number_are_refused(
 
 #[test]
 fn the_suggested_mask_has_the_number_and_the_name() {
-    let read = tables(LEDGER.as_bytes());
+    let read = tables(LEDGER.replace("nämnd", "namnd").as_bytes());
     assert_eq!(suggested_mask(&[read[0].schema()], &findings(&read)), ["leverantör", "orgnr"]);
 }
 
 #[test]
 fn a_name_is_masked_unless_something_shows_that_it_is_an_organisations() {
     let file = "kopare_orgnr;leverantör;orgnr\n".to_owned()
-        + &["Verket;556036-0793", "Verket;", "Müller;DE811569869", "Berit Zyx;", "Zyx;1,21E+09"]
-            .map(|row| format!("556000-0001;{row}\n"))
-            .concat();
+        + &[
+            "Verket;556036-0793",
+            "Verket;",
+            "Müller;DE811569869",
+            "Berit Zyx;",
+            "Zyx;1,21E+09",
+            "Carl Zyx;124212-1212",
+            "Dora Zyx;999999-9999",
+        ]
+        .map(|row| format!("556000-0001;{row}\n"))
+        .concat();
     let table = run(&task("f.csv", &[mask("leverantör orgnr")]), file).table();
-    let names: Vec<_> = (0..5).map(|row| table.columns()[1].value(row)).collect();
-    assert_eq!(names, ["Verket", "Verket", "Müller", "***", "***"]);
+    let names: Vec<_> = (0..7).map(|row| table.columns()[1].value(row)).collect();
+    assert_eq!(names, ["Verket", "Verket", "Müller", "***", "***", "***", "***"]);
 }
 
 #[test]

@@ -232,6 +232,8 @@ async fn change_redaction(
     options.dataset = Some(dataset);
     options.name = app.publisher.name_or_only_file(dataset, name).await?;
     about.file(&options.name);
+    let may_be_future =
+        may_be_future || app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, &options.name));
     let work = async move {
         let publisher = &app.publisher;
         let Some(plan) = publisher.prepare_redaction(options.clone()).await? else {

@@ -2,7 +2,7 @@
 
 use super::history::{EditionFigures, Habits, RECENT, TableHistory};
 use super::periods::{self, day_text};
-use super::profile::{RowSketch, TableProfile};
+use super::profile::TableProfile;
 use super::structure::warning_hash;
 use super::{Deviation, Rule, percent, share};
 use crate::text::sentence::{say, sentence};
@@ -179,22 +179,6 @@ fn check_repeats(known: &TableHistory, table: &TableProfile) -> Option<Deviation
         Rule::Repeats.broken(sentence!(
             "{now} av raderna upprepar en annan rad, mot högst {usual} tidigare.",
             "{now} of the rows repeat another row, compared with at most {usual} before."
-        ))
-    })
-}
-
-/// Returns whether two files have many rows in common.
-pub(super) fn overlap(one: &RowSketch, other: &RowSketch) -> bool {
-    one.overlap(other).similarity() > 0.3
-}
-
-/// Finds that the next file of a series repeats another, so that sums would count it twice.
-pub(super) fn check_copy(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
-    let last = known.editions.first().filter(|_| table.rows > FEW_ROWS)?;
-    overlap(&last.sketch, &table.sketch).then(|| {
-        Rule::Repeats.broken(say(
-            "Många av raderna finns redan i en annan fil i samma serie.",
-            "Many of the rows are already in another file of the same series.",
         ))
     })
 }

@@ -48,6 +48,17 @@ impl<const K: usize> Sketch<K> {
         self.0.iter().any(|hash| other.0.binary_search(hash).is_ok())
     }
 
+    /// Returns whether most of the smaller set is in the larger.
+    pub(super) fn shares_most(&self, other: &Self) -> bool {
+        const SHARED_MIN: usize = 4;
+        // Both samples are complete up to this hash.
+        let bound =
+            self.0.get(K - 1).into_iter().chain(other.0.get(K - 1)).min().unwrap_or(&u32::MAX);
+        let sampled = |sketch: &Self| sketch.0.partition_point(|hash| hash <= bound);
+        let shared = self.0.iter().filter(|hash| other.0.binary_search(hash).is_ok()).count();
+        shared >= SHARED_MIN && shared * 2 > sampled(self).min(sampled(other))
+    }
+
     pub(crate) fn overlap(&self, other: &Self) -> Overlap {
         let union: BTreeSet<u32> = self.0.iter().chain(&other.0).copied().collect();
         let differs = |hash: &&u32| {

@@ -33,6 +33,9 @@ pub(crate) fn has_birth_date_number(text: &str) -> bool {
         .any(|number| number.is_valid() || (number.has_date && number.spelling < Spelling::Nine))
 }
 
+/// Returns whether a text has a valid organisation number that is no placeholder, as 999999-9999 is.
 pub(crate) fn has_organisation_number(text: &str) -> bool {
-    candidates(text).any(|number| number.has_organisation_month())
+    candidates(text).any(|id| {
+        id.has_organisation_month() && id.has_check_digit() && id.number % 1_111_111_111 != 0
+    })
 }

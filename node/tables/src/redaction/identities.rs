@@ -13,6 +13,9 @@ use crate::store::bits::Bits;
 use crate::text::kind::Kind;
 use crate::text::sentence::{is_blank, is_listed};
 
+/// A number with more names than this stands for any one-time supplier.
+const NAMES_PER_NUMBER_MAX: usize = 5;
+
 /// How many values decide which of the masked columns has the names.
 const NAMES_SAMPLED: usize = 1_000;
 
@@ -54,15 +57,28 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
 /// Returns the rows with a name that nothing shows to be an organisation's. A person's number may be
 /// missing, partial or rounded by a spreadsheet.
 fn unidentified_rows(table: &Table, ids: &Column, names: &Column) -> Bits {
-    let organisations = rows_where(table, ids, |id| {
-        privacy::has_organisation_number(id) || is_foreign_vat_number(id)
-    });
-    let known = codes_in(names, organisations.iter_from(0));
+    let is_valid: Vec<bool> = ids
+        .different()
+        .map(|id| privacy::has_organisation_number(id) || is_foreign_vat_number(id))
+        .collect();
+    let mut owners = vec![Vec::new(); is_valid.len()];
+    for row in rows_flagged(table, ids, &is_valid).iter_from(0).map(|row| row as usize) {
+        let name = names.code(row);
+        if let Some(owners) = owners.get_mut(ids.code(row) as usize)
+            && owners.len() <= NAMES_PER_NUMBER_MAX
+            && !owners.contains(&name)
+        {
+            owners.push(name);
+        }
+    }
+    owners.retain(|owners| owners.len() <= NAMES_PER_NUMBER_MAX);
+    let organisations = Bits::of(names.values.len() as usize, &owners.concat());
+    let persons =
+        codes_in(names, rows_where(table, ids, privacy::has_birth_date_number).iter_from(0));
     let flags = (0..).zip(names.different()).map(|(code, name)| {
-        !(known.contains(code)
-            || is_blank(name)
-            || has_legal_form(name)
-            || likeness(name) == Some(Likeness::Label))
+        let is_organisation =
+            (organisations.contains(code) && !persons.contains(code)) || has_legal_form(name);
+        !(is_organisation || is_blank(name) || likeness(name) == Some(Likeness::Label))
     });
     rows_flagged(table, names, &flags.collect::<Vec<_>>())
 }
@@ -107,7 +123,8 @@ pub fn suggested_mask(schemas: &[TableSchema], findings: &[Finding]) -> Vec<Stri
         "telefon",
         "e-post",
     ];
-    const IMPERSONAL: [&str; 6] = ["konto", "account", "kommun", "förvaltning", "köpare", "kopare"];
+    const IMPERSONAL: [&str; 8] =
+        ["konto", "account", "kommun", "förvaltning", "köpare", "kopare", "nämnd", "namnd"];
     let mut suggested = Vec::new();
     for (index, schema) in schemas.iter().enumerate() {
         let found = findings.iter().filter(|finding| finding.table == index);

@@ -189,7 +189,9 @@ async fn the_rules_follow_a_new_name_reach_a_similar_file_and_outlast_a_removal(
     for name in ["natt.csv", "juni.csv"] {
         steward.send("DELETE", &format!("/files?name={name}&personal_data=true"), "").await;
     }
-    expect(&steward.put("name=juni.csv&anyway=true", &ledger(43)).await, 200, "***");
+    for name in ["juli.csv", "juni.csv"] {
+        expect(&steward.put(&format!("name={name}&anyway=true"), &ledger(43)).await, 200, "***");
+    }
 }
 
 #[tokio::test]

@@ -370,7 +370,7 @@ async fn every_month_is_redacted_by_the_rules_for_every_file() {
 async fn a_rule_for_any_month_reaches_the_next_and_one_for_every_file_reaches_all() {
     let ledger = Ledger::with_two_months().await;
     let drop_row = async |name: &str, id: &str| {
-        let path = format!("/api/v1/datasets/{}/redaction?name={name}&future=true", ledger.dataset);
+        let path = format!("/api/v1/datasets/{}/redaction?name={name}", ledger.dataset);
         let rules = json!({"rules": [{"action": "drop-rows", "filter": {"id": id}}]}).to_string();
         assert_eq!(
             write(&ledger.node, "PATCH", &path, "application/json", &rules).await.status,
@@ -386,4 +386,25 @@ async fn a_rule_for_any_month_reaches_the_next_and_one_for_every_file_reaches_al
     ledger.export(4, &table(20, 1));
     assert_eq!(ledger.run().await, ["published", "published", "published", "held"], "a copy");
     assert_eq!([rows(1).await, rows(2).await, rows(3).await], [18, 18, 17]);
+}
+
+#[tokio::test]
+async fn a_column_that_is_left_out_of_every_file_holds_none() {
+    let ledger = Ledger::with_two_months().await;
+    let path = format!("/api/v1/datasets/{}/redaction?name=*", ledger.dataset);
+    let rules = r#"{"rules": [{"action": "drop-columns", "columns": ["badplats"]}]}"#;
+    assert_eq!(write(&ledger.node, "PATCH", &path, "application/json", rules).await.status, 200);
+    ledger.export(2, &table(21, 2));
+    assert_eq!(ledger.run().await, ["published", "published"]);
+    assert!(!ledger.public(1).await.unwrap().contains("Strand"));
+}
+
+#[tokio::test]
+async fn a_month_that_is_exported_with_another_month_in_it_is_held() {
+    let ledger = Ledger::with_two_months().await;
+    let january = table(20, 1);
+    for month in [2, 3] {
+        ledger.export(month, &(table(100, month as u64) + january.split_once('\n').unwrap().1));
+    }
+    assert_eq!(ledger.run().await, ["unchanged", "held", "held"]);
 }

@@ -5,11 +5,13 @@
 //! - Each redacted edition is signed with the time of its rules. Stored rules that are older, as after
 //!   a restore, count as lost.
 
+use std::cmp::Reverse;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use dela_catalogue::language::Language;
 use dela_files::EditionSchema;
+use dela_os::atomic_file::list_folder;
 use dela_os::clock::now;
 use dela_os::data_folder;
 use dela_os::state_file::{StateFile, Stored};
@@ -121,9 +123,12 @@ impl StoredRules {
 }
 
 impl Publisher {
+    fn rules_folder(&self) -> PathBuf {
+        self.index.reader().removals().data_folder().join(data_folder::REDACTIONS)
+    }
+
     fn rules_path(&self, dataset: EntityId, name: &str) -> PathBuf {
-        let folder = self.index.reader().removals().data_folder().join(data_folder::REDACTIONS);
-        folder.join(format!("{dataset}-{}", name_hash(name)))
+        self.rules_folder().join(format!("{dataset}-{}", name_hash(name)))
     }
 
     /// Returns the redaction rules of a file, which need not be shared yet. Reads the disk.
@@ -205,8 +210,23 @@ impl Publisher {
                 sources.push((file.name, rules));
             }
         }
-        let mut rules = sources.first().map(|(_, first)| first.clone()).unwrap_or_default();
-        rules.merge(sources.iter().map(|(_, other)| other))?;
+        // Removed files are among these.
+        let mut stored = Vec::new();
+        for path in list_folder(&self.rules_folder())? {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            if name.starts_with(&dataset.to_string()) && path.extension().is_none() {
+                stored.extend(
+                    RULES
+                        .read(&path)?
+                        .present()
+                        .filter(|rules| rules.redaction.is_made_for(tables)),
+                );
+            }
+        }
+        stored.sort_by_key(|rules| Reverse(rules.changed_at));
+        let all = || sources.iter().map(|(_, rules)| rules).chain(&stored);
+        let mut rules = all().next().cloned().unwrap_or_default();
+        rules.merge(all())?;
         let source = sources.into_iter().find(|(_, other)| other.are_in_force());
         Ok((source.map(|(name, _)| name), rules))
     }

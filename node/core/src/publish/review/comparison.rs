@@ -80,21 +80,14 @@ impl Publisher {
                     &result.contract,
                     &guard,
                 ));
-                for other in &files {
-                    let other = self.current_contract(dataset, other, &guard)?.contract;
-                    result.concerns.extend(
-                        result
-                            .contract
-                            .contract
-                            .check_overlap(&other, &plan.profile)
-                            .map(Concern::from),
-                    );
-                }
-                result.concerns.dedup();
             } else if plan.options.submitter.is_unattended() {
                 // The file may have left with its dataset, which a job must not use to change it.
                 result.concerns.extend(plan.deviations(Contract::check, &result.contract, &guard));
             }
+        }
+        if result.is_next_file || plan.options.series.is_some() {
+            let others = files.iter().filter(|file| file.name != *name);
+            result.concerns.extend(self.overlap(plan, dataset, others, &guard, &result)?);
         }
         let from_job =
             result.contract.job_edition.filter(|_| plan.options.submitter == Submitter::Job);
@@ -107,6 +100,27 @@ impl Publisher {
             plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
         result.concerns.splice(..0, result.review.clone());
         Ok(result)
+    }
+
+    /// Returns a concern if an edition newly repeats the rows of another file in its series.
+    fn overlap<'a>(
+        &self,
+        plan: &EditionPlan,
+        dataset: EntityId,
+        others: impl Iterator<Item = &'a DataFile>,
+        guard: &Guard,
+        comparison: &Comparison,
+    ) -> Result<Option<Concern>, PublishError> {
+        let own = &comparison.contract.contract;
+        for other in others {
+            let other = self.current_contract(dataset, other, guard)?.contract;
+            let is_known = comparison.public.is_some() && own.overlaps(&other);
+            if let Some(deviation) = own.check_overlap(&other, &plan.profile).filter(|_| !is_known)
+            {
+                return Ok(Some(deviation.into()));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns the concerns about the next edition of a shared file.
@@ -197,13 +211,14 @@ impl EditionPlan {
         let is_prose = ["txt", "md"].contains(&extension.as_str())
             && contract.contract.column_names().count() == 1
             && self.shape().columns(0).len() == 1;
+        let rules = &self.file.rules;
+        let hides_more = rules.hides_more() && (rules.is_changed || contract.approved.is_some());
+        let is_same_original =
+            contract.approved == Some(contract.published_form(self.file.submitted().file));
         let is_intended = |rule: Rule| match rule {
+            _ if hides_more && is_same_original => true,
             Rule::Columns | Rule::NewColumns | Rule::Wording | Rule::Damage if is_prose => true,
-            Rule::Columns | Rule::Wording
-                if self.file.rules.hides_more() && self.file.rules.is_changed =>
-            {
-                true
-            }
+            Rule::Columns | Rule::Wording if hides_more => true,
             Rule::Columns | Rule::Types | Rule::Wording => is_restated,
             Rule::NewColumns => is_restated || options.is_public_link,
             Rule::Contacts => options.is_public_link,
@@ -288,8 +303,13 @@ impl EditionPlan {
             if !self.options.submitter.is_unattended() && !self.is_held {
                 next.contract.forget_personal_data();
             }
-            let approval =
-                if concerns.is_empty() { Approval::Automatic } else { Approval::Reviewed };
+            let approval = if concerns.is_empty()
+                && !(self.file.rules.hides_more() && contract.approved.is_some())
+            {
+                Approval::Automatic
+            } else {
+                Approval::Reviewed
+            };
             next.learn(hash, &self.profile, approval);
             if self.comparison.is_next_file {
                 next.contract.begin_next_file();
