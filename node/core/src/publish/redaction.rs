@@ -30,7 +30,7 @@ pub enum RedactionChange {
     Reviewed {
         /// The rules, and the layout that an earlier reading has recorded.
         redaction: Box<Redaction>,
-        /// The time of the stored rules that the reviewer has seen.
+        /// The time of the stored or inherited rules that the reviewer has seen.
         seen: Option<Timestamp>,
     },
 }
@@ -54,6 +54,8 @@ pub(crate) struct PlannedRules {
     pub(crate) before: StoredRules,
     /// Its rules once the edition is signed.
     pub(crate) after: StoredRules,
+    /// The time of the rules that the submitter starts from, which may be another file's.
+    pub(crate) seen: Option<Timestamp>,
     /// Whether the submitter has changed them.
     pub(crate) is_changed: bool,
     /// The public edition that was redacted, if no new file was submitted.

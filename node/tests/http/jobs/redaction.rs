@@ -221,3 +221,23 @@ async fn a_mistyped_file_column_or_value_changes_nothing() {
     assert_eq!(fs::read(steward.rules_file()).unwrap(), before);
     assert!(steward.public().await.contains("Vård") && waiting(&steward.node).await.is_empty());
 }
+
+#[tokio::test]
+async fn a_review_of_a_new_file_gets_the_rule_that_a_colleague_adds_meanwhile() {
+    let steward = Steward::with_redaction().await;
+    let dataset = steward.dataset.to_string();
+    let browser = Browser::sign_in(&steward.node).await;
+    let post = async |path: &str, fields: &[(&str, &str)]| {
+        let fields = [&[("dataset", dataset.as_str())], fields].concat();
+        browser.follow(&browser.post(&format!("/share/files/{path}?lang=en"), &fields).await).await
+    };
+    browser.send_file(&dataset, "maj.csv", &ledger(41)).await;
+    post("review", &[("do", "place"), ("placement", "adds")]).await;
+    post("review", &[("do", "redact-parts"), ("dropped", "notering"), ("dropped", "orgnr")]).await;
+    expect(&steward.redact("", &without_social()).await, 200, "Social");
+    expect(&post("share", &[("anyway", "yes")]).await, 200, "Leave out rows where enhet");
+    post("share", &[("anyway", "yes")]).await;
+    let public = get(&steward.node, &format!("/dataset/{dataset}/file/maj.csv")).await;
+    expect(&public, 200, "namn;enhet;belopp\n");
+    assert!(!public.text().contains("Vård"));
+}

@@ -27,6 +27,7 @@ impl Publisher {
         let after = before.changed(options.redaction.as_ref(), options.language)?;
         Ok(PlannedRules {
             is_changed: after.changed_at != before.changed_at,
+            seen: before.changed_at,
             before,
             after,
             rewrites: None,
@@ -44,7 +45,7 @@ impl Publisher {
         let shared = self.shared_hashes(options).await?;
         let is_open = shared.is_empty()
             && rules.before.are_unset()
-            && matches!(options.redaction, None | Some(RedactionChange::Add(_)));
+            && !matches!(options.redaction, Some(RedactionChange::Replace(_)));
         let Some(dataset) = options.dataset.filter(|_| is_open) else {
             if let Some(dataset) = options.dataset.filter(|_| options.series.is_some()) {
                 let read = move |this: &Self| this.redaction_rules(dataset, NewJob::EVERY_FILE);
@@ -78,6 +79,7 @@ impl Publisher {
             rules.after = base.changed(options.redaction.as_ref(), options.language)?;
             file = self.read_under(file.into_submitted(), rules.clone(), options).await?;
         }
+        file.rules.seen = base.changed_at;
         file.rules.is_changed = rules.after.changed_at != base.changed_at;
         if let Some(redacted) = &mut file.redacted {
             redacted.inherited_from = source;
@@ -235,7 +237,7 @@ impl ReadFile {
     pub fn reviewed_under(&self, rules: Vec<Rule>) -> RedactionChange {
         let mut redaction = Box::new(self.rules.after.redaction.clone());
         redaction.rules = rules;
-        RedactionChange::Reviewed { redaction, seen: self.rules.before.changed_at }
+        RedactionChange::Reviewed { redaction, seen: self.rules.seen }
     }
 
     /// Returns the bytes as they were submitted, which must stay private if they were redacted.
