@@ -10,6 +10,7 @@
 
 mod evidence;
 mod identities;
+mod moves;
 mod notices;
 mod original;
 mod output;
@@ -142,9 +143,11 @@ pub fn media_type(name: &str) -> Option<&'static str> {
     Format::from_name(name).ok().map(Format::media_type)
 }
 
-/// Applies the rules to tables without writing a file, and returns [`Report::rows`].
-pub fn count_rows(tables: &[Table], task: &Task) -> Result<Vec<Option<usize>>, Sentence> {
-    Ok(Selection::new(tables, task)?.row_counts())
+/// Applies the rules to tables without writing a file, and reports only the rows and the doubts.
+pub fn check(tables: &[Table], task: &Task) -> Result<Report, Sentence> {
+    let selection = Selection::new(tables, task)?;
+    let doubts = task.redaction.evidence.clone().update(&selection, task);
+    Ok(Report { doubts, rows: selection.row_counts(), ..Report::default() })
 }
 
 /// Redacts a file, and writes the result to `out`.

@@ -309,9 +309,47 @@ fn each_newly_damaged_row_is_in_doubt() {
 #[test]
 fn a_swap_with_a_left_out_column_and_a_new_format_of_a_code_are_in_doubt() {
     let swapped = long_ledger().replace("nämnd;belopp;notering", "notering;belopp;nämnd");
-    assert!(run(&after(usual(), &long_ledger()), swapped).doubts().contains("exchanged"));
+    assert!(
+        run(&after(usual(), &long_ledger()), swapped)
+            .doubts()
+            .contains("got values from “notering”")
+    );
     let coded = long_ledger().replace("Skola", "6010").replace("Social", "4510");
     let next = after(task("f.csv", &[drop_rows("nämnd", "4510")]), &coded);
     assert_eq!(run(&next, coded.replacen("6010", "6020", 1)).doubts(), "");
     assert!(run(&next, coded.replacen("4510", "4510 Vård", 1)).doubts().contains("format"));
+}
+
+#[test]
+fn private_values_that_reach_a_public_column_are_in_doubt() {
+    fn ledger(rows: usize, change: fn(&mut [String; 4])) -> String {
+        let lines = (0..rows).map(|row| {
+            let (name, number) =
+                if row % 4 == 0 { ("Zyx", "121212-1212") } else { ("AB", "556036-0793") };
+            let mut cells = [
+                format!("Firma {row} {name}"),
+                number.to_owned(),
+                format!("Storgatan {row}"),
+                format!("ring Zyx {row}"),
+            ];
+            change(&mut cells);
+            cells.join(";") + ";100\n"
+        });
+        format!("leverantör;orgnr;adress;notering;belopp\n{}", lines.collect::<String>())
+    }
+    let next = after(usual(), &ledger(60, |_| {}));
+    for healthy in [ledger(200, |_| {}), ledger(66, |cells| cells[3].clear())] {
+        assert_eq!(run(&next, healthy).doubts(), "");
+    }
+    for (faulty, source) in [
+        (ledger(66, |cells| cells.swap(0, 2)), "leverantör"),
+        (ledger(66, |cells| cells[2] = std::mem::take(&mut cells[3])), "notering"),
+        (ledger(66, |cells| cells[2] = cells[2..].join(" ")), "notering"),
+    ] {
+        let doubts = run(&next, faulty).doubts();
+        assert!(
+            doubts.contains(&format!("“adress” seems to have got values from “{source}”")),
+            "{doubts}"
+        );
+    }
 }

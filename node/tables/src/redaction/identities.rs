@@ -13,9 +13,6 @@ use crate::store::bits::Bits;
 use crate::text::kind::Kind;
 use crate::text::sentence::{is_blank, is_listed};
 
-/// A number with more names than this stands for any one-time supplier.
-const NAMES_PER_NUMBER_MAX: usize = 5;
-
 /// How many values decide which of the masked columns has the names.
 const NAMES_SAMPLED: usize = 1_000;
 
@@ -57,22 +54,8 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
 /// Returns the rows with a name that nothing shows to be an organisation's. A person's number may be
 /// missing, partial or rounded by a spreadsheet.
 fn unidentified_rows(table: &Table, ids: &Column, names: &Column) -> Bits {
-    let is_valid: Vec<bool> = ids
-        .different()
-        .map(|id| privacy::has_organisation_number(id) || is_foreign_vat_number(id))
-        .collect();
-    let mut owners = vec![Vec::new(); is_valid.len()];
-    for row in rows_flagged(table, ids, &is_valid).iter_from(0).map(|row| row as usize) {
-        let name = names.code(row);
-        if let Some(owners) = owners.get_mut(ids.code(row) as usize)
-            && owners.len() <= NAMES_PER_NUMBER_MAX
-            && !owners.contains(&name)
-        {
-            owners.push(name);
-        }
-    }
-    owners.retain(|owners| owners.len() <= NAMES_PER_NUMBER_MAX);
-    let organisations = Bits::of(names.values.len() as usize, &owners.concat());
+    let is_valid = |id: &str| privacy::has_organisation_number(id) || is_foreign_vat_number(id);
+    let organisations = codes_in(names, rows_where(table, ids, is_valid).iter_from(0));
     let persons =
         codes_in(names, rows_where(table, ids, privacy::has_birth_date_number).iter_from(0));
     let flags = (0..).zip(names.different()).map(|(code, name)| {

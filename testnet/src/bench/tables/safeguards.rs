@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use anyhow::{anyhow, ensure};
 use dela_tables::contract::{Approval, Contract, Profile};
-use dela_tables::redaction::{Action, Rule, Task, count_rows};
+use dela_tables::redaction::{self, Action, Rule, Task};
 use dela_tables::{Hint, TableFile};
 use serde_json::json;
 
@@ -79,8 +79,8 @@ fn run(settings: &Settings, rows: u64) -> anyhow::Result<Times> {
     let mut task = Task::default();
     task.redaction.add(&rules()).map_err(|reason| anyhow!("{reason}"))?;
     let rules = timed(|| {
-        let counts = count_rows(&tables, &task).map_err(|reason| anyhow!("{reason}"))?;
-        ensure!(counts.iter().flatten().all(|rows| *rows > 0), "a rule has selected no row");
+        let report = redaction::check(&tables, &task).map_err(|reason| anyhow!("{reason}"))?;
+        ensure!(report.rows.iter().flatten().all(|rows| *rows > 0), "a rule has selected no row");
         Ok(())
     })?;
     let stored = tables.iter().map(|table| {
