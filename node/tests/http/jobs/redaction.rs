@@ -241,3 +241,14 @@ async fn a_review_of_a_new_file_gets_the_rule_that_a_colleague_adds_meanwhile() 
     expect(&public, 200, "namn;enhet;belopp\n");
     assert!(!public.text().contains("Vård"));
 }
+
+#[tokio::test]
+async fn a_guarded_upload_does_not_store_a_rule_that_the_public_edition_lacks() {
+    let steward = Steward::with_redaction().await;
+    let rule = without_social().to_string();
+    let query = form(&[("name", "natt.csv"), ("guard", "true"), ("redact", &rule)]);
+    expect(&steward.put(&query, &ledger(10)).await, 422, "cannot also add redaction rules");
+    expect(&steward.redact("", &without_social()).await, 200, r#""is_new":true"#);
+    assert!(!steward.public().await.contains("Vård"));
+    expect(&steward.put(&query, &ledger(10)).await, 409, "held");
+}

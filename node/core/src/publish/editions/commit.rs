@@ -117,6 +117,14 @@ impl EditionPlan {
             _ => false,
         };
         let is_held = is_guarded && self.has(ConcernKind::SharpChange);
+        // A hold would store the added rules, which would then count as applied to the public edition.
+        let adds_rules = self.file.rules.is_changed && self.file.rules.hides_more();
+        if is_held && adds_rules && self.comparison.public.is_some() {
+            let reason = "the edition needs a review, so it cannot also add redaction rules";
+            let hint = "nothing was changed; add the rules with `dela redact` and repeat the upload, \
+                        or upload the file in the web UI";
+            return Err(crate::publish::refused(reason, hint).into());
+        }
         Ok(if is_held { Verdict::Hold } else { Verdict::Publish })
     }
 
