@@ -149,9 +149,14 @@ fn read_rules(path: &str) -> Result<Vec<Value>, Error> {
 
 impl RedactArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let stated = self.rules.change()?;
+        if stated.as_ref().is_some_and(|change| change["rules"] == json!([])) {
+            return Err(Error::usage("--replace-rules needs the new rules")
+                .hint("state them all, or remove all rules with --end"));
+        }
         let without_rules =
             (self.end || self.remove_earlier).then(|| json!({"rules": [], "replace": self.end}));
-        let change = self.rules.change()?.or(without_rules);
+        let change = stated.or(without_rules);
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.resolve(&client)?;
         let mut query = vec![("language", output.language())];
@@ -162,12 +167,19 @@ impl RedactArgs {
             query.extend((is_set && change.is_some()).then_some((name, "true")));
         }
         let answer = client.redaction(&dataset, &query, change.as_ref())?;
+        let has_rules = !answer.value.rules.is_empty();
+        if self.remove_earlier && !has_rules {
+            return Err(Error::refused(
+                "the file has no redaction rules, so no edition was deleted",
+            )
+            .hint("add a rule, such as --mask COLUMNS"));
+        }
         if output.is_json() {
             output.json(&answer.json)?;
         } else {
             self.show_result(&answer.value, change.is_some(), output)?;
         }
-        match answer.value.file.filter(|_| !self.dry_run) {
+        match answer.value.file.filter(|_| has_rules && !self.dry_run) {
             Some(file) => self.remove_earlier(
                 &client,
                 (&dataset, &file.name),
