@@ -96,11 +96,20 @@ struct FileWorkload {
 impl FileWorkload {
     /// Shares, downloads and removes files at random until `stop` is set.
     fn run_until(&mut self, mut chance: Chance, stop: &AtomicBool) -> anyhow::Result<()> {
+        // The nodes agree when a round starts, so only these removals can still be on their way.
+        let mut removed = BTreeSet::new();
         while !stop.load(Ordering::Relaxed) {
             let name = NAMES.get(chance.index(NAMES.len())).context("no file name was chosen")?;
             let answered = match chance.below(5) {
-                0 => self.take_back(name),
-                1 | 2 => fetch(&self.reader, &self.dataset, name).map(|_| ()),
+                0 => {
+                    removed.insert(name);
+                    self.take_back(name)
+                }
+                1 | 2 => match fetch(&self.reader, &self.dataset, name) {
+                    // The removal reached the reader while it was downloading the file.
+                    Err(error) if error.status() == Some(410) && removed.contains(name) => Ok(()),
+                    fetched => fetched.map(drop),
+                },
                 _ => self.put(name, content(name, &mut chance)),
             };
             match answered {
