@@ -14,6 +14,7 @@ mod council;
 mod counts;
 mod datasets;
 mod domain;
+mod editing;
 mod events;
 mod extended;
 mod federation;
@@ -64,6 +65,7 @@ pub use datasets::{
     NewDistribution, Proof, Provenance, Related, Relation, SearchPage, Sort,
 };
 pub use domain::{DomainAnswer, DomainCheck, DomainOutcome, DomainProof, WhoseDomain};
+pub use editing::{DatasetPatch, DescriptionChanges, PropertyValue, ReducedEntry};
 pub use events::{Event, EventDetails, EventKind, EventList};
 pub use extended::Extended;
 pub use federation::{AgencyStates, FederationReport};

@@ -39,6 +39,12 @@ impl FileSchemas {
         format!("urn:dela:schemas:{dataset}:{}", blake3::hash(name.as_bytes()).to_hex())
     }
 
+    /// Returns the dataset that such an IRI belongs to.
+    #[doc(hidden)]
+    pub fn dataset_of(iri: &str) -> Option<EntityId> {
+        iri.strip_prefix("urn:dela:schemas:")?.split(':').next()?.parse().ok()
+    }
+
     /// Returns the schema of an edition.
     pub fn of(&self, edition: &FileId) -> Option<&str> {
         self.editions.iter().find(|(file, _)| file == edition).map(|(_, json)| json.as_str())

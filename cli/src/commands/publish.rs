@@ -157,7 +157,7 @@ fn new_dataset(
     }
     // The released struct rejects unknown fields, so the later ones are decoded separately.
     let mut released = members.clone();
-    released.retain(|name, _| !NewDatasetDetails::FIELDS.contains(&name.as_str()));
+    released.retain(|name, _| !NewDatasetDetails::has_field(name));
     let dataset = serde_json::from_value(released.into())
         .and_then(|base| Ok(Extended { base, more: serde_json::from_value(value)? }));
     Some(dataset.map_err(|error| {

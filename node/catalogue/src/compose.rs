@@ -14,8 +14,12 @@ use crate::text::is_digits;
 use crate::vocabulary::{self, LicenceName};
 use draft::values;
 
+#[doc(hidden)]
+pub mod changes;
 pub mod draft;
 mod note;
+#[doc(hidden)]
+pub mod patch;
 
 pub use note::note;
 
@@ -139,6 +143,7 @@ pub(crate) fn part_iri(dataset: &str, name: &str) -> String {
 ///
 /// Every part has an IRI under that of the dataset, because national portals
 /// harvest no blank nodes; the same form gives the same IRIs.
+#[derive(Debug)]
 struct Composer {
     triples: Vec<Triple>,
     iri: String,
@@ -202,7 +207,7 @@ impl Composer {
         dataset: &Node,
         new: &NewDistribution,
         licence: Option<&str>,
-    ) -> Result<(), ComposeError> {
+    ) -> Result<Node, ComposeError> {
         let access_url = given(Some(&new.access_url))
             .ok_or(ComposeError::Missing { field: "distribution.access_url" })?;
         let access_url = web("distribution.access_url", access_url)?;
@@ -224,7 +229,7 @@ impl Composer {
             self.iri(&node, term::DCTERMS_LICENSE, licence);
         }
         self.texts(&node, term::DCTERMS_TITLE, texts("distribution.title", &new.title)?);
-        Ok(())
+        Ok(node)
     }
 }
 

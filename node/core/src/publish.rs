@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
-use dela_catalogue::check::{self, CheckOptions};
+use dela_catalogue::check::CheckOptions;
 use dela_catalogue::compose::{self, ComposeError};
 use dela_catalogue::export::Profile;
 use dela_catalogue::import::Form;
@@ -26,7 +26,7 @@ use dela_os::{atomic_file, data_folder};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{
     ChangeKind, CheckReport, DatasetFiles, DatasetKind, Extended, Finding, ImportFiles,
-    ImportReport, NewDataset, NewDatasetDetails, PublishReport,
+    ImportReport, PublishReport,
 };
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
@@ -37,8 +37,7 @@ use dela_store::StoreError;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinError;
 
-use self::community::specifications;
-use self::descriptions::{identity_numbers, messages, other_publisher, plan};
+use self::descriptions::{identity_numbers, losses, messages};
 use self::editions::file_warnings;
 use self::review::{guards, held};
 use crate::control::command::{Command, PublishRefused};
@@ -54,6 +53,7 @@ pub mod community;
 pub mod descriptions;
 mod editions;
 pub mod own_records;
+mod precondition;
 mod redaction;
 mod released;
 pub(crate) mod review;
@@ -68,12 +68,14 @@ pub use descriptions::postponed::Withdrawals;
 pub use descriptions::shares::Shares;
 pub use descriptions::shrink::is_suspicious;
 pub use descriptions::strict::refuse_errors;
+pub use descriptions::write::{DatasetFields, EntryChange, WriteOptions, WrittenEntry};
 pub use editions::commit::{CommitError, Verdict};
 pub use editions::file_warnings::table_warning;
 pub(crate) use editions::linked::{LinkedFile, Supplier};
 pub use editions::prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};
 pub use editions::reading::{FileOptions, ReadFile};
 pub use editions::{UploadReport, earlier_with_findings, in_language};
+pub use precondition::{Precondition, dataset_version};
 pub use redaction::rules::StoredRules;
 pub use redaction::{Redacted, RedactionChange, lost_rules};
 pub use released::NewEdition;
@@ -384,6 +386,7 @@ impl Publisher {
         let mut about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
         let trashed = planned.files.trashed_files.iter().map(|dataset| dataset.id).collect();
         about_files.extend(self.missing_warnings(trashed, language).await?);
+        about_files.extend(losses::warnings(&planned.files.reduced, language));
         planned.report.warnings.splice(..0, about_files);
         if planned.left > 0 {
             planned.report.warnings.insert(0, messages::left_to_sources(planned.left, language));
@@ -403,37 +406,15 @@ impl Publisher {
         Ok(outcome)
     }
 
-    /// Composes the description of a dataset from a form. With `strict`, a validation error refuses
-    /// it. `details.conforms_to` must hold IRIs, as [`Self::plan_joining`] returns them.
+    /// Parses a file that describes one entry. With `strict`, a validation error refuses it.
     #[doc(hidden)]
-    pub async fn compose(
-        &self,
-        dataset: NewDataset,
-        details: NewDatasetDetails,
-        options: CheckOptions,
-        strict: bool,
-    ) -> Result<Description, PublishError> {
-        let description = self.blocking(move |this| {
-            let description = other_publisher::compose(dataset, &details, &this.index)?;
-            specifications::with_conforms_to(description, &details.conforms_to)
-        });
-        let description = description.await?;
-        if strict {
-            let findings = check::description(RecordKind::Dataset, &description, options);
-            refuse_errors(&findings, options.profile)?;
-        }
-        Ok(description)
-    }
-
-    /// Publishes the one entry of a file; with `strict`, only a file without
-    /// errors.
-    pub async fn publish_rdf(
+    pub async fn read_entry(
         &self,
         bytes: impl AsRef<[u8]> + Send + 'static,
         place: Place,
         options: CheckOptions,
         strict: bool,
-    ) -> Result<PublishReport, PublishError> {
+    ) -> Result<EntryChange, PublishError> {
         let check = Some(options.profile).filter(|_| strict);
         let task = self.task(place, options.language, check);
         let reading = self.readers.file(task, bytes).await?;
@@ -448,8 +429,7 @@ impl Publisher {
         let [only] = statements.as_slice() else {
             return Err(PublishError::NotOne { found: statements.len() });
         };
-        let description = description_of(only);
-        Ok(Box::pin(self.publish_entry(only.kind, description, options, None)).await?)
+        Ok(EntryChange::Replace(only.kind, description_of(only)))
     }
 
     /// Publishes one entry, together with a planned edition of a file.
@@ -461,44 +441,9 @@ impl Publisher {
         options: CheckOptions,
         plan: Option<EditionPlan>,
     ) -> Result<PublishReport, CommitError> {
-        let turn = self.turn().await?;
-        let statement = Statement::describe(kind, &description);
-        let id = statement.entity(&self.index.own());
-        let compared = statement.clone();
-        let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
-        let entry = change.is_some().then_some(statement);
-        let mut about_files = Vec::from_iter(
-            plan.as_ref().and_then(|plan| plan.file.no_table_warning(options.language)),
-        );
-        if entry.as_ref().is_some_and(transaction::ends_files) {
-            about_files.extend(self.trash_warnings(id, &description, options.language).await?);
-        }
-        let position = match (plan, entry) {
-            (Some(plan), entry) => {
-                let (report, position) = Box::pin(turn.commit(entry, id, plan)).await?;
-                about_files.splice(..0, report.more.warnings);
-                position
-            }
-            (None, Some(entry)) => Some(turn.send(vec![entry]).await?.position),
-            (None, None) => turn.position().await?,
-        };
-        let position = position.unwrap_or_default();
-        let mut warnings =
-            Vec::from_iter(identity_numbers::warning(&description, options.language));
-        warnings.extend(check::description(kind, &description, options));
-        warnings.splice(..0, about_files);
-        let keeper = self.shares.keeper(&id);
-        warnings.extend(
-            keeper.map(|source| messages::kept(&source, description.iri(), options.language)),
-        );
-        Ok(PublishReport {
-            id,
-            iri: description.iri().to_owned(),
-            title: title_of(&description),
-            change,
-            warnings,
-            position,
-        })
+        let options = WriteOptions { check: options, ..WriteOptions::default() };
+        let written = self.write_entry(EntryChange::Replace(kind, description), options, plan);
+        Ok(Box::pin(written).await?.report.base)
     }
 
     /// Withdraws one entry. Warnings are written in `language`.
@@ -508,7 +453,30 @@ impl Publisher {
         reason: String,
         language: Language,
     ) -> Result<PublishReport, PublishError> {
+        self.withdraw_in(self.turn().await?, name, reason, language).await
+    }
+
+    /// Like [`Self::withdraw`], if the entry meets a precondition.
+    #[doc(hidden)]
+    pub async fn withdraw_if(
+        &self,
+        precondition: &Precondition,
+        name: DatasetName,
+        reason: String,
+        language: Language,
+    ) -> Result<PublishReport, CommitError> {
         let turn = self.turn().await?;
+        turn.require(precondition, &name, None).await?;
+        Ok(self.withdraw_in(turn, name, reason, language).await?)
+    }
+
+    async fn withdraw_in(
+        &self,
+        turn: PublishGuard,
+        name: DatasetName,
+        reason: String,
+        language: Language,
+    ) -> Result<PublishReport, PublishError> {
         let find = |Self { index, .. }: &Self| Ok(index.described(&index.own_first(name)?)?);
         let described = self.blocking(find).await?;
         let id = described.record.entity();
@@ -516,7 +484,7 @@ impl Publisher {
             return Err(PublishError::NotOwn(id));
         }
         let iri = described.description.iri();
-        let trashed = self.trash_warnings(id, &described.description, language).await?;
+        let trashed = self.trash_warnings(id, &described.description, false, language).await?;
         let published = turn.send(vec![Statement::withdraw(iri, &reason)]).await?;
         let kept = self.shares.keeper(&id).map(|source| messages::kept(&source, iri, language));
         Ok(PublishReport {
@@ -551,12 +519,13 @@ impl Publisher {
         &self,
         id: EntityId,
         description: &Description,
+        dry_run: bool,
         language: Language,
     ) -> Result<Vec<Finding>, PublishError> {
         let files = self.blocking(move |this| this.own_files.uploaded(&id)).await?;
         let named =
             (!files.is_empty()).then(|| DatasetFiles::new(id, title_of(description), files));
-        let trashed = named.map(|named| file_warnings::trashed(&named, false, language));
+        let trashed = named.map(|named| file_warnings::trashed(&named, dry_run, language));
         Ok(trashed.into_iter().chain(self.missing_warnings(vec![id], language).await?).collect())
     }
 

@@ -61,6 +61,7 @@ pub enum Kind {
     Partial,
     Held,
     Gone,
+    Precondition,
     TooLarge,
     UnsupportedMediaType,
     WrongHost,
@@ -92,6 +93,7 @@ impl Kind {
             | Self::Held
             | Self::NoSay => StatusCode::CONFLICT,
             Self::Gone => StatusCode::GONE,
+            Self::Precondition => StatusCode::PRECONDITION_FAILED,
             Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
             Self::UnsupportedMediaType => StatusCode::UNSUPPORTED_MEDIA_TYPE,
             Self::WrongHost => StatusCode::MISDIRECTED_REQUEST,
@@ -119,6 +121,7 @@ impl Kind {
             Self::Partial => ("/problems/partial", "The table is partial"),
             Self::Held => ("/problems/held", "The edition is held for review"),
             Self::Gone => ("/problems/gone", "No longer available"),
+            Self::Precondition => ("/problems/precondition-failed", "Precondition failed"),
             Self::TooLarge => ("/problems/too-large", "Request too large"),
             Self::UnsupportedMediaType => {
                 ("/problems/unsupported-media-type", "Unsupported format")
@@ -482,6 +485,19 @@ impl From<CommitError> for ApiError {
                 );
                 (Kind::Held, hint, findings)
             }
+            CommitError::Changed(_) | CommitError::Exists(_) => {
+                let hint = "nothing was changed; read it again, and if your change is still \
+                            needed, repeat it with the new ETag in If-Match";
+                (Kind::Precondition, hint.to_owned(), Vec::new())
+            }
+            CommitError::Taken { id, .. } => {
+                let hint = format!(
+                    "nothing was changed; choose another title with --title, or add the file to \
+                     that dataset with `dela put FILE --dataset {}`",
+                    id.short()
+                );
+                (Kind::Exists, hint, Vec::new())
+            }
             CommitError::NotPending(_) => {
                 let hint = "a later edition may have replaced it; `dela held` (GET /api/v1/held) \
                             lists the current ones";
@@ -505,9 +521,10 @@ impl From<UploadError> for ApiError {
                 "share the pending uploads, or wait: an upload that has been idle for an hour is \
                  dropped to make room",
             ),
-            UploadError::NotFound => {
-                (Kind::NotFound, "start a new upload; idle uploads expire after a day")
-            }
+            UploadError::NotFound => (
+                Kind::NotFound,
+                "start a new upload; one ends when it is shared or held, or after an idle day",
+            ),
             UploadError::Elsewhere(_) => {
                 (Kind::Exists, "get the current offset with HEAD, and resume from there")
             }

@@ -7,8 +7,10 @@
 
 pub mod lists;
 pub(crate) mod openapi;
+pub(crate) mod preconditions;
 pub mod table;
 pub mod upload;
+pub(crate) mod writes;
 
 use core::convert::Infallible;
 use core::fmt::Display;

@@ -73,7 +73,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(health::problems))
         .routes(routes!(datasets::search))
         .routes(routes!(dataset_table::table))
-        .routes(routes!(datasets::dataset, publish::withdraw))
+        .routes(routes!(datasets::dataset, publish::edit, publish::withdraw))
         .routes(routes!(publish::withdraw_all))
         .routes(routes!(rowstore::rows))
         .routes(routes!(rowstore::form))

@@ -79,7 +79,7 @@ async fn an_interrupted_upload_is_resumed_and_shared() {
     let shared = write(&node, "POST", &share, "", "").await;
     assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
     assert_eq!(get(&node, &format!("/dataset/{id}/file/a.csv")).await.text(), FILE);
-    assert_eq!(write(&node, "POST", &share, "", "").await.status, StatusCode::NOT_FOUND);
+    assert!(!write(&node, "POST", &share, "", "").await.json::<EditionReport>().is_new);
     assert_eq!(node.files_in("files"), 3, "the file, its tables and its pieces, and no upload");
 }
 

@@ -52,6 +52,9 @@ pub struct ImportFiles {
     /// public.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub trashed_files: Vec<DatasetFiles>,
+    /// The changed entries that lose values, at most 1,000, and all that lose a restriction.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub reduced: Vec<super::ReducedEntry>,
 }
 
 /// Further fields of a [`Source`](super::Source).

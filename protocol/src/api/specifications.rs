@@ -143,7 +143,7 @@ pub struct DatasetSpecifications {
     pub specifications: Vec<SpecificationSummary>,
 }
 
-/// The fields of a new dataset that name its specifications and its publisher.
+/// Further fields of a new dataset. An existing dataset keeps the values of those that are omitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
@@ -161,11 +161,22 @@ pub struct NewDatasetDetails {
     /// `LocalAuthority` for a Swedish municipality, and otherwise none).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub publisher_type: Option<String>,
+    /// Its access rights: `public`, `restricted` or `non-public`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access_rights: Option<String>,
+    /// How often it is updated, such as `daily`, `monthly` or `annual`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub frequency: Option<String>,
 }
 
 impl NewDatasetDetails {
-    /// The names of the fields in JSON.
+    /// The names in JSON of the fields about specifications and the publisher.
     pub const FIELDS: [&str; 4] = ["conforms_to", "publisher", "publisher_iri", "publisher_type"];
+
+    /// Returns whether one of the fields has this name in JSON.
+    pub fn has_field(name: &str) -> bool {
+        Self::FIELDS.contains(&name) || matches!(name, "access_rights" | "frequency")
+    }
 }
 
 /// How a file conforms to a specification.

@@ -18,6 +18,7 @@ pub(crate) mod values;
 mod write;
 
 pub use existing::{EditError, Existing, Kept, composed};
+pub(super) use existing::{canonical_description, prune_unreachable};
 pub use issuer::Issuer;
 pub use publisher::{PublisherFields, with_publisher};
 pub use write::iri_for;

@@ -3,7 +3,7 @@
 //!
 //! An interrupted upload resumes where it stopped, even after a restart. It is stored among the
 //! agency's files under a name that includes its expected length, and its current size is the
-//! offset. The only other state is the client's optional metadata, in a file next to it.
+//! offset. Files next to it have the client's optional metadata, and a receipt once it is shared.
 //!
 //! Invariants:
 //! - Uploads are limited in number, total size and age, with lower limits for API clients than for
@@ -61,6 +61,9 @@ const UPLOAD: &str = ".upload";
 
 /// The suffix of the file with an upload's metadata.
 const METADATA: &str = ".upload-metadata";
+
+/// The suffix of the file with the hash of the edition that an upload became.
+const RECEIPT: &str = ".receipt.upload";
 
 /// The length of a random name, which makes it unguessable.
 const NAME_BYTES: usize = 16;
@@ -243,6 +246,29 @@ impl Uploads {
         Ok(received)
     }
 
+    /// Records which edition an upload is about to become. The receipt expires like an upload.
+    #[doc(hidden)]
+    pub fn keep_receipt(&self, id: &UploadId, edition: FileId) -> Result<(), UploadError> {
+        if id.file() == Some(edition) {
+            unless_missing(fs::remove_file(self.receipt_path(id)))?;
+            return Ok(());
+        }
+        Ok(fs::write(self.receipt_path(id), edition.to_string())?)
+    }
+
+    /// Returns the edition that an upload may have become, unless it is still pending.
+    pub(crate) fn shared_as(&self, id: &UploadId) -> Result<Option<FileId>, UploadError> {
+        if self.place(id).try_exists()? {
+            return Ok(None);
+        }
+        let receipt = unless_missing(fs::read_to_string(self.receipt_path(id)))?;
+        Ok(receipt.map_or(id.file(), |hash| hash.parse().ok()))
+    }
+
+    fn receipt_path(&self, id: &UploadId) -> PathBuf {
+        self.files.folder().join(format!("{id}{RECEIPT}"))
+    }
+
     /// Deletes an upload, if it exists.
     pub fn forget(&self, id: &UploadId) {
         // If this fails, the upload is deleted when it expires.
@@ -263,6 +289,12 @@ impl Uploads {
     fn retain(&self, idle_max: Duration) -> io::Result<Vec<(UploadId, u64)>> {
         let system = now();
         let doubted = system.since(self.clock.bounds(system).earliest);
+        // A clock that was set back, or has just jumped ahead, removes nothing.
+        let idle_time = |metadata: &fs::Metadata| {
+            io::Result::Ok(
+                metadata.modified()?.elapsed().unwrap_or_default().saturating_sub(doubted),
+            )
+        };
         let mut kept = Vec::new();
         for entry in fs::read_dir(self.files.folder())? {
             let entry = entry?;
@@ -274,11 +306,15 @@ impl Uploads {
                 // The upload has been shared. If this fails, the next pass tries again.
                 fs::remove_file(entry.path()).ok();
             }
+            if name.to_string_lossy().ends_with(RECEIPT)
+                && idle_time(&entry.metadata()?)? > KEPT_FOR
+            {
+                unless_missing(fs::remove_file(entry.path()))?;
+            }
             let id = name.to_string_lossy().strip_suffix(UPLOAD).and_then(|id| id.parse().ok());
             let Some(id): Option<UploadId> = id else { continue };
             let is = entry.metadata()?;
-            // A clock that was set back, or has just jumped ahead, removes nothing.
-            if is.modified()?.elapsed().unwrap_or_default().saturating_sub(doubted) > idle_max {
+            if idle_time(&is)? > idle_max {
                 fs::remove_file(entry.path())?;
                 fs::remove_file(self.metadata_path(&id)).ok();
             } else {

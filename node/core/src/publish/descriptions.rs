@@ -1,10 +1,11 @@
 //! Publishing and withdrawing the descriptions of datasets.
 //!
 //! `plan` compares an import with the published entries, `shrink` and `strict` may refuse it, and
-//! `postponed` lets a person undo a withdrawal.
+//! `postponed` lets a person undo a withdrawal. `write` changes one entry.
 
 pub mod identity_numbers;
 pub(super) mod inventory;
+pub(super) mod losses;
 pub(super) mod messages;
 pub(super) mod other_publisher;
 pub(super) mod plan;
@@ -12,3 +13,4 @@ pub mod postponed;
 pub(super) mod shares;
 pub(super) mod shrink;
 pub(super) mod strict;
+pub(super) mod write;

@@ -6,9 +6,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use dela_catalogue::check::CheckOptions;
+use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::language::Language;
-use dela_catalogue::reading::Reading;
+use dela_catalogue::reading::{Place, Reading};
 use dela_files::{Instructions, Received};
 use dela_protocol::api::{
     EditionReport, ImportReport, NewDataset, NewDatasetDetails, NewNote, NoteReport, PublishReport,
@@ -18,10 +18,12 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::RecordKind;
 use tokio_util::sync::CancellationToken;
 
+use super::community::specifications;
+use super::descriptions::other_publisher;
 use super::{
-    CommitError, EditionOptions, EditionPlan, EditionSource, FileOptions, HeldEdition,
+    CommitError, EditionOptions, EditionPlan, EditionSource, EntryChange, FileOptions, HeldEdition,
     ImportRequest, PendingEdition, PublishError, Publisher, ReadFile, RemovalRequest, Submitter,
-    UploadPolicy, UploadReport, refused,
+    UploadPolicy, UploadReport, WriteOptions, refuse_errors, refused,
 };
 use crate::files::uploads::UploadId;
 use crate::query::DatasetName;
@@ -202,8 +204,50 @@ impl Publisher {
         strict: bool,
         file: Option<ReadFile>,
     ) -> Result<PublishReport, PublishError> {
-        let description = self.compose(dataset, details, options, strict).await?;
-        self.publish_description(RecordKind::Dataset, description, options, file).await
+        let mut fields = self.dataset_fields(dataset, details).await?;
+        fields.file = file.as_ref().map(|file| file.edition.file);
+        let plan = match file {
+            Some(file) => Some(self.plan_read(None, file, options.language).await?),
+            None => None,
+        };
+        let options = WriteOptions { check: options, strict, ..WriteOptions::default() };
+        let written = self.write_entry(EntryChange::Fields(fields), options, plan);
+        Ok(Box::pin(written).await?.report.base)
+    }
+
+    /// Composes the description of a dataset from a form. With `strict`, a validation error refuses
+    /// it. `details.conforms_to` must hold IRIs, as [`Self::plan_joining`] returns them.
+    #[doc(hidden)]
+    pub async fn compose(
+        &self,
+        dataset: NewDataset,
+        details: NewDatasetDetails,
+        options: CheckOptions,
+        strict: bool,
+    ) -> Result<Description, PublishError> {
+        let description = self.blocking(move |this| {
+            let description = other_publisher::compose(dataset, &details, &this.index)?;
+            specifications::with_conforms_to(description, &details.conforms_to)
+        });
+        let description = description.await?;
+        if strict {
+            let findings = check::description(RecordKind::Dataset, &description, options);
+            refuse_errors(&findings, options.profile)?;
+        }
+        Ok(description)
+    }
+
+    /// Publishes the one entry of a file. With `strict`, a validation error refuses it.
+    pub async fn publish_rdf(
+        &self,
+        bytes: impl AsRef<[u8]> + Send + 'static,
+        place: Place,
+        options: CheckOptions,
+        strict: bool,
+    ) -> Result<PublishReport, PublishError> {
+        let change = self.read_entry(bytes, place, options, strict).await?;
+        let options = WriteOptions { check: options, ..WriteOptions::default() };
+        Ok(Box::pin(self.write_entry(change, options, None)).await?.report.base)
     }
 
     /// Publishes one entry that was composed already, together with a `file` of it.

@@ -50,6 +50,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "publicerade|publicera {dataset}",
         "published|publish {dataset}",
     ),
+    (&["PATCH /api/v1/datasets/{id}"], "ändrade|ändra {dataset}", "edited|edit {dataset}"),
     (
         &["DELETE /api/v1/datasets/{id}"],
         "återkallade|återkalla {dataset}",

@@ -1,16 +1,22 @@
 //! API endpoints for searching and reading datasets.
 
 use axum::Json;
-use axum::http::header::CONTENT_TYPE;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG};
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
+use dela_core::publish::dataset_version;
+use dela_core::query::{DatasetName, Index};
 use dela_protocol::api::{DatasetSpecifications, DatasetView, Extended, Proof, SearchPage, Sort};
 use dela_protocol::note::NoteKind;
 
 use crate::app::App;
-use crate::error::{ApiError, ApiResult};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::request::lists::{FilterParameters, LIMIT_MAX};
 use crate::request::openapi::DatasetPath;
+use crate::request::preconditions::dataset_tag;
 use crate::request::{NoParameters, Parameters, Segment, blocking};
+use crate::response::conditional::check_file_conditions;
+use crate::response::openapi::NotModified;
 use crate::search::SearchDetails;
 
 /// The media type of a signed record (RFC 9052, section 2).
@@ -73,6 +79,8 @@ pub(crate) async fn search(
 ///
 /// Returns the dataset's DCAT properties with their values as published. The complete description,
 /// including properties that this view omits, is served as RDF at `/dataset/{id}.ttl`.
+///
+/// Send the `ETag` of the response as `If-Match` with a write, to detect changes by others.
 #[utoipa::path(
     get,
     path = "/api/v1/datasets/{id}",
@@ -81,6 +89,7 @@ pub(crate) async fn search(
     params(DatasetPath),
     responses(
         (status = 200, body = DatasetView, description = "The dataset"),
+        NotModified,
         (status = 410, description = "The dataset was withdrawn"),
     )
 )]
@@ -88,17 +97,44 @@ pub(crate) async fn dataset(
     app: App,
     Segment(id): Segment,
     _: NoParameters,
-) -> ApiResult<Json<Extended<DatasetView, DatasetSpecifications>>> {
+    mut headers: HeaderMap,
+) -> ApiResult<Response> {
     let name = id.parse()?;
-    blocking(move || {
-        let (base, mut more) = (app.index.dataset(&name)?, DatasetSpecifications::default());
-        let joined = app.index.specifications_of(&base.summary.agency, &base.summary.id)?;
-        for specification in joined.iter().take(LIMIT_MAX) {
-            more.specifications.push(app.index.specification_summary(specification)?);
-        }
-        Ok::<_, ApiError>(Json(Extended { base, more }))
+    let dataset = blocking(move || TaggedDataset::read(&app.index, &name)).await?;
+    let changed = || ApiError::new(Kind::Precondition, "the dataset has changed", "omit If-Match");
+    let is_current = check_file_conditions(&mut headers, &dataset.tag, changed)?;
+    let validators = [(ETAG, dataset.tag), (CACHE_CONTROL, "no-cache".to_owned())];
+    Ok(if is_current {
+        (StatusCode::NOT_MODIFIED, validators).into_response()
+    } else {
+        (validators, Json(dataset.body)).into_response()
     })
-    .await
+}
+
+/// The response about a dataset, with its validators.
+pub(super) struct TaggedDataset {
+    body: Extended<DatasetView, DatasetSpecifications>,
+    pub(super) version: String,
+    pub(super) tag: String,
+}
+
+impl TaggedDataset {
+    /// Looks up a dataset. It reads the disk.
+    pub(super) fn read(index: &Index, name: &DatasetName) -> ApiResult<Self> {
+        let base = index.dataset(name)?;
+        let mut more = DatasetSpecifications::default();
+        let joined = index.specifications_of(&base.summary.agency, &base.summary.id)?;
+        for specification in joined.iter().take(LIMIT_MAX) {
+            more.specifications.push(index.specification_summary(specification)?);
+        }
+        let version = dataset_version(&base.summary.provenance.record, &base.files);
+        let mut body = Extended { base, more };
+        // This time changes whenever the agency publishes anything, so the tag leaves it out.
+        let confirmed_at = body.base.summary.provenance.confirmed_at.take();
+        let json = serde_json::to_vec(&body).map_err(|error| ApiError::internal(&error))?;
+        body.base.summary.provenance.confirmed_at = confirmed_at;
+        Ok(Self { body, tag: dataset_tag(&version, &json), version })
+    }
 }
 
 /// Get the proof of a dataset's signature

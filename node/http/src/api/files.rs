@@ -21,12 +21,13 @@ use dela_protocol::api::{EditionReport, Extended};
 use dela_protocol::id::FileId;
 
 use super::redaction::RedactParameter;
-use super::schemas::{FileReport, Supplied};
+use super::schemas::Supplied;
 use super::uploads;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::{UsageRecorder, Use};
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
+use crate::request::preconditions::{self, PreconditionHeaders};
 use crate::request::upload::{number, write};
 use crate::request::{Parameters, Segment, Segments, blocking, media_type, run_to_completion};
 use crate::response::attachment::attachment_disposition;
@@ -58,7 +59,8 @@ mod content;
 ///
 /// A file can have at most 1 GiB. A larger `Content-Length` gets status 413 at once.
 ///
-/// Instead of sending a body, you can name a completed resumable upload with `upload`.
+/// Instead of sending a body, you can name a completed resumable upload with `upload`. The body is
+/// the file itself: a multipart form or a compressed body gets status 415.
 #[utoipa::path(
     post,
     path = "/api/v1/datasets/{id}/files",
@@ -88,12 +90,14 @@ mod content;
         RedactParameter,
         DryRunParameter,
         LanguageParameter,
+        PreconditionHeaders,
     ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream",
         description = "The file"),
     responses(
         (status = 200, body = EditionReport, description = "The file's edition"),
         (status = 409, description = "The file is held for review, for the reasons in `findings`"),
+        (status = 412, description = "A precondition failed, and nothing was changed"),
         (status = 422, description = "The file was rejected for the reasons in `findings`"),
     )
 )]
@@ -103,7 +107,7 @@ pub(crate) async fn put(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> ApiResult<Json<FileReport>> {
+) -> ApiResult<Response> {
     let (name, dataset) = (named(&mut parameters)?, id.parse::<DatasetName>()?);
     let submitter = match (parameters.flag("guard")?, parameters.flag("ask")?) {
         (false, true) => Submitter::Person,
@@ -114,18 +118,31 @@ pub(crate) async fn put(
     options.media_type = media_type(&headers).map(str::to_owned);
     (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
     options.redaction = RedactParameter::read(&mut parameters)?;
+    options.precondition = preconditions::read(&headers);
     options.file.replaces = parameters.one("replaces")?;
     options.conforms_to = parameters.many("conforms_to");
     let (upload, schema) = (uploads::named(&mut parameters)?, Supplied::named(&mut parameters)?);
     parameters.finish()?;
+    let is_dry_run = options.dry_run;
+    let tag = |edition: FileId| (!is_dry_run).then(|| [(ETAG, format!("\"{edition}\""))]);
+    if let Some(upload) = upload.clone() {
+        let id = app.publisher.own_dataset(dataset.clone()).await?;
+        if let Some(report) = app.publisher.shared_upload(id, name, upload).await? {
+            return Ok((tag(report.edition.file), Json(report)).into_response());
+        }
+    }
     let supplied = Supplied::uploaded(&app, schema, language).await?;
-    let received = receive(&app, upload, &headers, stream).await?;
+    let received = receive(&app, upload.clone(), &headers, stream).await?;
     let report = run_to_completion(Box::pin(async move {
         options.dataset = Some(app.publisher.own_dataset(dataset).await?);
         let (plan, more) = supplied.prepare(&app, received, options).await?;
+        if let Some(upload) = upload {
+            uploads::keep_receipt(&app, upload, plan.file.edition.file).await?;
+        }
         Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
     }));
-    report.await.map(Json)
+    let report = report.await?;
+    Ok((tag(report.edition.file), Json(report)).into_response())
 }
 
 /// Returns the file of a request: a completed upload, or else the body.

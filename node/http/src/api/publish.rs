@@ -1,17 +1,26 @@
-//! API endpoints for publishing a dataset, withdrawing one, and withdrawing everything.
+//! API endpoints for publishing, editing and withdrawing a dataset, and withdrawing everything.
 
 use axum::Json;
 use axum::body::Body;
 use axum::extract::Extension;
 use axum::http::HeaderMap;
+use axum::http::header::ETAG;
+use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::reading::Place;
-use dela_core::publish::{EditionOptions, ImportOutcome};
+use dela_core::files::uploads::UploadId;
+use dela_core::publish::community::specifications::Joining;
+use dela_core::publish::{
+    DatasetFields, EditionOptions, EditionPlan, EntryChange, ImportOutcome, WriteOptions,
+    WrittenEntry,
+};
 use dela_core::query::DatasetName;
-use dela_protocol::api::{Extended, ImportReport, NewDataset, NewDatasetDetails, PublishReport};
-use dela_protocol::record::RecordKind;
+use dela_protocol::api::{
+    DatasetPatch, Extended, ImportReport, NewDataset, NewDatasetDetails, PublishReport,
+};
 use serde_json::{Map, Value};
 
 use super::check::check_options;
+use super::datasets::TaggedDataset;
 use super::imports::format_and_base;
 use super::redaction::RedactParameter;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
@@ -21,7 +30,10 @@ use crate::error::{ApiError, ApiResult};
 use crate::limits::JSON_BYTES_MAX;
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
-use crate::request::{Parameters, Segment, body, json, media_type, run_to_completion};
+use crate::request::preconditions::{self, PreconditionHeaders};
+use crate::request::{
+    Parameters, Segment, blocking, body, json, media_type, run_to_completion, sent,
+};
 
 /// The maximum length of the reason for a withdrawal: a few sentences, which every node stores.
 const REASON_CHARS_MAX: usize = 1_000;
@@ -29,6 +41,12 @@ const REASON_CHARS_MAX: usize = 1_000;
 /// Publish a dataset
 ///
 /// Send JSON, or RDF that describes a single entry. Other entries are not changed.
+///
+/// If the dataset exists, RDF replaces its whole description. JSON replaces its texts, keywords,
+/// themes, licence, contact and links, even if it omits them, and keeps all other properties.
+/// `removed` in the response lists the values that are gone. To change single fields, use `PATCH`.
+///
+/// With `upload` and without `iri`, another dataset with the same title gives status 409.
 #[utoipa::path(
     post,
     path = "/api/v1/datasets",
@@ -53,6 +71,8 @@ const REASON_CHARS_MAX: usize = 1_000;
             description = "The id of a completed upload with a Table Schema or CSVW document for \
             the file"),
         ("anyway" = Option<bool>, Query, description = "Share the file despite privacy findings"),
+        DryRunParameter,
+        PreconditionHeaders,
     ),
     request_body(
         content((NewDataset = "application/json"), (String = "text/turtle")),
@@ -60,6 +80,7 @@ const REASON_CHARS_MAX: usize = 1_000;
     ),
     responses(
         (status = 200, body = PublishReport, description = "The dataset was published"),
+        (status = 412, description = "A precondition failed, and nothing was changed"),
         (status = 422,
             description = "The dataset could not be parsed, or was rejected for the errors in \
             `findings`"),
@@ -71,67 +92,184 @@ pub(crate) async fn publish(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> ApiResult<Json<Extended<PublishReport, TableNotices>>> {
+) -> ApiResult<Response> {
     let is_json =
         media_type(&headers).is_some_and(|found| found.eq_ignore_ascii_case("application/json"));
-    let options = check_options(&mut parameters)?;
-    let strict = parameters.flag("strict")?;
-    let publisher = app.publisher.clone();
-    let done = if is_json {
-        let upload = uploads::named(&mut parameters)?;
-        let name = upload.iter().map(|_| files::named(&mut parameters)).next().transpose()?;
-        let anyway = parameters.flag("anyway")?;
-        let schema = if upload.is_some() { Supplied::named(&mut parameters)? } else { None };
-        let redaction =
-            if upload.is_some() { RedactParameter::read(&mut parameters)? } else { None };
+    let options = write_options(&mut parameters, &headers)?;
+    let (written, notices) = if is_json {
+        let file = AttachedFile::read(&mut parameters, &options)?;
         parameters.finish()?;
-        let (dataset, mut details) = new_dataset(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
-        run_to_completion(Box::pin(async move {
-            let (names, language) = (core::mem::take(&mut details.conforms_to), options.language);
-            let (plan, joining, more) = if let Some((upload, name)) = upload.zip(name) {
-                let supplied = Supplied::uploaded(&app, schema, language).await?;
-                let mut edition = EditionOptions::new(None, &name, PROGRAM, language);
-                (edition.anyway, edition.conforms_to) = (anyway, names);
-                edition.redaction = redaction;
-                let received = uploads::completed(&app, upload).await?;
-                let (mut plan, more) = supplied.prepare(&app, received, edition).await?;
-                let joining = core::mem::take(&mut plan.joining);
-                (Some(plan), joining, more)
-            } else {
-                (
-                    None,
-                    publisher.plan_joining(None, names, language).await?,
-                    TableNotices::default(),
-                )
-            };
-            details.conforms_to.clone_from(&joining.iris);
-            let description = publisher.compose(dataset, details, options, strict).await?;
-            let published =
-                publisher.publish_entry(RecordKind::Dataset, description, options, plan);
-            let mut base = published.await?;
-            if !joining.iris.is_empty() {
-                publisher.wait_for_participants().await?;
-            }
-            base.warnings.splice(..0, joining.warnings);
-            Ok::<_, ApiError>(Extended { base, more })
-        }))
-        .await
+        let (dataset, details) = new_dataset(&body(&headers, stream, JSON_BYTES_MAX).await?)?;
+        let fields = app.publisher.dataset_fields(dataset, details).await?;
+        run_to_completion(Box::pin(publish_fields(app.clone(), fields, file, options))).await?
     } else {
         let (form, base) = format_and_base(&mut parameters, &headers)?;
         parameters.finish()?;
         let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
         let place = Place::File { form, base, is_whole: true };
-        let work = async move { publisher.publish_rdf(bytes, place, options, strict).await };
-        run_to_completion(work).await.map(|base| Extended { base, more: TableNotices::default() })
+        let publisher = app.publisher.clone();
+        let work = async move {
+            let change = publisher.read_entry(bytes, place, options.check, options.strict).await?;
+            // The file has been validated as a whole.
+            publisher.write_entry(change, WriteOptions { strict: false, ..options }, None).await
+        };
+        (run_to_completion(Box::pin(work)).await?, TableNotices::default())
     };
-    done.inspect(|report| about.set_target(report.id)).map(Json)
+    about.set_target(written.report.id);
+    respond(app, written, notices).await
+}
+
+fn write_options(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<WriteOptions> {
+    Ok(WriteOptions {
+        check: check_options(parameters)?,
+        strict: parameters.flag("strict")?,
+        dry_run: parameters.flag("dry_run")?,
+        precondition: preconditions::read(headers),
+    })
+}
+
+/// An uploaded file that is shared together with its dataset.
+struct AttachedFile {
+    upload: UploadId,
+    schema: Option<UploadId>,
+    options: EditionOptions,
+}
+
+impl AttachedFile {
+    fn read(parameters: &mut Parameters, write: &WriteOptions) -> ApiResult<Option<Self>> {
+        let anyway = parameters.flag("anyway")?;
+        let Some(upload) = uploads::named(parameters)? else { return Ok(None) };
+        let name = files::named(parameters)?;
+        let mut options = EditionOptions::new(None, &name, PROGRAM, write.check.language);
+        options.anyway = anyway;
+        options.dry_run = write.dry_run;
+        options.redaction = RedactParameter::read(parameters)?;
+        Ok(Some(Self { upload, schema: Supplied::named(parameters)?, options }))
+    }
+
+    /// Plans the file's edition, unless an earlier request has shared this upload.
+    async fn prepare(
+        self,
+        app: &App,
+        fields: &mut DatasetFields,
+    ) -> ApiResult<Option<(EditionPlan, TableNotices)>> {
+        let Self { upload, schema, mut options } = self;
+        let shared = app.publisher.shared_upload(fields.id, options.name.clone(), upload.clone());
+        if let Some(report) = shared.await? {
+            fields.file = Some(report.edition.file);
+            return Ok(None);
+        }
+        options.dataset = fields.exists.then_some(fields.id);
+        options.conforms_to.clone_from(&fields.conforms_to);
+        let supplied = Supplied::uploaded(app, schema, options.language).await?;
+        let received = uploads::completed(app, upload.clone()).await?;
+        let (plan, notices) = supplied.prepare(app, received, options).await?;
+        fields.file = Some(plan.file.edition.file);
+        uploads::keep_receipt(app, upload, plan.file.edition.file).await?;
+        Ok(Some((plan, notices)))
+    }
+}
+
+async fn publish_fields(
+    app: App,
+    mut fields: Box<DatasetFields>,
+    file: Option<AttachedFile>,
+    options: WriteOptions,
+) -> ApiResult<(WrittenEntry, TableNotices)> {
+    let prepared = match file {
+        Some(file) => Box::pin(file.prepare(&app, &mut fields)).await?,
+        None => None,
+    };
+    let (mut plan, notices) = prepared.unzip();
+    let names = core::mem::take(&mut fields.conforms_to);
+    let joining = match &mut plan {
+        Some(plan) => core::mem::take(&mut plan.joining),
+        None => app.publisher.plan_joining(None, names, options.check.language).await?,
+    };
+    fields.conforms_to.clone_from(&joining.iris);
+    let written = write(app, EntryChange::Fields(fields), options, plan, joining);
+    Ok((Box::pin(written).await?, notices.unwrap_or_default()))
+}
+
+/// Writes an entry, and waits until the specifications that it joins list it.
+async fn write(
+    app: App,
+    change: EntryChange,
+    options: WriteOptions,
+    plan: Option<EditionPlan>,
+    joining: Joining,
+) -> ApiResult<WrittenEntry> {
+    let mut written = Box::pin(app.publisher.write_entry(change, options, plan)).await?;
+    if !joining.iris.is_empty() {
+        app.publisher.wait_for_participants().await?;
+    }
+    written.report.base.warnings.splice(..0, joining.warnings);
+    Ok(written)
+}
+
+/// Responds with the report of a write, and the entity tag of the version that it left.
+async fn respond(app: App, written: WrittenEntry, notices: TableNotices) -> ApiResult<Response> {
+    let name = DatasetName::Id(written.report.id);
+    // The entry may be hidden, or another write may have followed. The version alone then does.
+    let current = blocking(move || TaggedDataset::read(&app.index, &name)).await.ok();
+    let tag = written.version.map(|version| match current {
+        Some(current) if current.version == version => [(ETAG, current.tag)],
+        _ => [(ETAG, preconditions::dataset_tag(&version, &[]))],
+    });
+    Ok((tag, Json(Extended { base: written.report, more: notices })).into_response())
+}
+
+/// Change some fields of a dataset
+///
+/// Omitted fields keep their values, and so do all properties that have no field. `removed` and
+/// `added` in the response list the differences. Restricting a dataset moves its files to the trash.
+#[utoipa::path(
+    patch,
+    path = "/api/v1/datasets/{id}",
+    operation_id = "edit_dataset",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(
+        DatasetPath,
+        ("strict" = Option<bool>, Query,
+            description = "Reject the change if the result has validation errors"),
+        ("profile" = Option<String>, Query,
+            description = "The rules to validate against: dcat-ap-se or dcat-ap"),
+        DryRunParameter,
+        LanguageParameter,
+        PreconditionHeaders,
+    ),
+    request_body = DatasetPatch,
+    responses(
+        (status = 200, body = PublishReport, description = "The changes"),
+        (status = 412, description = "A precondition failed, and nothing was changed"),
+    )
+)]
+pub(crate) async fn edit(
+    app: App,
+    Segment(id): Segment,
+    headers: HeaderMap,
+    mut parameters: Parameters,
+    stream: Body,
+) -> ApiResult<Response> {
+    let options = write_options(&mut parameters, &headers)?;
+    let mut patch: Box<DatasetPatch> = sent(parameters, &headers, stream).await?;
+    let id = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
+    let mut joining = Joining::default();
+    if let Some(names) = patch.conforms_to.take() {
+        joining = app.publisher.plan_joining(None, names, options.check.language).await?;
+        patch.conforms_to = Some(joining.iris.clone());
+    }
+    let work = write(app.clone(), EntryChange::Patch(id, patch), options, None, joining);
+    let written = run_to_completion(Box::pin(work)).await?;
+    respond(app, written, TableNotices::default()).await
 }
 
 /// Parses a new dataset. The released struct rejects unknown fields, so later ones are split off.
 fn new_dataset(bytes: &[u8]) -> ApiResult<(NewDataset, NewDatasetDetails)> {
     let mut fields: Map<String, Value> = json(bytes)?;
     let count = fields.len();
-    fields.retain(|name, _| !NewDatasetDetails::FIELDS.contains(&name.as_str()));
+    fields.retain(|name, _| !NewDatasetDetails::has_field(name));
     if fields.len() == count {
         return Ok((json(bytes)?, NewDatasetDetails::default()));
     }
@@ -162,6 +300,7 @@ pub(super) fn reason(parameters: &mut Parameters) -> ApiResult<String> {
         DatasetPath,
         ("reason" = Option<String>, Query,
             description = "The reason, which is shown to anyone who requests the dataset"),
+        PreconditionHeaders,
         LanguageParameter,
     ),
     responses((status = 200, body = PublishReport, description = "The dataset was withdrawn"))
@@ -169,16 +308,17 @@ pub(super) fn reason(parameters: &mut Parameters) -> ApiResult<String> {
 pub(crate) async fn withdraw(
     app: App,
     Segment(id): Segment,
+    headers: HeaderMap,
     mut parameters: Parameters,
 ) -> ApiResult<Json<PublishReport>> {
     let reason = reason(&mut parameters)?;
     let language = parameters.language()?;
     parameters.finish()?;
     let name = id.parse::<DatasetName>()?;
-    let publisher = app.publisher.clone();
-    run_to_completion(async move { publisher.withdraw(name, reason, language).await })
-        .await
-        .map(Json)
+    let precondition = preconditions::read(&headers);
+    let withdraw =
+        async move { app.publisher.withdraw_if(&precondition, name, reason, language).await };
+    run_to_completion(withdraw).await.map(Json)
 }
 
 /// Withdraw everything

@@ -13,6 +13,7 @@ use super::files::named;
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::request::openapi::DatasetPath;
+use crate::request::preconditions::{self, PreconditionHeaders};
 use crate::request::{NoParameters, Parameters, Segment, run_to_completion};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -39,6 +40,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         ("personal_data" = Option<bool>, Query,
             description = "The file has personal data: also remove the same bytes from the \
             agency's other datasets and the trash, and refuse a later upload of them"),
+        PreconditionHeaders,
         ("Prefer" = Option<String>, Header,
             description = "`return=representation` asks for a report instead of status 204"),
     ),
@@ -60,7 +62,9 @@ pub(crate) async fn remove(
         dataset: id.parse::<DatasetName>()?,
     };
     parameters.finish()?;
-    let report = run_to_completion(async move { app.publisher.remove(request).await }).await?;
+    let precondition = preconditions::read(&headers);
+    let remove = async move { app.publisher.remove_if(&precondition, request).await };
+    let report = run_to_completion(remove).await?;
     let mut preferences = headers.get_all("prefer").iter().filter_map(|it| it.to_str().ok());
     Ok(if preferences.any(|it| it.contains("return=representation")) {
         Json(report).into_response()

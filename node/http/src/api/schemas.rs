@@ -141,10 +141,11 @@ impl Supplied {
         let language = options.language;
         (options.must_fit, options.file.schemas) =
             (self.tables.as_ref().map(Vec::len), self.tables);
-        let mut plan = app.publisher.prepare(EditionSource::New(received), options).await?;
+        let mut plan =
+            Box::pin(app.publisher.prepare(EditionSource::New(received), options)).await?;
         plan.verdict()?;
         plan.joining.warnings.splice(..0, self.ignored);
-        conformance::describe(app, plan, language).await
+        Box::pin(conformance::describe(app, plan, language)).await
     }
 }
 

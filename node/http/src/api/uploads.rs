@@ -281,3 +281,9 @@ pub(crate) async fn completed(app: &App, id: UploadId) -> ApiResult<Received> {
     let uploads = app.publisher.uploads().clone();
     blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await
 }
+
+/// Records which edition an upload is about to become, so that the request can be repeated.
+pub(crate) async fn keep_receipt(app: &App, id: UploadId, edition: FileId) -> ApiResult<()> {
+    let uploads = app.publisher.uploads().clone();
+    blocking(move || uploads.keep_receipt(&id, edition)).await
+}

@@ -28,6 +28,7 @@ use crate::app::App;
 use crate::error::{ApiError, Kind};
 use crate::paths;
 use crate::public_url::PublicAddress;
+use crate::request::writes::{self, DeclaredParameter};
 use crate::request::{Parameters, shown};
 
 /// Middleware that rejects requests for an unknown host name. A request without `Host` is allowed,
@@ -72,17 +73,19 @@ pub async fn is_same_origin(parts: &mut Parts, app: &App) -> bool {
 }
 
 /// The requirements of an API route that needs a token.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RouteRequirement {
     /// The minimum role.
     pub role: Role,
     /// Whether the route has a `dry_run` parameter.
     pub(crate) has_dry_run: bool,
+    /// All its parameters, including headers.
+    pub(crate) parameters: Vec<DeclaredParameter>,
 }
 
 /// Looks up the role that an API route requires, by method and path. The router supplies it,
 /// because only the router knows all routes.
-pub(crate) type RoleLookup = fn(&Method, &str) -> Option<RouteRequirement>;
+pub(crate) type RoleLookup = fn(&Method, &str) -> Option<&'static RouteRequirement>;
 
 /// Middleware that enforces the role of an API route, and records authenticated changes in the
 /// audit log.
@@ -126,10 +129,13 @@ pub(crate) async fn authorise(
         about.read_parameters(parts.uri.query().unwrap_or_default());
         about.find_title(&app).await;
     }
-    let response = match (holder, requirement) {
-        (Some(holder), Some(one)) if holder.role < one.role => {
+    let write = requirement.filter(|_| !parts.method.is_safe());
+    let misread = write.and_then(|route| writes::check(&parts, &route.parameters).err());
+    let response = match (holder, requirement, misread) {
+        (Some(holder), Some(one), _) if holder.role < one.role => {
             lacks(&holder, one.role).into_response()
         }
+        (_, _, Some(refusal)) => refusal.into_response(),
         _ => next.run(Request::from_parts(parts, body)).await,
     };
     if let Some(audit_entry) = audit_entry {

@@ -13,6 +13,7 @@ use dela_protocol::api::Role;
 
 use super::api_description;
 use crate::middleware::auth::RouteRequirement;
+use crate::request::writes::DeclaredParameter;
 
 /// The document as JSON, rendered on first use.
 static TEXT: LazyLock<String> =
@@ -28,11 +29,15 @@ static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = La
                 let role = security[0]["token"][0].as_str().and_then(|role| role.parse().ok());
                 // A role that cannot be parsed counts as the highest.
                 let role = role.unwrap_or(Role::Govern);
-                let parameters = operation["parameters"].as_array();
-                let has_dry_run =
-                    parameters.into_iter().flatten().any(|one| one["name"] == "dry_run");
-                requirements
-                    .insert((path.clone(), method.clone()), RouteRequirement { role, has_dry_run });
+                let declared = operation["parameters"].as_array().into_iter().flatten();
+                let declared = declared.map(|parameter| DeclaredParameter {
+                    name: parameter["name"].as_str().unwrap_or_default().to_owned(),
+                    is_flag: parameter["schema"]["type"] == "boolean",
+                });
+                let parameters: Vec<_> = declared.collect();
+                let has_dry_run = parameters.iter().any(|parameter| parameter.name == "dry_run");
+                let requirement = RouteRequirement { role, has_dry_run, parameters };
+                requirements.insert((path.clone(), method.clone()), requirement);
             }
         }
     }
@@ -40,9 +45,8 @@ static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = La
 });
 
 /// Returns a route's requirement, or `None` if the route is public.
-pub(crate) fn requirement(method: &Method, path: &str) -> Option<RouteRequirement> {
-    let of =
-        |method: &str| REQUIREMENTS.get(&(path.to_owned(), method.to_ascii_lowercase())).copied();
+pub(crate) fn requirement(method: &Method, path: &str) -> Option<&'static RouteRequirement> {
+    let of = |method: &str| REQUIREMENTS.get(&(path.to_owned(), method.to_ascii_lowercase()));
     of(method.as_str()).or_else(|| of("get").filter(|_| method == Method::HEAD))
 }
 
@@ -149,7 +153,7 @@ mod tests {
             }
         }
         let health = requirement(&Method::HEAD, "/api/v1/health").unwrap();
-        assert_eq!(health, RouteRequirement { role: Role::Read, has_dry_run: false });
+        assert_eq!((health.role, health.has_dry_run), (Role::Read, false));
         assert!(requirement(&Method::POST, "/api/v1/imports").unwrap().has_dry_run);
         assert_eq!(requirement(&Method::GET, "/api/v1/datasets"), None);
     }

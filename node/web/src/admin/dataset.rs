@@ -9,7 +9,9 @@ use dela_catalogue::compose::draft::{
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::is_restricted;
 use dela_core::files::uploads::UploadError;
-use dela_core::publish::{EditionPlan, PublishError, title_of};
+use dela_core::publish::{
+    EditionPlan, EntryChange, Precondition, PublishError, WriteOptions, title_of,
+};
 use dela_core::query::Index;
 use dela_core::tasks::spawn_blocking;
 use dela_http::App;
@@ -219,6 +221,7 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let draft = fields.one("draft").to_owned();
     let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
     let file = saved.file.clone().filter(|_| fields.one("without_file") != "yes");
+    let precondition = Precondition::unchanged(saved.of.map(|edited| edited.record));
     let (description, _) = validate(&app, saved, &draft, language).await?;
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));
@@ -229,10 +232,15 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
         None => None,
     };
     // Publishing continues even if the client disconnects.
-    let (node, options) = (app.clone(), findings::options(language));
+    let node = app.clone();
+    let options = WriteOptions {
+        check: findings::options(language),
+        precondition,
+        ..WriteOptions::default()
+    };
     let report = run_to_completion(async move {
-        let report =
-            node.publisher.publish_entry(RecordKind::Dataset, *description, options, file).await?;
+        let change = EntryChange::Replace(RecordKind::Dataset, *description);
+        let report = Box::pin(node.publisher.write_entry(change, options, file)).await?.report;
         super::jobs::connect::schedule(&node, job, report.id).await.map(|()| report)
     })
     .await?;

@@ -38,6 +38,7 @@ pub(crate) const fn of_kind(kind: Kind) -> ErrorText {
         Kind::Partial => PARTIAL,
         Kind::Held => HELD,
         Kind::Gone => GONE,
+        Kind::Precondition => CHANGED_MEANWHILE,
         Kind::TooLarge => TOO_LARGE,
         Kind::UnsupportedMediaType => UNSUPPORTED,
         Kind::WrongHost => WRONG_HOST,
@@ -178,6 +179,13 @@ texts! {
         words(
             "Gå tillbaka och välj ett annat namn, eller ändra det som redan finns.",
             "Go back and choose another name, or edit the existing item.",
+        );
+    CHANGED_MEANWHILE:
+        words("Någon annan hann före", "Someone else made a change first"),
+        words("Ingenting har sparats.", "Nothing was saved."),
+        words(
+            "Öppna datamängden igen och gör om din ändring.",
+            "Open the dataset again, and repeat your change.",
         );
     BUSY:
         words("Ett annat arbete pågår", "Another task is in progress"),
@@ -481,7 +489,7 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [Kind; 25] = [
+    const KINDS: [Kind; 26] = [
         Kind::BadRequest,
         Kind::Unauthorized,
         Kind::Forbidden,
@@ -496,6 +504,7 @@ mod tests {
         Kind::Partial,
         Kind::Held,
         Kind::Gone,
+        Kind::Precondition,
         Kind::TooLarge,
         Kind::UnsupportedMediaType,
         Kind::WrongHost,

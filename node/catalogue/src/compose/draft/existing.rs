@@ -196,7 +196,10 @@ impl Existing {
         };
         let kept = self.description.owned_triples();
         let all = kept.filter(is_kept).chain(added.iter().map(|triple| (*triple).clone()));
-        canonical_description(self.description.iri(), self.prune_unreachable(all.collect()))
+        canonical_description(
+            self.description.iri(),
+            prune_unreachable(&self.description, all.collect()),
+        )
     }
 
     /// Converts a draft of this dataset to triples and validation errors.
@@ -240,20 +243,22 @@ impl Existing {
         }
         stale_properties
     }
+}
 
-    /// Removes the triples that the edit made unreachable from the entity. Triples that were
-    /// already unreachable are kept.
-    fn prune_unreachable(&self, all: BTreeSet<Triple>) -> BTreeSet<Triple> {
-        let entity = self.description.entity();
-        let before = reachable(&entity, self.description.triples().map(|(s, _, o)| (s, o)));
-        let now = reachable(&entity, all.iter().map(|(s, _, o)| (s, o)));
-        let apart: BTreeSet<&Node> =
-            self.description.subjects().iter().map(|one| &one.name).collect();
-        let is_reachable = |(subject, ..): &Triple| {
-            now.contains(subject) || (apart.contains(subject) && !before.contains(subject))
-        };
-        all.into_iter().filter(is_reachable).collect()
-    }
+/// Removes the triples that the edit made unreachable from the entity. Triples that were
+/// already unreachable are kept.
+pub(crate) fn prune_unreachable(
+    description: &Description,
+    all: BTreeSet<Triple>,
+) -> BTreeSet<Triple> {
+    let entity = description.entity();
+    let before = reachable(&entity, description.triples().map(|(s, _, o)| (s, o)));
+    let now = reachable(&entity, all.iter().map(|(s, _, o)| (s, o)));
+    let apart: BTreeSet<&Node> = description.subjects().iter().map(|one| &one.name).collect();
+    let is_reachable = |(subject, ..): &Triple| {
+        now.contains(subject) || (apart.contains(subject) && !before.contains(subject))
+    };
+    all.into_iter().filter(is_reachable).collect()
 }
 
 /// Returns the distribution's node, the field's name and its input. Unlike the index, the node is
@@ -285,7 +290,7 @@ pub fn composed(
 }
 
 /// Builds a description with canonically numbered blank nodes.
-pub(super) fn canonical_description(
+pub(crate) fn canonical_description(
     iri: &str,
     triples: BTreeSet<Triple>,
 ) -> Result<Description, EditError> {

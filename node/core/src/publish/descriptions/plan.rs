@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_catalogue::access;
+use dela_catalogue::compose::changes;
 use dela_catalogue::reading::Reading;
 use dela_protocol::api::{
     Change, ChangeKind, DatasetFiles, DatasetKind, ImportFiles, ImportReport,
@@ -15,6 +16,7 @@ use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{RecordKind, Statement};
 
+use super::losses::reduced_entry;
 use super::shares::SourceEntities;
 use super::shrink::is_suspicious;
 use crate::publish::transaction::ends_files;
@@ -173,6 +175,9 @@ impl ImportPlan {
                 let title = title_of(&description_of(entry));
                 plan.files.trashed_files.push(DatasetFiles::new(id, title, files));
             }
+            if known.is_some() {
+                plan.add_losses(id, entry, publisher)?;
+            }
             plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
         }
         if let Withdraw::These(these) = &part.withdraw {
@@ -180,6 +185,21 @@ impl ImportPlan {
         }
         plan.withdraw(gone, part.uploads, &reading.account.private().collect(), publisher)?;
         Ok(plan)
+    }
+
+    /// Lists an entry if its new description lacks values or a restriction of the published one.
+    fn add_losses(
+        &mut self,
+        id: EntityId,
+        entry: &Statement,
+        publisher: &Publisher,
+    ) -> Result<(), PublishError> {
+        let Some((_, before)) = publisher.published_entry(&id)? else { return Ok(()) };
+        let after = description_of(entry);
+        let reduced = reduced_entry(id, &before, &after, &changes::between(&before, &after));
+        let has_room = self.files.reduced.len() < LISTED_MAX;
+        self.files.reduced.extend(reduced.filter(|entry| has_room || entry.lifts_restriction));
+        Ok(())
     }
 
     /// Withdraws entries. Uploaded files never keep a dataset that its source marks as `private`.

@@ -18,14 +18,16 @@ use dela_protocol::record::{Position, Statement};
 use dela_tables::contract::Rule;
 
 use super::{earlier_editions, file_warnings};
+use crate::files::uploads::UploadId;
 use crate::publish::review::concerns;
 use crate::publish::storage::own_files::{FileIntent, hashes};
 use crate::publish::{
     Concern, ConcernKind, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher,
     ReadFile, Submitter, UploadReport, blocking, earlier_with_findings, in_language,
 };
+use crate::query::DatasetName;
 
-/// Why an edition was not published.
+/// Why an edition or a description was not published.
 #[derive(Debug, thiserror::Error)]
 pub enum CommitError {
     /// It has findings that its submitter must override.
@@ -55,6 +57,20 @@ pub enum CommitError {
     /// No edition with this id waits for a decision.
     #[error("no edition with the id {0} is waiting for review")]
     NotPending(String),
+    /// The target does not have the version that the write requires.
+    #[error("the {0} has changed since it was read")]
+    Changed(&'static str),
+    /// The target exists, and the write requires that it does not.
+    #[error("the {0} already exists")]
+    Exists(&'static str),
+    /// A new dataset has the title of another one.
+    #[error("your agency already has a dataset \"{title}\", with another description or licence")]
+    Taken {
+        /// The id of the other dataset.
+        id: EntityId,
+        /// Its title.
+        title: String,
+    },
     /// Publishing failed.
     #[error(transparent)]
     Publish(#[from] PublishError),
@@ -67,7 +83,10 @@ impl From<CommitError> for PublishError {
             CommitError::Refused { ref findings, .. }
             | CommitError::NotRedacted { ref findings, .. }
             | CommitError::Held { ref findings, .. } => findings.as_slice(),
-            CommitError::NotPending(_) => &[],
+            CommitError::NotPending(_)
+            | CommitError::Changed(_)
+            | CommitError::Exists(_)
+            | CommitError::Taken { .. } => &[],
         };
         let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
         Self::Dataset { message: error.to_string(), hint: reasons.join(" ") }
@@ -206,6 +225,8 @@ impl Publisher {
         let dataset = plan.options.dataset;
         let dataset = dataset.ok_or_else(|| PublishError::NoFile(plan.file.name.clone()))?;
         let turn = self.turn().await?;
+        let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
+        turn.require(&plan.options.precondition, &DatasetName::Id(dataset), Some(name)).await?;
         let entry = turn.joined(dataset, plan.joining.iris.clone()).await?;
         let has_joined = entry.is_some() && !plan.options.dry_run;
         let (report, _) = Box::pin(turn.commit(entry, dataset, plan)).await?;
@@ -214,6 +235,26 @@ impl Publisher {
             self.wait_for_participants().await?;
         }
         Ok(report)
+    }
+
+    /// Returns the report for an upload that has already become a file's newest edition, so that a
+    /// client can repeat a request whose response was lost.
+    #[doc(hidden)]
+    pub async fn shared_upload(
+        &self,
+        dataset: EntityId,
+        name: String,
+        upload: UploadId,
+    ) -> Result<Option<EditionReport>, PublishError> {
+        self.blocking(move |this| {
+            let Some(hash) = this.uploads.shared_as(&upload)? else { return Ok(None) };
+            let file = this.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
+            let newest = file.and_then(|file| file.editions.into_iter().next());
+            let report =
+                |edition| EditionReport { dataset, name, is_new: false, edition, no_table: None };
+            Ok(newest.filter(|edition| edition.file == hash).map(report))
+        })
+        .await
     }
 }
 

@@ -16,7 +16,8 @@ use crate::publish::review::comparison::Comparison;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
 use crate::publish::{
-    Concern, ConcernKind, FileOptions, PublishError, Publisher, ReadFile, RedactionChange,
+    Concern, ConcernKind, FileOptions, Precondition, PublishError, Publisher, ReadFile,
+    RedactionChange,
 };
 
 /// The bytes of an edition.
@@ -91,6 +92,8 @@ pub struct EditionOptions {
     pub redaction: Option<RedactionChange>,
     /// Another file of the dataset, whose schema, contract and redaction rules a new file starts from.
     pub series: Option<String>,
+    /// The condition that the published file must meet.
+    pub precondition: Precondition,
     /// Whether committing only reports the result.
     pub dry_run: bool,
     /// The language of findings and warnings.
@@ -122,6 +125,7 @@ impl EditionOptions {
             review: None,
             redaction: None,
             series: None,
+            precondition: Precondition::default(),
             dry_run: false,
             language,
         }

@@ -26,7 +26,8 @@ use super::own_files::{FileIntent, TrashEntry, hashes};
 use crate::control::command::{Command, request};
 use crate::publish::editions::without_files;
 use crate::publish::{
-    CommitError, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher, blocking,
+    CommitError, EditionPlan, HeldEdition, Precondition, PublishError, PublishGuard, Publisher,
+    blocking,
 };
 use crate::query::{DatasetName, IndexError};
 
@@ -60,7 +61,26 @@ impl Publisher {
     /// Removes a file or one of its editions from every node.
     #[doc(hidden)]
     pub async fn remove(&self, request: RemovalRequest) -> Result<RemovalReport, PublishError> {
+        self.remove_in(self.lock().await, request).await
+    }
+
+    /// Like [`Self::remove`], if the file meets a precondition.
+    #[doc(hidden)]
+    pub async fn remove_if(
+        &self,
+        precondition: &Precondition,
+        request: RemovalRequest,
+    ) -> Result<RemovalReport, CommitError> {
         let turn = self.lock().await;
+        turn.require(precondition, &request.dataset, Some(&request.name)).await?;
+        Ok(self.remove_in(turn, request).await?)
+    }
+
+    async fn remove_in(
+        &self,
+        turn: PublishGuard,
+        request: RemovalRequest,
+    ) -> Result<RemovalReport, PublishError> {
         let is_personal_data = request.is_personal_data;
         let chosen = self.blocking(move |this| {
             let chosen = this.choose(&request)?;

@@ -2,10 +2,11 @@
 //! extend, so that the API description shows one object under its released name.
 
 use dela_protocol::api::{
-    CouncilReport, DatasetSpecifications, DatasetView, Deed, EditionReport, Event, EventDetails,
-    HealthChecks, HealthReport, ImportFiles, ImportReport, LinkList, MotionOutcomes, NamedToken,
-    NetworkRoles, NewDataset, NewDatasetDetails, NoteReport, NoteWarnings, PeerList, PublishReport,
-    SearchPage, Source, SourceFiles, SourceReport, UploadNotices, Voted,
+    CouncilReport, DatasetSpecifications, DatasetView, Deed, DescriptionChanges, EditionReport,
+    Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport, LinkList,
+    MotionOutcomes, NamedToken, NetworkRoles, NewDataset, NewDatasetDetails, NoteReport,
+    NoteWarnings, PeerList, PublishReport, SearchPage, Source, SourceFiles, SourceReport,
+    UploadNotices, Voted,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
@@ -29,6 +30,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<EditionReport, UploadNotices>(components);
     extend::<EditionReport, TableNotices>(components);
     extend::<PublishReport, TableNotices>(components);
+    extend::<PublishReport, DescriptionChanges>(components);
     extend::<SearchPage, FilterNotices>(components);
     extend::<SearchPage, MatchingValues>(components);
     extend::<Event, EventDetails>(components);

@@ -1,0 +1,340 @@
+//! Changes some fields of an existing description.
+//!
+//! Invariants:
+//! - A triple that no changed field covers is kept, for as long as the entry still refers to it.
+//! - Applying the same change again gives the same bytes.
+
+use std::collections::BTreeSet;
+
+use dela_protocol::api::{DatasetPatch, NewDataset, NewDistribution};
+use dela_protocol::dcat::{Text, term};
+use dela_protocol::description::{Description, Node, Object, Triple};
+
+use super::draft::{EditError, canonical_description, prune_unreachable};
+use super::{
+    ComposeError, Composer, absolute, given, invalid, licence_iri, mailto, texts, theme_iri, web,
+    web_url,
+};
+use crate::triples::{DescriptionExt as _, object_of, tag_of};
+use crate::vocabulary;
+use crate::vocabulary::dcat_us::POD;
+
+/// A description that is being changed.
+#[derive(Debug)]
+pub struct Editor<'a> {
+    before: &'a Description,
+    entry: Node,
+    graph: Composer,
+}
+
+/// Returns the change that sets the fields to which `dataset` gives a value.
+pub fn stated_fields(dataset: &NewDataset) -> DatasetPatch {
+    fn list<T: Clone>(values: &[T]) -> Option<Vec<T>> {
+        (!values.is_empty()).then(|| values.to_vec())
+    }
+    let text = |value: &Option<String>| given(value.as_deref()).map(str::to_owned);
+    let mut patch = DatasetPatch::default();
+    patch.title = list(&dataset.title);
+    patch.description = list(&dataset.description);
+    patch.keyword = list(&dataset.keyword);
+    patch.theme = list(&dataset.theme);
+    patch.distribution = list(&dataset.distribution);
+    patch.licence = text(&dataset.licence);
+    patch.contact_name = text(&dataset.contact_name);
+    patch.contact_email = text(&dataset.contact_email);
+    patch.landing_page = text(&dataset.landing_page);
+    patch
+}
+
+impl<'a> Editor<'a> {
+    /// Starts from a description.
+    pub fn new(before: &'a Description) -> Self {
+        let triples = before.owned_triples().collect();
+        let graph = Composer { triples, iri: before.iri().to_owned() };
+        Self { before, entry: before.entity(), graph }
+    }
+
+    /// Replaces every field that a [`NewDataset`] has, and keeps all other properties.
+    pub fn restate(&mut self, dataset: &NewDataset) -> Result<(), ComposeError> {
+        for property in [term::DCTERMS_TITLE, term::DCTERMS_DESCRIPTION, term::DCTERMS_LICENSE] {
+            self.set(property, []);
+        }
+        let mut patch = stated_fields(dataset);
+        patch.keyword.get_or_insert_default();
+        patch.theme.get_or_insert_default();
+        patch.distribution.get_or_insert_default();
+        patch.licence.get_or_insert_default();
+        patch.landing_page.get_or_insert_default();
+        // No field can state a telephone number, and it needs the rest of its contact point.
+        let has_telephone =
+            |contact: &Node| !self.before.objects(contact, term::VCARD_HAS_TELEPHONE).is_empty();
+        if !self.parts(term::DCAT_CONTACT_POINT).iter().any(has_telephone) {
+            patch.contact_name.get_or_insert_default();
+            patch.contact_email.get_or_insert_default();
+        }
+        self.apply(&patch)
+    }
+
+    /// Applies a change.
+    pub fn apply(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
+        if let Some(titles) = &patch.title {
+            self.set_translations("title", term::DCTERMS_TITLE, titles)?;
+        }
+        if let Some(descriptions) = &patch.description {
+            self.set_translations("description", term::DCTERMS_DESCRIPTION, descriptions)?;
+        }
+        self.change_keywords(patch)?;
+        if let Some(themes) = &patch.theme {
+            self.set_iris(term::DCAT_THEME, themes, theme_iri)?;
+        }
+        if let Some(iris) = &patch.conforms_to {
+            self.set_iris(term::DCTERMS_CONFORMS_TO, iris, |iri| absolute("conforms_to", iri))?;
+        }
+        if let Some(page) = &patch.landing_page {
+            self.set_iris(term::DCAT_LANDING_PAGE, [page], |url| web("landing_page", url))?;
+        }
+        if let Some(frequency) = &patch.frequency {
+            self.set_iris(term::DCTERMS_ACCRUAL_PERIODICITY, [frequency], frequency_iri)?;
+        }
+        if let Some(rights) = &patch.access_rights {
+            self.set_iris(term::DCTERMS_ACCESS_RIGHTS, [rights], access_rights_iri)?;
+            self.set(&format!("{POD}accessLevel"), []);
+        }
+        self.change_contact(patch)?;
+        self.change_distributions(patch)
+    }
+
+    /// Takes the publisher from another description. Unless `is_stated`, a different publisher stays.
+    pub fn take_publisher(&mut self, other: &Description, is_stated: bool) {
+        let publishers = other.entity_objects(term::DCTERMS_PUBLISHER);
+        let current = self.before.entity_objects(term::DCTERMS_PUBLISHER);
+        if !is_stated && !current.is_empty() && current != publishers {
+            return;
+        }
+        self.set(term::DCTERMS_PUBLISHER, publishers.to_vec());
+        for subject in publishers.iter().filter_map(|agent| other.subject(&agent.as_node()?)) {
+            for property in &subject.properties {
+                self.set_on(&subject.name, &property.predicate, property.objects.to_vec());
+            }
+        }
+    }
+
+    /// Returns the changed description.
+    pub fn finish(self) -> Result<Description, EditError> {
+        let triples: BTreeSet<Triple> = self.graph.triples.into_iter().collect();
+        if triples == self.before.owned_triples().collect() {
+            return Ok(self.before.clone());
+        }
+        canonical_description(self.before.iri(), prune_unreachable(self.before, triples))
+    }
+
+    fn values(&self, subject: &Node, property: &str) -> Vec<Object> {
+        let triples = self.graph.triples.iter();
+        let found = triples.filter(|(node, predicate, _)| node == subject && predicate == property);
+        found.map(|(.., object)| object.clone()).collect()
+    }
+
+    fn parts(&self, property: &str) -> Vec<Node> {
+        self.values(&self.entry, property).iter().filter_map(Object::as_node).collect()
+    }
+
+    fn set(&mut self, property: &str, values: impl IntoIterator<Item = Object>) {
+        self.set_on(&self.entry.clone(), property, values);
+    }
+
+    fn set_on(&mut self, subject: &Node, property: &str, values: impl IntoIterator<Item = Object>) {
+        self.graph.triples.retain(|(node, predicate, _)| node != subject || predicate != property);
+        for value in values {
+            self.graph.add(subject, property, value);
+        }
+    }
+
+    fn set_iris<'t>(
+        &mut self,
+        property: &str,
+        typed: impl IntoIterator<Item = &'t String>,
+        parse: impl Fn(&str) -> Result<String, ComposeError>,
+    ) -> Result<(), ComposeError> {
+        let stated = typed.into_iter().filter_map(|text| given(Some(text)));
+        let iris: Vec<String> = stated.map(parse).collect::<Result<_, _>>()?;
+        self.set(property, iris.into_iter().map(Object::Iri));
+        Ok(())
+    }
+
+    /// Replaces a required text in the languages of `changed`, and keeps its other translations.
+    fn set_translations(
+        &mut self,
+        field: &'static str,
+        property: &str,
+        changed: &[Text],
+    ) -> Result<(), ComposeError> {
+        let mut values = self.values(&self.entry, property);
+        let main_language = main_language(&values);
+        let with_language = |text: &Text| Text {
+            text: text.text.clone(),
+            language: given(text.language.as_deref())
+                .map(str::to_lowercase)
+                .or_else(|| main_language.clone()),
+        };
+        let changed: Vec<Text> = changed.iter().map(with_language).collect();
+        values.retain(|value| {
+            // A text without a language is normally Swedish.
+            let language = tag_of(value).unwrap_or("sv");
+            let mut languages = changed.iter().map(|text| text.language.as_deref().unwrap_or("sv"));
+            !languages.any(|changed| changed.eq_ignore_ascii_case(language))
+        });
+        values.extend(texts(field, &changed)?.iter().map(Text::to_object));
+        if values.is_empty() || changed.is_empty() {
+            return Err(ComposeError::Missing { field });
+        }
+        self.set(property, values);
+        Ok(())
+    }
+
+    fn change_keywords(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
+        let mut keywords = match &patch.keyword {
+            Some(keywords) => texts("keyword", keywords)?.iter().map(Text::to_object).collect(),
+            None => self.values(&self.entry, term::DCAT_KEYWORD),
+        };
+        let is_same = |keyword: &Object, typed: &Text| {
+            keyword.text().is_some_and(|text| text.to_lowercase() == typed.text.to_lowercase())
+                && (typed.language.is_none() || tag_of(keyword) == typed.language.as_deref())
+        };
+        for removed in texts("remove_keyword", &patch.remove_keyword)? {
+            keywords.retain(|keyword| !is_same(keyword, &removed));
+        }
+        for added in texts("add_keyword", &patch.add_keyword)? {
+            if !keywords.iter().any(|keyword| is_same(keyword, &added)) {
+                keywords.push(added.to_object());
+            }
+        }
+        self.set(term::DCAT_KEYWORD, keywords);
+        Ok(())
+    }
+
+    /// Changes the first contact point, and removes it if it then has neither a name nor an address.
+    fn change_contact(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
+        if patch.contact_name.is_none() && patch.contact_email.is_none() {
+            return Ok(());
+        }
+        let link = term::DCAT_CONTACT_POINT;
+        let contact = match self.parts(link).into_iter().next() {
+            Some(contact) => contact,
+            None => self.graph.part(&self.entry, link, term::VCARD_ORGANIZATION, "contact"),
+        };
+        if let Some(name) = &patch.contact_name {
+            self.set_on(&contact, term::VCARD_FN, given(Some(name)).map(Object::plain));
+        }
+        if let Some(address) = &patch.contact_email {
+            let iri = given(Some(address)).map(mailto).transpose()?;
+            self.set_on(&contact, term::VCARD_HAS_EMAIL, iri.map(Object::Iri));
+        }
+        let lacks = |property| self.values(&contact, property).is_empty();
+        if lacks(term::VCARD_FN) && lacks(term::VCARD_HAS_EMAIL) {
+            self.set(link, []);
+        }
+        Ok(())
+    }
+
+    /// Changes the distributions and the licence, which DCAT states on each of them.
+    fn change_distributions(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
+        let earlier = self.parts(term::DCAT_DISTRIBUTION);
+        let mut kept = if patch.distribution.is_some() { Vec::new() } else { earlier.clone() };
+        for typed in &patch.remove_distribution {
+            let url = web_url(typed).unwrap_or_else(|| typed.clone());
+            kept.retain(|node| !urls_of(self.before, node).contains(&url.as_str()));
+        }
+        if kept != earlier {
+            self.set(term::DCAT_DISTRIBUTION, kept.iter().map(object_of));
+        }
+        let common_licence = self.common_licence(&earlier);
+        for new in patch.distribution.iter().flatten().chain(&patch.add_distribution) {
+            let node = self.add_distribution(new, &earlier)?;
+            if self.values(&node, term::DCTERMS_LICENSE).is_empty() {
+                self.set_on(&node, term::DCTERMS_LICENSE, common_licence.clone());
+            }
+        }
+        let mut licensed = self.parts(term::DCAT_DISTRIBUTION);
+        let licence = match &patch.licence {
+            Some(typed) => given(Some(typed)).map(licence_iri).transpose()?.map(Object::Iri),
+            // The dataset's files keep their licence when its last link is removed.
+            None if licensed.is_empty() && common_licence.is_some() => common_licence,
+            None => return Ok(()),
+        };
+        if licensed.is_empty() || !self.values(&self.entry, term::DCTERMS_LICENSE).is_empty() {
+            licensed.push(self.entry.clone());
+        }
+        for node in &licensed {
+            self.set_on(node, term::DCTERMS_LICENSE, licence.clone());
+        }
+        Ok(())
+    }
+
+    /// Returns the licence of the entry and its distributions, if they have exactly one.
+    fn common_licence(&self, distributions: &[Node]) -> Option<Object> {
+        let nodes = distributions.iter().chain([&self.entry]);
+        let mut licences = nodes.flat_map(|node| self.values(node, term::DCTERMS_LICENSE));
+        let first = licences.next()?;
+        licences.all(|other| other == first).then_some(first)
+    }
+
+    /// Adds a distribution, with the further properties of the earlier one that had its URL.
+    fn add_distribution(
+        &mut self,
+        new: &NewDistribution,
+        earlier: &[Node],
+    ) -> Result<Node, ComposeError> {
+        let mut stated = Composer { triples: Vec::new(), iri: self.graph.iri.clone() };
+        let node = stated.distribution(&self.entry, new, None)?;
+        let stated = Description::new(&stated.iri, stated.triples)?;
+        self.graph.triples.retain(|(subject, ..)| *subject != node);
+        self.graph.triples.extend(stated.owned_triples());
+
+        let before = self.before;
+        let urls = urls_of(&stated, &node);
+        let has_same_data = |old: &Node| urls_of(before, old).first() == urls.first();
+        let has_same_format = |old: &Node| {
+            before.objects(old, term::DCTERMS_FORMAT) == stated.objects(&node, term::DCTERMS_FORMAT)
+        };
+        let predecessor = earlier
+            .iter()
+            .filter(|old| urls_of(before, old).iter().any(|url| urls.contains(url)))
+            .max_by_key(|old| (has_same_data(old), has_same_format(old)));
+        let Some(old) = predecessor.and_then(|old| before.subject(old)) else { return Ok(node) };
+        for property in &old.properties {
+            let is_kept = match &*property.predicate {
+                term::DCAT_DOWNLOAD_URL | term::DCTERMS_FORMAT => false,
+                term::DCTERMS_ACCESS_RIGHTS => true,
+                term::DCAT_MEDIA_TYPE => has_same_data(&old.name) && has_same_format(&old.name),
+                other => has_same_data(&old.name) && stated.objects(&node, other).is_empty(),
+            };
+            if is_kept {
+                self.set_on(&node, &property.predicate, property.objects.to_vec());
+            }
+        }
+        Ok(node)
+    }
+}
+
+/// Returns the URLs of a distribution, with the download URL first.
+pub(super) fn urls_of<'d>(description: &'d Description, distribution: &Node) -> Vec<&'d str> {
+    let properties = [term::DCAT_DOWNLOAD_URL, term::DCAT_ACCESS_URL].into_iter();
+    let urls = properties.flat_map(|property| description.objects(distribution, property));
+    urls.filter_map(Object::text).collect()
+}
+
+/// Returns the language of the text that one without a language replaces: the only one, or Swedish.
+fn main_language(values: &[Object]) -> Option<String> {
+    let mut languages = values.iter().filter_map(tag_of);
+    languages.find(|language| values.len() == 1 || *language == "sv").map(str::to_owned)
+}
+
+fn frequency_iri(typed: &str) -> Result<String, ComposeError> {
+    vocabulary::frequency_iri(typed)
+        .ok_or_else(|| invalid("frequency", typed, "a frequency such as daily, monthly or annual"))
+}
+
+fn access_rights_iri(typed: &str) -> Result<String, ComposeError> {
+    vocabulary::access_right_iri(typed)
+        .ok_or_else(|| invalid("access_rights", typed, "public, restricted or non-public"))
+}

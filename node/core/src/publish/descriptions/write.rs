@@ -1,0 +1,285 @@
+//! Writes the description of one entry, for the API, the command line and the form.
+//!
+//! Invariants:
+//! - A change is merged with the published description under the publishing lock.
+//! - Fields lift a restriction only by stating other access rights.
+//! - A file for a new dataset never replaces another dataset that has the same title.
+//! - The report lists every value that was removed.
+
+use dela_catalogue::check::{self, CheckOptions};
+use dela_catalogue::compose::ComposeError;
+use dela_catalogue::compose::changes;
+use dela_catalogue::compose::patch::{Editor, stated_fields};
+use dela_catalogue::vocabulary::{self, is_restricted};
+use dela_protocol::api::{
+    DatasetPatch, DescriptionChanges, Extended, NewDataset, NewDatasetDetails, PublishReport,
+};
+use dela_protocol::dcat::Resource;
+use dela_protocol::description::Description;
+use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::record::{RecordKind, Statement};
+
+use super::{identity_numbers, losses, messages, other_publisher, plan};
+use crate::publish::community::specifications::with_conforms_to;
+use crate::publish::storage::own_files::hashes;
+use crate::publish::transaction::ends_files;
+use crate::publish::{
+    CommitError, EditionPlan, Precondition, PublishError, Publisher, refuse_errors, refused,
+    refused_form, title_of,
+};
+use crate::query::{DatasetName, dataset_kind, description};
+
+/// A change to the description of an entry.
+#[derive(Debug)]
+pub enum EntryChange {
+    /// A whole description, which replaces the published one.
+    Replace(RecordKind, Description),
+    /// The fields of a new or an existing dataset.
+    Fields(Box<DatasetFields>),
+    /// A change to some fields of an existing dataset.
+    Patch(EntityId, Box<DatasetPatch>),
+}
+
+/// The validated fields of a dataset.
+#[derive(Debug)]
+pub struct DatasetFields {
+    /// The id of the dataset.
+    pub id: EntityId,
+    /// Whether it was published when the fields were validated.
+    pub exists: bool,
+    /// The IRIs of its specifications. If there are none, it keeps those that it has.
+    pub conforms_to: Vec<String>,
+    /// The file that comes with the fields. Omitted fields then keep their values.
+    pub file: Option<FileId>,
+    dataset: NewDataset,
+    details: NewDatasetDetails,
+    /// The description that a new dataset would get.
+    composed: Description,
+}
+
+/// The options of a write.
+#[derive(Debug, Clone, Default)]
+pub struct WriteOptions {
+    /// The validation profile, and the language of the findings.
+    pub check: CheckOptions,
+    /// Whether a validation error refuses the write.
+    pub strict: bool,
+    /// Whether to report the changes without publishing them.
+    pub dry_run: bool,
+    /// The condition that the published entry must meet.
+    pub precondition: Precondition,
+}
+
+/// The result of a write.
+#[derive(Debug)]
+pub struct WrittenEntry {
+    /// The report, with the changed values.
+    pub report: Extended<PublishReport, DescriptionChanges>,
+    /// The version of the entry afterwards, unless it does not exist.
+    pub version: Option<String>,
+}
+
+impl DatasetFields {
+    /// Returns the description that results from these fields and the published one.
+    fn merged(&self, published: Option<&Description>) -> Result<Description, PublishError> {
+        let details = &self.details;
+        let stated = |value: &Option<String>| value.clone().filter(|text| !text.trim().is_empty());
+        let mut patch = DatasetPatch::default();
+        patch.access_rights = stated(&details.access_rights);
+        patch.frequency = stated(&details.frequency);
+        if self.file.is_none() && !self.conforms_to.is_empty() {
+            patch.conforms_to = Some(Vec::new());
+        }
+        let edited = edit(published.unwrap_or(&self.composed), |editor| {
+            match (published, self.file) {
+                (None, _) => {}
+                (Some(_), Some(_)) => editor.apply(&stated_fields(&self.dataset))?,
+                (Some(_), None) => editor.restate(&self.dataset)?,
+            }
+            editor.take_publisher(&self.composed, details.publisher.is_some());
+            editor.apply(&patch)
+        });
+        with_conforms_to(edited?, &self.conforms_to)
+    }
+
+    /// Returns whether a published dataset has the description and the licence of these fields, as
+    /// it does if the same request created it.
+    fn describes(&self, published: &Description) -> bool {
+        let old = Resource::of(published);
+        let new = Resource::of(&self.composed);
+        let old_licences = vocabulary::licences_of(&old);
+        let has_licence = vocabulary::licences_of(&new).iter().all(|licence| {
+            old_licences.is_empty() || old_licences.iter().any(|known| known.key == licence.key)
+        });
+        let mut texts = new.description.iter();
+        has_licence && texts.any(|new| old.description.iter().any(|old| old.text == new.text))
+    }
+}
+
+fn edit(
+    description: &Description,
+    change: impl FnOnce(&mut Editor<'_>) -> Result<(), ComposeError>,
+) -> Result<Description, PublishError> {
+    let mut editor = Editor::new(description);
+    change(&mut editor).map_err(|error| refused_form(&error))?;
+    let hint = "remove some values, or publish the whole description as RDF";
+    editor.finish().map_err(|error| refused(error.to_string(), hint))
+}
+
+fn patched(published: &Description, patch: &DatasetPatch) -> Result<Description, PublishError> {
+    let clears_rights = patch.access_rights.as_ref().is_some_and(|text| text.trim().is_empty());
+    if clears_rights && is_restricted(published) {
+        return Err(refused(
+            "an empty value does not lift the dataset's restriction",
+            "to open the dataset, set `access_rights` to `public`",
+        ));
+    }
+    edit(published, |editor| editor.apply(patch))
+}
+
+impl Publisher {
+    /// Validates the fields of a dataset, and finds out which dataset they describe.
+    #[doc(hidden)]
+    pub async fn dataset_fields(
+        &self,
+        dataset: NewDataset,
+        details: NewDatasetDetails,
+    ) -> Result<Box<DatasetFields>, PublishError> {
+        self.blocking(move |this| {
+            let composed = other_publisher::compose(dataset.clone(), &details, &this.index)?;
+            let id = EntityId::of(&this.index.own(), composed.iri());
+            let published = this.published_entry(&id)?;
+            Ok(Box::new(DatasetFields {
+                id,
+                exists: matches!(published, Some((RecordKind::Dataset, _))),
+                conforms_to: details.conforms_to.clone(),
+                file: None,
+                dataset,
+                details,
+                composed,
+            }))
+        })
+        .await
+    }
+
+    /// Changes one entry, together with a planned edition of a file.
+    #[doc(hidden)]
+    pub async fn write_entry(
+        &self,
+        change: EntryChange,
+        options: WriteOptions,
+        plan: Option<EditionPlan>,
+    ) -> Result<WrittenEntry, CommitError> {
+        let language = options.check.language;
+        let id = match &change {
+            EntryChange::Replace(_, new) => EntityId::of(&self.index.own(), new.iri()),
+            EntryChange::Fields(fields) => fields.id,
+            EntryChange::Patch(id, _) => *id,
+        };
+        // A patch removes only what it names, which needs no warning.
+        let is_explicit = matches!(change, EntryChange::Patch(..));
+        let turn = self.turn().await?;
+        turn.require(&options.precondition, &DatasetName::Id(id), None).await?;
+        let before = self.blocking(move |this| this.published_entry(&id)).await?;
+        let published = before.clone();
+        let resolved = self.blocking(move |this| Ok(this.resolve(change, published)));
+        let (kind, description) = resolved.await??;
+        let findings = check::description(kind, &description, options.check);
+        if options.strict {
+            refuse_errors(&findings, options.check.profile)?;
+        }
+
+        let statement = Statement::describe(kind, &description);
+        let compared = statement.clone();
+        let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
+        let entry = change.is_some().then_some(statement);
+        let mut warnings =
+            Vec::from_iter(plan.as_ref().and_then(|plan| plan.file.no_table_warning(language)));
+        if entry.as_ref().is_some_and(ends_files) {
+            warnings
+                .extend(self.trash_warnings(id, &description, options.dry_run, language).await?);
+        }
+        let mut changes = DescriptionChanges::default();
+        if let Some((_, before)) = &before {
+            changes = changes::between(before, &description);
+            let reduced = losses::reduced_entry(id, before, &description, &changes);
+            let reduced = reduced.filter(|entry| entry.lifts_restriction || !is_explicit);
+            warnings.extend(losses::warnings(reduced.as_slice(), language));
+        }
+        changes.dry_run = options.dry_run;
+        warnings.extend(identity_numbers::warning(&description, language));
+        warnings.extend(findings);
+        let keeper = self.shares.keeper(&id);
+        warnings.extend(keeper.map(|source| messages::kept(&source, description.iri(), language)));
+
+        let position = match (plan, entry) {
+            (Some(mut plan), entry) => {
+                plan.options.dry_run |= options.dry_run;
+                let (report, position) = Box::pin(turn.commit(entry, id, plan)).await?;
+                warnings.splice(..0, report.more.warnings);
+                position
+            }
+            (None, Some(entry)) if !options.dry_run => Some(turn.send(vec![entry]).await?.position),
+            (None, _) => turn.position().await?,
+        };
+        let base = PublishReport {
+            id,
+            iri: description.iri().to_owned(),
+            title: title_of(&description),
+            change,
+            warnings,
+            position: position.unwrap_or_default(),
+        };
+        let version = self.blocking(move |this| this.versions(&id, None)).await?.into_iter().next();
+        Ok(WrittenEntry { report: Extended { base, more: changes }, version })
+    }
+
+    /// Returns the kind and the description of a published entry, even a hidden one. Reads the disk.
+    pub(super) fn published_entry(
+        &self,
+        id: &EntityId,
+    ) -> Result<Option<(RecordKind, Description)>, PublishError> {
+        let record = self.index.reader().newest_of(&self.index.own(), id)?;
+        let Some(record) = record.filter(|record| dataset_kind(record.kind()).is_some()) else {
+            return Ok(None);
+        };
+        Ok(description(&record)?.map(|description| (record.kind(), description)))
+    }
+
+    /// Returns the entry that results from a change. Reads the disk.
+    fn resolve(
+        &self,
+        change: EntryChange,
+        published: Option<(RecordKind, Description)>,
+    ) -> Result<(RecordKind, Description), CommitError> {
+        let dataset = published.filter(|(kind, _)| *kind == RecordKind::Dataset);
+        let description = match (change, dataset) {
+            (EntryChange::Replace(kind, description), _) => return Ok((kind, description)),
+            (EntryChange::Patch(_, patch), Some((_, published))) => patched(&published, &patch)?,
+            (EntryChange::Patch(id, _), None) => return Err(PublishError::NoDataset(id).into()),
+            (EntryChange::Fields(fields), Some((_, published))) => {
+                if self.is_taken(&fields, &published)? {
+                    return Err(CommitError::Taken { id: fields.id, title: title_of(&published) });
+                }
+                fields.merged(Some(&published))?
+            }
+            // A withdrawal does not lift a restriction either.
+            (EntryChange::Fields(fields), None) => {
+                fields.merged(self.own_files.last_restriction(&fields.id)?.as_ref())?
+            }
+        };
+        Ok((RecordKind::Dataset, description))
+    }
+
+    /// Returns whether a file for a new dataset only shares its title with a published one.
+    fn is_taken(
+        &self,
+        fields: &DatasetFields,
+        published: &Description,
+    ) -> Result<bool, PublishError> {
+        let has_iri = fields.dataset.iri.as_ref().is_some_and(|iri| !iri.trim().is_empty());
+        let Some(file) = fields.file.filter(|_| !has_iri) else { return Ok(false) };
+        let has_file = hashes(&self.own_files.signed(&fields.id)?).contains(&file);
+        Ok(!has_file && !fields.describes(published))
+    }
+}
