@@ -120,7 +120,10 @@ impl Client {
     pub fn events(&self, after: Option<u64>) -> Result<Events, ClientError> {
         let after = after.map(|after| after.to_string());
         let url = self.api_url(&["events"], &present(&[("after", after.as_deref())]));
-        Ok(Events::new(self.get_as(&url, "text/event-stream")?.into_body().into_reader()))
+        let response = self.get_as(&url, "text/event-stream")?;
+        let start = response.headers().get("x-last-event-id");
+        let last = start.and_then(|number| number.to_str().ok()?.parse().ok());
+        Ok(Events { last, ..Events::new(response.into_body().into_reader()) })
     }
 }
 

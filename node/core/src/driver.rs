@@ -40,6 +40,7 @@ use crate::ops::alerts::{Alerts, Findings};
 use crate::tasks::spawn_blocking;
 use crate::telemetry::Counts;
 
+mod agency_changes;
 mod applications;
 mod erased_records;
 mod erasure;
@@ -132,6 +133,7 @@ pub struct Driver {
     introductions: watch::Receiver<Option<Introduction>>,
     disk: Disk,
     eraser: erasure::Eraser,
+    agencies_checked: Option<agency_changes::LastCheck>,
     failures: failures::DriverFailures,
     /// Since when a recovery has had all that the peers serve, without being complete.
     recovery_stalled_since: Option<Instant>,
@@ -173,6 +175,7 @@ impl Driver {
             introductions: watch::channel(None).1,
             disk,
             eraser: erasure::Eraser::new(),
+            agencies_checked: None,
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
             is_confirming: false,
@@ -212,6 +215,7 @@ impl Driver {
         // The HTTP server starts with this first status, so that no invitation lacks an address.
         self.network.wait_for_addresses().await;
         self.send_status()?;
+        self.check_agencies()?;
         let mut has_woken = false;
         loop {
             self.publish_pending()?;
@@ -249,6 +253,7 @@ impl Driver {
                             }
                             () = tokio::time::sleep_until(self.eraser.check_at) => {
                                 self.check_removals()?;
+                    self.check_agencies()?;
             self.recover_without_erased_records()?;
                                 continue;
                             }

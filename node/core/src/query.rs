@@ -65,7 +65,7 @@ mod versioned_cache;
 mod visible;
 
 pub use agencies::{AgencyRequest, Overview, Profile};
-pub(crate) use agencies::{decoded, description};
+pub(crate) use agencies::{decoded, description, profile_in};
 pub(crate) use datasets::dataset_kind;
 pub use datasets::{DatasetName, Described, SearchRequest};
 pub use entries::{Agency, Entries, Entry, Visited};
@@ -227,8 +227,11 @@ pub enum IndexError {
         /// The oldest change in the log.
         oldest: u64,
     },
-    /// The cursor is ahead of the change log, for example because the store has been recreated.
-    #[error("there is no change {after} yet; the newest is {newest}")]
+    /// The cursor is not from this change log, for example because the store has been recreated.
+    #[error(
+        "this node has no event {after}: the number is from another node, or from before a \
+         restore; the newest is {newest}"
+    )]
     CursorUnknown {
         /// The cursor.
         after: u64,

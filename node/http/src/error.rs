@@ -380,8 +380,8 @@ impl From<IndexError> for ApiError {
             ),
             IndexError::CursorTooOld { .. } | IndexError::CursorUnknown { .. } => (
                 Kind::Gone,
-                "fetch the current state with GET /api/v1/datasets, then subscribe again without \
-                 `after`",
+                "start again: get a new position from GET /api/v1/events/batch, list the datasets \
+                 with sort=id, and follow the events from that position",
             ),
             IndexError::Unproven(_) | IndexError::Incomplete(_) => {
                 (Kind::Unavailable, "retry in a few seconds")

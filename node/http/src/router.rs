@@ -95,6 +95,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .merge(replicas::routes())
         .routes(routes!(events::events))
         .routes(routes!(events::latest))
+        .routes(routes!(events::batch))
         .routes(routes!(federation::federation))
         .routes(routes!(hidden::list))
         .routes(routes!(hidden::hide, hidden::unhide))

@@ -46,10 +46,19 @@ pub(crate) async fn search(
     app: App,
     mut parameters: Parameters,
 ) -> ApiResult<Extended<SearchPage, SearchDetails>> {
+    // The released enum of sort orders cannot grow.
+    let is_by_id = parameters.clone().one("sort")?.as_deref() == Some("id");
+    if is_by_id {
+        parameters.many("sort");
+    }
     let request = search_request(&mut parameters)?;
     parameters.finish()?;
     blocking(move || {
-        let (base, values) = dela_core::values::search(&app.index, &request)?;
+        let (base, values) = if is_by_id {
+            (app.index.search_by_id(&request)?, Vec::new())
+        } else {
+            dela_core::values::search(&app.index, &request)?
+        };
         let unmatched = app.index.unmatched_filters(&request.filters, base.total)?;
         let unmatched_filters = unmatched.into_iter().map(UnmatchedFilter::from).collect();
         let notices = FilterNotices { unmatched_filters };

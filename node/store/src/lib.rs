@@ -23,6 +23,7 @@ use dela_protocol::store::{Batch, HighWater, Standing, Store};
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, RwLock};
 
+mod agency_states;
 mod bundle;
 mod check;
 mod commit;
@@ -30,6 +31,7 @@ mod compaction;
 mod compression;
 mod council_acts;
 mod error;
+mod event_numbers;
 mod folder;
 mod fsync;
 mod high_water;
@@ -49,6 +51,7 @@ use compression::Packer;
 pub use compression::packed_bytes;
 use council_acts::Acts;
 pub use error::StoreError;
+use event_numbers::EventNumbers;
 pub use folder::delete_set_aside;
 use folder::{Condition, FlushMarker, Folder};
 use fsync::EngineFiles;
@@ -122,6 +125,7 @@ struct Shared {
     directory: RwLock<Directory>,
     federation: FederationId,
     origin: u64,
+    event_numbers: EventNumbers,
     folder: Folder,
     removals: Removals,
 }
@@ -155,11 +159,21 @@ impl SledStore {
         let (found, set_aside) = open_or_set_aside(&folder, &federation, options)?;
         folder.end()?;
         let (tables, directory, origin) = found;
+        let event_numbers =
+            EventNumbers::open(&tables, directory.last_change).map_err(|error| error.of(dir))?;
         let directory = RwLock::new(directory);
         let packer =
             Packer::for_commits().map_err(|error| StoreError::Engine(error.to_string()))?;
         let removals = Removals::beside(high_water)?;
-        let shared = Arc::new(Shared { tables, directory, federation, origin, folder, removals });
+        let shared = Arc::new(Shared {
+            tables,
+            directory,
+            federation,
+            origin,
+            event_numbers,
+            folder,
+            removals,
+        });
         let high_water_path = high_water.to_owned();
         let Options { changes_max, cache_bytes, .. } = options;
         let acts = Acts::beside(high_water);

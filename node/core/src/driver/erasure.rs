@@ -126,7 +126,7 @@ impl Eraser {
 
 impl Driver {
     /// Runs a small write that must succeed on a full disk, in the room of the reserve.
-    fn with_reserve(
+    pub(super) fn with_reserve(
         &mut self,
         write: impl FnOnce(&mut Self) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {

@@ -4,9 +4,10 @@
 //! expelled, has resigned or is blocked. A suspended member's files stay, as its records do.
 
 use dela_protocol::edition::DataFile;
-use dela_protocol::federation::Standing;
+use dela_protocol::federation::{Federation, Standing};
 use dela_protocol::id::AgencyId;
 use dela_protocol::record::RecordKind;
+use dela_protocol::replica::Policy;
 
 use super::cache::DatasetRef;
 use crate::query::Index;
@@ -34,10 +35,19 @@ pub fn ensure_served(index: &Index, agency: &AgencyId) -> Result<(), NotServed> 
     if *agency == index.own() {
         return Ok(());
     }
-    match index.live_federation().member(agency).map(|member| &member.standing) {
+    ensure_served_under(&index.live_federation(), &index.policy(), agency)
+}
+
+/// Like [`ensure_served`], for another agency under these rules.
+pub(crate) fn ensure_served_under(
+    council: &Federation,
+    policy: &Policy,
+    agency: &AgencyId,
+) -> Result<(), NotServed> {
+    match council.member(agency).map(|member| &member.standing) {
         Some(Standing::Revoked { .. }) => Err(NotServed::Expelled),
         Some(Standing::Resigned) => Err(NotServed::Resigned),
-        _ if index.policy().blocks(agency) => Err(NotServed::Blocked),
+        _ if policy.blocks(agency) => Err(NotServed::Blocked),
         Some(Standing::Member | Standing::Suspended) | None => Ok(()),
     }
 }

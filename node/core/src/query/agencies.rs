@@ -287,7 +287,7 @@ impl Index {
 }
 
 /// Reads an agency's profile record. Without one, the name is the agency's short id.
-pub(super) fn profile_in(reader: &Reader, agency: &AgencyId) -> Result<Profile, IndexError> {
+pub(crate) fn profile_in(reader: &Reader, agency: &AgencyId) -> Result<Profile, IndexError> {
     let unknown =
         Profile { name: agency.short(), names: Vec::new(), agent_type: None, homepage: None };
     let entity = EntityId::of(agency, &profile_iri(agency));

@@ -140,13 +140,7 @@ impl Index {
         // Catalogue entries are left out unless the filters name them.
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
         let (hits, values) = self.parts.search.query_with_values(&query).map_err(refused)?;
-        let mut contexts = BTreeMap::new();
-        let mut datasets = Vec::with_capacity(hits.ids.len());
-        for id in &hits.ids {
-            // The search index may still have an entry that was just withdrawn.
-            let Some(record) = self.parts.reader.newest(id)? else { continue };
-            datasets.extend(self.hit(&record, &mut contexts)?);
-        }
+        let datasets = self.summaries_of(&hits.ids)?;
         let facets = self.named_facets(hits.facets)?;
         let page = SearchPage {
             total: hits.total,
@@ -157,6 +151,42 @@ impl Index {
             corrected: hits.corrected,
         };
         Ok((page, values))
+    }
+
+    /// Like [`Self::search`], in the order of the ids. The pages have every entry that was published
+    /// before the first one was requested and still is, whatever changes meanwhile.
+    #[doc(hidden)]
+    pub fn search_by_id(&self, request: &SearchRequest) -> Result<SearchPage, IndexError> {
+        self.demand_ready()?;
+        let after = request.after.as_deref().map(str::parse::<EntityId>).transpose();
+        let after = after.map_err(|_| IndexError::BadCursor)?;
+        if after.is_none() && !self.await_search()? {
+            return Err(IndexError::Rebuilding { behind: self.search_behind()? });
+        }
+        let mut query = self.query(request)?;
+        query.after = None;
+        query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
+        let part = Part { after, limit: query.limit, ..Part::default() };
+        let found = self.parts.search.list(&query, part).map_err(refused)?;
+        Ok(SearchPage {
+            total: found.total,
+            with_all_words: None,
+            datasets: self.summaries_of(&found.ids)?,
+            facets: Vec::new(),
+            next: found.ids.last().filter(|_| found.more).map(ToString::to_string),
+            corrected: None,
+        })
+    }
+
+    fn summaries_of(&self, ids: &[EntityId]) -> Result<Vec<DatasetSummary>, IndexError> {
+        let mut contexts = BTreeMap::new();
+        let mut datasets = Vec::with_capacity(ids.len());
+        for id in ids {
+            // The search index may still have an entry that was just withdrawn.
+            let Some(record) = self.parts.reader.newest(id)? else { continue };
+            datasets.extend(self.hit(&record, &mut contexts)?);
+        }
+        Ok(datasets)
     }
 
     /// Returns the visible datasets that have a `dcterms:conformsTo` with one of these keys, on the

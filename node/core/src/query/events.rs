@@ -1,11 +1,15 @@
 //! Change events, in the order in which this node received them.
+//!
+//! Invariant: a change to a dataset's files or schemas is an event of that dataset.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::api::{Event, EventDetails, EventKind, EventList, Extended};
 use dela_protocol::dcat::Resource;
-use dela_protocol::id::AgencyId;
+use dela_protocol::edition::Editions;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Withdrawal};
+use dela_protocol::table_schema::FileSchemas;
 use dela_store::Change;
 
 use super::agencies::description;
@@ -57,12 +61,85 @@ impl Index {
         let changes = self.parts.reader.changes_after(after, limit)?;
         let through = changes.last().map_or(after, |change| change.number);
         let more = changes.len() == limit;
-        let creations = self.creations(&changes)?;
         let mut events = Vec::with_capacity(changes.len());
-        for change in &changes {
-            events.extend(self.event(change, creations.contains(&change.number))?);
+        for (change, created) in self.by_entry(changes)? {
+            events.extend(self.event(&change, created)?);
         }
         Ok(Events { events, through, more })
+    }
+
+    /// Like [`Self::events_after`], with the event numbers that clients see. After 0 comes the
+    /// oldest change in the log. Without `after`, it returns only the current position.
+    #[doc(hidden)]
+    pub fn numbered_events(&self, after: Option<u64>, limit: usize) -> Result<Events, IndexError> {
+        let number = |change| self.reader().event_number(change);
+        let newest = number(self.last_change()?);
+        let change = match after {
+            None => return Ok(Events { events: Vec::new(), through: newest, more: false }),
+            Some(0) => self.first_change()?.saturating_sub(1),
+            Some(after) => {
+                let change = self.reader().change_of_event(after);
+                change.ok_or(IndexError::CursorUnknown { after, newest })?
+            }
+        };
+        let mut batch = self.events_after(change, limit).map_err(|error| match error {
+            IndexError::CursorTooOld { after, oldest } => {
+                IndexError::CursorTooOld { after: number(after), oldest: number(oldest) }
+            }
+            other => other,
+        })?;
+        self.renumber(&mut batch.events, &mut batch.through);
+        Ok(batch)
+    }
+
+    /// Like [`Self::latest_events`], with the event numbers that clients see.
+    #[doc(hidden)]
+    pub fn latest_numbered_events(
+        &self,
+        agency: Option<&AgencyId>,
+        limit: usize,
+    ) -> Result<EventList, IndexError> {
+        let mut list = self.latest_events(agency, limit)?;
+        self.renumber(&mut list.events, &mut list.through);
+        Ok(list)
+    }
+
+    fn renumber(&self, events: &mut [Event], through: &mut u64) {
+        for number in events.iter_mut().map(|event| &mut event.number).chain([through]) {
+            *number = self.reader().event_number(*number);
+        }
+    }
+
+    /// Returns one change for each entry and publication, in order, and whether it created the entry.
+    fn by_entry(&self, changes: Vec<Change>) -> Result<Vec<(Change, bool)>, IndexError> {
+        let creations = self.creations(&changes)?;
+        let mut merged: BTreeMap<_, (Change, bool)> = BTreeMap::new();
+        for change in changes {
+            let Some(entity) = self.entry_of(&change)? else { continue };
+            let key = (entity, change.at);
+            let created = (entity == change.entity && creations.contains(&change.number))
+                || merged.get(&key).is_some_and(|(_, created)| *created);
+            merged.insert(key, (Change { entity, ..change }, created));
+        }
+        let mut merged: Vec<_> = merged.into_values().collect();
+        merged.sort_by_key(|(change, _)| change.number);
+        Ok(merged)
+    }
+
+    /// Returns the entry that a change concerns: the dataset, for a record about its files.
+    fn entry_of(&self, change: &Change) -> Result<Option<EntityId>, IndexError> {
+        let record = self.reader().newest(&change.entity)?;
+        let Some(record) = record.filter(|record| dataset_kind(record.kind()).is_none()) else {
+            return Ok(Some(change.entity));
+        };
+        let iri = record.iri().ok().flatten().unwrap_or_default();
+        let dataset = Editions::dataset_of(&iri)
+            .or_else(|| FileSchemas::dataset_of(&iri))
+            .or_else(|| record.file_schemas().map(|schemas| schemas.dataset));
+        let Some(dataset) = dataset else { return Ok(Some(change.entity)) };
+        // An agency can sign such a record about any id.
+        let is_its_own = self.reader().agency_of(&dataset) == Some(change.agency);
+        Ok((is_its_own && !self.hidden().hides(&dataset)).then_some(dataset))
     }
 
     /// Returns the latest event of each entry, newest first, for one agency or for all. Scans at
@@ -83,10 +160,9 @@ impl Index {
             changes.retain(|change| {
                 change.number <= before && agency.is_none_or(|agency| *agency == change.agency)
             });
-            let creations = self.creations(&changes)?;
-            for change in changes.iter().rev() {
+            for (change, created) in self.by_entry(changes)?.iter().rev() {
                 if events.len() < limit && seen.insert(change.entity) {
-                    events.extend(self.event(change, creations.contains(&change.number))?);
+                    events.extend(self.event(change, *created)?);
                 }
             }
             before = after;

@@ -54,7 +54,9 @@ const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
         ("match" = Option<String>, Query,
             description = "`all` requires every term. `most` (the default) also accepts most of \
             the terms, and synonyms, if few entries match them all"),
-        ("sort" = Option<Sort>, Query, description = "The sort order (default: best match first)"),
+        ("sort" = Option<Sort>, Query,
+            description = "The sort order (default: best match first). Use `id` to list everything, \
+                           because no change moves an entry between its pages"),
         ("limit" = Option<u64>, Query, minimum = 1, maximum = 100,
             description = "The maximum number of results to return (default: 20)"),
         ("after" = Option<String>, Query, description = "The `next` value of the previous page"),

@@ -35,6 +35,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// In each event, `id` is the number to resume after, `event` is `published` or `withdrawn`, and
 /// `data` is an `Event` as JSON. Without `after` or `Last-Event-ID`, the stream starts with the
 /// next change. With `after=0`, it starts with the oldest retained change.
+///
+/// A dataset also gets a `published` event when one of its files, editions or schemas changes.
 #[utoipa::path(
     get,
     path = "/api/v1/events",
@@ -48,7 +50,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
     responses(
         (status = 200, body = Event, content_type = "text/event-stream",
             description = "The event stream"),
-        (status = 410, description = "The changes after that event are no longer retained"),
+        (status = 410, description = "The position has expired, or is from another history"),
     )
 )]
 pub(crate) async fn events(
@@ -70,20 +72,55 @@ pub(crate) async fn events(
     let permit = permit.transpose()?;
     // Subscribing before the first read ensures that no change is missed.
     let live = app.index.live();
-    let index = app.index.clone();
-    let (first, through, more) = blocking(move || {
-        let Events { events, through, more } = match after {
-            None => Events { events: Vec::new(), through: index.last_change()?, more: false },
-            // Start at the oldest retained change.
-            Some(0) => index.events_after(index.first_change()?.saturating_sub(1), BATCH)?,
-            Some(after) => index.events_after(after, BATCH)?,
-        };
-        index.with_details(events).map(|events| (events, through, more))
-    })
-    .await?;
-    let subscription = Subscription { app, live, through, more, _permit: permit };
-    let messages = stream_of(first, subscription);
-    Ok(Sse::new(messages).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)).into_response())
+    let EventBatch { events, through, more } = EventBatch::read(&app, after).await?;
+    let start = [("x-last-event-id", after.unwrap_or(through))];
+    let messages = stream_of(events, Subscription { app, live, through, more, _permit: permit });
+    let stream = Sse::new(messages).keep_alive(KeepAlive::new().interval(KEEP_ALIVE));
+    Ok((start, stream).into_response())
+}
+
+/// The next events.
+#[derive(Debug, serde::Serialize, utoipa::ToSchema)]
+pub(crate) struct EventBatch {
+    /// The events, oldest first.
+    #[schema(value_type = Vec<Event>)]
+    events: Vec<FullEvent>,
+    /// The number to send as `after` in the next request.
+    through: u64,
+    /// Whether further events may be available already.
+    more: bool,
+}
+
+impl EventBatch {
+    async fn read(app: &App, after: Option<u64>) -> ApiResult<Self> {
+        let index = app.index.clone();
+        blocking(move || {
+            let Events { events, through, more } = index.numbered_events(after, BATCH)?;
+            index.with_details(events).map(|events| Self { events, through, more })
+        })
+        .await
+    }
+}
+
+/// Get the next changes
+///
+/// Returns up to 100 events of the event stream as JSON, for clients that poll. Without `after`, it
+/// returns only the current position.
+#[utoipa::path(
+    get,
+    path = "/api/v1/events/batch",
+    operation_id = "event_batch",
+    tag = "datasets",
+    params(("after" = Option<u64>, Query, description = "The `through` of the previous response")),
+    responses(
+        (status = 200, body = EventBatch, description = "The events"),
+        (status = 410, description = "The position has expired, or is from another history"),
+    )
+)]
+pub(crate) async fn batch(app: App, mut parameters: Parameters) -> ApiResult<Json<EventBatch>> {
+    let after = parameters.parsed("after", "an event number")?;
+    parameters.finish()?;
+    EventBatch::read(&app, after).await.map(Json)
 }
 
 /// An event with all its fields.
@@ -122,7 +159,8 @@ pub(crate) async fn latest(app: App, mut parameters: Parameters) -> ApiResult<Js
     parameters.finish()?;
     blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
-        let EventList { events, through } = app.index.latest_events(agency.as_ref(), limit)?;
+        let EventList { events, through } =
+            app.index.latest_numbered_events(agency.as_ref(), limit)?;
         app.index.with_details(events).map(|events| FullEventList { events, through })
     })
     .await
@@ -159,18 +197,16 @@ impl Subscription {
                     () = self.app.stop.cancelled() => return None,
                     changed = self.live.changed() => changed.ok()?,
                 }
-                if self.live.borrow_and_update().last_change <= self.through {
+                let last_change = self.live.borrow_and_update().last_change;
+                if self.app.index.reader().event_number(last_change) <= self.through {
                     continue;
                 }
             }
-            let (index, through) = (self.app.index.clone(), self.through);
-            let read = blocking(move || {
-                let Events { events, through, more } = index.events_after(through, BATCH)?;
-                index.with_details(events).map(|events| (events, through, more))
-            });
-            let events;
             // A response's body is read outside the middleware that recovers from panics.
-            (events, self.through, self.more) = OnPanic::Unwind.scope(read).await.ok()?;
+            let read = OnPanic::Unwind.scope(EventBatch::read(&self.app, Some(self.through)));
+            let EventBatch { events, through, more } = read.await.ok()?;
+            self.through = through;
+            self.more = more;
             if !events.is_empty() {
                 return Some(events);
             }

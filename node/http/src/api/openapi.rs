@@ -149,7 +149,7 @@ fn valid_values(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> 
             "/api/v1/datasets.csv" | "/api/v1/specifications" | "/catalog" => {
                 pattern(digits(EntityId::BYTES))
             }
-            "/api/v1/events" | "/api/v1/trace" => None,
+            "/api/v1/events" | "/api/v1/events/batch" | "/api/v1/trace" => None,
             _ if path.starts_with("/api/v1/replicas/") => {
                 pattern("^[0-9]+(-[0-9a-f]+){3}$".to_owned())
             }

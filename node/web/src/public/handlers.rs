@@ -343,7 +343,7 @@ pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
                 roles: index.roles(),
                 forked,
                 insight: index.insight(None, frame.language)?,
-                latest: index.latest_events(None, EVENTS_SHOWN)?,
+                latest: index.latest_numbered_events(None, EVENTS_SHOWN)?,
                 report,
             };
             Ok(federation::page(frame, &shown, now()))

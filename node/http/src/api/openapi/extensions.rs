@@ -41,6 +41,9 @@ pub(super) fn apply(components: &mut Components) {
     extend::<Source, SourceFiles>(components);
     extend::<Source, SourceCompleteness>(components);
     extend::<SourceReport, ImportFiles>(components);
+    if let Some(sort) = components.schemas.get_mut("Sort").and_then(own_fields) {
+        sort.enum_values.get_or_insert_default().push("id".into());
+    }
 }
 
 /// Adds the fields of `More` to the schema of `Base`, as optional fields.

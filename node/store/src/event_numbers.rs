@@ -1,0 +1,159 @@
+//! The numbers under which clients see the changes in the log.
+//!
+//! Each time that a store is opened, its next changes get a new range of numbers at a random
+//! distance. A number from another node, or from changes that a restore, a rollback or a crash has
+//! undone, then lies in no range.
+//!
+//! Invariant: numbers increase with the changes, and a change keeps its number.
+
+use crate::Reader;
+use crate::tables::{self, TableError, Tables};
+
+/// The key of the ranges in the table `meta`.
+const KEY: &str = "event-ranges";
+
+/// The bits of the random offset of a new store. Numbers then have 15 digits, which JavaScript and
+/// spreadsheets hold exactly.
+const FIRST_OFFSET_BITS: u32 = 48;
+
+/// The bits of the random distance between two ranges. That leaves room for a million restarts.
+const DISTANCE_BITS: u32 = 32;
+
+/// The changes that follow the change `after`, until the next range.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Range {
+    after: u64,
+    offset: u64,
+}
+
+/// The ranges of a store, in order.
+#[derive(Debug, Default)]
+pub(crate) struct EventNumbers(Vec<Range>);
+
+impl EventNumbers {
+    /// Reads the ranges of a store whose newest change is `last_change`, and starts another.
+    pub(crate) fn open(tables: &Tables, last_change: u64) -> Result<Self, TableError> {
+        let trees = tables.trees()?;
+        let stored = trees.meta.get(KEY)?.unwrap_or_default();
+        let mut numbers = Self::decode(&stored);
+        if let Some((key, value)) = trees.changes.first()? {
+            numbers.forget_before(tables::commit(&key, &value)?.first.saturating_sub(1));
+        }
+        let random = getrandom::u64()
+            .map_err(|error| TableError::Engine(sled::Error::Io(std::io::Error::other(error))))?;
+        numbers.start_range(last_change, random);
+        trees.meta.insert(KEY, numbers.encode())?;
+        Ok(numbers)
+    }
+
+    fn decode(bytes: &[u8]) -> Self {
+        let (numbers, _) = bytes.as_chunks::<8>();
+        let (pairs, _) = numbers.as_chunks::<2>();
+        let pairs = pairs.iter().map(|pair| pair.map(u64::from_be_bytes));
+        Self(pairs.map(|[after, offset]| Range { after, offset }).collect())
+    }
+
+    fn encode(&self) -> Vec<u8> {
+        let numbers = self.0.iter().flat_map(|range| [range.after, range.offset]);
+        numbers.flat_map(u64::to_be_bytes).collect()
+    }
+
+    fn start_range(&mut self, last_change: u64, random: u64) {
+        if self.0.is_empty() && last_change > 0 {
+            // Releases up to 0.3.0 sent the numbers of the changes themselves.
+            self.0.push(Range { after: 0, offset: 0 });
+        }
+        let previous = self.0.last().map_or(0, |range| range.offset);
+        let bits = if previous == 0 { FIRST_OFFSET_BITS } else { DISTANCE_BITS };
+        let offset = previous.saturating_add((1 << bits) | (random >> (u64::BITS - bits)));
+        // A range without changes is replaced.
+        self.0.truncate(self.index_of(last_change) + 1);
+        self.0.push(Range { after: last_change, offset });
+    }
+
+    fn forget_before(&mut self, change: u64) {
+        self.0.drain(..self.index_of(change));
+    }
+
+    fn index_of(&self, change: u64) -> usize {
+        self.0.partition_point(|range| range.after < change).saturating_sub(1)
+    }
+
+    fn number(&self, change: u64) -> u64 {
+        let range = self.0.get(self.index_of(change));
+        change.saturating_add(range.map_or(0, |range| range.offset))
+    }
+
+    fn change(&self, number: u64) -> Option<u64> {
+        let mut ranges = self.0.iter().rev();
+        let range = ranges.find(|range| range.after.saturating_add(range.offset) <= number)?;
+        let change = number - range.offset;
+        (change == range.after || self.number(change) == number).then_some(change)
+    }
+}
+
+impl Reader {
+    /// Returns the number under which clients see a change.
+    #[doc(hidden)]
+    pub fn event_number(&self, change: u64) -> u64 {
+        self.shared.event_numbers.number(change)
+    }
+
+    /// Returns the change that has an event number, unless the number is from another history.
+    #[doc(hidden)]
+    pub fn change_of_event(&self, number: u64) -> Option<u64> {
+        let last_change = self.shared.directory.read().last_change;
+        self.shared.event_numbers.change(number).filter(|change| *change <= last_change)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the numbers of a store that was opened with each of these last changes.
+    fn opened(starts: &[(u64, u64)]) -> EventNumbers {
+        let mut numbers = EventNumbers::default();
+        for (last_change, random) in starts {
+            numbers = EventNumbers::decode(&numbers.encode());
+            numbers.start_range(*last_change, random << 56);
+        }
+        numbers
+    }
+
+    #[test]
+    fn a_change_keeps_its_number_across_restarts() {
+        let first = opened(&[(0, 1)]);
+        let later = opened(&[(0, 1), (5, 2), (5, 3), (8, 4)]);
+        assert!((0..=5).all(|change| first.number(change) == later.number(change)));
+        for change in 0..12 {
+            assert_eq!(later.change(later.number(change)), Some(change));
+            assert!(later.number(change) < later.number(change + 1));
+        }
+        assert_eq!(later.0.len(), 3);
+    }
+
+    #[test]
+    fn the_number_of_an_undone_change_is_unknown() {
+        let before = opened(&[(0, 1)]);
+        let rolled_back = opened(&[(0, 1), (5, 2)]);
+        assert_eq!(rolled_back.change(before.number(5)), Some(5));
+        assert_eq!(rolled_back.change(before.number(6)), None);
+        assert_eq!(opened(&[(0, 2)]).change(before.number(3)), None);
+    }
+
+    #[test]
+    fn the_numbers_of_an_earlier_release_stay_valid() {
+        let upgraded = opened(&[(7, 1)]);
+        assert_eq!(upgraded.change(7), Some(7));
+        assert_eq!(upgraded.change(8), None);
+    }
+
+    #[test]
+    fn pruning_the_log_keeps_the_remaining_numbers() {
+        let mut numbers = opened(&[(0, 1), (5, 2), (8, 3)]);
+        let before = [5, 8].map(|change| numbers.number(change));
+        numbers.forget_before(8);
+        assert_eq!(before.map(|number| numbers.change(number)), [None, Some(8)]);
+    }
+}
