@@ -52,7 +52,7 @@ pub enum TableError {
     /// A combined table may meet the conditions when its files have arrived.
     #[error("this node is still fetching or reading files of the combined table")]
     Pending,
-    /// A combined table has another version than the requested one.
+    /// A table has another version than the requested one.
     #[error("the table has version {current}, not {requested}")]
     OtherVersion {
         /// The version of the table.

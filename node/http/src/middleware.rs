@@ -2,6 +2,7 @@
 
 pub mod audit;
 pub mod auth;
+pub(crate) mod compression;
 pub(crate) mod cors;
 pub(crate) mod gaps;
 pub(crate) mod panics;

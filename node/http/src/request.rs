@@ -88,12 +88,16 @@ impl Parameters {
 
     /// Decodes a query string.
     pub fn read(query: &str) -> ApiResult<Self> {
+        Self::read_at_most(query, PARAMETERS_MAX)
+    }
+
+    fn read_at_most(query: &str, most: usize) -> ApiResult<Self> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         let given: Vec<_> =
-            pairs.take(PARAMETERS_MAX + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
-        if given.len() > PARAMETERS_MAX {
+            pairs.take(most + 1).map(|(k, v)| (k.into_owned(), v.into_owned())).collect();
+        if given.len() > most {
             return Err(ApiError::bad_request(
-                format!("the query has more than {PARAMETERS_MAX} parameters"),
+                format!("the query has more than {most} parameters"),
                 HINT_API,
             ));
         }
@@ -112,6 +116,7 @@ impl Parameters {
     /// Returns the value of a parameter that may occur once. An empty value counts as absent.
     pub fn one(&mut self, name: &'static str) -> ApiResult<Option<String>> {
         let mut values = self.many(name);
+        values.dedup();
         if values.len() > 1 {
             let error = ApiError::bad_request(
                 format!("{name} is given {} times", values.len()),

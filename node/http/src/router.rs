@@ -25,7 +25,9 @@ use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
 use crate::feeds::{atom, hydra, ldes, sitemap};
 use crate::limits::IMPORT_TIMEOUT;
-use crate::middleware::{auth, cors, request_context, request_log, security_headers, websocket};
+use crate::middleware::{
+    auth, compression, cors, request_context, request_log, security_headers, websocket,
+};
 use crate::{error, mcp, middleware, paths};
 
 mod description;
@@ -147,8 +149,7 @@ fn shared_files() -> OpenApiRouter<App> {
         .routes(routes!(publish::publish))
         .routes(routes!(editions::list, files::put, removals::remove))
         .merge(removals::routes())
-        .routes(routes!(rows::rows))
-        .routes(routes!(rows::parquet))
+        .merge(rows::routes())
         .routes(routes!(crate::api::sql::get, crate::api::sql::post))
         .merge(crate::api::combined::routes())
         .routes(routes!(editions::changes))
@@ -197,6 +198,9 @@ pub fn router(app: App, web: WebUi) -> Router {
         .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
     let roles: auth::RoleLookup = description::requirement;
     let middleware_stack = ServiceBuilder::new()
+        // It comes first, so that the limits on memory see the size of the uncompressed body.
+        .map_request(compression::skip_for_http_10)
+        .layer(compression::layer())
         // This one covers the outer layers. The inner one lets them log and explain other panics.
         .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), request_log::trace))

@@ -9,7 +9,7 @@ use dela_core::files::cache::FileCache;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
-use dela_core::tables::OpenTable;
+use dela_core::tables::{OpenTable, TableError};
 use dela_core::usage::UsageKind;
 use dela_files::Files;
 use dela_protocol::api::DatasetView;
@@ -21,7 +21,7 @@ use dela_tables::{QueryError, Table, diff};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::{UsageRecorder, Use};
-use crate::request::table::TableRequest;
+use crate::request::table::{TableRequest, VERSION};
 use crate::request::{blocking, blocking_large};
 use crate::url;
 
@@ -57,7 +57,12 @@ impl App {
         question: &TableRequest,
     ) -> ApiResult<SharedEdition> {
         let (app, file, hash) = (self.clone(), question.file.clone(), question.edition()?);
-        blocking(move || app.tables.edition(&dataset, file.as_deref(), hash.as_ref())).await
+        let is_continuation = question.non_empty_pairs().any(|(name, _)| name == VERSION);
+        blocking(move || match app.tables.edition(&dataset, file.as_deref(), hash.as_ref()) {
+            Err(TableError::NoFile(_)) if is_continuation => Err(TableError::NoEdition),
+            found => found,
+        })
+        .await
     }
 
     /// Opens a table of an edition. The file is fetched or parsed first if necessary.

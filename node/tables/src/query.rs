@@ -13,6 +13,7 @@ pub(crate) mod batch;
 mod columns;
 pub(crate) mod compare;
 mod cursor;
+mod doubts;
 mod expression;
 mod filter;
 pub(crate) mod group;
@@ -172,7 +173,9 @@ impl Query {
                 }
                 "_columns" | "_col" => query.columns.extend(value.split(',').map(str::to_owned)),
                 _ => match name.strip_suffix("__sort") {
-                    Some(column) => query.sort = Some((column.to_owned(), value == "desc")),
+                    Some(column) => {
+                        query.sort = Some((column.to_owned(), value.eq_ignore_ascii_case("desc")));
+                    }
                     None => query.filters.push(Filter::parse(name, value)),
                 },
             }
@@ -201,6 +204,11 @@ impl Filter {
             found.map(|(_, comparison)| (column, *comparison))
         });
         let (column, comparison) = parts.unwrap_or((name, Comparison::Exact));
+        let comparison = match (comparison, value.eq_ignore_ascii_case("false")) {
+            (Comparison::IsNull, true) => Comparison::IsNotNull,
+            (Comparison::IsNotNull, true) => Comparison::IsNull,
+            _ => comparison,
+        };
         Self { column: column.to_owned(), comparison, value: value.to_owned() }
     }
 }

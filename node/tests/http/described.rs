@@ -77,7 +77,9 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let mut tried = 0;
     for (path, item) in description["paths"].as_object().unwrap() {
         // The event stream never ends. SQL needs a worker process, so test_sql.py tries it.
-        let is_left_out = ["/api/v1/events", "/api/v1/sql"].contains(&path.as_str());
+        // GeoJSON needs coordinates, and has the same handler and parameters as rows.csv.
+        let is_left_out = ["/api/v1/events", "/api/v1/sql"].contains(&path.as_str())
+            || path.ends_with("/rows.geojson");
         if item.get("get").is_none() || is_left_out || path.contains("/sources") {
             continue;
         }

@@ -7,6 +7,7 @@ use dela_core::query::DatasetName;
 use dela_core::tables::Origin;
 use dela_http::app::App;
 use dela_http::error::ApiError;
+use dela_http::request::table::EDITION;
 use dela_http::request::{blocking, blocking_large, blocking_query};
 use dela_tables::{QueryError, Wish};
 
@@ -65,7 +66,14 @@ impl Opened {
             let path = tab.path(&source.specification);
             blocking_query(move || TableView::of_combined(source, path, question, language)).await?
         } else {
-            let (shared, file) = app.find_table(id.parse::<DatasetName>()?, &question).await?;
+            let dataset = id.parse::<DatasetName>()?;
+            // A visitor who turns the page stays on the edition, even if a newer one has arrived.
+            if let Some(paged) = question.hash(table::PAGED_FROM)?
+                && app.edition(dataset.clone(), &question).await?.edition.file != paged
+            {
+                question.rest.push((EDITION.to_owned(), paged.to_string()));
+            }
+            let (shared, file) = app.find_table(dataset, &question).await?;
             blocking_query(move || TableView::of_file(&shared, file, question, language)).await?
         };
         request.here = sheet.for_other_language(&request.here);

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use dela_tables::{
     Aggregate, Cursor, Function, QueryError, Request, TableFile, Warning, WarningCode,
 };
+use serde_json::json;
 
 use super::TableError;
 use crate::combined::{Absence, CombinedTable};
@@ -77,6 +78,43 @@ impl OpenTable {
     /// Returns the origin of the rows.
     pub const fn origin(&self) -> &Origin {
         &self.origin
+    }
+
+    /// Returns the version of the rows. It changes with their editions and with their schemas.
+    pub fn version(&self) -> String {
+        let inputs = match &self.origin {
+            Origin::Combined(combined) => return combined.version.clone(),
+            Origin::Edition(shared, index) => {
+                json!([shared.edition.file, index, self.file.schema(), self.file.rows()])
+            }
+            Origin::Sql(sql) => json!(sql.table_versions),
+        };
+        format!("{:.32}", blake3::hash(inputs.to_string().as_bytes()).to_hex().as_str())
+    }
+
+    /// Fails if a version is requested, and the table has another.
+    pub fn require_version(&self, requested: Option<String>) -> Result<(), TableError> {
+        match requested.filter(|requested| !requested.eq_ignore_ascii_case(&self.version())) {
+            Some(requested) => Err(TableError::OtherVersion { current: self.version(), requested }),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the URL parameters that keep a later request on the same rows.
+    pub fn pins(&self) -> Vec<(String, String)> {
+        let mut pins = match &self.origin {
+            Origin::Edition(shared, _) => vec![
+                ("_file".to_owned(), shared.name.clone()),
+                ("_edition".to_owned(), shared.edition.file.to_string()),
+            ],
+            Origin::Combined(_) => Vec::new(),
+            Origin::Sql(sql) => sql.pinned_query().parameters(),
+        };
+        // A parameter with the name of a column is a filter.
+        if self.file.field("_version").is_none() {
+            pins.push(("_version".to_owned(), self.version()));
+        }
+        pins
     }
 
     /// Filters, sorts, groups and aggregates the rows. It reads the disk.

@@ -60,6 +60,22 @@ pub struct SqlOrigin {
     /// Its tables.
     pub sources: Vec<SqlSource>,
     pub(super) warnings: Vec<Warning>,
+    pub(super) table_versions: Vec<String>,
+}
+
+impl SqlOrigin {
+    /// Returns the query with the file and the edition that each of its datasets had.
+    pub(super) fn pinned_query(&self) -> SqlQuery {
+        let mut query = self.query.clone();
+        for source in self.sources.iter().filter(|source| source.specification.is_none()) {
+            let table = query.tables.get_mut(&source.name);
+            if let Some((table, read)) = table.zip(source.rows.editions.first()) {
+                table.file = Some(read.file.clone());
+                table.edition = Some(read.edition.to_string());
+            }
+        }
+        query
+    }
 }
 
 impl SqlSettings {
@@ -183,7 +199,8 @@ impl Tables {
             .iter()
             .map(|(name, table)| self.source(name, table))
             .collect::<Result<_, _>>()?;
-        Ok(OpenTable::of_sql(SqlOrigin { query, sources, warnings }, file))
+        let table_versions = tables.iter().map(|(_, table)| table.version()).collect();
+        Ok(OpenTable::of_sql(SqlOrigin { query, sources, warnings, table_versions }, file))
     }
 
     /// Describes the origin of a table that has this name in a query. It reads the disk.

@@ -18,14 +18,15 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::rows;
-use super::rows::{ConditionParameters, Format, RowParameters, VERSION};
+use super::rows::page::CombinedRowPage;
+use super::rows::{ConditionParameters, FormatParameters, RowOptions, RowParameters};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
 use crate::request::Segment;
 use crate::request::openapi::SpecificationPath;
-use crate::request::table::TableRequest;
-use crate::response::openapi::{MatchingRows, ParquetTable};
+use crate::request::table::{TableRequest, VERSION};
+use crate::response::openapi::{CsvTable, GeoJsonTable, MatchingRows, ParquetTable};
 use crate::tables::combined_path;
 use crate::url;
 
@@ -40,25 +41,30 @@ const LICENCES_HEADER: HeaderName = HeaderName::from_static("x-table-licences");
 /// The most bytes of licences in a header. Reverse proxies allow 4 KiB for all headers.
 const LICENCES_BYTES_MAX: usize = 512;
 
+type CombinedRows = MatchingRows<CombinedRowPage<'static>>;
+
 /// Returns the routes.
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(combined_rows))
         .routes(routes!(combined_parquet))
+        .routes(routes!(combined_csv))
+        .routes(routes!(combined_geojson))
         .routes(routes!(coverage::coverage))
 }
 
 /// Removes the conditions from a query, and rejects the parameters that choose a file.
-fn take_conditions(question: &mut TableRequest) -> ApiResult<Conditions> {
+fn take_conditions(question: &mut TableRequest, options: RowOptions) -> ApiResult<Conditions> {
     let edition = question.take("_edition").filter(|edition| !edition.is_empty());
     if question.file.is_some() || question.table > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
         let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
         return Err(ApiError::bad_request(detail, hint));
     }
-    let is_complete = question.flag(COMPLETE)? || question.flag(rows::STRICT)?;
-    question.take(COMPLETE);
-    Ok(Conditions { is_complete, version: question.take(VERSION).filter(|it| !it.is_empty()) })
+    question.options(|given| {
+        let is_complete = given.flag(COMPLETE)? || options.is_strict;
+        Ok(Conditions { is_complete, version: given.one(VERSION)? })
+    })
 }
 
 /// Adds the headers that every format has, since CSV and JSON Lines have no place for these facts.
@@ -107,8 +113,8 @@ fn licence_list(licences: &[String]) -> String {
     path = "/api/v1/specifications/{id}/rows",
     operation_id = "combined_rows",
     tag = "specifications",
-    params(SpecificationPath, RowParameters, ConditionParameters),
-    responses(MatchingRows)
+    params(SpecificationPath, RowParameters, FormatParameters, ConditionParameters),
+    responses(CombinedRows)
 )]
 pub(crate) async fn combined_rows(
     app: App,
@@ -116,9 +122,14 @@ pub(crate) async fn combined_rows(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let mut question = TableRequest::read(parts.uri.query().unwrap_or_default())?;
-    let format = rows::take_format(&mut question)?;
-    Box::pin(respond(app, &id, question, format, &here, parts)).await
+    let (options, mut question) = RowOptions::read(&parts.uri)?;
+    let conditions = take_conditions(&mut question, options)?;
+    let combined = app.combined(&id).await?;
+    conditions.check(&combined)?;
+    let found = Arc::clone(&combined).into();
+    let mut response = Box::pin(rows::respond(app, found, question, options, &here, parts)).await?;
+    describe(&combined, &here, response.headers_mut());
+    Ok(response)
 }
 
 /// Download a combined table as Parquet
@@ -131,44 +142,56 @@ pub(crate) async fn combined_rows(
     path = "/api/v1/specifications/{id}/rows.parquet",
     operation_id = "combined_rows_parquet",
     tag = "specifications",
-    params(SpecificationPath, ConditionParameters),
+    params(SpecificationPath, RowParameters, ConditionParameters),
     responses(ParquetTable)
 )]
-pub(crate) async fn combined_parquet(
+async fn combined_parquet(
     app: App,
-    Segment(id): Segment,
+    id: Segment,
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let mut question = TableRequest::read(parts.uri.query().unwrap_or_default())?;
-    let format = rows::take_parquet(&mut question)?;
-    Box::pin(respond(app, &id, question, Some(format), &here, parts)).await
+    combined_rows(app, id, here, parts).await
 }
 
-async fn respond(
+/// Download a combined table as CSV
+///
+/// The same as `rows` with `_format=csv`, for a live connection from Excel, Power BI, pandas and DuckDB.
+/// It takes the same filters, and supports `If-None-Match` and gzip.
+#[utoipa::path(
+    get,
+    path = "/api/v1/specifications/{id}/rows.csv",
+    operation_id = "combined_rows_csv",
+    tag = "specifications",
+    params(SpecificationPath, RowParameters, ConditionParameters),
+    responses(CsvTable)
+)]
+async fn combined_csv(
     app: App,
-    id: &str,
-    mut question: TableRequest,
-    format: Option<Format>,
-    here: &PublicAddress,
+    id: Segment,
+    here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let conditions = take_conditions(&mut question)?;
-    let combined = app.combined(id).await?;
-    conditions.check(&combined)?;
-    let found = Arc::clone(&combined).into();
-    let mut response = Box::pin(rows::respond(app, found, question, format, here, parts)).await?;
-    describe(&combined, here, response.headers_mut());
-    Ok(response)
+    combined_rows(app, id, here, parts).await
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_licences_in_a_header_are_encoded_and_bounded() {
-        let licences = ["CC0-1.0".to_owned(), "egen, fri\r\n".to_owned(), "x".repeat(600)];
-        assert_eq!(licence_list(&licences), "CC0-1.0, egen%2C%20fri%0D%0A, ...");
-    }
+/// Download a combined table as `GeoJSON`
+///
+/// The same as `rows` with `_format=geojson`, for a live connection from QGIS and GDAL.
+/// It takes the same filters, and supports `If-None-Match` and gzip.
+#[utoipa::path(
+    get,
+    path = "/api/v1/specifications/{id}/rows.geojson",
+    operation_id = "combined_rows_geojson",
+    tag = "specifications",
+    params(SpecificationPath, RowParameters, ConditionParameters),
+    responses(GeoJsonTable)
+)]
+async fn combined_geojson(
+    app: App,
+    id: Segment,
+    here: PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    combined_rows(app, id, here, parts).await
 }

@@ -7,7 +7,8 @@ use dela_protocol::api::SqlQuery;
 use utoipa::IntoParams;
 
 use super::combined::{COMPLETE, PARTIAL_HEADER};
-use super::rows;
+use super::rows::page::SqlResult;
+use super::rows::{self, RowOptions};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
@@ -16,6 +17,8 @@ use crate::request::{Parameters, sent};
 use crate::response::openapi::MatchingRows;
 use crate::response::set_header;
 use crate::tables::sql::take_query;
+
+type SqlRows = MatchingRows<SqlResult<'static>>;
 
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -30,6 +33,12 @@ struct ResultParameters {
     /// Fail if the result has a warning, other than about licences
     #[param(rename = "_strict")]
     strict: Option<bool>,
+    /// The number of rows to return (default: all). `next` then has the URL of the next page
+    #[param(rename = "_limit")]
+    limit: Option<u64>,
+    /// The number of rows to skip
+    #[param(rename = "_after")]
+    after: Option<u64>,
 }
 
 /// Run an SQL query
@@ -46,7 +55,7 @@ struct ResultParameters {
     tag = "datasets",
     params(ResultParameters),
     request_body = SqlQuery,
-    responses(MatchingRows)
+    responses(SqlRows)
 )]
 pub(crate) async fn post(
     app: App,
@@ -55,8 +64,8 @@ pub(crate) async fn post(
     body: Body,
 ) -> ApiResult<Response> {
     let query = sent(Parameters::default(), &parts.headers, body).await?;
-    let parameters = TableRequest::read(parts.uri.query().unwrap_or_default())?;
-    Box::pin(respond(app, query, parameters, here, parts)).await
+    let (options, parameters) = RowOptions::read(&parts.uri)?;
+    Box::pin(respond(app, query, parameters, options, here, parts)).await
 }
 
 /// Run an SQL query from a link
@@ -68,18 +77,24 @@ pub(crate) async fn post(
     path = "/api/v1/sql",
     operation_id = "sql_link",
     tag = "datasets",
-    params(("sql" = String, Query, description = "One SELECT statement"), ResultParameters),
-    responses(MatchingRows)
+    params(
+        ("sql" = String, Query, description = "One SELECT statement"),
+        ("tables" = Option<BTreeMap<String, String>>, Query, style = Form, explode,
+            description = "The fields of the tables, each as a parameter such as `t.dataset=ID`"),
+        ResultParameters,
+    ),
+    responses(SqlRows)
 )]
 pub(crate) async fn get(app: App, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
-    let mut parameters = TableRequest::read(parts.uri.query().unwrap_or_default())?;
-    Box::pin(respond(app, take_query(&mut parameters), parameters, here, parts)).await
+    let (options, mut parameters) = RowOptions::read(&parts.uri)?;
+    Box::pin(respond(app, take_query(&mut parameters), parameters, options, here, parts)).await
 }
 
 async fn respond(
     app: App,
     query: SqlQuery,
     mut parameters: TableRequest,
+    options: RowOptions,
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
@@ -87,13 +102,11 @@ async fn respond(
         let hint = "state them for each table, as NAME.file, NAME.table and NAME.edition";
         return Err(ApiError::bad_request("_file, _table and _edition do not apply to SQL", hint));
     }
-    let format = rows::take_format(&mut parameters)?;
-    let is_complete = parameters.flag(COMPLETE)? || parameters.flag(rows::STRICT)?;
-    parameters.take(COMPLETE);
+    let is_complete = parameters.options(|given| given.flag(COMPLETE))? || options.is_strict;
     let result = app.sql_result(query, is_complete).await?;
     let is_partial = result.is_partial().to_string();
     let mut response =
-        Box::pin(rows::respond(app, result, parameters, format, &here, parts)).await?;
+        Box::pin(rows::respond(app, result, parameters, options, &here, parts)).await?;
     set_header(&mut response, PARTIAL_HEADER, &is_partial);
     Ok(response)
 }

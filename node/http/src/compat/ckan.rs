@@ -140,14 +140,14 @@ async fn answer(
         Action::DatastoreInfo | Action::DatastoreSearch => {
             let id = arguments.either("resource_id", "id")?;
             let id = id.ok_or_else(|| Failure::missing("resource_id"))?;
-            Some(datastore::table(&app, &address, id).await?)
+            Some(datastore::table(&app, &address, id, &arguments).await?)
         }
         _ => None,
     };
     let gaps = if is_ckan_listing(name) { app.index.gaps() } else { Vec::new() };
     let answer = move || {
         let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
-        let context = Context { index: &app.index, address: &address, table: table.as_deref() };
+        let context = Context { index: &app.index, address: &address, table: table.as_ref() };
         Ok::<_, IndexError>((context.answer(action, &arguments), warning))
     };
     let done = if is_large {

@@ -18,6 +18,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::rowstore::{ResolveError, resolve};
 use dela_core::query::{DatasetName, IndexError};
+use dela_core::tables::OpenTable;
 use dela_tables::{Comparison, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 
@@ -26,10 +27,10 @@ use super::export::{Export, Layout};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
 use crate::public_url::PublicAddress;
-use crate::request::table::TableRequest;
+use crate::request::table::{EDITION, TableRequest, VERSION};
 use crate::request::{Segment, Segments, blocking, blocking_query, shown};
 use crate::response::conditional::ConditionalRequest;
-use crate::tables::response::{Answer, rows_max, too_long, warning_header};
+use crate::tables::response::{Answer, pinned_query, rows_max, table_headers, too_long};
 use crate::url;
 
 mod export;
@@ -48,6 +49,8 @@ struct RowStoreQuery {
     offset: usize,
     callback: Option<String>,
     file: Option<String>,
+    /// The edition and the version that a later page must have.
+    pins: Vec<(String, String)>,
     /// A column in lower case, and whether it descends.
     sort: Option<(String, bool)>,
     /// The filters: lower-case column names with their values.
@@ -72,6 +75,7 @@ impl RowStoreQuery {
                     return Err(ApiError::bad_request(detail, hint));
                 }
                 "_file" => parameters.file = Some(value.to_owned()),
+                EDITION | VERSION => parameters.pins.push((name.to_owned(), value.to_owned())),
                 "_sort" => {
                     let value = value.to_lowercase();
                     let (column, descending) = match value.rsplit_once(',') {
@@ -234,16 +238,18 @@ async fn answer(
     request: ConditionalRequest,
     version: Version,
 ) -> ApiResult<Response> {
-    let parameters = RowStoreQuery::read(&request.query)?;
+    let mut parameters = RowStoreQuery::read(&request.query)?;
     let (index, wanted, named) = (app.index.clone(), id.clone(), parameters.file.clone());
     let (dataset, file) = blocking(move || {
         resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
     })
     .await?;
-    let question = TableRequest { file, ..TableRequest::default() };
+    let mut question = TableRequest { file, table: 0, rest: parameters.pins.clone() };
     let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
+    question.require_version(&table)?;
+    parameters.columns.extend(question.take(VERSION).map(|value| (VERSION.to_owned(), value)));
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
-    let (callback, warnings) = (parameters.callback.clone(), warning_header(&table));
+    let (callback, warnings) = (parameters.callback.clone(), table_headers(&table));
     let body = match form {
         "export" => {
             let export = export::export(&app, &id, table, &parameters, &request.headers, version);
@@ -288,7 +294,7 @@ fn aliases(id: &str) -> Vec<&str> {
 /// Responds with a page of rows.
 fn json(
     parameters: &RowStoreQuery,
-    table: &TableFile,
+    table: &OpenTable,
     path: &str,
     query: &str,
 ) -> ApiResult<Response> {
@@ -303,14 +309,8 @@ fn json(
         "resultCount": cursor.total(),
         "queryTime": u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
     });
-    let at = |offset: usize| {
-        let rest = form_urlencoded::parse(query.as_bytes())
-            .filter(|(name, _)| !["_offset", "_limit"].contains(&name.trim()));
-        let mut pairs = form_urlencoded::Serializer::new(String::new());
-        pairs.append_pair("_offset", &offset.to_string());
-        pairs.append_pair("_limit", &limit.to_string());
-        json!(format!("{path}/json?{}", pairs.extend_pairs(rest).finish()))
-    };
+    let query = pinned_query(table, query, &["_offset", "_limit"]);
+    let at = |offset: usize| json!(format!("{path}/json?_offset={offset}&_limit={limit}&{query}"));
     if let Some(before) = offset.checked_sub(limit) {
         head["prev"] = at(before);
     }

@@ -128,7 +128,8 @@ impl From<TableError> for ApiError {
             TableError::Pending => Self::file_pending(detail),
             TableError::OtherVersion { current, requested } => {
                 let error = TableError::OtherVersion { current, requested: shown(&requested) };
-                let hint = "start again without _version; `editions` lists the files of a version";
+                let hint =
+                    "the table has changed; start again from its first page, without _version";
                 Self::new(Kind::Gone, error.to_string(), hint)
             }
             TableError::Doubtful(_) => Self::new(

@@ -16,7 +16,7 @@ use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, COLUMNS_MAX, Location};
-use crate::error::ApiResult;
+use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::Use;
 use crate::request::blocking_query;
 use crate::request::table::TableRequest;
@@ -101,7 +101,9 @@ fn filter_schema() -> Value {
 }
 
 pub(super) fn tool() -> Tool {
-    let schema = object_schema(&["dataset"], merge(Location::properties(), query_properties()));
+    let version = json!({ "version": string_schema("Only for a next page: copy it from next.") });
+    let table = merge(Location::properties(), version);
+    let schema = object_schema(&["dataset"], merge(table, query_properties()));
     read_only_tool(NAME, "Query a table", DESCRIPTION, schema)
 }
 
@@ -161,6 +163,7 @@ pub(super) struct Arguments {
     location: Location,
     #[serde(flatten)]
     query: TableQuery,
+    version: Option<String>,
 }
 
 /// The arguments that query a table.
@@ -326,11 +329,15 @@ impl TableQuery {
 }
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
-    let Arguments { location, query } = arguments;
+    let Arguments { location, query, version } = arguments;
     let parameters = query.parameters()?;
     let view = location.view(&server.app).await?;
     let shared = location.find(&server.app, &view).await?;
     let file = Box::pin(server.app.table(&shared, location.index())).await?;
+    file.require_version(version.filter(|version| !version.is_empty())).map_err(ApiError::from)?;
+    // These keep a new upload or schema from changing the table between two pages.
+    let pins =
+        json!({ "file": shared.name, "edition": shared.edition.file, "version": file.version() });
     let (id, index) = (shared.dataset(), location.index());
     let mut selector = vec![
         ("_file".to_owned(), shared.name.clone()),
@@ -344,9 +351,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let page = blocking_query(move || read(&file, &request)).await?;
     server.usage.put(Use::Of(shared.dataset(), UsageKind::Table));
     let source = merge(source::of_file(&server.here, &view, &shared), urls);
-    // The edition is included, so that a new upload cannot change the table between two pages.
     Ok(page
-        .into_reply(&query, &source, json!({ "edition": shared.edition.file }))
+        .into_reply(&query, &source, pins)
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
         .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES))
 }

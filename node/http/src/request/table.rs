@@ -1,10 +1,19 @@
 //! The URL parameters of a query on a table.
 
+use dela_core::tables::OpenTable;
 use dela_protocol::id::FileId;
 use dela_tables::{Query, Request, TableFile, is_grouping_parameter};
 
 use crate::error::{ApiError, ApiResult, refused};
-use crate::request::shown;
+use crate::request::{Parameters, shown};
+
+mod ignored;
+
+/// The maximum number of parameters. A page's form has one for each column that it shows.
+const PARAMETERS_MAX: usize = 8_192;
+
+/// The parameter that requests an error unless the table has this version.
+pub const VERSION: &str = "_version";
 
 /// The parameter that requests CSV that is safe to open in a spreadsheet.
 pub const ESCAPE_FORMULAS: &str = "_escape_formulas";
@@ -28,22 +37,32 @@ impl TableRequest {
     /// Parses a query string. Names that begin with `_` are reserved, and all others are column
     /// filters.
     pub fn read(query: &str) -> ApiResult<Self> {
-        let mut question = Self::default();
-        for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-            match &*name {
-                "_file" => question.file = Some(value.into_owned()).filter(|name| !name.is_empty()),
-                // HTML forms also submit their empty fields.
-                "_table" | "_format" | ESCAPE_FORMULAS if value.is_empty() => {}
-                "_table" => {
-                    question.table = value.parse().map_err(|_| {
-                        let hint = "use _table=0 for the file's first table, or omit the parameter";
-                        ApiError::bad_request("_table is not a number", hint)
-                    })?;
-                }
-                _ => question.rest.push((name.into_owned(), value.into_owned())),
-            }
+        let mut parameters = Parameters::read_at_most(query, PARAMETERS_MAX)?;
+        let file = parameters.one("_file")?;
+        let table = parameters.parsed("_table", "the index of a table, such as 0")?;
+        let edition = parameters.one(EDITION)?.map(|hash| (EDITION.to_owned(), hash));
+        let rest = edition.into_iter().chain(parameters.given).collect();
+        Ok(Self { file, table: table.unwrap_or_default(), rest })
+    }
+
+    /// Removes and parses options of the request, by the rules for all parameters of the API.
+    pub(crate) fn options<T>(
+        &mut self,
+        parse: impl FnOnce(&mut Parameters) -> ApiResult<T>,
+    ) -> ApiResult<T> {
+        let given = core::mem::take(&mut self.rest);
+        let mut parameters = Parameters { given, ..Parameters::default() };
+        let parsed = parse(&mut parameters);
+        self.rest = parameters.given;
+        parsed
+    }
+
+    /// Removes `_version`, and fails if the table has another version.
+    pub fn require_version(&mut self, table: &OpenTable) -> ApiResult<()> {
+        if table.field(VERSION).is_some() {
+            return Ok(());
         }
-        Ok(question)
+        Ok(table.require_version(self.options(|given| given.one(VERSION))?)?)
     }
 
     /// Removes a parameter and returns its value.
@@ -63,14 +82,6 @@ impl TableRequest {
         let pairs = self.rest.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let asked = pairs.filter(|(name, _)| *name != EDITION);
         table.request(asked).map_err(|error| refused(&error.0))
-    }
-
-    /// Returns the value of a parameter that is `true` or `false`.
-    pub(crate) fn flag(&self, name: &str) -> ApiResult<bool> {
-        let given = self.non_empty_pairs().filter(|(one, _)| *one == name).last();
-        given.map_or(Ok(false), |(_, value)| {
-            super::word(name, value, &[("true", true), ("false", false)])
-        })
     }
 
     /// Returns the hash of the requested edition, if one is given.
@@ -124,7 +135,10 @@ mod tests {
             TableRequest::read("a__groupby&b__sum=&c=").unwrap().non_empty_pairs().count(),
             2
         );
-        assert_eq!(TableRequest::read("_table=&_format=&_file=").unwrap(), TableRequest::default());
+        assert_eq!(
+            TableRequest::read("_table=&_edition=&_file=").unwrap(),
+            TableRequest::default()
+        );
         assert!(TableRequest::read("_table=x").is_err());
     }
 }

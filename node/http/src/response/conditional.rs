@@ -141,14 +141,18 @@ impl Version {
         Ok(response)
     }
 
+    /// Returns the entity tag, in quotes.
+    pub(crate) fn entity_tag(&self) -> String {
+        format!("\"{:.32}\"", self.tag.finalize().to_hex().as_str())
+    }
+
     fn answer_with(
         self,
         request: &ConditionalRequest,
         media_type: &'static str,
         make: impl FnOnce(&str) -> ApiResult<Bytes>,
     ) -> ApiResult<Response> {
-        let hash = self.tag.finalize().to_hex();
-        let tag = format!("\"{}\"", hash.get(..32).unwrap_or_default());
+        let tag = self.entity_tag();
         let is_current = self.is_current(&tag, &request.headers);
         let body =
             if is_current || request.is_head { omitted_body() } else { Body::from(make(&tag)?) };

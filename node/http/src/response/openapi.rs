@@ -1,13 +1,17 @@
 //! The responses that several operations share, for the OpenAPI document.
 
 use std::collections::BTreeMap;
+use std::marker::PhantomData;
 
-use utoipa::openapi::{Content, ObjectBuilder, RefOr, Response, ResponseBuilder, Schema};
-use utoipa::{IntoResponses, PartialSchema as _};
+use utoipa::openapi::{Content, ObjectBuilder, Ref, RefOr, Response, ResponseBuilder, Schema};
+use utoipa::{IntoResponses, PartialSchema as _, ToSchema};
 
 use super::workbook;
 
 type Responses = BTreeMap<String, RefOr<Response>>;
+
+/// The media type of any binary body. Generators of clients know no other.
+pub(crate) const BYTES: &str = "application/octet-stream";
 
 const PARQUET: &str = "application/vnd.apache.parquet";
 
@@ -16,7 +20,7 @@ fn response(status: u16, description: &str, media_types: &[&str]) -> (String, Re
     let mut response = ResponseBuilder::new().description(description);
     for media_type in media_types {
         let schema: RefOr<Schema> = match *media_type {
-            PARQUET | workbook::MEDIA_TYPE => Vec::<u8>::schema(),
+            BYTES | PARQUET | workbook::MEDIA_TYPE => Vec::<u8>::schema(),
             json if json.ends_with("/json") || json.ends_with("+json") => {
                 ObjectBuilder::new().into()
             }
@@ -60,17 +64,37 @@ pub(crate) struct ParquetTable;
 impl IntoResponses for ParquetTable {
     fn responses() -> Responses {
         BTreeMap::from([
-            response(200, "The table", &[PARQUET]),
-            response(206, "The requested range of the whole table as Parquet", &[PARQUET]),
-            response(304, "The whole table as Parquet matches `If-None-Match`", &[]),
+            response(200, "The table", &[PARQUET, BYTES]),
+            response(206, "The requested range of the whole table as Parquet", &[PARQUET, BYTES]),
+            response(304, "The result matches `If-None-Match`", &[]),
         ])
     }
 }
 
-/// The result of a table query, in any format.
-pub(crate) struct MatchingRows;
+/// A table as CSV.
+pub(crate) struct CsvTable;
 
-impl IntoResponses for MatchingRows {
+impl IntoResponses for CsvTable {
+    fn responses() -> Responses {
+        let rows = response(200, "The matching rows", &["text/csv"]);
+        NotModified::responses().into_iter().chain([rows]).collect()
+    }
+}
+
+/// A table as `GeoJSON`.
+pub(crate) struct GeoJsonTable;
+
+impl IntoResponses for GeoJsonTable {
+    fn responses() -> Responses {
+        let rows = response(200, "The matching rows", &["application/geo+json"]);
+        NotModified::responses().into_iter().chain([rows]).collect()
+    }
+}
+
+/// The result of a table query, in any format. `Page` is its JSON body.
+pub(crate) struct MatchingRows<Page>(PhantomData<Page>);
+
+impl<Page: ToSchema> IntoResponses for MatchingRows<Page> {
     fn responses() -> Responses {
         let media_types = [
             "application/json",
@@ -80,8 +104,13 @@ impl IntoResponses for MatchingRows {
             PARQUET,
             workbook::MEDIA_TYPE,
         ];
+        let (status, mut rows) = response(200, "The matching rows", &media_types);
+        if let RefOr::T(rows) = &mut rows {
+            let page = Content::new(Some(Ref::from_schema_name(Page::name())));
+            rows.content.insert("application/json".to_owned(), page.into());
+        }
         let mut responses = ParquetTable::responses();
-        responses.extend([response(200, "The matching rows", &media_types)]);
+        responses.insert(status, rows);
         responses
     }
 }

@@ -5,9 +5,11 @@ use std::io;
 use std::io::Write;
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use dela_tables::{TableFile, Warning};
+use dela_core::tables::{OpenTable, Origin};
+use dela_tables::Warning;
 
 use crate::error::ApiError;
+use crate::url;
 
 /// The maximum number of rows in a JSON response. The other formats have whole results.
 const ROWS_MAX: usize = 1_000;
@@ -20,6 +22,13 @@ pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
 
 /// The codes of the warnings about a table, for formats that have no place for them.
 pub const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
+
+/// The percent-encoded name of the file that the rows are from.
+const FILE: HeaderName = HeaderName::from_static("x-table-file");
+
+/// The hash of its edition. `X-Table-Version` is only for combined tables, because released clients
+/// recognise those by it.
+const EDITION: HeaderName = HeaderName::from_static("x-table-edition");
 
 /// The maximum size of a response that is built in memory, the same as for a whole catalogue. A
 /// small file can store a value once and use it in many rows.
@@ -56,9 +65,28 @@ pub(crate) fn too_long(limit: &str) -> ApiError {
     )
 }
 
-/// Returns the header with the codes of a table's warnings, for APIs that have no place for them.
-pub(crate) fn warning_header(table: &TableFile) -> HeaderMap {
-    warning_codes(table.outline().warnings()).map(|codes| (WARNINGS, codes)).into_iter().collect()
+/// Returns the headers that name the file and the edition of a dataset's table.
+pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
+    let Origin::Edition(shared, _) = table.origin() else { return HeaderMap::new() };
+    let facts = [(FILE, url::segment(&shared.name)), (EDITION, shared.edition.file.to_string())];
+    facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
+}
+
+/// Returns the headers with a table's edition and warnings, for APIs that have no place for them.
+pub(crate) fn table_headers(table: &OpenTable) -> HeaderMap {
+    let mut headers = edition_headers(table);
+    headers.extend(warning_codes(table.outline().warnings()).map(|codes| (WARNINGS, codes)));
+    headers
+}
+
+/// Returns a query string that stays on the rows of `table`, without the parameters in `paging`.
+pub(crate) fn pinned_query(table: &OpenTable, query: &str, paging: &[&str]) -> String {
+    let pins = table.pins();
+    let is_replaced =
+        |name: &str| paging.contains(&name) || pins.iter().any(|(pin, _)| pin == name);
+    let kept =
+        form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| !is_replaced(name.trim()));
+    form_urlencoded::Serializer::new(String::new()).extend_pairs(kept).extend_pairs(&pins).finish()
 }
 
 pub(crate) fn warning_codes(warnings: &[Warning]) -> Option<HeaderValue> {

@@ -120,6 +120,14 @@ fn reject_ambiguous<'a>(
     )))
 }
 
+/// Returns whether an operand can be read as a value of a column's type.
+pub(super) fn has_type_of(column: &Column, operand: &str) -> bool {
+    let parses = |decimal_comma| {
+        column.parse(operand, Writing { decimal_comma, ..column.writing }).is_some()
+    };
+    !column.kind.has_ranks() || period(column, operand).is_some() || parses(false) || parses(true)
+}
+
 /// Returns the part of `all` that a comparison selects, given the part that is equal.
 fn side<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
     match comparison {

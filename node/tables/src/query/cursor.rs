@@ -95,6 +95,8 @@ impl Cursor {
         let (matching_rows, left_out) = (rows.count(), scan.count_left_out(&before)?);
         let mut warnings = file.outline().warnings.clone();
         let table_warnings = warnings.len();
+        warnings.extend_from_slice(&request.warnings);
+        warnings.extend(scan.filter_warnings(&before, matching_rows)?);
         let (source, mut selection, fields);
         if request.is_grouped() {
             let (Grouped { table, fields: all, cautions }, total) =
@@ -112,6 +114,7 @@ impl Cursor {
             let groups = Scan::in_memory(&table);
             selection = Selection::of_query(&groups, &request.query, groups.matching(&after)?)?;
             selection.total = selection.total.max(total);
+            warnings.extend(groups.filter_warnings(&after, selection.total)?);
             (source, fields) = (Source::Grouped(Box::new(table)), selection.fields(&all));
         } else {
             selection = Selection::of_query(scan, &request.query, rows)?;
@@ -168,12 +171,12 @@ impl Cursor {
         &self.fields
     }
 
-    /// Returns the warnings about the table, then those about the aggregates.
+    /// Returns the warnings about the table, then those about the query and the aggregates.
     pub fn warnings(&self) -> &[Warning] {
         &self.warnings
     }
 
-    /// Returns the warnings about the aggregates.
+    /// Returns the warnings about the query and the aggregates.
     pub fn result_warnings(&self) -> &[Warning] {
         self.warnings.get(self.table_warnings..).unwrap_or_default()
     }

@@ -126,7 +126,11 @@ fn each_lowercase(cells: Cells<'_>, mut visit: impl FnMut(u32, &str)) {
 
 impl Filter {
     /// Returns the codes that satisfy the filter. See [`expression::mark`] for the limit.
-    fn wanted(&self, cells: Cells<'_>, expression_bytes: usize) -> Result<Bits, Unanswerable> {
+    pub(super) fn wanted(
+        &self,
+        cells: Cells<'_>,
+        expression_bytes: usize,
+    ) -> Result<Bits, Unanswerable> {
         let mut wanted = Bits::none(cells.len() as usize);
         let by_text = |wanted: &mut Bits, holds: &dyn Fn(&str) -> bool| {
             each_lowercase(cells, |code, value| {

@@ -9,6 +9,7 @@ use crate::model::aggregate::{Aggregate, Function};
 use crate::model::table::Table;
 use crate::store::Unanswerable;
 use crate::text::sentence::{Refusal, excerpt, sentence};
+use crate::text::warning::Warning;
 
 /// A query of a stored table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -21,6 +22,9 @@ pub struct Request {
     pub groups: Vec<GroupBy>,
     /// The aggregates for each group, or for all rows if there are no groups.
     pub aggregates: Vec<Aggregate>,
+    /// The warnings about parameters that have no effect, for the result to repeat.
+    #[doc(hidden)]
+    pub warnings: Vec<Warning>,
 }
 
 /// A column that rows are grouped by.

@@ -150,3 +150,24 @@ pub(crate) const KEPT_FOR_FILES: Words = words(
     "De här datamängderna saknas i katalogen men behålls, eftersom de har uppladdade filer:",
     "These datasets are not in the catalogue but are kept, because they have uploaded files:",
 );
+
+pub(crate) const LIVE: Words =
+    words("Anslut från Excel, Power BI eller QGIS", "Connect from Excel, Power BI or QGIS");
+pub(crate) const LIVE_CURRENT: Words = words(
+    "Adressen ger alltid de senaste raderna, med ditt urval.",
+    "The URL always returns the newest rows, with your filters.",
+);
+pub(crate) const LIVE_FIXED: Words = words(
+    "Adressen ger den utgåva som du tittar på, och följer inte nya utgåvor.",
+    "The URL returns the edition that you are viewing, and does not follow new ones.",
+);
+pub(crate) const LIVE_EXCEL: Words = words(
+    "I Excel och Power BI: välj Hämta data, Från webben. Talen har decimalpunkt, så läs in dem \
+     med engelska språkinställningar.",
+    "In Excel and Power BI, choose Get Data, From Web. Numbers have a decimal point, so import \
+     them with an English locale.",
+);
+pub(crate) const LIVE_QGIS: Words = words(
+    "I QGIS: välj Lägg till vektorlager, och källtypen Protokoll.",
+    "In QGIS, choose Add Vector Layer, and the source type Protocol.",
+);

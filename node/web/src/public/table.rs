@@ -17,6 +17,7 @@ pub(crate) mod sheet;
 
 use core::ops::Range;
 
+use dela_core::tables::{OpenTable, Origin};
 use dela_protocol::api::DatasetView;
 use dela_tables::{Field, Kind, QueryError, Refusal, Role};
 use maud::{Markup, html};
@@ -219,6 +220,17 @@ pub(crate) fn left_out(frame: &Frame, count: usize) -> Markup {
     html! { @if let Some(text) = left_out_text(frame, count) { p.warning role="note" { (text) } } }
 }
 
+/// The parameter with the [`paging_pin`] of the previous page. Other links do not keep it.
+pub(crate) const PAGED_FROM: &str = "_paged_from";
+
+/// Returns the hash of a file's edition, or the version of any other table.
+fn paging_pin(table: &OpenTable) -> String {
+    match table.origin() {
+        Origin::Edition(shared, _) => shared.edition.file.to_string(),
+        Origin::Combined(_) | Origin::Sql(_) => table.version(),
+    }
+}
+
 /// Links to the pages around the `shown` rows. A page has `step` rows.
 pub(crate) fn paging(
     frame: &Frame,
@@ -227,9 +239,11 @@ pub(crate) fn paging(
     total: usize,
     step: usize,
 ) -> Markup {
+    let pin = paging_pin(&sheet.table);
     pages(frame, shown, total, step, |after| {
         let value = after.to_string();
-        let added = (after > 0).then_some(("_after", value.as_str()));
+        let added = [(PAGED_FROM, pin.as_str()), ("_after", value.as_str())];
+        let added = added.into_iter().filter(|_| after > 0);
         format!("{}#rows", sheet.link(frame, |_, _| true, added))
     })
 }

@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
 use crate::api::links::LinkAdvice;
+use crate::api::rows::page::{CombinedRowPage, RowPage, SqlResult};
 use crate::api::schemas::TableNotices;
 use crate::api::sources::SourceCompleteness;
 use crate::api::tokens::{DeedSentence, TokenCreator};
@@ -20,6 +21,9 @@ use crate::search::values::MatchingValues;
 
 /// Extends every schema that has gained fields since its release.
 pub(super) fn apply(components: &mut Components) {
+    add::<RowPage<'_>>(components);
+    add::<CombinedRowPage<'_>>(components);
+    add::<SqlResult<'_>>(components);
     extend::<DatasetView, DatasetSpecifications>(components);
     extend::<CouncilReport, MotionOutcomes>(components);
     extend::<Voted, MotionOutcomes>(components);
@@ -46,13 +50,23 @@ pub(super) fn apply(components: &mut Components) {
     }
 }
 
-/// Adds the fields of `More` to the schema of `Base`, as optional fields.
-fn extend<Base: ToSchema, More: ToSchema>(components: &mut Components) {
+/// Adds the schema of a body that no annotation names.
+fn add<Body: ToSchema>(components: &mut Components) {
+    add_referenced::<Body>(components);
+    components.schemas.insert(Body::name().into_owned(), Body::schema());
+}
+
+fn add_referenced<Body: ToSchema>(components: &mut Components) {
     let mut referenced = Vec::new();
-    More::schemas(&mut referenced);
+    Body::schemas(&mut referenced);
     for (name, schema) in referenced {
         components.schemas.entry(name).or_insert(schema);
     }
+}
+
+/// Adds the fields of `More` to the schema of `Base`, as optional fields.
+fn extend<Base: ToSchema, More: ToSchema>(components: &mut Components) {
+    add_referenced::<More>(components);
     let base = components.schemas.get_mut(&*Base::name()).and_then(own_fields);
     let (Some(base), RefOr::T(Schema::Object(more))) = (base, More::schema()) else {
         unreachable!("{} and {} are structs of the API", Base::name(), More::name());

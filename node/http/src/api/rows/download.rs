@@ -21,7 +21,7 @@ use dela_core::tables::{OpenTable, Provenance};
 use dela_core::tasks::spawn_blocking;
 use dela_tables::{Cursor, Export, ExportFormat, Request, check_export_size};
 
-use super::Summary;
+use super::response::Summary;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;

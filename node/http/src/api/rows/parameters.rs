@@ -17,7 +17,7 @@ pub(crate) struct TableParameters {
     edition: String,
 }
 
-/// The parameters that search, sort, page and format the rows of any table.
+/// The parameters that filter, sort and page the rows of any table.
 #[derive(utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
@@ -25,9 +25,12 @@ pub(crate) struct RowParameters {
     /// Words that a row must contain, in any column
     #[param(rename = "_search", required = false)]
     search: String,
-    /// The column to sort by; use `_sort_desc` for descending order
+    /// The column to sort by, in ascending order
     #[param(rename = "_sort", required = false)]
     sort: String,
+    /// The column to sort by, in descending order
+    #[param(rename = "_sort_desc", required = false)]
+    sort_desc: String,
     /// A comma-separated list of the columns to return
     #[param(rename = "_columns", required = false)]
     columns: String,
@@ -38,10 +41,6 @@ pub(crate) struct RowParameters {
     /// The number of rows to skip
     #[param(rename = "_after", required = false)]
     after: u64,
-    /// The output format: json, jsonl, csv, csv-semicolon (with decimal commas), parquet, xlsx or
-    /// geojson (if the table has coordinates)
-    #[param(rename = "_format", required = false)]
-    format: String,
     /// With csv, put an apostrophe before text that a spreadsheet would run as a formula;
     /// csv-semicolon always does
     #[param(rename = "_escape_formulas", required = false)]
@@ -49,6 +48,24 @@ pub(crate) struct RowParameters {
     /// Return an error instead of a result that has a warning, other than about licences
     #[param(rename = "_strict", required = false)]
     strict: bool,
+    /// Return an error unless the table has this version
+    #[param(rename = "_version", required = false)]
+    version: String,
+    /// Filters, groups and aggregates, each as a parameter of its own: `Plats=Åviken`,
+    /// `Halt__greater=5`, `Plats__groupby=true` or `Halt__sum=true`
+    #[param(style = Form, explode, required = false)]
+    filters: std::collections::BTreeMap<String, String>,
+}
+
+/// The parameter that chooses the format, at a URL without an extension.
+#[derive(utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
+pub(crate) struct FormatParameters {
+    /// The output format: json, jsonl, csv, csv-semicolon (with decimal commas), parquet, xlsx or
+    /// geojson (if the table has coordinates)
+    #[param(rename = "_format", required = false)]
+    format: String,
 }
 
 /// The conditions that a request can set for a combined table.
@@ -59,7 +76,4 @@ pub(crate) struct ConditionParameters {
     /// Return an error instead of a partial result
     #[param(rename = "_complete", required = false)]
     complete: bool,
-    /// Return an error unless the table has this version
-    #[param(rename = "_version", required = false)]
-    version: String,
 }

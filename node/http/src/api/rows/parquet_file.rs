@@ -13,8 +13,8 @@ use dela_core::tables::{Exports, Origin};
 use dela_core::tasks::spawn_blocking;
 use dela_files::{CheckedFile, ChecksumWriter};
 
-use super::Summary;
 use super::download::Download;
+use super::response::Summary;
 use crate::error::{ApiError, ApiResult};
 use crate::limits::wait_for_download;
 use crate::request::{blocking, blocking_query};

@@ -6,9 +6,9 @@ use dela_catalogue::links::links;
 use dela_catalogue::shared_files::{changed_at, with_files_at};
 use dela_catalogue::vocabulary::THEMES;
 use dela_core::query::{Agency, Entry, Index, IndexError};
+use dela_core::tables::OpenTable;
 use dela_protocol::edition::DataFile;
 use dela_search::{Condition, Key, LIMIT_MAX, Order, Selection, Term};
-use dela_tables::TableFile;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -210,7 +210,7 @@ pub(super) struct Context<'a> {
     pub(super) index: &'a Index,
     pub(super) address: &'a PublicAddress,
     /// The queried table, for the datastore actions.
-    pub(super) table: Option<&'a TableFile>,
+    pub(super) table: Option<&'a OpenTable>,
 }
 
 /// The result of an action, as JSON.

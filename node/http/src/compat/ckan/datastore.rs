@@ -18,7 +18,7 @@ use crate::ckan_query::failure::Failure;
 use crate::compat::export::Export;
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
-use crate::request::table::TableRequest;
+use crate::request::table::{EDITION, TableRequest, VERSION};
 use crate::request::{blocking, shown};
 use crate::tables::response;
 use crate::tables::response::too_long;
@@ -50,6 +50,7 @@ pub(super) async fn table(
     app: &App,
     address: &PublicAddress,
     id: String,
+    arguments: &Arguments,
 ) -> Result<OpenTable, Failure> {
     let (index, here) = (app.index.clone(), address.clone());
     let find = move || {
@@ -65,8 +66,11 @@ pub(super) async fn table(
         Ok::<_, core::convert::Infallible>(found)
     };
     let (dataset, file) = blocking(find).await??;
-    let question = TableRequest { file: Some(file), ..TableRequest::default() };
-    Ok(app.find_table(DatasetName::Id(dataset), &question).await?.1)
+    let edition = arguments.text(EDITION)?.map(|hash| (EDITION.to_owned(), hash));
+    let question = TableRequest { file: Some(file), table: 0, rest: Vec::from_iter(edition) };
+    let (_, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
+    table.require_version(arguments.text(VERSION)?).map_err(ApiError::from)?;
+    Ok(table)
 }
 
 impl Context<'_> {
@@ -84,11 +88,13 @@ impl Context<'_> {
 
     /// Runs `datastore_search`.
     pub(super) fn datastore_search(&self, arguments: &Arguments) -> ActionResult {
-        search(self.table.ok_or_else(|| Failure::missing("resource_id"))?, arguments)
+        let table = self.table.ok_or_else(|| Failure::missing("resource_id"))?;
+        search(table, &table.pins(), arguments)
     }
 }
 
-fn search(table: &TableFile, arguments: &Arguments) -> ActionResult {
+/// Queries a table. `pins` are the parameters that name its file, edition and version.
+fn search(table: &TableFile, pins: &[(String, String)], arguments: &Arguments) -> ActionResult {
     let format = records_format(arguments)?;
     let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
     let offset = arguments.natural("offset")?.unwrap_or(0);
@@ -107,7 +113,7 @@ fn search(table: &TableFile, arguments: &Arguments) -> ActionResult {
         let text = text.map_err(|error| ApiError::internal(&error))?;
         serde_json::to_writer(&mut body, &text).map_err(|_| too_long())?;
     }
-    let mut head = head(arguments, &selection, offset, limit)?;
+    let mut head = head(arguments, pins, &selection, offset, limit)?;
     if arguments.flag("include_next_page", false)?
         && let Some(filter) = next_page(&selection, export.last_row)?
     {
@@ -129,13 +135,17 @@ fn search(table: &TableFile, arguments: &Arguments) -> ActionResult {
 /// Returns the fields of the result, apart from `records` and `next_page`.
 fn head(
     arguments: &Arguments,
+    pins: &[(String, String)],
     selection: &RowSelection<'_>,
     offset: usize,
     limit: usize,
 ) -> Result<Value, Failure> {
+    // The resource's id already names the file.
+    let added = pins.iter().filter(|(name, _)| name != "_file" && arguments.value(name).is_none());
+    let added: String = added.flat_map(|(name, value)| ["&", name, "=", value]).collect();
     let at = |offset: usize| {
         let query = arguments.query_with("offset", &offset.to_string());
-        json!(format!("/api/3/action/datastore_search?{query}"))
+        json!(format!("/api/3/action/datastore_search?{query}{added}"))
     };
     let mut links = json!({ "start": at(0), "next": at(offset.saturating_add(limit)) });
     if offset > 0 {
@@ -152,6 +162,9 @@ fn head(
         "records_format": format.as_deref().unwrap_or("objects"),
         "_links": links,
     });
+    for (name, value) in pins {
+        head[name] = json!(value);
+    }
     if has_total {
         head["total"] = json!(selection.rows.count());
         head["total_was_estimated"] = json!(false);
@@ -193,7 +206,7 @@ fn records_format(arguments: &Arguments) -> Result<RecordsFormat, Failure> {
 pub(super) fn fuzz(arguments: &Arguments) {
     let file = b"a;b;c\nx;1,5;2026-01-01\ny;;2026-02-01\nx;2;\n";
     for table in dela_tables::read(file, dela_tables::Hint::default()).iter().flatten() {
-        if let Ok(result) = search(&TableFile::of(table), arguments) {
+        if let Ok(result) = search(&TableFile::of(table), &[], arguments) {
             assert!(serde_json::from_slice::<Value>(&result).is_ok());
         }
     }

@@ -41,7 +41,8 @@ const fn of(action: Action) -> &'static str {
         // Words are not stemmed in any language, and totals are never estimated.
         Action::DatastoreSearch => {
             "resource_id id filters q full_text plain language distinct fields sort limit offset \
-             records_format include_total include_next_page total_estimation_threshold"
+             records_format include_total include_next_page total_estimation_threshold _edition \
+             _version"
         }
         Action::FormatAutocomplete
         | Action::GroupAutocomplete

@@ -69,6 +69,27 @@ impl Downloads<'_> {
         fields.into_iter().filter(texts).map(Field::key).collect()
     }
 
+    /// Shows the URLs from which other programs fetch the current rows.
+    fn live_connections(&self, frame: &Frame) -> Markup {
+        let url = |format| {
+            let path = self.sheet.live_url(format, self.options);
+            frame.absolute(&path).unwrap_or(path)
+        };
+        let is_fixed = self.sheet.question.edition().is_ok_and(|edition| edition.is_some());
+        html! {
+            details #live {
+                summary { (frame.text(msg::LIVE)) }
+                p { (frame.text(if is_fixed { msg::LIVE_FIXED } else { msg::LIVE_CURRENT })) }
+                p { (frame.text(msg::LIVE_EXCEL)) }
+                pre.line { (url("csv")) }
+                @if self.has_places {
+                    p { (frame.text(msg::LIVE_QGIS)) }
+                    pre.line { (url("geojson")) }
+                }
+            }
+        }
+    }
+
     /// Shows all formats, and code that reads the result.
     pub(crate) fn section(&self, frame: &Frame) -> Markup {
         let csv = self.sheet.api("csv", self.options);
@@ -81,6 +102,7 @@ impl Downloads<'_> {
                     (self.link("json", frame.text(msg::JSON_PAGES)))
                 }
                 @if self.rows > SHEET_ROWS_MAX { p.quiet.rests { (frame.text(msg::TOO_LONG_FOR_EXCEL)) } }
+                (self.live_connections(frame))
                 h3.hidden { (frame.text(FOR_PROGRAMS)) }
                 (row_examples(frame, &frame.absolute(&csv).unwrap_or_else(|| csv.clone()), &self.text_columns()))
             }

@@ -69,6 +69,10 @@ impl TableView {
                 name.push_str("_desc");
             }
         }
+        if question.take(super::PAGED_FROM).is_some_and(|pin| pin != super::paging_pin(&table)) {
+            // The rows of the previous page are gone, so the visitor starts from the first page.
+            question.take("_after");
+        }
         let chart = ChartOptions::take(&mut question);
         let hidden = match table.origin() {
             Origin::Edition(..) | Origin::Sql(_) => BTreeSet::new(),
@@ -313,16 +317,30 @@ impl TableView {
     /// Returns the URL at which the API returns the whole result in a format, with further
     /// `options`.
     pub(crate) fn api(&self, format: &str, options: &[(&str, &str)]) -> String {
+        self.api_url("rows", &[options, &[("_format", format)]].concat())
+    }
+
+    /// Like [`Self::api`], with the format as an extension, by which programs recognise it.
+    pub(crate) fn live_url(&self, format: &str, options: &[(&str, &str)]) -> String {
+        match self.table.origin() {
+            Origin::Sql(_) => self.api(format, options),
+            _ => self.api_url(&format!("rows.{format}"), options),
+        }
+    }
+
+    fn api_url(&self, endpoint: &str, options: &[(&str, &str)]) -> String {
         let identity = self.identity();
         let mut pairs: Vec<(&str, &str)> =
             identity.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
         pairs.extend(self.queried().filter(|(name, _)| !PAGING.contains(name)));
-        pairs.extend(options.iter().copied().chain([("_format", format)]));
+        pairs.extend(options.iter().copied());
         let path = match self.table.origin() {
             Origin::Sql(_) => dela_http::paths::SQL.to_owned(),
-            Origin::Edition(shared, _) => format!("/api/v1/datasets/{}/rows", shared.dataset()),
+            Origin::Edition(shared, _) => {
+                format!("/api/v1/datasets/{}/{endpoint}", shared.dataset())
+            }
             Origin::Combined(source) => {
-                format!("/api/v1/specifications/{}/rows", source.specification.id)
+                format!("/api/v1/specifications/{}/{endpoint}", source.specification.id)
             }
         };
         url::with_query(&path, pairs)

@@ -25,7 +25,7 @@ use crate::error::ApiError;
 use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking_large, blocking_query, shown};
 use crate::response::attachment::attachment_disposition;
-use crate::tables::response::{TOTAL, warning_header};
+use crate::tables::response::{TOTAL, table_headers};
 
 const PARAMETERS: &str =
     "format bom limit offset filters q full_text plain language distinct fields sort";
@@ -77,7 +77,7 @@ async fn find_and_write(
     if arguments.value("callback").is_some() {
         return Err(Failure::BadRequest("callback is not supported for a dump".to_owned()));
     }
-    let table = super::table(app, address, id.clone()).await?;
+    let table = super::table(app, address, id.clone(), &arguments).await?;
     let name = arguments.text("format")?.unwrap_or_else(|| "csv".to_owned());
     let known = FORMATS.into_iter().find(|(_, known, _)| *known == name);
     let (format, extension, media_type) = known.ok_or_else(|| {
@@ -93,7 +93,7 @@ async fn find_and_write(
         (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),
         (TOTAL, total.to_string()),
     ];
-    let warnings = warning_header(&table);
+    let warnings = table_headers(&table);
     let body = export.respond(app, table, version).await?;
     Ok((headers, warnings, body).into_response())
 }

@@ -1,0 +1,54 @@
+//! The options of a table query that concern its response: the format and `_strict`.
+
+use axum::http::Uri;
+use dela_tables::{Csv, ExportFormat};
+
+use super::download::Format;
+use crate::error::ApiResult;
+use crate::request::table::{ESCAPE_FORMULAS, TableRequest};
+
+pub(super) const PARQUET: Format = Format::Rows(ExportFormat::Parquet);
+
+/// The values of `_format`. JSON is a page, and the others are downloads.
+const FORMATS: [(&str, Option<Format>); 7] = [
+    ("json", None),
+    ("jsonl", Some(Format::Rows(ExportFormat::JsonLines))),
+    ("csv", Some(Format::Rows(ExportFormat::Csv(Csv::Comma)))),
+    ("csv-semicolon", Some(Format::Rows(ExportFormat::SpreadsheetCsv(Csv::Semicolon)))),
+    ("parquet", Some(PARQUET)),
+    ("xlsx", Some(Format::Xlsx)),
+    ("geojson", Some(Format::Rows(ExportFormat::GeoJson))),
+];
+
+/// How the result of a query is returned.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RowOptions {
+    /// The format of a download, or `None` for a page of JSON.
+    pub(super) format: Option<Format>,
+    /// Whether a result with a warning gives an error instead.
+    pub(crate) is_strict: bool,
+}
+
+impl RowOptions {
+    /// Parses a URL into its options and the rest of its query. An extension, as in `rows.csv`,
+    /// sets the format, and `_format` can then only choose a variant of it.
+    pub(crate) fn read(uri: &Uri) -> ApiResult<(Self, TableRequest)> {
+        let endpoint = uri.path().rsplit('/').next().unwrap_or_default();
+        let extension = endpoint.strip_prefix("rows.").unwrap_or_default();
+        let allowed: Vec<_> =
+            FORMATS.into_iter().filter(|(name, _)| name.starts_with(extension)).collect();
+        let default = allowed.first().and_then(|(_, format)| *format);
+        let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
+        let options = question.options(|given| {
+            let escapes_formulas = given.flag(ESCAPE_FORMULAS)?;
+            let format = match given.word("_format", &allowed)?.unwrap_or(default) {
+                Some(Format::Rows(ExportFormat::Csv(csv))) if escapes_formulas => {
+                    Some(Format::Rows(ExportFormat::SpreadsheetCsv(csv)))
+                }
+                other => other,
+            };
+            Ok(Self { format, is_strict: given.flag("_strict")? })
+        });
+        Ok((options?, question))
+    }
+}

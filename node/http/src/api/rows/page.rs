@@ -1,0 +1,220 @@
+//! A page of rows as JSON.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::io::Write as _;
+
+use dela_core::tables::{OpenTable, Origin, Rows};
+use dela_protocol::api::{CombinedSources, SqlSource};
+use dela_protocol::id::FileId;
+use dela_tables::schema::Status;
+use dela_tables::{Batch, Field, Kind, Request, Sentence, Value, write_json, write_json_value};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::error::{ApiError, ApiResult};
+use crate::tables::response::{ANSWER_BYTES_MAX, Answer, too_long};
+
+/// The fields that every result of a table query has.
+#[derive(Debug, Serialize, ToSchema)]
+struct ResultHead<'a> {
+    /// The number of matching rows, or of groups, on all pages.
+    total: usize,
+    /// The URL of the next page, which may be relative. It stays on the same rows, or gives 410.
+    #[schema(required)]
+    next: Option<&'a str>,
+    /// The columns, in order.
+    columns: Vec<ResultColumn<'a>>,
+    /// Whether the schema is `inferred`, `declared` by the file or `confirmed` by its publisher.
+    #[schema(value_type = String)]
+    schema_status: Status,
+    /// The warnings about the table, the query and the aggregates.
+    warnings: Vec<ResultWarning>,
+    /// The rows that a comparison skipped, because their cell is not of the column's type.
+    left_out: usize,
+    /// The number of rows in all groups, if the result is grouped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    matching_rows: Option<usize>,
+}
+
+/// A column of a result.
+#[derive(Debug, Serialize, ToSchema)]
+struct ResultColumn<'a> {
+    /// Its name.
+    name: &'a str,
+    /// The type of its values, such as `text`, `number` or `date`.
+    #[schema(value_type = String)]
+    kind: Kind,
+    /// The unit of its numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit: Option<&'a str>,
+    /// The number of cells that are not of its type. They are returned as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    odd_cells: Option<usize>,
+}
+
+/// A warning about a result.
+#[derive(Debug, Serialize, ToSchema)]
+struct ResultWarning {
+    /// Its kind, such as `includes-totals`.
+    code: String,
+    /// The column that it concerns.
+    column: Option<String>,
+    /// Its text, by language.
+    #[schema(value_type = BTreeMap<String, String>)]
+    message: Sentence,
+}
+
+/// The origin of the rows of a dataset's table.
+#[derive(Debug, Serialize, ToSchema)]
+struct FileOrigin<'a> {
+    /// The name of the file.
+    file: &'a str,
+    /// The hash of its edition.
+    edition: FileId,
+    /// The index of the table in the file.
+    table: usize,
+    /// The version of the rows, which changes with the edition and with its schema.
+    version: String,
+}
+
+/// The origin of the result of an SQL query.
+#[derive(Debug, Serialize, ToSchema)]
+struct QueryOrigin<'a> {
+    /// Whether a table is known to lack rows.
+    partial: bool,
+    /// The editions and the licences of each table.
+    sources: &'a [SqlSource],
+}
+
+// The rows are written straight from the table, so these types only describe the bodies.
+
+/// The value of a cell. A number keeps all its digits.
+#[derive(Debug, Serialize, ToSchema)]
+#[serde(untagged)]
+#[expect(dead_code, reason = "it exists only for the OpenAPI document")]
+enum Cell {
+    Text(String),
+    Number(f64),
+    Boolean(bool),
+    Empty,
+}
+
+/// A row, as its cells by the names of their columns. An empty cell is null.
+#[derive(Debug, Serialize, ToSchema)]
+struct Row(BTreeMap<String, Cell>);
+
+/// A page of a dataset's table.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct RowPage<'a> {
+    #[serde(flatten)]
+    head: ResultHead<'a>,
+    #[serde(flatten)]
+    origin: FileOrigin<'a>,
+    /// The rows.
+    rows: Vec<Row>,
+}
+
+/// A page of a combined table.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct CombinedRowPage<'a> {
+    #[serde(flatten)]
+    head: ResultHead<'a>,
+    #[serde(flatten)]
+    origin: CombinedSources,
+    /// The rows.
+    rows: Vec<Row>,
+}
+
+/// The result of an SQL query.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct SqlResult<'a> {
+    #[serde(flatten)]
+    head: ResultHead<'a>,
+    #[serde(flatten)]
+    origin: QueryOrigin<'a>,
+    /// The rows, each with its cells in the order of the columns.
+    rows: Vec<Vec<Cell>>,
+}
+
+fn to_json(value: &impl Serialize) -> ApiResult<String> {
+    serde_json::to_string(value).map_err(|error| ApiError::internal(&error))
+}
+
+/// Returns the JSON object that describes where a table's rows come from.
+pub(super) fn origin_json(table: &OpenTable) -> ApiResult<Cow<'_, str>> {
+    Ok(match table.origin() {
+        Origin::Combined(combined) => combined.sources_json().into(),
+        Origin::Sql(sql) => {
+            to_json(&QueryOrigin { partial: table.is_partial(), sources: &sql.sources })?.into()
+        }
+        Origin::Edition(shared, index) => {
+            let edition = shared.edition.file;
+            let version = table.version();
+            to_json(&FileOrigin { file: &shared.name, edition, table: *index, version })?.into()
+        }
+    })
+}
+
+/// Returns the fields of a JSON object without its braces.
+fn fields_of(object: &str) -> &str {
+    object.strip_prefix('{').and_then(|fields| fields.strip_suffix('}')).unwrap_or(object)
+}
+
+/// Returns the body for the result of `request`. It reads the disk.
+pub(super) fn body(
+    table: &OpenTable,
+    request: &Request,
+    rows: Rows,
+    next: Option<&str>,
+) -> ApiResult<Vec<u8>> {
+    let warnings = rows.warnings().into_iter().map(|warning| ResultWarning {
+        code: warning.code,
+        column: warning.column,
+        message: warning.message,
+    });
+    let cursor = rows.cursor;
+    let columns = cursor.fields().iter().map(|field| ResultColumn {
+        name: field.key(),
+        kind: field.column().kind(),
+        unit: field.column().unit(),
+        odd_cells: Some(field.odd_cells()).filter(|count| *count > 0),
+    });
+    let head = to_json(&ResultHead {
+        total: cursor.total(),
+        next,
+        columns: columns.collect(),
+        schema_status: table.outline().status(),
+        warnings: warnings.collect(),
+        left_out: cursor.left_out(),
+        matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
+    })?;
+    let as_lists = matches!(table.origin(), Origin::Sql(_)).then(|| cursor.fields().to_vec());
+    let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
+    let mut body = Answer::default();
+    write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table)?))
+        .and_then(|()| match as_lists {
+            Some(fields) => write_lists(&batch, &fields, &mut body),
+            None => write_json(&batch.page(), &mut body),
+        })
+        .and_then(|()| body.write_all(b"}"))
+        .map_err(|_| too_long("_limit"))?;
+    Ok(body.0)
+}
+
+/// Writes rows as a JSON list of lists.
+fn write_lists(batch: &Batch, fields: &[Field], out: &mut Answer) -> std::io::Result<()> {
+    out.write_all(b"[")?;
+    for row in 0..batch.table().rows() {
+        out.write_all(if row > 0 { b",\n[" } else { b"[" })?;
+        for (index, (field, cell)) in fields.iter().zip(batch.table().row(row)).enumerate() {
+            out.write_all(if index > 0 { b"," } else { b"" })?;
+            match field.value(cell) {
+                Value::Boolean(value) => write!(out, "{value}")?,
+                _ => write_json_value(field.column(), cell, out)?,
+            }
+        }
+        out.write_all(b"]")?;
+    }
+    out.write_all(b"]")
+}

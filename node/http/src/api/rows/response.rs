@@ -1,0 +1,228 @@
+//! Responds to a query of any table: a dataset's, a combined one or the result of SQL.
+//!
+//! Invariant: the URL of a next page stays on the same rows, or gets status 410.
+
+use std::sync::Arc;
+
+use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, LINK};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use dela_catalogue::language::Language;
+use dela_core::tables::{OpenTable, Origin};
+use dela_tables::{Cursor, Request, TableFile, Warning};
+
+use super::download::{Download, Format};
+use super::options::{PARQUET, RowOptions};
+use super::{page, parquet_file};
+use crate::app::App;
+use crate::error::{ApiError, ApiResult, Kind};
+use crate::middleware::compression::Compressible;
+use crate::public_url::PublicAddress;
+use crate::request::table::{EDITION, TableRequest};
+use crate::request::{accepted_language, blocking, blocking_query};
+use crate::response::conditional::{Version, check_file_conditions};
+use crate::response::openapi::BYTES;
+use crate::response::set_header;
+use crate::tables::combined_path;
+use crate::tables::response::{
+    TOTAL, WARNINGS, edition_headers, pinned_query, rows_max, warning_codes,
+};
+
+/// The longest `Link` to a query that was posted. Reverse proxies allow 4 KiB for all headers.
+const POSTED_LINK_BYTES_MAX: usize = 2_048;
+
+/// Responds with a download, or else with a page of JSON.
+pub(crate) async fn respond(
+    app: App,
+    table: OpenTable,
+    mut question: TableRequest,
+    options: RowOptions,
+    here: &PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    question.require_version(&table)?;
+    let mut request = question.request(&table)?;
+    request.warnings = question.ignored();
+    if options.is_strict {
+        let table = table.clone();
+        let request = request.clone();
+        if let Some(doubt) = blocking_query(move || table.doubt(&request)).await? {
+            return Err(doubt.into());
+        }
+    }
+    let has_limit = question.non_empty_pairs().any(|(name, _)| matches!(name, "_limit" | "_size"));
+    if options.format.is_none() && !matches!(table.origin(), Origin::Sql(_)) {
+        request.query.limit = request.query.limit.min(rows_max(width(&table, &request)));
+    } else if !has_limit {
+        request.query.limit = usize::MAX;
+    }
+    let headers = edition_headers(&table);
+    let wants_bytes = parts.headers.get(ACCEPT).is_some_and(|accepted| accepted == BYTES);
+    let paging = Paging::new(&table, here, &parts);
+    let mut response = match options.format {
+        None => respond_with_page(table, request, paging, parts).await?,
+        Some(format) => {
+            let is_whole = request.warnings.is_empty()
+                && question.non_empty_pairs().all(|(name, _)| name == EDITION);
+            let language = accepted_language(&parts.headers).unwrap_or(Language::English);
+            let download = blocking(move || {
+                let parameters = question.non_empty_pairs().filter(|(name, _)| *name != EDITION);
+                let source = app.tables.provenance(&table, &request, parameters)?;
+                Ok::<_, ApiError>(Download { app, table, request, format, source, language })
+            });
+            respond_with_download(Arc::new(download.await?), is_whole, paging, parts).await?
+        }
+    };
+    response.headers_mut().extend(headers);
+    match options.format {
+        Some(PARQUET) if wants_bytes => set_header(&mut response, CONTENT_TYPE, BYTES),
+        Some(PARQUET | Format::Xlsx) => {}
+        _ => {
+            response.extensions_mut().insert(Compressible);
+        }
+    }
+    Ok(response)
+}
+
+async fn respond_with_page(
+    table: OpenTable,
+    request: Request,
+    paging: Paging,
+    parts: Parts,
+) -> ApiResult<Response> {
+    let tag = entity_tag(&table, &parts, "")?;
+    let page = blocking_query(move || {
+        let rows = table.query(&request)?;
+        let summary = Summary::of(&rows.cursor, &rows.source_warnings);
+        let next = summary.next_after.map(|after| match table.origin() {
+            Origin::Edition(..) => paging.url(after),
+            // Such a body is the same on every node, so it has no absolute URL.
+            Origin::Combined(_) | Origin::Sql(_) => paging.path(after),
+        });
+        let body = page::body(&table, &request, rows, next.as_deref())?;
+        let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
+        Ok::<_, ApiError>(summary.add_to(response, &paging))
+    });
+    unless_current(tag, &parts, Box::pin(page)).await
+}
+
+async fn respond_with_download(
+    download: Arc<Download>,
+    is_whole: bool,
+    paging: Paging,
+    parts: Parts,
+) -> ApiResult<Response> {
+    if is_whole && download.format == PARQUET {
+        let (response, summary) = parquet_file::respond(download, parts).await?;
+        return Ok(summary.add_to(response, &paging));
+    }
+    let metadata = serde_json::json!([download.source.metadata(), download.language.tag()]);
+    let tag = entity_tag(&download.table, &parts, &metadata.to_string())?;
+    let response = async {
+        let (response, summary) = download.respond(&parts).await?;
+        Ok(summary.add_to(response, &paging))
+    };
+    unless_current(tag, &parts, Box::pin(response)).await
+}
+
+/// Returns the entity tag of a result. SQL has none, because its result may depend on the time.
+fn entity_tag(table: &OpenTable, parts: &Parts, metadata: &str) -> ApiResult<Option<String>> {
+    if matches!(table.origin(), Origin::Sql(_)) {
+        return Ok(None);
+    }
+    let version = Version::of("rows").with(parts.uri.to_string()).with(metadata);
+    Ok(Some(version.with(&*page::origin_json(table)?).entity_tag()))
+}
+
+/// Responds with status 304 if the client has the result with this tag, without running the query.
+async fn unless_current(
+    tag: Option<String>,
+    parts: &Parts,
+    result: impl Future<Output = ApiResult<Response>>,
+) -> ApiResult<Response> {
+    let Some(tag) = tag else { return result.await };
+    let changed = || ApiError::new(Kind::Precondition, "the result has changed", "omit If-Match");
+    let mut response = if check_file_conditions(&mut parts.headers.clone(), &tag, changed)? {
+        StatusCode::NOT_MODIFIED.into_response()
+    } else {
+        result.await?
+    };
+    // The tag is weak, because the same rows may be sent with or without compression.
+    set_header(&mut response, ETAG, &format!("W/{tag}"));
+    set_header(&mut response, CACHE_CONTROL, "no-cache");
+    Ok(response)
+}
+
+/// Returns the number of columns in the result of a request.
+fn width(table: &TableFile, request: &Request) -> usize {
+    match request.query.columns.len() {
+        0 if request.is_grouped() => request.groups.len() + request.aggregates.len(),
+        0 => table.fields().len(),
+        selected => selected,
+    }
+}
+
+/// Builds the URLs of the further pages of a result.
+#[derive(Debug)]
+struct Paging {
+    here: PublicAddress,
+    /// The path and the query, without an offset.
+    start: String,
+    is_posted: bool,
+}
+
+impl Paging {
+    fn new(table: &OpenTable, here: &PublicAddress, parts: &Parts) -> Self {
+        let requested = parts.uri.path();
+        let path = match table.origin() {
+            Origin::Combined(combined) => {
+                combined_path(combined, requested.rsplit('/').next().unwrap_or("rows"))
+            }
+            Origin::Edition(..) | Origin::Sql(_) => requested.to_owned(),
+        };
+        let query = pinned_query(table, parts.uri.query().unwrap_or_default(), &["_after"]);
+        let start = format!("{path}?{query}");
+        Self { here: here.clone(), start, is_posted: parts.method == Method::POST }
+    }
+
+    fn path(&self, after: usize) -> String {
+        format!("{}&_after={after}", self.start)
+    }
+
+    fn url(&self, after: usize) -> String {
+        self.here.of(&self.path(after))
+    }
+}
+
+/// The facts about a result that every format has in its headers.
+#[derive(Debug)]
+pub(super) struct Summary {
+    total: usize,
+    next_after: Option<usize>,
+    warning_codes: Option<HeaderValue>,
+}
+
+impl Summary {
+    pub(super) fn new(total: usize, next_after: Option<usize>, warnings: &[Warning]) -> Self {
+        Self { total, next_after, warning_codes: warning_codes(warnings) }
+    }
+
+    /// Summarises a result, with the further warnings of its origin.
+    pub(super) fn of(cursor: &Cursor, warnings: &[Warning]) -> Self {
+        // A page without rows would link to itself.
+        let next_after = cursor.next_after().filter(|_| cursor.remaining() > 0);
+        Self::new(cursor.total(), next_after, &[warnings, cursor.warnings()].concat())
+    }
+
+    fn add_to(self, mut response: Response, paging: &Paging) -> Response {
+        let link = self.next_after.map(|after| format!("<{}>; rel=\"next\"", paging.url(after)));
+        let link = link.filter(|link| !paging.is_posted || link.len() <= POSTED_LINK_BYTES_MAX);
+        let link = link.and_then(|link| HeaderValue::from_str(&link).ok());
+        let headers = response.headers_mut();
+        headers.insert(TOTAL, self.total.into());
+        headers.extend(self.warning_codes.map(|codes| (WARNINGS, codes)));
+        headers.extend(link.map(|link| (LINK, link)));
+        response
+    }
+}
