@@ -3,6 +3,7 @@
 pub(crate) mod about;
 pub(crate) mod agency;
 pub(crate) mod annual_report;
+pub(crate) mod api_reference;
 pub(crate) mod campaigns;
 pub(crate) mod council;
 pub(crate) mod dataset;

@@ -1,6 +1,7 @@
 //! The routes of the web UI.
 
 use axum::Router;
+use axum::response::Redirect;
 use axum::routing::{any, get};
 use dela_core::site::OwnPage;
 use dela_http::{App, WebUi};
@@ -30,6 +31,9 @@ fn pages() -> Router<App> {
         .route("/dataset/{id}/changes", get(handlers::changes))
         .merge(quote::routes())
         .merge(specification_pages())
+        .route("/api", get(crate::public::api_reference::page))
+        .route("/api/v1", get(async || Redirect::to("/api")))
+        .route("/docs", get(async || Redirect::to("/api")))
         .route("/sql", get(sql_page::page))
         .route("/notes", get(handlers::notes))
         .route("/note/{id}", get(handlers::note))

@@ -115,6 +115,7 @@ impl Site {
         let pages = vec![
             "/".to_owned(),
             "/about".to_owned(),
+            "/api".to_owned(),
             "/accessibility".to_owned(),
             "/privacy".to_owned(),
             "/search?q=data".to_owned(),

@@ -94,6 +94,10 @@ fn breaking_changes(released: &Value, current: &Value) -> Vec<String> {
     let existed = |path: &str| old.contains(&(path.to_owned(), String::new()));
     let mut changes = Vec::new();
     for (path, value) in old.difference(&new) {
+        if NEVER_EMPTY.iter().any(|parameter| *path == format!("paths {parameter} allowEmptyValue"))
+        {
+            continue;
+        }
         // A request may come to require less.
         if in_response(path)
             || !path.ends_with(" required")
@@ -134,10 +138,49 @@ const RENAMED_OPERATIONS: [(&str, &str, &str); 5] = [
     ("/api/v1/tokens", "post", "add_token"),
 ];
 
-/// Returns a released document, with its duplicate operation ids replaced.
+/// Removes the released schemas of bodies that never matched the wire.
+///
+/// - Files, Parquet, workbooks, signed records and backups were lists of integers. They are bytes.
+/// - Rows, SQL results, table schemas, RowStore, `data.json`, `GeoJSON`, JSON-LD and the OpenAPI
+///   document itself were objects without any field.
+/// - Optional fields had `default: null`, which generators read as always present.
+/// - Queries for JSON could get a range of Parquet. Only `rows.parquet` describes that body now.
+fn remove_corrected_schemas(value: &mut Value) {
+    if value["200"]["content"].get("application/json").is_some()
+        && let Some(range) = value.get_mut("206")
+    {
+        *range = json!({});
+    }
+    let Value::Object(fields) = value else { return };
+    fields.retain(|key, value| key != "default" || !value.is_null());
+    let contents = fields.get_mut("content").and_then(Value::as_object_mut);
+    for content in contents.into_iter().flat_map(|contents| contents.values_mut()) {
+        let schema = &content["schema"];
+        if schema["items"]["type"] == "integer" || *schema == json!({"type": "object"}) {
+            content["schema"] = json!({});
+        }
+    }
+    fields.values_mut().for_each(remove_corrected_schemas);
+}
+
+/// The parameters that no longer take an empty value, which widened what a write deleted or published.
+const NEVER_EMPTY: [&str; 7] = [
+    "/api/v1/datasets/{id}/files delete parameters edition",
+    "/api/v1/datasets/{id}/files delete parameters name",
+    "/api/v1/datasets/{id}/links/resume post parameters name",
+    "/api/v1/replicas/rules/agencies/{id} delete parameters rule",
+    "/api/v1/replicas/rules/datasets/{id} delete parameters rule",
+    "/api/v1/sessions delete parameters user",
+    "/api/v1/trash/{id}/restore post parameters dataset",
+];
+
+/// Returns a released document, without its duplicate operation ids and its wrong schemas.
 fn released(release: &str, name: &str) -> Value {
     let document = serde_json::from_str(&snapshot(release, name));
     let mut document: Value = document.expect("the snapshot is JSON");
+    if name == "openapi.json" {
+        remove_corrected_schemas(&mut document);
+    }
     for (path, method, id) in RENAMED_OPERATIONS {
         if let Some(item) = document["paths"].get_mut(path) {
             item[method]["operationId"] = json!(id);

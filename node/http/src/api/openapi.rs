@@ -24,6 +24,9 @@ use utoipa::openapi::{
     Response,
 };
 
+use crate::request::writes::refuses_empty;
+
+mod bodies;
 mod extensions;
 
 /// Returns the document without its paths.
@@ -68,18 +71,36 @@ const WITHOUT_DEFAULT_ERROR: [&str; 5] = ["ability", "healthz", "metrics", "open
 /// bodies, the valid values of parameters, and the bodies of errors.
 pub(crate) fn complete(mut api: OpenApi) -> OpenApi {
     api.components.iter_mut().for_each(extensions::apply);
+    api.components.iter_mut().for_each(bodies::add_schemas);
+    api.components.iter_mut().for_each(bodies::remove_null_defaults);
     for (path, item) in &mut api.paths.paths {
         let PathItem { get, put, post, delete, patch, head, options, .. } = item;
         for operation in [get, put, post, delete, patch, head, options].into_iter().flatten() {
             describe_errors(operation);
+            bodies::describe(path, operation);
             for parameter in operation.parameters.iter_mut().flatten() {
                 if let RefOr::T(parameter) = parameter {
                     narrow(path, parameter);
                 }
             }
         }
+        forbid_empty_values(path, item);
     }
     api
+}
+
+/// Removes `allowEmptyValue` from the parameters of writes that refuse an empty value.
+fn forbid_empty_values(path: &str, item: &mut PathItem) {
+    let PathItem { put, post, patch, delete, .. } = item;
+    for (write, is_deletion) in [(put, false), (post, false), (patch, false), (delete, true)] {
+        for parameter in write.iter_mut().flat_map(|write| &mut write.parameters).flatten() {
+            if let RefOr::T(parameter) = parameter
+                && refuses_empty(is_deletion, path, &parameter.name)
+            {
+                parameter.extensions = None;
+            }
+        }
+    }
 }
 
 /// Adds the `default` error response to an operation, and gives each of its errors a problem body.

@@ -75,6 +75,8 @@ pub(crate) const API_ROWS: Words =
     words("Raderna i en datamängds tabell", "The rows of a dataset's table");
 pub(crate) const API_MCP: Words = words("För AI-assistenter (MCP)", "For AI assistants (MCP)");
 pub(crate) const API_SEARCH: Words = words("Sök datamängder (JSON)", "Search datasets (JSON)");
+pub(crate) const API_REFERENCE: Words =
+    words("Dokumentation med exempel", "Reference with examples");
 pub(crate) const API_OPENAPI: Words =
     words("Beskrivning av hela API:et (OpenAPI)", "Full API reference (OpenAPI)");
 pub(crate) const API_DCAT: Words =

@@ -106,6 +106,7 @@ fn linked(word: &str) -> Markup {
 
 fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Markup {
     let interfaces = [
+        ("/api", msg::API_REFERENCE),
         ("/api/v1/datasets?q=vatten", msg::API_SEARCH),
         ("/api/v1/datasets?has_table=true", msg::API_TABLES),
         ("/api/v1/specifications", msg::API_COMBINED),

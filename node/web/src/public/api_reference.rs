@@ -1,0 +1,193 @@
+//! The page `/api`: the OpenAPI document in readable form, with examples from this node's data.
+//!
+//! The reference is in English, like the document that it is rendered from.
+
+mod examples;
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use axum::response::Response;
+use dela_http::app::App;
+use maud::{Markup, html};
+use serde_json::Value;
+
+use crate::PageRequest;
+
+/// The part of the page that is the same on every node.
+static REFERENCE: LazyLock<Markup> = LazyLock::new(|| {
+    reference(&serde_json::to_value(dela_http::api_description()).unwrap_or_default())
+});
+
+/// Serves the page.
+pub(crate) async fn page(app: App, request: PageRequest) -> Response {
+    let has_sql = app.sql.check_available().is_ok();
+    let shown = request.show(app, move |index, frame| {
+        let main = html! {
+            div.wide.api lang="en" {
+                h1 { "HTTP API" }
+                p.lede {
+                    "Programs can search, query and publish through this API. To generate a client, "
+                    "use the " a href="/api/v1/openapi.json" { "OpenAPI document" } "."
+                }
+                (examples::section(index, frame, has_sql))
+                (*REFERENCE)
+            }
+        };
+        Ok(frame.around("HTTP API", &html! {}, &main))
+    });
+    shown.await
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array().map(Vec::as_slice).unwrap_or_default()
+}
+
+fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    object.as_object().into_iter().flatten()
+}
+
+/// Shows a description, with its paragraphs and its code spans.
+fn prose(description: &Value) -> Markup {
+    html! {
+        @for paragraph in text(description).split("\n\n").filter(|paragraph| !paragraph.is_empty()) {
+            p {
+                @for (index, part) in paragraph.split('`').enumerate() {
+                    @if index % 2 == 1 { code { (part) } } @else { (part) }
+                }
+            }
+        }
+    }
+}
+
+fn reference(document: &Value) -> Markup {
+    let mut by_tag: BTreeMap<&str, Vec<Markup>> = BTreeMap::new();
+    for (path, methods) in fields(&document["paths"]) {
+        for (method, described) in fields(methods) {
+            let operations = by_tag.entry(text(&described["tags"][0])).or_default();
+            operations.push(operation(method, path, described));
+        }
+    }
+    html! {
+        h2 { "Reference" }
+        (prose(&document["info"]["description"]))
+        p.buttons {
+            @for tag in by_tag.keys() { a.button.second.topic href={ "#tag-" (tag) } { (tag) } }
+            a.button.second href="#types" { "Types" }
+        }
+        @for (tag, operations) in &by_tag {
+            h3.topic id={ "tag-" (tag) } { (tag) }
+            @for operation in operations { (operation) }
+        }
+        h3 #types { "Types" }
+        @for (name, schema) in fields(&document["components"]["schemas"]) {
+            details {
+                summary { code { (name) } }
+                // A link to an element inside opens the details.
+                div id={ "type-" (name) } { (prose(&schema["description"])) (definition(schema)) }
+            }
+        }
+    }
+}
+
+fn operation(method: &str, path: &str, operation: &Value) -> Markup {
+    let parameters = items(&operation["parameters"]);
+    html! {
+        details id={ "op-" (text(&operation["operationId"])) } {
+            summary { code { (method.to_uppercase()) " " (path) } " " span { (text(&operation["summary"]).replace('`', "")) } }
+            (prose(&operation["description"]))
+            @if let Some(role) = operation["security"][0]["token"][0].as_str() {
+                p { "It needs a token with the role " code { (role) } "." }
+            }
+            @if !parameters.is_empty() {
+                h4 { "Parameters" }
+                dl {
+                    @for parameter in parameters {
+                        dt {
+                            code { (text(&parameter["name"])) } " " (type_name(&parameter["schema"]))
+                            ", in the " (text(&parameter["in"]))
+                            @if parameter["required"] == true { ", required" }
+                        }
+                        dd { (prose(&parameter["description"])) }
+                    }
+                }
+            }
+            @if let Some(body) = operation.get("requestBody") { h4 { "Request body" } (content(body)) }
+            h4 { "Responses" }
+            dl {
+                @for (status, response) in fields(&operation["responses"]) {
+                    dt { code { (status) } }
+                    dd { (content(response)) }
+                }
+            }
+        }
+    }
+}
+
+fn content(body: &Value) -> Markup {
+    html! {
+        (prose(&body["description"]))
+        @for (media_type, content) in fields(&body["content"]) {
+            p { code { (media_type) } ": " (type_name(&content["schema"])) }
+        }
+    }
+}
+
+fn alternatives(schema: &Value) -> Vec<&Value> {
+    items(&schema["oneOf"]).iter().chain(items(&schema["anyOf"])).collect()
+}
+
+/// Shows the fields of a type, or else its values.
+fn definition(schema: &Value) -> Markup {
+    let is_required =
+        |name: &str| items(&schema["required"]).iter().any(|required| required == name);
+    html! {
+        @if fields(&schema["properties"]).next().is_some() {
+            dl {
+                @for (name, field) in fields(&schema["properties"]) {
+                    dt { code { (name) } " " (type_name(field)) @if !is_required(name) { ", optional" } }
+                    dd { (prose(&field["description"])) }
+                }
+            }
+        } @else if let Some(parts) = schema["allOf"].as_array() {
+            @for part in parts {
+                @if part.get("$ref").is_some() { p { "All fields of " (type_name(part)) } }
+                @else { (definition(part)) }
+            }
+        } @else if !alternatives(schema).is_empty() {
+            p { "One of:" }
+            ul { @for alternative in alternatives(schema) { li { (definition(alternative)) } } }
+        } @else {
+            p { (type_name(schema)) }
+        }
+    }
+}
+
+fn type_name(schema: &Value) -> Markup {
+    let words = |list: &Value| {
+        let words = items(list).iter().map(|word| word.to_string().replace('"', ""));
+        words.collect::<Vec<_>>().join(" | ")
+    };
+    html! {
+        @if let Some((_, name)) = text(&schema["$ref"]).rsplit_once('/') {
+            a href={ "#type-" (name) } { (name) }
+        } @else if let Some(item) = schema.get("items") {
+            "list of " (type_name(item))
+        } @else if schema["additionalProperties"].is_object() {
+            "map of " (type_name(&schema["additionalProperties"]))
+        } @else if let Some(values) = schema.get("enum") {
+            (words(values))
+        } @else if schema["format"] == "binary" {
+            "bytes"
+        } @else {
+            (text(&schema["type"])) (words(&schema["type"]))
+            @for (index, alternative) in alternatives(schema).into_iter().enumerate() {
+                @if index > 0 { " | " } (type_name(alternative))
+            }
+        }
+    }
+}
