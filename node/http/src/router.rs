@@ -18,8 +18,8 @@ use utoipa_axum::routes;
 use crate::api::{
     admissions, agencies, campaigns, check, council, dataset_table, datasets, editions, events,
     federation, files, health, hidden, imports, inventory, links, nodes, notes, openapi,
-    operations, own_records, peers, publish, quality, rdf, removals, replicas, report, rows,
-    schemas, sources, statistics, status, tokens, trash, uploads, usage,
+    operations, own_details, own_records, peers, publish, quality, rdf, removals, replicas, report,
+    rows, schemas, sources, statistics, status, suggestions, tokens, trash, uploads, usage,
 };
 use crate::app::App;
 use crate::compat::{ckan, data_json, rowstore};
@@ -91,6 +91,8 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(agencies::agencies))
         .routes(routes!(agencies::agency))
         .routes(routes!(agencies::catalogue))
+        .routes(routes!(own_details::get, own_details::change))
+        .merge(suggestions::routes())
         .routes(routes!(peers::peers))
         .routes(routes!(nodes::nodes))
         .merge(notes::routes())

@@ -373,9 +373,14 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "återställde|återställa ett förslag",
         "restored|restore a suggestion",
     ),
+    (
+        &["PATCH /api/v1/suggestions/{id}"],
+        "ändrade|ändra ett förslag",
+        "changed|change a suggestion",
+    ),
     (&["POST /share/setup/dismiss"], "dolde|dölja de första stegen", "hid|hide the first steps"),
     (
-        &["POST /share/setup"],
+        &["POST /share/setup", "PATCH /api/v1/agency"],
         "ändrade|ändra organisationens uppgifter",
         "changed|change the agency's details",
     ),
