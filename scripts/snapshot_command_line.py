@@ -32,7 +32,7 @@ def usages(folder: Path, verb: list[str]) -> Iterator[str]:
         if not heading.endswith(":") or heading.startswith("Example"):
             continue
         for entry in re.split(r"\n(?= {2}\S| {6}--)", body):
-            if heading == "Commands:":
+            if heading.lower().endswith("commands:"):
                 if (name := entry.split()[0]) != "help":
                     yield from usages(folder, [*verb, name])
                 continue

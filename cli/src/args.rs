@@ -3,16 +3,21 @@
 //! The help, man pages, shell completions and reference page are all generated from the definitions
 //! here and in [`commands`](crate::commands).
 
+mod help;
+mod lists;
+
 use std::ffi::OsString;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::error::ErrorKind;
-use clap::{Args, CommandFactory as _, Parser, ValueEnum};
+use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, ValueEnum};
 use dela_outbound::{CaFileError, Roots};
 
 use crate::client::{Client, GapLog, NodeAddress, TokenSource, UnknownValueLog, Waiting};
 use crate::commands::Command;
+use crate::output::ListFormat;
 
 /// Search, publish and follow open data in a federated catalogue
 ///
@@ -23,7 +28,6 @@ use crate::commands::Command;
 #[command(
     name = "dela",
     version = env!("VERSION_AND_COMMIT"),
-    disable_help_subcommand = true,
     max_term_width = 100,
     after_help = "Exit codes: 0 success · 1 request refused or nothing found · 2 invalid command \
                   line or configuration · 3 node unreachable"
@@ -70,6 +74,9 @@ pub(crate) struct Global {
     /// Choose when to colour the output
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
     pub(crate) color: Color,
+    /// The format that `--csv` or `--jsonl` selects for a list.
+    #[arg(skip)]
+    pub(crate) list: Option<ListFormat>,
     /// Shared by the clients that decode responses and the output that shows them.
     #[arg(skip)]
     pub(crate) unknown: UnknownValueLog,
@@ -168,13 +175,57 @@ pub(crate) enum Invocation {
     Exit(ExitCode),
 }
 
+/// Returns the whole definition of the command line.
+pub(crate) fn definition() -> clap::Command {
+    help::with_overview(Cli::command().mut_subcommands(|command| complete(command, "")))
+}
+
+/// Adds what all commands have in common: examples, the flags of lists, and synonyms of verbs.
+fn complete(command: clap::Command, parent: &str) -> clap::Command {
+    let path = format!("{parent}{}", command.get_name());
+    let synonyms: &[&str] = match command.get_name() {
+        _ if parent.is_empty() => &[],
+        "list" => &["ls"],
+        "show" => &["view"],
+        "add" => &["create"],
+        "set" => &["edit"],
+        "remove" => &["rm", "delete"],
+        _ => &[],
+    };
+    let command = lists::with_flags(help::with_examples(command, &path), &path).aliases(synonyms);
+    command.mut_subcommands(|nested| complete(nested, &format!("{path} ")))
+}
+
+fn try_parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
+    let matches = definition().try_get_matches_from(arguments)?;
+    let mut cli = Cli::from_arg_matches(&matches)?;
+    cli.global.list = lists::format(&matches)?;
+    Ok(cli)
+}
+
+/// Parses a noun without a verb, such as `dela job`, as its `list`.
+fn parse_as_list(arguments: &[OsString], error: &clap::Error) -> Option<Cli> {
+    let (path, end) = command_path(arguments);
+    let lacks_verb = matches!(path.as_str(), "job" | "token" | "session")
+        && error.kind() != ErrorKind::InvalidSubcommand;
+    let (before, after) = arguments.split_at_checked(end).filter(|_| lacks_verb)?;
+    try_parse(&[before, &["list".into()], after].concat()).ok()
+}
+
 /// Parses the command line, and prints the help, the version or a usage error if there is one.
 pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
-    let error = match Cli::try_parse_from(&arguments) {
+    let error = match try_parse(&arguments) {
         Ok(cli) => return Invocation::Run(Box::new(cli)),
         Err(error) => error,
     };
+    if let Some(cli) = parse_as_list(&arguments, &error) {
+        return Invocation::Run(Box::new(cli));
+    }
+    if error.kind() == ErrorKind::MissingSubcommand {
+        drop(write!(anstream::stderr(), "{}", definition().render_help().ansi()));
+        return Invocation::Exit(ExitCode::from(2));
+    }
     let is_help = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // A closed stdout is not an error.
@@ -185,21 +236,28 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
     let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
     let mut stderr = anstream::stderr();
     let style = anstyle::AnsiColor::Cyan.on_default().bold();
-    let command = subcommand_name(&arguments);
+    let (path, _) = command_path(&arguments);
+    let examples = help::examples(&path).map(|text| format!("\n{text}\n\n")).unwrap_or_default();
+    let command = if path.is_empty() { "dela".to_owned() } else { format!("dela {path}") };
     let hint = format!("{style}hint:{style:#} run `{command} --help` for usage");
-    drop(std::io::Write::write_all(&mut stderr, format!("{text}\n{hint}\n").as_bytes()));
+    drop(writeln!(stderr, "{text}\n{examples}{hint}"));
     Invocation::Exit(ExitCode::from(2))
 }
 
-/// Returns the command for the usage hint, such as `dela search`, or `dela` if no argument is a
-/// subcommand.
-fn subcommand_name(arguments: &[OsString]) -> String {
-    let command = Cli::command();
-    let mut words = arguments.iter().skip(1);
-    match words.find_map(|word| command.find_subcommand(word)) {
-        Some(subcommand) => format!("dela {}", subcommand.get_name()),
-        None => "dela".to_owned(),
+/// Returns the subcommands among the arguments, such as `job add`, and the position after the last.
+fn command_path(arguments: &[OsString]) -> (String, usize) {
+    let root = definition();
+    let mut command = &root;
+    let mut names = Vec::new();
+    let mut end = 0;
+    for (position, word) in arguments.iter().enumerate().skip(1) {
+        if let Some(nested) = command.find_subcommand(word) {
+            names.push(nested.get_name());
+            command = nested;
+            end = position + 1;
+        }
     }
+    (names.join(" "), end)
 }
 
 #[cfg(test)]
@@ -208,7 +266,7 @@ mod tests {
 
     #[test]
     fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
+        definition().debug_assert();
     }
 
     #[test]

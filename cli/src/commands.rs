@@ -4,14 +4,18 @@
 //! about the node that the API does not provide.
 
 mod agencies;
+mod agency;
 mod audit_log;
 mod campaign;
 mod check;
 mod completions;
 mod contract;
+mod diff;
 mod doctor;
+mod edit;
 mod export;
 mod federation;
+mod files;
 mod get;
 mod held;
 mod hide;
@@ -39,6 +43,7 @@ mod sources;
 mod spec;
 mod sql;
 mod status;
+mod suggestions;
 mod tables;
 mod token;
 mod trash;
@@ -56,40 +61,61 @@ use crate::output::Output;
 pub(crate) enum Command {
     Status(status::StatusArgs),
     Doctor(doctor::DoctorArgs),
+    #[command(aliases = ["list", "ls", "datasets"])]
     Search(search::SearchArgs),
+    #[command(alias = "view")]
     Show(show::ShowArgs),
     Rows(rows::RowsArgs),
     Sql(sql::SqlArgs),
+    #[command(alias = "download")]
     Get(get::GetArgs),
+    #[command(alias = "editions")]
+    Files(files::FilesArgs),
+    Diff(diff::DiffArgs),
     Schema(schema::SchemaArgs),
+    #[command(alias = "specs")]
     Spec(spec::SpecArgs),
     Check(check::CheckArgs),
     Import(import::ImportArgs),
     Publish(Box<publish::PublishArgs>),
+    Edit(Box<edit::EditArgs>),
+    #[command(alias = "upload")]
     Put(put::PutArgs),
     #[command(alias = "jobs")]
     Job(job::JobArgs),
     Held(held::HeldArgs),
+    #[command(alias = "contracts")]
     Contract(contract::ContractArgs),
     Redact(redact::RedactArgs),
     Withdraw(withdraw::WithdrawArgs),
     Trash(trash::TrashArgs),
+    #[command(alias = "replica")]
     Replicas(replicas::ReplicasArgs),
     Hide(hide::HideArgs),
+    #[command(alias = "source")]
     Sources(sources::SourcesArgs),
+    #[command(alias = "link")]
     Links(links::LinksArgs),
+    #[command(alias = "notes")]
     Note(note::NoteArgs),
     Export(export::ExportArgs),
     Agencies(agencies::AgenciesArgs),
+    Agency(agency::AgencyArgs),
+    #[command(alias = "peer")]
     Peers(peers::PeersArgs),
     Federation(federation::FederationArgs),
     Leave(leave::LeaveArgs),
+    #[command(alias = "tokens")]
     Token(token::TokenCommand),
+    #[command(alias = "sessions")]
     Session(session::SessionCommand),
     #[command(alias = "trace")]
     AuditLog(audit_log::AuditLogArgs),
     Quality(quality::QualityArgs),
+    #[command(alias = "suggestion")]
+    Suggestions(suggestions::SuggestionsArgs),
     Report(report::ReportArgs),
+    #[command(alias = "campaigns")]
     Campaign(campaign::CampaignArgs),
     Watch(watch::WatchArgs),
     Completions(completions::CompletionsArgs),
@@ -110,6 +136,11 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Rows(args) => args.run(global, output),
         Command::Sql(args) => args.run(global, output),
         Command::Get(args) => args.run(global, output),
+        Command::Files(args) => args.run(global, output),
+        Command::Diff(args) => args.run(global, output),
+        Command::Edit(args) => args.run(global, output),
+        Command::Agency(args) => args.run(global, output),
+        Command::Suggestions(args) => args.run(global, output),
         Command::Schema(args) => args.run(global, output),
         Command::Spec(args) => args.run(global, output),
         Command::Check(args) => args.run(global, output),

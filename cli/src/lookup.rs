@@ -1,4 +1,4 @@
-//! Resolves dataset and agency arguments, given as an id, an id prefix, an IRI or a name.
+//! Resolves dataset and agency arguments, given as an id, an id prefix, an IRI, a name or a URL.
 //!
 //! Invariant: an argument resolves to exactly one item, or is rejected with a list of candidates.
 //! Nothing is guessed.
@@ -9,7 +9,7 @@ use dela_catalogue::vocabulary::names;
 use dela_protocol::api::DatasetSummary;
 use dela_protocol::id::{AgencyId, EntityId};
 
-use crate::client::Client;
+use crate::client::{Client, SearchQuery};
 use crate::error::Error;
 use crate::output::{clean, title};
 
@@ -19,13 +19,23 @@ const ID_DIGITS_MIN: usize = 8;
 /// The most candidates listed for an ambiguous name, which fit on one screen.
 const CANDIDATES_SHOWN_MAX: usize = 10;
 
+/// The most words of a title that are searched for, which is within the node's limit.
+const TITLE_WORDS_MAX: usize = 8;
+
+/// The most pages of search results, of 100 each, in which a title is looked for.
+const TITLE_PAGES_MAX: usize = 50;
+
+const SEARCH_HINT: &str = "`dela search WORDS` lists datasets with their ids";
+
 /// A dataset argument on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum DatasetName {
     /// An id or an id prefix.
     Id(String),
-    /// The IRI that its agency gave it.
+    /// The IRI that its agency gave it, or the URL of its page.
     Iri(String),
+    /// Its whole title, in any language and letter case.
+    Title(String),
 }
 
 impl FromStr for DatasetName {
@@ -39,25 +49,56 @@ impl FromStr for DatasetName {
         if is_iri(text) {
             return Ok(Self::Iri(text.to_owned()));
         }
-        Err("expected a dataset id (`dela search` shows the first 8 digits) or an IRI such as \
+        if text.contains(char::is_alphanumeric) && !text.contains("://") {
+            return Ok(Self::Title(text.to_owned()));
+        }
+        Err("expected a dataset's id (`dela search` shows it), its title, or an IRI such as \
              https://data.example.org/dataset/1"
             .to_owned())
     }
 }
 
 impl DatasetName {
-    /// Returns the id or id prefix to send to the node. An IRI is looked up first.
+    /// Returns the id or id prefix to send to the node. Any other name is looked up first.
     pub(crate) fn resolve(&self, client: &Client) -> Result<String, Error> {
         let iri = match self {
             Self::Id(id) => return Ok(id.clone()),
+            Self::Title(title) => return find_title(client, title, None),
             Self::Iri(iri) => iri,
         };
         let page = client.datasets_with_iri(iri)?.value;
         match page.datasets.as_slice() {
-            [] => Err(Error::not_found(format!("no dataset has the IRI {iri}"))
-                .hint("`dela search WORDS` lists datasets with their ids")),
+            [] => id_in_url(iri)?.ok_or_else(|| {
+                Error::not_found(format!("no dataset has the IRI {iri}")).hint(SEARCH_HINT)
+            }),
             [dataset] => Ok(dataset.id.to_string()),
-            several => Err(ambiguous_iri(iri, several)),
+            several => Err(ambiguous(&format!("agencies describe {iri}"), several)),
+        }
+    }
+
+    /// Like [`Self::resolve`], but looks for a title only among the agency's own datasets.
+    pub(crate) fn resolve_own(&self, client: &Client) -> Result<String, Error> {
+        match self {
+            Self::Title(title) => find_title(client, title, Some(client.status()?.value.agency)),
+            other => other.resolve(client),
+        }
+    }
+
+    /// Like [`Self::resolve_own`], but refuses a title, which may come to mean another dataset.
+    pub(crate) fn resolve_for_deletion(&self, client: &Client) -> Result<String, Error> {
+        let id = self.resolve_own(client)?;
+        let Self::Title(title) = self else { return Ok(id) };
+        Err(Error::usage(
+            "this cannot be undone, so name the dataset by its id and not by its title",
+        )
+        .hint(format!("\"{title}\" has the id {id:.ID_DIGITS_MIN$}")))
+    }
+
+    /// Returns a name that the node resolves itself, even for a hidden or withdrawn dataset.
+    pub(crate) fn id_or_iri(&self, client: &Client) -> Result<String, Error> {
+        match self {
+            Self::Iri(iri) if matches!(id_in_url(iri), Ok(None)) => Ok(iri.clone()),
+            other => other.resolve(client),
         }
     }
 
@@ -71,9 +112,82 @@ impl DatasetName {
     }
 }
 
-fn ambiguous_iri(iri: &str, datasets: &[DatasetSummary]) -> Error {
-    let message = format!("{} agencies describe {iri}", datasets.len());
-    Error::refused(message).hints(datasets.iter().take(CANDIDATES_SHOWN_MAX).map(|dataset| {
+/// Returns the id in the URL of a dataset or a specification on any node. A URL that selects a file
+/// or rows is refused, because the command would ignore the selection.
+fn id_in_url(url: &str) -> Result<Option<String>, Error> {
+    let url = url.split('#').next().unwrap_or(url);
+    let (path, query) = url.split_once('?').unwrap_or((url, ""));
+    let mut prefixes = ["/dataset/", "/api/v1/datasets/", "/specification/"].into_iter();
+    let Some((_, rest)) = prefixes.find_map(|prefix| path.split_once(prefix)) else {
+        return Ok(None);
+    };
+    let id = rest.split(['/', '.']).next().unwrap_or_default();
+    if id.parse::<EntityId>().is_err() {
+        return Ok(None);
+    }
+    let has_selection = query.split('&').any(|pair| !pair.is_empty() && !pair.starts_with("lang="));
+    if has_selection || rest.contains("/file/") {
+        let hint =
+            format!("name it as {id:.ID_DIGITS_MIN$}, and select with the command's arguments");
+        return Err(
+            Error::usage("the URL selects a file or rows, and not a whole dataset").hint(hint)
+        );
+    }
+    Ok(Some(id.to_owned()))
+}
+
+/// Returns the id of the one dataset with a title, among those of one agency or of all.
+fn find_title(client: &Client, wanted: &str, agency: Option<AgencyId>) -> Result<String, Error> {
+    // Punctuation could be read as search syntax.
+    let words =
+        wanted.split_whitespace().map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()));
+    let words: Vec<&str> = words.take(TITLE_WORDS_MAX).collect();
+    let mut query = SearchQuery {
+        words: words.join(" ").to_lowercase(),
+        filters: vec![("match", "all".to_owned())],
+        sort: Some("id"),
+        limit: Some(100),
+        after: None,
+    };
+    query.filters.extend(agency.map(|id| ("agency", id.to_string())));
+    let mut similar = Vec::new();
+    for _ in 0..TITLE_PAGES_MAX {
+        let page = match client.search(&query) {
+            // Nodes up to 0.3.0 cannot sort by id.
+            Err(error) if error.status() == Some(400) && query.sort.take().is_some() => continue,
+            page => page?.value,
+        };
+        similar.extend(page.datasets);
+        query.after = page.next;
+        if query.after.is_none() {
+            return only_with_title(wanted, similar);
+        }
+    }
+    Err(Error::refused(format!("too many datasets match \"{wanted}\"")).hint(SEARCH_HINT))
+}
+
+fn only_with_title(wanted: &str, found: Vec<DatasetSummary>) -> Result<String, Error> {
+    let fold = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    let has_title = |dataset: &DatasetSummary| {
+        dataset.title.iter().any(|title| fold(&title.text) == fold(wanted))
+    };
+    let (exact, similar): (Vec<_>, Vec<_>) = found.into_iter().partition(has_title);
+    match exact.as_slice() {
+        [] => {
+            let error = Error::not_found(format!("no dataset has the id or title \"{wanted}\""));
+            Err(with_candidates(error, &similar).hint(SEARCH_HINT))
+        }
+        [dataset] => Ok(dataset.id.to_string()),
+        several => Err(ambiguous(&format!("datasets have the title \"{wanted}\""), several)),
+    }
+}
+
+fn ambiguous(fact: &str, datasets: &[DatasetSummary]) -> Error {
+    with_candidates(Error::refused(format!("{} {fact}", datasets.len())), datasets)
+}
+
+fn with_candidates(error: Error, datasets: &[DatasetSummary]) -> Error {
+    error.hints(datasets.iter().take(CANDIDATES_SHOWN_MAX).map(|dataset| {
         let title = title(&dataset.title, &[], &dataset.iri);
         format!("{} is \"{title}\" from {}", dataset.id, dataset.agency_name)
     }))
@@ -165,7 +279,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn datasets_are_named_by_id_or_iri() {
+    fn datasets_are_named_by_id_iri_or_title() {
         let id = |text: &str| Ok(DatasetName::Id(text.to_owned()));
         assert_eq!("3FA4B21C".parse(), id("3fa4b21c"));
         assert_eq!(
@@ -175,8 +289,10 @@ mod tests {
         let iri = "https://data.example.org/dataset/1";
         assert_eq!(iri.parse(), Ok(DatasetName::Iri(iri.to_owned())));
         assert_eq!("urn:x".parse(), Ok(DatasetName::Iri("urn:x".to_owned())));
-        let too_long = "0".repeat(33);
-        for text in ["", "3fa4", "befolkning", "https://", "a b:c", "https://x/ y", &too_long] {
+        for text in ["3fa4", "befolkning", "a b:c"] {
+            assert_eq!(text.parse(), Ok(DatasetName::Title(text.to_owned())));
+        }
+        for text in ["", "-", "https://", "https://x/ y"] {
             assert!(text.parse::<DatasetName>().is_err(), "{text}");
         }
     }

@@ -5,6 +5,7 @@
 
 mod findings;
 mod json;
+mod list;
 pub(crate) mod pages;
 mod table;
 mod terminal;
@@ -19,6 +20,7 @@ use anstream::{AutoStream, ColorChoice};
 use anstyle::{AnsiColor, Style};
 pub(crate) use findings::DescribedBy;
 use indicatif::{ProgressBar, ProgressStyle};
+pub(crate) use list::ListFormat;
 use serde::Serialize;
 pub(crate) use table::Column::{Cut, Left, Right};
 pub(crate) use table::Table;
@@ -45,6 +47,7 @@ pub(crate) struct Output {
     stdout: AutoStream<io::Stdout>,
     stderr: AutoStream<io::Stderr>,
     json: bool,
+    list: Option<ListFormat>,
     quiet: bool,
     stdout_is_terminal: bool,
     columns: Option<usize>,
@@ -65,7 +68,8 @@ impl Output {
         Self {
             stdout: AutoStream::new(io::stdout(), color),
             stderr: AutoStream::new(io::stderr(), color),
-            json: global.json,
+            json: global.json || global.list.is_some(),
+            list: global.list,
             quiet: global.quiet,
             stdout_is_terminal,
             columns: columns.filter(|_| stdout_is_terminal),
@@ -74,7 +78,12 @@ impl Output {
         }
     }
 
-    /// Returns whether `--json` is set.
+    /// Returns whether a list is printed as CSV or JSON Lines.
+    pub(crate) const fn is_list(&self) -> bool {
+        self.list.is_some()
+    }
+
+    /// Returns whether the output is the node's JSON, or a list that is made from it.
     pub(crate) const fn is_json(&self) -> bool {
         self.json
     }
@@ -129,7 +138,9 @@ impl Output {
 
     /// Prints the node's JSON, indented on a terminal and otherwise in its original layout.
     pub(crate) fn json(&mut self, json: &str) -> io::Result<()> {
-        if self.stdout_is_terminal {
+        if let Some(format) = self.list {
+            self.print_list(json, format)
+        } else if self.stdout_is_terminal {
             writeln!(self.stdout, "{}", json::pretty_print(json))
         } else {
             writeln!(self.stdout, "{}", json::escape(json.trim_end()))

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use dela_protocol::api::{CheckReport, ImportReport, NewDataset, PublishReport};
+use dela_protocol::api::{CheckReport, DatasetPatch, ImportReport, NewDataset, PublishReport};
 use ureq::http::Method;
 
 use super::{ApiResult, Client, Upload, flag, present};
@@ -141,7 +141,30 @@ impl Client {
         upload: Upload<'_>,
         options: PublishOptions,
     ) -> ApiResult<PublishReport> {
-        self.post(&["datasets"], options.parameters(), upload, true)
+        self.publish_rdf_with(upload, options, Vec::new())
+    }
+
+    /// Like [`Self::publish_rdf`], with extra query parameters.
+    pub(crate) fn publish_rdf_with(
+        &self,
+        upload: Upload<'_>,
+        options: PublishOptions,
+        query: Vec<(&'static str, &'static str)>,
+    ) -> ApiResult<PublishReport> {
+        self.post(&["datasets"], [query, options.parameters()].concat(), upload, true)
+    }
+
+    /// `PATCH /api/v1/datasets/{id}`: changes some fields of a dataset.
+    pub(crate) fn edit(
+        &self,
+        id: &str,
+        patch: &DatasetPatch,
+        options: PublishOptions,
+        dry_run: bool,
+    ) -> ApiResult<PublishReport> {
+        let mut query = options.parameters();
+        query.extend(flag("dry_run", dry_run));
+        self.call_with(Method::PATCH, &["datasets", id], &query, patch)
     }
 
     /// `DELETE /api/v1/datasets/{id}`: withdraws one dataset.

@@ -89,7 +89,24 @@ pub(crate) struct ListedEdition {
     pub(crate) changes: Option<dela_tables::diff::Counts>,
 }
 
+/// The difference between two editions of a file.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct TableChanges {
+    pub(crate) name: String,
+    pub(crate) edition: String,
+    pub(crate) since: String,
+    pub(crate) difference: dela_tables::diff::Difference,
+}
+
 impl Client {
+    pub(crate) fn table_changes(
+        &self,
+        dataset: &str,
+        query: &[(&str, &str)],
+    ) -> ApiResult<TableChanges> {
+        self.get(&["datasets", dataset, "changes"], query)
+    }
+
     /// `POST /api/v1/datasets/{id}/files?upload=`: shares an uploaded file.
     pub(crate) fn share_uploaded(
         &self,

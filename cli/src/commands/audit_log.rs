@@ -45,6 +45,10 @@ impl AuditLogArgs {
             }
         }
         deeds.truncate(self.limit);
+        if output.is_list() {
+            let entries: Vec<_> = deeds.iter().map(|(_, json)| json.get()).collect();
+            return Ok(output.json(&format!("{{\"deeds\":[{}]}}", entries.join(",")))?);
+        }
         if output.is_json() {
             for (_, json) in &deeds {
                 output.json_line(json.get())?;

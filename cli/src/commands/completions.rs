@@ -1,16 +1,14 @@
 //! `dela completions`: generates shell completion scripts.
 
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 use clap_complete::Shell;
 
-use crate::args::Cli;
+use crate::args::definition;
 use crate::error::Error;
 use crate::output::Output;
 
 /// Print a shell completion script
 #[derive(Debug, Args)]
-#[command(after_help = "For bash: dela completions bash > \
-                        ~/.local/share/bash-completion/completions/dela")]
 pub(crate) struct CompletionsArgs {
     /// The shell to generate the script for
     shell: Shell,
@@ -19,7 +17,7 @@ pub(crate) struct CompletionsArgs {
 impl CompletionsArgs {
     pub(crate) fn run(&self, output: &mut Output) -> Result<(), Error> {
         let mut script = Vec::new();
-        clap_complete::generate(self.shell, &mut Cli::command(), "dela", &mut script);
+        clap_complete::generate(self.shell, &mut definition(), "dela", &mut script);
         Ok(output.stream(script.as_slice())?)
     }
 }

@@ -15,7 +15,7 @@ use crate::output::{Output, clean};
 /// a held edition updates the contract. Relax a rule only if it keeps holding healthy editions.
 #[derive(Debug, Args)]
 pub(crate) struct ContractArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// The name of the file, if the dataset has several
@@ -35,7 +35,7 @@ impl ContractArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let change = ContractChange { relax: &self.relax, enforce: &self.enforce };
-        let dataset = self.dataset.resolve(&client)?;
+        let dataset = self.dataset.resolve_own(&client)?;
         output.json_or(
             &client.contract(&dataset, self.file.as_deref(), &change, output.language())?,
             show,

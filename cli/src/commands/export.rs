@@ -39,7 +39,7 @@ enum ExportFormat {
 /// it and pass it to `dela import`, which keeps the properties that it has no column for.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET", conflicts_with = "agency")]
     dataset: Option<DatasetName>,
     /// Export the catalogue of this agency: its name, id or id prefix

@@ -23,12 +23,8 @@ use crate::output::{Output, bytes, clean, write_file};
 /// node has to fetch the file from another node first, the command waits. A download that is
 /// interrupted resumes automatically. To download filtered rows, use `dela rows`.
 #[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  dela get 5d2f9a1c
-  dela get 5d2f9a1c reskontra_2025.csv -o reskontra.csv")]
 pub(crate) struct GetArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// The name of the file, if the dataset has several

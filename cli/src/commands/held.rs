@@ -78,7 +78,7 @@ struct EditionArgs {
 
 #[derive(Debug, Args)]
 struct GuardArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// Hold every script's upload for a sharp change, as `dela put --guard` does: yes or no
@@ -186,7 +186,7 @@ impl GuardArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let change =
             GuardChange { hold_uploads: self.hold_uploads, allow_shrink: self.allow_shrink };
-        let answer = client.guard(&self.dataset.resolve(client)?, &change)?;
+        let answer = client.guard(&self.dataset.resolve_own(client)?, &change)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }

@@ -15,7 +15,7 @@ use crate::output::{Cut, Left, Output, Table, clean, moment};
 /// affected. A specification can be hidden in the same way, by its id.
 #[derive(Debug, Args)]
 pub(crate) struct HideArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI; omit it to list the
+    /// The dataset: its id, id prefix, IRI, exact title or page URL; omit it to list the
     /// hidden datasets
     #[arg(value_name = "DATASET", requires = "action")]
     dataset: Option<DatasetName>,
@@ -31,10 +31,23 @@ pub(crate) struct HideArgs {
 
 impl HideArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let Some(DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset else {
+        let Some(dataset) = &self.dataset else {
             return output.json_or(&global.client().hidden()?, list);
         };
         let client = global.writing_client(&self.token, output);
+        let name = &match dataset {
+            // A search does not find a hidden dataset.
+            DatasetName::Title(title) if self.undo => {
+                let mut hidden = client.hidden()?.value.hidden;
+                hidden.retain(|entry| entry.title == *title);
+                let [only] = hidden.as_slice() else {
+                    let message = format!("{} hidden datasets have that title", hidden.len());
+                    return Err(Error::refused(message).hint("`dela hide` lists their ids"));
+                };
+                only.id.to_string()
+            }
+            other => other.id_or_iri(&client)?,
+        };
         let answer = match &self.reason {
             Some(reason) => client.hide(name, reason)?,
             None => client.show_again(name)?,

@@ -28,7 +28,7 @@ enum JobSubcommand {
     List(TokenArgs),
     /// Add a job; its first run starts at once
     Add {
-        /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+        /// The dataset: its id, id prefix, IRI, exact title or page URL
         #[arg(long, value_name = "DATASET")]
         dataset: DatasetName,
         /// The name of the file; for a database or an API, end it with .csv, .json or .geojson
@@ -112,7 +112,7 @@ impl JobArgs {
             Run(job) => return run(&client, &job.id, output),
             Add { dataset, file, from, settings: Settings { query, every, at }, rules, .. } => {
                 let mut new = NewJob::default();
-                new.dataset = dataset.resolve(&client)?;
+                new.dataset = dataset.resolve_own(&client)?;
                 new.file = file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
                 new.from = from;
                 (new.query, new.every_minutes, new.at) = (query, every, at);

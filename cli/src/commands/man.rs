@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 
-use crate::args::Cli;
+use crate::args::definition;
 use crate::error::Error;
 use crate::output::Output;
 
@@ -20,10 +20,10 @@ impl ManArgs {
     pub(crate) fn run(&self, output: &mut Output) -> Result<(), Error> {
         let Some(folder) = &self.output else {
             let mut page = Vec::new();
-            clap_mangen::Man::new(Cli::command()).render(&mut page)?;
+            clap_mangen::Man::new(definition()).render(&mut page)?;
             return Ok(output.stream(page.as_slice())?);
         };
-        clap_mangen::generate_to(Cli::command(), folder).map_err(|error| {
+        clap_mangen::generate_to(definition(), folder).map_err(|error| {
             Error::refused(format!("{} cannot be written to: {error}", folder.display()))
                 .hint("choose an existing folder that you can write to")
         })?;

@@ -18,11 +18,6 @@ use crate::output::{Cut, Left, Output, Right, Table, clean, moment, number, titl
 /// A note is signed by an agency and is visible on every node. Without a subcommand, lists the
 /// unanswered requests and questions.
 #[derive(Debug, Args)]
-#[command(after_help = "\
-Example:
-  dela note write lesson 'Så valde vi CC0' \\
-    --text 'Juristen frågade, och vi svarade.' --cost 'två dagar'
-  dela note answer 3fa4b21c --state published --dataset 44444444")]
 pub(crate) struct NoteArgs {
     #[command(subcommand)]
     subcommand: Option<NoteSubcommand>,

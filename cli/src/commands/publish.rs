@@ -3,7 +3,7 @@
 use clap::Args;
 use dela_protocol::agency::agency_of_profile;
 use dela_protocol::api::{
-    ChangeKind, Extended, Finding, NewDataset, NewDatasetDetails, PublishReport,
+    ChangeKind, DescriptionChanges, Extended, Finding, NewDataset, NewDatasetDetails, PublishReport,
 };
 use dela_protocol::dcat::Text;
 use distribution::{DistributionArgument, parse_distribution, parse_download, parse_url};
@@ -17,21 +17,18 @@ use crate::lookup;
 use crate::output::{DescribedBy, Output, clean};
 use crate::source::{self, Source};
 
-mod distribution;
+pub(super) mod distribution;
 
 /// Publish or update one dataset, from flags or from a file
 ///
 /// With flags, --title and --description are required. A file must contain either RDF that
 /// describes one dataset, or the JSON body of `POST /api/v1/datasets`. The rest of the catalogue is
 /// not changed.
+///
+/// An existing dataset with the same IRI is updated, and the removed values are listed. RDF replaces
+/// its whole description. Flags and JSON replace its texts, keywords, themes, licence, contact and
+/// links, even if you omit them, and keep everything else. To change single fields, use `dela edit`.
 #[derive(Debug, Args)]
-#[command(after_help = "\
-An existing dataset with the same IRI is updated.
-
-Example:
-  dela publish --title 'Badvatten@sv' --title 'Bathing water@en' \\
-    --description 'Prover från sommarens badplatser@sv' --licence CC0-1.0 --theme ENVI \\
-    --download https://data.example.org/badvatten.csv,CSV")]
 pub(crate) struct PublishArgs {
     /// A file that describes the dataset, or - for stdin; use this instead of the metadata flags
     #[arg(
@@ -39,7 +36,7 @@ pub(crate) struct PublishArgs {
         conflicts_with_all = [
             "iri", "title", "description", "keyword", "theme", "licence", "contact_name",
             "contact_email", "landing_page", "distribution", "download", "conforms_to",
-            "publisher", "publisher_iri", "publisher_type",
+            "publisher", "publisher_iri", "publisher_type", "access_rights", "frequency",
         ]
     )]
     file: Option<String>,
@@ -58,6 +55,12 @@ pub(crate) struct PublishArgs {
     /// Set the licence of all distributions: a name such as CC0 or 'CC BY 4.0', or an IRI
     #[arg(long, alias = "license")]
     licence: Option<String>,
+    /// Set the access rights: public, restricted or non-public [default: unchanged]
+    #[arg(long, alias = "access", value_name = "RIGHTS")]
+    access_rights: Option<String>,
+    /// Set how often the data are updated, such as daily, monthly or annual [default: unchanged]
+    #[arg(long)]
+    frequency: Option<String>,
     /// Set the name of the contact point
     #[arg(long, value_name = "NAME")]
     contact_name: Option<String>,
@@ -82,6 +85,9 @@ pub(crate) struct PublishArgs {
     /// Refuse to publish if `dela check` reports errors
     #[arg(long)]
     strict: bool,
+    /// Show the changes without publishing them
+    #[arg(long)]
+    dry_run: bool,
     /// Parse the file in this format instead of detecting it from the name or content
     #[arg(long, requires = "file")]
     format: Option<InputFormat>,
@@ -96,13 +102,14 @@ impl PublishArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let options = PublishOptions { strict: self.strict, language: output.request_language() };
         let flags = self.file.is_none().then_some(DescribedBy::Publish);
+        let query = Vec::from_iter(self.dry_run.then_some(("dry_run", "true")));
         let answer = if let Some(file) = self.file.take() {
             let source = Source::read(&file)?;
             let client = global.writing_client(&self.token, output);
             match (self.format, new_dataset(&file, source.bytes())) {
-                (None, Some(json)) => client.publish_as(&json?, options, Vec::new())?,
+                (None, Some(json)) => client.publish_as(&json?, options, query)?,
                 _ => source.send(output, self.format, self.base.as_deref(), |upload| {
-                    client.publish_rdf(upload, options)
+                    client.publish_rdf_with(upload, options, query.clone())
                 })?,
             }
         } else {
@@ -116,13 +123,15 @@ impl PublishArgs {
                 output.warning(warning);
             }
             let client = global.writing_client(&self.token, output);
-            let more = self.joining.details();
-            client.publish_as(&Extended { base: self.dataset(), more }, options, Vec::new())?
+            let mut more = self.joining.details();
+            more.access_rights = self.access_rights.take();
+            more.frequency = self.frequency.take();
+            client.publish_as(&Extended { base: self.dataset(), more }, options, query)?
         };
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        show_described(&answer.value, flags, output)?;
+        show_described(&answer.value, &answer.extension(), flags, output)?;
         super::status::warn_of_alerts(global, output);
         Ok(())
     }
@@ -176,18 +185,21 @@ const FINDINGS_SHOWN_MAX: usize = 3;
 
 /// Prints the result of publishing or withdrawing an entry.
 pub(super) fn show(report: &PublishReport, output: &mut Output) -> Result<(), Error> {
-    show_described(report, None, output)
+    show_described(report, &DescriptionChanges::default(), None, output)
 }
 
 /// Like [`show`]. If a command's `flags` described the dataset, the findings have no RDF terms.
 pub(super) fn show_described(
     report: &PublishReport,
+    changes: &DescriptionChanges,
     flags: Option<DescribedBy>,
     output: &mut Output,
 ) -> Result<(), Error> {
     let title = clean(if report.title.is_empty() { &report.iri } else { &report.title });
     let unknown = output.unknown(report, "change").map(|change| format!("\"{title}\": {change}"));
     output.done(&unknown.unwrap_or_else(|| match report.change {
+        Some(ChangeKind::Created) if changes.dry_run => format!("Would publish \"{title}\""),
+        Some(ChangeKind::Changed) if changes.dry_run => format!("Would update \"{title}\""),
         Some(ChangeKind::Created) => format!("Published \"{title}\""),
         Some(ChangeKind::Changed) => format!("Updated \"{title}\""),
         Some(ChangeKind::Withdrawn) => format!("Withdrew \"{title}\""),
@@ -195,6 +207,13 @@ pub(super) fn show_described(
     }))?;
     output.field("id", &report.id.to_string())?;
     output.field("iri", &report.iri)?;
+    for (label, values) in [("removed", &changes.removed), ("added", &changes.added)] {
+        for changed in values {
+            let language =
+                changed.language.as_ref().map(|tag| format!("@{tag}")).unwrap_or_default();
+            output.field(label, &format!("{}: {}{language}", changed.property, changed.value))?;
+        }
+    }
     if !report.warnings.is_empty() {
         output.line("")?;
         output.heading("To fix")?;
@@ -210,7 +229,9 @@ pub(super) fn show_described(
             output.suggest("`--json` lists all findings");
         }
     }
-    if matches!(report.change, Some(ChangeKind::Created | ChangeKind::Changed)) {
+    if changes.dry_run {
+        output.suggest("nothing was changed; repeat the command without --dry-run to publish");
+    } else if matches!(report.change, Some(ChangeKind::Created | ChangeKind::Changed)) {
         output.suggest(&format!("`dela show {}` shows it as others see it", report.id.short()));
     }
     Ok(())
@@ -251,7 +272,7 @@ fn parse_iri(text: &str) -> Result<String, String> {
     lookup::parse_iri(text, "https://data.example.org/dataset/1")
 }
 
-fn parse_email(text: &str) -> Result<String, String> {
+pub(super) fn parse_email(text: &str) -> Result<String, String> {
     let text = text.strip_prefix("mailto:").unwrap_or(text).trim();
     let is_address = text
         .split_once('@')

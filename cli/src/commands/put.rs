@@ -67,25 +67,17 @@ const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("described").args(["description", "dry_run"]).multiple(true))]
 #[command(group = ArgGroup::new("shared").args(["remove", "revert"]).conflicts_with("RuleArgs"))]
-#[command(after_help = "\
-Examples:
-  dela put badvatten.csv --dataset 5d2f9a1c --dry-run
-  dela put badvatten.csv --new --dry-run --save-schema schema.json
-  dela put badplatser.csv --dataset 5d2f9a1c --conforms-to https://spec.example/badplatser/1.0
-  dela put fakturor.csv --dataset 5d2f9a1c --mask leverantör,orgnr --drop-column anteckning
-  dela put prover_12.xlsx --dataset 5d2f9a1c --replaces prover_11.xlsx
-  psql --csv -c 'table prover' | dela put - --name prover.csv --dataset 5d2f9a1c --guard
-  dela put badvatten_2024.csv --new --description 'Prover från sommarens badplatser@sv'")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct PutArgs {
     /// The file to upload, or `-` for stdin (requires --name)
     #[arg(value_name = "FILE", required_unless_present_any = ["remove", "revert"])]
     file: Option<String>,
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(long, value_name = "DATASET", required_unless_present = "new")]
     #[arg(conflicts_with_all = ["publisher", "publisher_iri", "publisher_type"])]
     dataset: Option<DatasetName>,
-    /// Create a new dataset for the file (requires --description, except with --dry-run)
+    /// Create a new dataset for the file (requires --description, except with --dry-run); another
+    /// dataset with the same title is never replaced
     #[arg(long, conflicts_with_all = ["dataset", "remove"], requires = "described")]
     new: bool,
     /// Set the new dataset's title [default: derived from the file]
@@ -95,7 +87,7 @@ pub(crate) struct PutArgs {
     #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text, requires = "new")]
     description: Vec<Text>,
     /// Set the new dataset's licence: CC0-1.0, CC-BY-4.0, or an IRI
-    #[arg(long, requires = "new")]
+    #[arg(long, alias = "license", requires = "new")]
     licence: Option<String>,
     #[command(flatten)]
     joining: JoiningArgs,
@@ -154,7 +146,10 @@ impl PutArgs {
         let path = piped_path.as_deref().unwrap_or(shown);
         refuse_oversized(path, shown)?;
         let client = global.writing_client(&self.token, output);
-        let dataset = self.dataset.as_ref().map(|name| name.resolve(&client)).transpose()?;
+        let dataset = match &self.dataset {
+            Some(name) if self.remove.is_some() => Some(name.resolve_for_deletion(&client)?),
+            name => name.as_ref().map(|name| name.resolve_own(&client)).transpose()?,
+        };
         if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
             return self.removal.run(&client, (dataset, name), &self.confirm, output);
         }
@@ -311,7 +306,12 @@ impl PutArgs {
         let (about_file, others): (Vec<_>, _) =
             core::mem::take(&mut answer.value.warnings).into_iter().partition(is_about_file);
         answer.value.warnings = others;
-        publish::show_described(&answer.value, Some(DescribedBy::Put), output)?;
+        publish::show_described(
+            &answer.value,
+            &answer.extension(),
+            Some(DescribedBy::Put),
+            output,
+        )?;
         redact::show(&notices.redaction, output)?;
         show_conformance(&notices.conformance, client, output)?;
         tables::warn(&about_file, output);

@@ -22,14 +22,9 @@ const HEADING: &str = "Redaction (the rules also apply to every later edition)";
 /// shows those that the file has. New rules are added to them, and are applied to the public edition.
 /// To redact a file from its first edition, give the same flags to `dela put` or `dela job add`.
 #[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  dela redact 5d2f9a1c --mask leverantör,orgnr --drop-column anteckning --dry-run
-  dela redact 5d2f9a1c fakturor.csv --drop-rows förvaltning=Socialtjänsten --remove-earlier
-  dela redact 5d2f9a1c fakturor.csv --mask-rows konto__startswith=45 leverantör,orgnr")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct RedactArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// The name of the file, unless it is the dataset's only one
@@ -158,7 +153,7 @@ impl RedactArgs {
             (self.end || self.remove_earlier).then(|| json!({"rules": [], "replace": self.end}));
         let change = stated.or(without_rules);
         let client = global.writing_client(&self.token, output);
-        let dataset = self.dataset.resolve(&client)?;
+        let dataset = self.dataset.resolve_own(&client)?;
         let mut query = vec![("language", output.language())];
         query.extend(self.file.as_deref().map(|name| ("name", name)));
         for (name, is_set) in

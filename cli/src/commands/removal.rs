@@ -111,7 +111,7 @@ pub(super) struct PausedArgs {
 /// Resume a dataset's links that are paused because their file was removed
 #[derive(Debug, Args)]
 pub(super) struct ResumeArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// Resume only the link that delivers the file with this name
@@ -145,7 +145,8 @@ fn show(list: &PausedLinkList, output: &mut Output) -> Result<(), Error> {
 impl ResumeArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let answer = client.resume_links(&self.dataset.resolve(&client)?, self.name.as_deref())?;
+        let answer =
+            client.resume_links(&self.dataset.resolve_own(&client)?, self.name.as_deref())?;
         if answer.value.links.is_empty() {
             let error = Error::not_found("the dataset has no such paused link");
             return Err(error.hint("`dela links paused` lists the paused links"));

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use dela_protocol::api::CombinedSources;
+use dela_protocol::id::FileId;
 use dela_tables::is_grouping_parameter;
 
 pub(super) use self::download::Format;
@@ -38,15 +39,16 @@ const HEADING_COLUMNS_MAX: usize = 16;
 /// and prints their sources, their licences and any missing files on stderr.
 #[derive(Debug, Args)]
 pub(crate) struct RowsArgs {
-    /// The dataset or specification: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset or specification: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// Show only rows that contain these words, in any column
     words: Vec<String>,
     /// Filter by a condition such as 'kommun=Umeå' (can be repeated). The operators are = != > < >=
-    /// <=, ~ (contains) and !~ (does not contain); 'kommun=' matches empty cells. A condition on an
+    /// <=, ~ (contains), !~ (does not contain), and `in` or `not in` with a list, as in
+    /// 'kommun in Umeå,Luleå'; 'kommun=' matches empty cells. A condition on an
     /// aggregate, such as `belopp__sum>1000`, filters the groups
-    #[arg(long = "where", short = 'w', value_name = "CONDITION")]
+    #[arg(long = "where", alias = "filter", short = 'w', value_name = "CONDITION")]
     conditions: Vec<Condition>,
     /// Sort by this column; prefix it with - for descending order
     #[arg(long, short, value_name = "COLUMN", allow_hyphen_values = true)]
@@ -63,6 +65,9 @@ pub(crate) struct RowsArgs {
     /// Query this file, if the dataset has several
     #[arg(long, value_name = "NAME")]
     file: Option<String>,
+    /// Query the edition with this hash instead of the newest; `dela files` lists them
+    #[arg(long, value_name = "HASH")]
+    edition: Option<FileId>,
     /// Query this table of the file, such as a sheet of a workbook, counting from 0
     #[arg(long, value_name = "N")]
     table: Option<u64>,
@@ -110,6 +115,9 @@ struct Caveats {
     left_out: u64,
     /// The rows that were grouped.
     matching_rows: Option<u64>,
+    /// The file and the edition of a dataset's table. Nodes up to 0.3.0 do not name them.
+    file: Option<String>,
+    edition: Option<FileId>,
     /// The sources of a combined table.
     #[serde(skip)]
     sources: Option<CombinedSources>,
@@ -150,7 +158,9 @@ struct Condition {
 
 /// The operators and their names in the API. Two-character operators come first, so that they match
 /// before their prefixes.
-const OPERATORS: [(&str, &str); 8] = [
+const OPERATORS: [(&str, &str); 10] = [
+    ("==", "exact"),
+    ("<>", "differs"),
     ("!=", "differs"),
     (">=", "greater"),
     ("<=", "less"),
@@ -160,6 +170,9 @@ const OPERATORS: [(&str, &str); 8] = [
     ("<", "strictly_less"),
     ("~", "contains"),
 ];
+
+/// The operators that take a list. They count only if there is no other, since names contain them.
+const LIST_OPERATORS: [(&str, &str); 2] = [(" not in ", "notin"), (" in ", "in")];
 
 impl FromStr for Condition {
     type Err = String;
@@ -173,6 +186,12 @@ impl FromStr for Condition {
         let found = places.find_map(|(name, rest)| {
             let (sign, word) = OPERATORS.iter().find(|(sign, _)| rest.starts_with(sign))?;
             Some((name.trim(), *word, rest.get(sign.len()..)?.trim()))
+        });
+        let found = found.or_else(|| {
+            LIST_OPERATORS.iter().find_map(|(sign, word)| {
+                let (name, rest) = rest.split_at(rest.to_ascii_lowercase().find(sign)?);
+                Some((name.trim(), *word, rest.get(sign.len()..)?.trim()))
+            })
         });
         let name = |name: &str| if quoted.is_some() { begins.to_owned() } else { name.to_owned() };
         match found.map(|(column, word, value)| (name(column), word, value)) {
@@ -205,10 +224,13 @@ impl RowsArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let format = self.download_format(output)?;
         let client = global.client();
-        let (DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset;
+        let name = &self.dataset.id_or_iri(&client)?;
         let CombinedArgs { spec, complete, table_version, .. } = &self.combined;
         if !(*spec || *complete || table_version.is_some()) {
-            let id = self.dataset.resolve(&client);
+            let id = match &self.dataset {
+                DatasetName::Title(_) => Ok(name.clone()),
+                other => other.resolve(&client),
+            };
             match id.and_then(|id| self.query(&client, TableName::Dataset(&id), format, output)) {
                 Err(error) if error.is_not_found && is_specification(&client, name) => {}
                 result => return result,
@@ -234,12 +256,22 @@ impl RowsArgs {
             TableName::Dataset(_) => request()?,
             TableName::Combined(_) => output.with_spinner("waiting for the node", request)?,
         };
+        let caveats = Caveats::of(&answer, table);
         if output.is_json() {
             output.json(&answer.json)?;
+            let printed = answer.value.rows.len() as u64;
+            let available = answer.value.total.saturating_sub(self.offset.unwrap_or_default());
+            if printed < available.min(limit.unwrap_or(u64::MAX)) {
+                output.warning(&format!(
+                    "this page has {} of {} rows; --jsonl prints all of them",
+                    number(printed),
+                    number(answer.value.total)
+                ));
+            }
         } else if !answer.value.rows.is_empty() {
-            self.show(&answer.value, output)?;
+            print_page(&answer.value, output)?;
+            self.print_summary(&answer.value, &caveats, output);
         }
-        let caveats = Caveats::of(&answer, table);
         if !output.is_json() || caveats.sources.as_ref().is_some_and(|sources| sources.partial) {
             caveats.print(table, output);
         }
@@ -268,6 +300,7 @@ impl RowsArgs {
         ];
         let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
         parameters.extend(numbers.chain(texts));
+        parameters.extend(self.edition.map(|hash| ("_edition", hash.to_string())));
         parameters.extend(self.combined.complete.then(|| ("_complete", "true".to_owned())));
         parameters.extend(self.combined.strict.then(|| ("_strict", "true".to_owned())));
         parameters
@@ -296,34 +329,37 @@ impl RowsArgs {
         }))
     }
 
-    fn show(&self, page: &RowPage, output: &mut Output) -> Result<(), Error> {
-        let rows: Vec<Vec<String>> = page
-            .rows
-            .iter()
-            .map(|row| {
-                let values = page.columns.iter().map(|column| row.get(&column.name));
-                values.map(|value| shown(value.map_or("null", |value| value.get()))).collect()
-            })
-            .collect();
-        print_table(&page.columns, rows, output)?;
-        self.print_summary(page, output);
-        Ok(())
-    }
-
-    fn print_summary(&self, page: &RowPage, output: &mut Output) {
+    fn print_summary(&self, page: &RowPage, caveats: &Caveats, output: &mut Output) {
         let before = self.offset.unwrap_or_default();
         let last = before + u64::try_from(page.rows.len()).unwrap_or_default();
-        if before == 0 && last == page.total {
-            return output.say(&count(page.total, "row", "rows"));
+        let rows = if before == 0 && last == page.total {
+            count(page.total, "row", "rows")
+        } else {
+            format!("rows {} to {} of {}", number(before + 1), number(last), number(page.total))
+        };
+        output.say(&rows);
+        if let Some((file, edition)) = caveats.file.as_ref().zip(caveats.edition) {
+            output.say(&format!("source: {}, edition {edition}", clean(file)));
         }
-        let total = number(page.total);
-        output.say(&format!("rows {} to {} of {total}", number(before + 1), number(last)));
         if last < page.total {
+            let pin = match (&caveats.sources, caveats.edition) {
+                (Some(sources), _) => format!(" --table-version {}", sources.version),
+                (None, Some(edition)) => format!(" --edition {edition}"),
+                (None, None) => String::new(),
+            };
             output.suggest(&format!(
-                "`--offset {last}` shows the next rows, and `--csv` prints all of them"
+                "`--offset {last}{pin}` shows the next rows, and `--csv` prints all of them"
             ));
         }
     }
+}
+
+fn print_page(page: &RowPage, output: &mut Output) -> Result<(), Error> {
+    let rows = page.rows.iter().map(|row| {
+        let values = page.columns.iter().map(|column| row.get(&column.name));
+        values.map(|value| shown(value.map_or("null", |value| value.get()))).collect()
+    });
+    print_table(&page.columns, rows.collect(), output)
 }
 
 /// Prints rows in as many columns as fit, and names the others.

@@ -23,12 +23,8 @@ use crate::source::read_schema_file;
 /// --set; the file is not uploaded again. Every node then reads the file by it, and it carries over
 /// to later editions.
 #[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  dela schema 5d2f9a1c > schema.json
-  dela schema 5d2f9a1c --set schema.json --dry-run")]
 pub(crate) struct SchemaArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// Use this file, if the dataset has several
@@ -60,7 +56,7 @@ impl SchemaArgs {
         query.extend(self.dry_run.then_some(("dry_run", "true")));
         query.extend(output.request_language().map(|language| ("language", language)));
         let client = global.writing_client(&self.token, output);
-        let answer = client.set_schema(&self.dataset.resolve(&client)?, &query, &schema)?;
+        let answer = client.set_schema(&self.dataset.resolve_own(&client)?, &query, &schema)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }

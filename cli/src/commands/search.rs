@@ -31,6 +31,9 @@ pub(crate) struct SearchArgs {
     /// Filter by agency: its name, organisation number, id or id prefix (can be repeated)
     #[arg(long, value_name = "AGENCY")]
     agency: Vec<String>,
+    /// Show only the datasets of this node's own agency
+    #[arg(long)]
+    mine: bool,
     /// Show only datasets that match every word; do not fall back to most of the words or to
     /// synonyms
     #[arg(long, alias = "every-word")]
@@ -262,6 +265,9 @@ impl SearchArgs {
 
     fn query(&self, client: &Client) -> Result<SearchQuery, Error> {
         let mut filters = Vec::new();
+        if self.mine {
+            filters.push(("agency", client.status()?.value.agency.to_string()));
+        }
         for agency in &self.agency {
             filters.push(("agency", lookup::agency(client, agency)?.to_string()));
         }

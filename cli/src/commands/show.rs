@@ -22,7 +22,7 @@ use crate::output::{Output, clean, moment, number, position, title};
 /// Show a dataset, its download links and the agency that signed it
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// Print the dataset as RDF instead, in Turtle unless you give a format

@@ -10,6 +10,7 @@ use super::rows::{Format, is_specification, print_table, shown};
 use crate::args::Global;
 use crate::client::Client;
 use crate::error::Error;
+use crate::lookup::DatasetName;
 use crate::output::{Output, clean, count, localised};
 
 /// Run an SQL query on tables of any publishers
@@ -17,13 +18,20 @@ use crate::output::{Output, clean, count, localised};
 /// Name each table with `--table`, as in `dela sql 'SELECT count(*) FROM ledger' -t ledger=3f2a9c1e`.
 /// The warnings, sources and licences are printed on stderr.
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct SqlArgs {
     /// One SELECT statement, or - to read it from stdin
     query: String,
-    /// Name a dataset or a specification by its id or IRI (can be repeated). NAME.file=FILE,
+    /// Name a dataset or a specification as in `dela rows` (can be repeated). NAME.file=FILE,
     /// NAME.table=N, NAME.edition=HASH and NAME.version=HASH choose more exactly
     #[arg(long = "table", short, value_name = "NAME=ID")]
     tables: Vec<String>,
+    /// Print the result as CSV
+    #[arg(long, conflicts_with_all = ["json", "jsonl", "format"])]
+    csv: bool,
+    /// Print the result as JSON Lines, one object per line
+    #[arg(long, conflicts_with_all = ["json", "format"])]
+    jsonl: bool,
     /// Download the result in this format [default: by the extension of --output]
     #[arg(long, value_name = "FORMAT", conflicts_with = "json")]
     format: Option<Format>,
@@ -40,8 +48,9 @@ pub(crate) struct SqlArgs {
 
 impl SqlArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let (format, client) =
-            (Format::choose(self.format, self.output.as_deref(), output)?, global.client());
+        let flagged = self.csv.then_some(Format::Csv).or(self.jsonl.then_some(Format::Jsonl));
+        let format = Format::choose(self.format.or(flagged), self.output.as_deref(), output)?;
+        let client = global.client();
         let mut query = self.query(&client)?;
         let options = [
             (self.complete, ("_complete", "true")),
@@ -102,16 +111,24 @@ impl SqlArgs {
             self.query.clone()
         };
         for table in &self.tables {
-            let is_set = table.split_once('=').is_some_and(|(name, value)| {
-                let field = if name.contains('.') {
-                    ""
-                } else if is_specification(client, value) {
-                    ".specification"
-                } else {
-                    ".dataset"
-                };
-                query.set(&format!("{name}{field}"), value)
-            });
+            let is_set = match table.split_once('=') {
+                Some((name, value)) if name.contains('.') => query.set(name, value),
+                Some((name, value)) => {
+                    let id =
+                        match value.parse::<DatasetName>().map_err(Error::usage)?.id_or_iri(client)
+                        {
+                            // The node also knows the names that its CKAN API gives datasets.
+                            Err(error) if error.is_not_found && client.dataset(value).is_ok() => {
+                                value.to_owned()
+                            }
+                            id => id?,
+                        };
+                    let field =
+                        if is_specification(client, &id) { "specification" } else { "dataset" };
+                    query.set(&format!("{name}.{field}"), &id)
+                }
+                None => false,
+            };
             if !is_set {
                 return Err(Error::usage(format!("`{table}` does not name a table"))
                     .hint("use NAME=ID, and NAME.file=FILE to choose a file"));

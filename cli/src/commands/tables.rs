@@ -61,11 +61,16 @@ fn counts(counts: Counts) -> String {
 }
 
 /// Prints how a table differs from its previous edition.
-pub(super) fn difference(difference: &Difference, output: &mut Output) -> io::Result<()> {
+pub(super) fn difference_summary(difference: &Difference, output: &mut Output) -> io::Result<()> {
     let part = if difference.is_partial { ", in the part that is shown" } else { "" };
     output.field("changes", &format!("{}{part}", counts(difference.counts)))?;
     output.field("new columns", &clean(&difference.columns_added.join(", ")))?;
-    output.field("lost columns", &clean(&difference.columns_removed.join(", ")))?;
+    output.field("lost columns", &clean(&difference.columns_removed.join(", ")))
+}
+
+/// Prints the summary of a difference, and its first changed cells.
+pub(super) fn difference(difference: &Difference, output: &mut Output) -> io::Result<()> {
+    difference_summary(difference, output)?;
     let values = difference.rows.iter().flat_map(|row| {
         let cells = difference.columns.iter().zip(row.old.iter().zip(&row.new));
         let changed = cells.filter(|(_, (old, new))| old != new);

@@ -212,7 +212,7 @@ impl RestoreArgs {
 
     fn restore(&self, client: &Client, file: &str, output: &mut Output) -> Result<(), Error> {
         let options = RestoreOptions {
-            dataset: self.dataset.as_ref().map(|name| name.resolve(client)).transpose()?,
+            dataset: self.dataset.as_ref().map(|name| name.resolve_own(client)).transpose()?,
             name: self.name.clone(),
             anyway: self.force,
             language: output.request_language(),

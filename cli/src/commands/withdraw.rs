@@ -1,11 +1,14 @@
 //! `dela withdraw`: withdraws one dataset.
 
+use std::io::IsTerminal as _;
+
 use clap::Args;
 
+use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::Output;
+use crate::output::{Output, title};
 
 /// The remedies that work while a node cannot publish.
 const CANNOT_PUBLISH_HINT: &str = "to stop serving it now, remove its files with `dela put \
@@ -17,12 +20,14 @@ const CANNOT_PUBLISH_HINT: &str = "to stop serving it now, remove its files with
 /// withdrawal, remain public.
 #[derive(Debug, Args)]
 pub(crate) struct WithdrawArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
     /// Give the reason for the withdrawal, which all nodes show
     #[arg(long, value_name = "TEXT", value_parser = parse_reason)]
     reason: String,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -42,7 +47,16 @@ pub(super) fn parse_reason(text: &str) -> Result<String, String> {
 impl WithdrawArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let id = self.dataset.resolve_full_id(&client)?;
+        let id = DatasetName::Id(self.dataset.resolve_for_deletion(&client)?)
+            .resolve_full_id(&client)?;
+        // A script that feeds ids to this command gets no new question.
+        if std::io::stdin().is_terminal() && self.confirm.can_ask() {
+            let found = client.dataset(&id)?.value.summary;
+            let name = title(&found.title, output.languages(), &found.iri);
+            let consequence =
+                format!("withdraw \"{name}\" from every node, and move its files to the trash");
+            self.confirm.ask(&[consequence], None, output)?;
+        }
         let answer = client.withdraw(&id, &self.reason).map_err(|error| {
             let cannot_publish = error.status() == Some(503);
             let error = Error::from(error);

@@ -32,7 +32,7 @@ pub(super) struct BlockArgs {
 /// Unblock an agency, so that this node accepts its records again
 #[derive(Debug, Args)]
 pub(super) struct UnblockArgs {
-    /// The agency: its id or id prefix
+    /// The agency: its id or id prefix, or its name if it is a member
     #[arg(value_name = "AGENCY")]
     agency: String,
     #[command(flatten)]
@@ -72,7 +72,12 @@ impl UnblockArgs {
         let client = global.writing_client(&self.token, output);
         let mut policy = client.policy()?.value;
         let wanted = self.agency.trim().to_lowercase();
-        let is_meant = |id: &AgencyId| !wanted.is_empty() && id.to_string().starts_with(&wanted);
+        let is_id = wanted.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let members = if is_id { Vec::new() } else { matching_agencies(&client, &self.agency)? };
+        let is_meant = |id: &AgencyId| {
+            (!wanted.is_empty() && id.to_string().starts_with(&wanted))
+                || members.iter().any(|(member, _)| member == id)
+        };
         match policy.blocked.iter().filter(|id| is_meant(id)).count() {
             1 => policy.blocked.retain(|id| !is_meant(id)),
             count => {

@@ -17,14 +17,14 @@ const WORDS: [&str; 8] = ["text", "plain", "rest", "tab", "shape", "calendar", "
 
 /// A parsed `URL[,FORMAT]`.
 #[derive(Debug, Clone)]
-pub(super) struct DistributionArgument {
-    pub(super) distribution: NewDistribution,
+pub(crate) struct DistributionArgument {
+    pub(crate) distribution: NewDistribution,
     /// How an ambiguous comma was read.
-    pub(super) warning: Option<String>,
+    pub(crate) warning: Option<String>,
 }
 
 /// Parses the argument of `--distribution`.
-pub(super) fn parse_distribution(argument: &str) -> Result<DistributionArgument, String> {
+pub(crate) fn parse_distribution(argument: &str) -> Result<DistributionArgument, String> {
     let (url, format, warning) = match argument.rsplit_once(',') {
         None => (argument, None, None),
         Some((url, end)) if end.trim().is_empty() => (url, None, None),
@@ -52,14 +52,14 @@ pub(super) fn parse_distribution(argument: &str) -> Result<DistributionArgument,
 }
 
 /// Parses the argument of `--download`.
-pub(super) fn parse_download(argument: &str) -> Result<DistributionArgument, String> {
+pub(crate) fn parse_download(argument: &str) -> Result<DistributionArgument, String> {
     let mut parsed = parse_distribution(argument)?;
     parsed.distribution.download_url = Some(parsed.distribution.access_url.clone());
     Ok(parsed)
 }
 
 /// Parses an http or https URL. As in an import, one that begins with `www.` needs no scheme.
-pub(super) fn parse_url(text: &str) -> Result<String, String> {
+pub(crate) fn parse_url(text: &str) -> Result<String, String> {
     let text = text.trim();
     let url = if text.starts_with("www.") { compose::address_meant(text) } else { text.to_owned() };
     compose::web_url(&url).ok_or_else(|| {

@@ -184,7 +184,7 @@ impl ShortfallsArgs {
 /// not done so recently.
 #[derive(Debug, Args)]
 pub(super) struct HoldersArgs {
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
 }
@@ -258,7 +258,8 @@ impl RemovalsArgs {
         let client = global.writing_client(&self.list.token, output);
         let mut filters = Vec::new();
         // The node resolves the name, because the dataset may have been withdrawn.
-        if let Some(DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset {
+        let dataset = self.dataset.as_ref().map(|name| name.id_or_iri(&client)).transpose()?;
+        if let Some(name) = &dataset {
             filters.push(("dataset", name.as_str()));
         }
         filters.extend(self.unconfirmed.then_some(("unconfirmed", "true")));

@@ -17,7 +17,7 @@ struct SubjectArgs {
     /// The agency: its name, id or id prefix
     #[arg(long, value_name = "AGENCY")]
     agency: Option<String>,
-    /// The dataset: its id, an id prefix (at least 8 digits), or its IRI
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(long, value_name = "DATASET")]
     dataset: Option<DatasetName>,
 }
@@ -27,8 +27,8 @@ impl SubjectArgs {
     /// withdrawn. To undo a rule, an unknown agency is also looked up among the rules, because it
     /// may have left the federation.
     fn resolve(&self, client: &Client, is_undo: bool) -> Result<RuleSubject, Error> {
-        if let Some(DatasetName::Id(name) | DatasetName::Iri(name)) = &self.dataset {
-            return Ok(RuleSubject::Dataset(name.clone()));
+        if let Some(dataset) = &self.dataset {
+            return Ok(RuleSubject::Dataset(dataset.id_or_iri(client)?));
         }
         let name = self.agency.as_deref().unwrap_or_default();
         let found = lookup::agency(client, name);

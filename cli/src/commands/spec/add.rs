@@ -21,11 +21,6 @@ use crate::source::read_schema_file;
 /// specification with the same first --iri replaces your earlier one and keeps its id. Without
 /// --iri, the title identifies it, and it gets a generated IRI.
 #[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  dela spec add schema.json --title Badplatser --iri https://spec.example/badplatser/1.0
-  dela spec add schema.json --title Badplatser --aliases columns.csv --aliases values.csv
-  dela spec add --from 5d2f9a1c --title Badplatser")]
 pub(super) struct AddArgs {
     /// A Table Schema or CSVW file
     #[arg(value_name = "SCHEMA", required_unless_present = "from")]

@@ -1,0 +1,181 @@
+//! The overview that `dela --help` prints, and the examples in each command's help.
+//!
+//! Invariant: every command is in one group, and has an example that parses. Tests check both.
+
+use anstyle::Style;
+use clap::Command;
+
+/// One command line on each line. A line that begins with spaces continues the one before.
+const EXAMPLES: &str = include_str!("examples.txt");
+
+const HEADING: Style = Style::new().bold().underline();
+
+/// The commands by subject, each with a summary that fits a line of 80 columns.
+const GROUPS: [(&str, &[(&str, &str)]); 5] = [
+    (
+        "Reading",
+        &[
+            ("search", "List or search datasets; --mine shows your own"),
+            ("show", "Show a dataset"),
+            ("rows", "Filter, sort, sum or download a table's rows"),
+            ("sql", "Run SQL on the tables of any publishers"),
+            ("files", "List a dataset's files and their editions"),
+            ("get", "Download a file"),
+            ("diff", "Compare two editions of a file"),
+            ("export", "Export descriptions as RDF or as a spreadsheet"),
+            ("watch", "Print changes as they happen"),
+        ],
+    ),
+    (
+        "Publishing",
+        &[
+            ("put", "Upload a file, or --revert or --remove one"),
+            ("edit", "Change a dataset's title, licence, access rights or other fields"),
+            ("publish", "Describe a dataset, from flags or a file"),
+            ("import", "Replace your catalogue with a file or URL"),
+            ("check", "Validate a catalogue or data file"),
+            ("schema", "Show or correct a table's columns and types"),
+            ("redact", "Mask or leave out parts of a file"),
+            ("withdraw", "Withdraw a dataset"),
+            ("trash", "List or restore files that are no longer shared"),
+        ],
+    ),
+    (
+        "Automation",
+        &[
+            ("job", "Publish a file on a schedule"),
+            ("held", "Review editions that were held back"),
+            ("contract", "Show or relax the rules for a file's next edition"),
+            ("sources", "Harvest other catalogues on a schedule"),
+            ("links", "Check the links in your datasets"),
+        ],
+    ),
+    (
+        "Network",
+        &[
+            ("agencies", "List the agencies"),
+            ("spec", "Publish and follow shared table specifications"),
+            ("note", "Read and write requests, questions and lessons"),
+            ("campaign", "Ask members to follow a specification"),
+            ("suggestions", "List what to publish or improve next"),
+            ("quality", "Show metadata quality scores"),
+            ("report", "Show the network's report"),
+            ("federation", "Manage membership, motions and blocked agencies"),
+            ("leave", "Withdraw everything and leave the federation"),
+        ],
+    ),
+    (
+        "Node",
+        &[
+            ("status", "Show the node's status"),
+            ("doctor", "Check the node's health and suggest fixes"),
+            ("agency", "Show or change your agency's details"),
+            ("peers", "List the connected nodes"),
+            ("replicas", "Show who holds copies of which files"),
+            ("hide", "Hide a dataset on this node"),
+            ("token", "Manage API tokens"),
+            ("session", "List or end web sessions"),
+            ("audit-log", "Show who changed what"),
+            ("completions", "Print a shell completion script"),
+        ],
+    ),
+];
+
+const OPTIONS: &str = "  \
+      --node <URL>      The node [env: DELA_NODE] [default: http://127.0.0.1:4800]
+  --ca-file <FILE>  Also trust these certificate authorities
+  --json            Print JSON; lists and tables also take --csv and --jsonl
+  -q, --quiet       Print only data, warnings and errors
+  --color <WHEN>    auto, always or never
+  -V, --version     Print the version";
+
+const FIRST_STEPS: &str = "  \
+  dela search badvatten
+  dela rows Badvatten --where 'temperatur>20' --csv
+  dela put prover.csv --new --title Badvatten --description 'Sommarens prover'
+  dela put prover.csv --dataset Badvatten
+
+Name a dataset by its id, its exact title or the URL of its page.
+`dela help COMMAND` shows the options of a command, with examples.";
+
+/// Replaces the list of commands with their groups.
+pub(super) fn with_overview(root: Command) -> Command {
+    let mut lines = vec![
+        root.get_about().map(ToString::to_string).unwrap_or_default(),
+        "\n{usage-heading} {usage}".to_owned(),
+        format!("\n{HEADING}Global options:{HEADING:#}\n{OPTIONS}"),
+    ];
+    for (subject, commands) in GROUPS {
+        lines.push(format!("\n{HEADING}{subject} commands:{HEADING:#}"));
+        lines.extend(commands.iter().map(|(name, summary)| format!("  {name:<12} {summary}")));
+    }
+    lines.push(format!("\n{HEADING}Examples:{HEADING:#}\n{FIRST_STEPS}{{after-help}}"));
+    root.help_template(lines.join("\n"))
+}
+
+/// Returns the examples of a command such as `job add`, with those of its subcommands.
+pub(super) fn examples(path: &str) -> Option<String> {
+    let start = format!("dela {path} ");
+    let mut is_included = false;
+    let lines = EXAMPLES.lines().filter(|line| {
+        if !line.starts_with(' ') {
+            is_included = format!("{line} ").contains(&start);
+        }
+        is_included
+    });
+    let lines: Vec<&str> = lines.collect();
+    (!lines.is_empty()).then(|| format!("Examples:\n  {}", lines.join("\n  ")))
+}
+
+/// Adds a command's examples to its help.
+pub(super) fn with_examples(command: Command, path: &str) -> Command {
+    match examples(path) {
+        Some(examples) => command.after_help(examples),
+        None => command,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::ffi::OsString;
+
+    use super::*;
+    use crate::args::{definition, try_parse};
+
+    #[test]
+    fn the_overview_has_every_command_and_global_option() {
+        let root = definition();
+        let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
+        let grouped = GROUPS.iter().flat_map(|(_, commands)| *commands).map(|(name, _)| *name);
+        assert_eq!(visible.map(Command::get_name).collect::<BTreeSet<_>>(), grouped.collect());
+        for option in root.get_arguments() {
+            assert!(OPTIONS.contains(option.get_long().unwrap()), "{option}");
+        }
+    }
+
+    #[test]
+    fn every_command_has_an_example() {
+        let root = definition();
+        let nested = root.get_subcommands().flat_map(Command::get_subcommands);
+        for command in root.get_subcommands().chain(nested).filter(|command| !command.is_hide_set())
+        {
+            assert!(command.get_after_help().is_some(), "{:?}", command.get_about());
+        }
+    }
+
+    #[test]
+    fn every_example_parses() {
+        let all =
+            format!("{EXAMPLES}{FIRST_STEPS}").replace("\\\n", "").replace("HASH", &"a".repeat(64));
+        let lines = all.lines().filter_map(|line| line.rsplit(" | ").next()?.split(" > ").next());
+        let commands: Vec<&str> = lines.filter(|line| line.trim().starts_with("dela ")).collect();
+        assert!(commands.len() > 100);
+        let failures = commands.into_iter().filter_map(|line| {
+            let words: Vec<OsString> =
+                shlex::split(line).unwrap().into_iter().map(Into::into).collect();
+            try_parse(&words).err().map(|error| format!("{line}\n{error}"))
+        });
+        assert_eq!(failures.collect::<Vec<_>>(), [""; 0]);
+    }
+}

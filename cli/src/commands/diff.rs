@@ -1,0 +1,82 @@
+//! `dela diff`: compares two editions of a dataset's table.
+
+use clap::Args;
+use dela_protocol::id::FileId;
+
+use super::tables;
+use crate::args::Global;
+use crate::client::{TableChanges, present};
+use crate::error::Error;
+use crate::lookup::DatasetName;
+use crate::output::{Cut, Left, Output, Right, Table, clean, count};
+
+/// Show the rows that differ between two editions of a file
+///
+/// By default, compares the newest edition with the previous one. `dela files` lists their hashes.
+#[derive(Debug, Args)]
+pub(crate) struct DiffArgs {
+    /// The dataset: its id, id prefix, IRI, exact title or page URL
+    #[arg(value_name = "DATASET")]
+    dataset: DatasetName,
+    /// The name of the file, if the dataset has several
+    #[arg(value_name = "NAME")]
+    name: Option<String>,
+    /// The same as NAME
+    #[arg(long, value_name = "NAME", conflicts_with = "name")]
+    file: Option<String>,
+    /// Compare this table of the file, counting from 0
+    #[arg(long, value_name = "N")]
+    table: Option<u64>,
+    /// The earlier edition [default: the one before --edition]
+    #[arg(long, alias = "from", value_name = "HASH")]
+    since: Option<FileId>,
+    /// The later edition [default: the newest]
+    #[arg(long, alias = "to", value_name = "HASH")]
+    edition: Option<FileId>,
+}
+
+impl DiffArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.client();
+        let table = self.table.map(|index| index.to_string());
+        let since = self.since.map(|hash| hash.to_string());
+        let edition = self.edition.map(|hash| hash.to_string());
+        let query = present(&[
+            ("_file", self.name.as_deref().or(self.file.as_deref())),
+            ("_table", table.as_deref()),
+            ("_since", since.as_deref()),
+            ("_edition", edition.as_deref()),
+        ]);
+        output.json_or(&client.table_changes(&self.dataset.resolve(&client)?, &query)?, show)
+    }
+}
+
+fn show(changes: &TableChanges, output: &mut Output) -> Result<(), Error> {
+    let difference = &changes.difference;
+    output.heading(&clean(&changes.name))?;
+    output.field("from", &changes.since)?;
+    output.field("to", &changes.edition)?;
+    tables::difference_summary(difference, output)?;
+    if difference.rows.is_empty() {
+        return Ok(());
+    }
+    let headings: Vec<_> = difference.columns.iter().map(|name| clean(name)).collect();
+    let columns = [Left(""), Right("ROW")].into_iter().chain(headings.iter().map(|name| Cut(name)));
+    let mut table = Table::new(columns.collect::<Vec<_>>());
+    for row in &difference.rows {
+        for (sign, number, cells) in [("-", row.old_row, &row.old), ("+", row.new_row, &row.new)] {
+            let Some(number) = number else { continue };
+            table.row([sign.to_owned(), number.to_string()].into_iter().chain(cells.clone()));
+        }
+    }
+    output.line("")?;
+    let hidden = output.wide_table(table)? as u64;
+    if hidden > 0 {
+        output.say(&format!("{} not shown; --json has them", count(hidden, "column", "columns")));
+    }
+    let counts = difference.counts;
+    if counts.added + counts.removed + counts.changed > difference.rows.len() {
+        output.say(&format!("only the first {} differences are listed", difference.rows.len()));
+    }
+    Ok(())
+}

@@ -1,0 +1,98 @@
+//! Prints the list in a JSON response as CSV or as JSON Lines.
+
+use std::collections::BTreeSet;
+use std::io;
+
+use dela_protocol::dcat::Text;
+use dela_tables::spreadsheet_field;
+use serde::Deserialize as _;
+use serde_json::Value;
+
+use super::Output;
+
+/// The columns that come first. The others follow in alphabetical order.
+const LEADING: [&str; 3] = ["id", "name", "title"];
+
+/// How a list is printed.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ListFormat {
+    pub(crate) is_csv: bool,
+    /// The fields of the response that may hold the list.
+    pub(crate) fields: &'static [&'static str],
+}
+
+impl Output {
+    pub(super) fn print_list(&mut self, json: &str, format: ListFormat) -> io::Result<()> {
+        let response: Value = serde_json::from_str(json)?;
+        let list = format.fields.iter().find_map(|field| response[field].as_array());
+        let items = list.map(Vec::as_slice).unwrap_or_default();
+        if format.is_csv {
+            self.stream(csv(items, self.languages()).as_bytes())?;
+        } else {
+            items.iter().try_for_each(|item| self.json_line(&item.to_string()))?;
+        }
+        if !response["next"].is_null() {
+            let shown = items.len();
+            self.warning(&format!(
+                "only the first {shown} are listed; --help shows how to get more"
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn csv(items: &[Value], languages: &[&str]) -> String {
+    let names = items.iter().filter_map(Value::as_object).flat_map(|item| item.keys());
+    let mut columns = Vec::from_iter(names.map(String::as_str).collect::<BTreeSet<_>>());
+    columns.sort_by_key(|name| !LEADING.contains(name));
+    let line = |cells: Vec<String>| {
+        let fields: Vec<_> = cells.iter().map(|cell| spreadsheet_field(cell, ',')).collect();
+        fields.join(",") + "\n"
+    };
+    let header = items.first().map(|_| columns.iter().map(ToString::to_string).collect());
+    let rows =
+        items.iter().map(|item| columns.iter().map(|name| cell(&item[name], languages)).collect());
+    header.into_iter().chain(rows).map(line).collect()
+}
+
+/// Returns a value as text. Translated texts are given in one language, and objects as JSON.
+fn cell(value: &Value, languages: &[&str]) -> String {
+    if let Ok(mut texts) = Vec::<Text>::deserialize(value) {
+        let is_in = |text: &Text, language: &str| text.language.as_deref() == Some(language);
+        let preferred =
+            languages.iter().find(|language| texts.iter().any(|text| is_in(text, language)));
+        if let Some(language) = preferred {
+            texts.retain(|text| text.language.is_none() || is_in(text, language));
+        }
+        return texts.into_iter().map(|text| text.text).collect::<Vec<_>>().join("; ");
+    }
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        Value::Array(items) if items.iter().all(Value::is_string) => {
+            items.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("; ")
+        }
+        other => other.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn every_field_is_a_column_and_no_cell_is_a_formula() {
+        let title = json!([{"text": "Bad", "language": "sv"}, {"text": "Baths", "language": "en"}]);
+        let items = [
+            json!({"id": "1", "title": title, "formats": ["CSV", "JSON"]}),
+            json!({"id": "2", "title": [{"text": "=1+1"}], "count": 1000}),
+        ];
+        assert_eq!(
+            csv(&items, &["sv"]),
+            "id,title,count,formats\n1,Bad,,CSV; JSON\n2,'=1+1,1000,\n"
+        );
+        assert_eq!(csv(&[], &["sv"]), "");
+    }
+}
