@@ -11,6 +11,7 @@ mod checks;
 pub mod edition;
 mod effects;
 pub mod generate;
+pub mod mirror;
 pub mod operation;
 mod preconditions;
 pub mod run;

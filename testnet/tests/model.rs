@@ -203,3 +203,26 @@ fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }
+
+#[test]
+fn a_client_follows_a_script_and_a_restart_and_lists_again_only_after_a_restore() {
+    let steps = sequence(
+        "single, publish a d1, nightly a d1 x, back-up a, restrict a d1, nightly a d1 x, \
+         patch a d1, settle, reopen a d1, stop a, start a, upload a d1 y, erase a d1 y, settle",
+    );
+    assert_eq!(disallowed(&steps), []);
+    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
+    let mut run = Run::start(&settings, &steps).unwrap();
+    for operation in steps.operations {
+        run.step(operation).unwrap();
+    }
+    assert_eq!((run.mirrors[0].listings, run.mirrors[0].datasets.len()), (1, 1));
+
+    run.step("restore a".parse().unwrap()).unwrap();
+    run.finish().unwrap();
+    assert_eq!(run.mirrors[0].listings, 2);
+
+    run.mirrors[0].datasets.insert("stale".to_owned(), "planted".into());
+    let error = run.mirrors[0].check(&run.system.apis[0]).unwrap_err();
+    assert_eq!(error.downcast::<Violation>().unwrap().invariant, Invariant::ExactCopy);
+}

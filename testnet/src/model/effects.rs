@@ -63,6 +63,7 @@ impl Model {
                         || self.editions[*id].dataset != operation.dataset
                 });
             }
+            Kind::Patch | Kind::Nightly => dataset.title = self.serial,
             Kind::Restrict | Kind::Withdraw => {
                 let is_restricted = operation.kind == Kind::Restrict;
                 dataset.access = if is_restricted { Access::Restricted } else { Access::Withdrawn };
@@ -95,8 +96,13 @@ impl Model {
     }
 
     fn apply_to_files(&mut self, operation: Operation) {
+        let access = self.nodes[operation.node].catalogue.datasets[operation.dataset].access;
         match operation.kind {
-            Kind::Upload | Kind::Rename => {
+            Kind::Nightly if access == Access::Restricted => {
+                let edition = self.make_edition(operation, Shape::Whole);
+                self.keep_private(operation.node, edition, Reason::Unpublished);
+            }
+            Kind::Upload | Kind::Rename | Kind::Nightly => {
                 if operation.kind == Kind::Rename {
                     self.file(operation).name =
                         format!("{}-{}.csv", FILES[operation.file], self.serial);

@@ -65,6 +65,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
     match kind {
         Kind::Reopen | Kind::EmptyTrash => &[Kind::Withdraw, Kind::Reopen],
         Kind::Restrict | Kind::Withdraw => &[Kind::Reopen],
+        Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
         Kind::UploadPage => &[Kind::Remove],
         Kind::Run | Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing => {
             &[Kind::Run]

@@ -33,6 +33,10 @@ pub enum Kind {
     Publish,
     /// Change a dataset's title
     Edit,
+    /// Change a dataset's title with PATCH, whatever its access rights
+    Patch,
+    /// Run a nightly script that publishes a dataset as JSON, and then uploads an edition
+    Nightly,
     /// Make a dataset non-public
     Restrict,
     /// Withdraw a dataset
@@ -143,8 +147,14 @@ impl Kind {
     pub const fn arguments(self) -> usize {
         match self {
             Self::Settle | Self::NextHour | Self::NextMonth => 0,
-            Self::Publish | Self::Edit | Self::Restrict | Self::Withdraw | Self::Reopen => 2,
+            Self::Publish
+            | Self::Edit
+            | Self::Patch
+            | Self::Restrict
+            | Self::Withdraw
+            | Self::Reopen => 2,
             Self::Upload
+            | Self::Nightly
             | Self::UploadPage
             | Self::Rename
             | Self::Revert

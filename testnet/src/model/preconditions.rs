@@ -87,7 +87,8 @@ impl Model {
         match operation.kind {
             Kind::Publish => dataset.access == Access::Unpublished,
             Kind::Edit | Kind::Restrict => is_public,
-            Kind::Withdraw => dataset.is_listed(),
+            Kind::Withdraw | Kind::Patch => dataset.is_listed(),
+            Kind::Nightly => dataset.is_listed() && !is_job_busy,
             Kind::Reopen => dataset.is_closed(),
             Kind::EmptyTrash => node.catalogue.datasets.iter().any(has_trash),
             Kind::Upload => {

@@ -1,8 +1,9 @@
 //! One run: applies each operation to the nodes and to the model.
 
 use super::checks;
+use super::mirror::Mirror;
 use super::operation::{Kind, Operation, Sequence};
-use super::state::Model;
+use super::state::{Disk, Model};
 use super::system::{Outcome, Settings, Step, System};
 
 /// The nodes of a run, and their model.
@@ -10,6 +11,8 @@ use super::system::{Outcome, Settings, Step, System};
 pub struct Run {
     pub system: System,
     pub model: Model,
+    /// One client for each node. Releases up to 0.3.0 cannot be mirrored, and get none.
+    pub mirrors: Vec<Mirror>,
     /// The operations so far, including one that has failed.
     pub performed: Vec<Operation>,
 }
@@ -20,7 +23,10 @@ impl Run {
         let model = Model::new(sequence.topology);
         let mounts = sequence.operations.iter().any(|operation| operation.kind.mounts());
         let system = System::start(settings, model.nodes.len(), mounts)?;
-        Ok(Self { system, model, performed: Vec::new() })
+        let has_events = system.apis[0].get("/api/v1/events/batch")?.status != 404;
+        let mirrors =
+            system.apis.iter().filter(|_| has_events).map(|_| Mirror::default()).collect();
+        Ok(Self { system, model, mirrors, performed: Vec::new() })
     }
 
     /// Performs an operation. It is skipped if the model does not allow it, as after a refused upload.
@@ -30,14 +36,31 @@ impl Run {
             return Ok(());
         }
         self.performed.push(operation);
-        if operation.kind == Kind::Settle || operation.kind.settles_first() {
+        let settles = operation.kind == Kind::Settle || operation.kind.settles_first();
+        if settles {
             checks::settle(&self.system, &mut self.model)?;
         }
+        self.update_mirrors(settles)?;
         let mut after = self.model.clone();
         after.apply(operation);
         match self.system.perform(Step { operation, before: &self.model, after: &after })? {
             Outcome::Acknowledged => self.model = after,
             Outcome::Refused => self.model.editions = after.editions,
+        }
+        Ok(())
+    }
+
+    /// Lets the clients follow before every operation, so that a later event hides no missing one.
+    fn update_mirrors(&mut self, is_settled: bool) -> anyhow::Result<()> {
+        let clients = self.mirrors.iter_mut().zip(&self.system.apis).zip(&self.model.nodes);
+        for ((mirror, api), node) in clients.filter(|(_, node)| node.is_running()) {
+            // On a full disk, the search index cannot follow, so the node refuses a listing.
+            if is_settled && node.disk != Disk::Full {
+                self.system.wait(|| mirror.check(api))?;
+            } else {
+                // The node may be unavailable now. The next check reports an error that lasts.
+                mirror.follow(api).ok();
+            }
         }
         Ok(())
     }

@@ -139,6 +139,8 @@ impl System {
                 self.change_dataset(step)?;
             }
             Kind::Upload | Kind::Rename | Kind::Expire => return self.upload(step),
+            Kind::Patch => self.patch(step)?,
+            Kind::Nightly => return self.run_script(step),
             Kind::UploadPage => self.upload_page(step)?,
             Kind::Redact => self.redact(step)?,
             Kind::Revert => self.revert(step)?,

@@ -14,8 +14,10 @@ pub enum Invariant {
     OneAnswer,
     /// If a person is needed, there is a problem. If none is, there is no urgent one.
     NoFalseGreen,
-    /// No job, source or restore undoes a person's decision.
+    /// No job, script, source or restore undoes a person's decision.
     LastWord,
+    /// A client that follows only the events has the node's datasets, or has had status 410.
+    ExactCopy,
 }
 
 impl Invariant {
@@ -45,6 +47,7 @@ impl fmt::Display for Violation {
             Invariant::OneAnswer => "one answer",
             Invariant::NoFalseGreen => "no false green",
             Invariant::LastWord => "a person's last word stands",
+            Invariant::ExactCopy => "an exact copy",
         };
         write!(formatter, "\"{name}\" is violated: {}", self.evidence)
     }

@@ -3,10 +3,10 @@
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 
-use super::catalogues::{SPECIFICATION, describe};
+use super::catalogues::{SPECIFICATION, describe, title};
 use super::{Outcome, Response, Step, System, text};
-use crate::model::operation::{DATASETS, Kind};
-use crate::model::state::{Disk, File, Model};
+use crate::model::operation::{DATASETS, Kind, NODES};
+use crate::model::state::{Access, Disk, File, Model};
 use crate::model::violation::Invariant;
 
 const ACCESS_RIGHTS: &str = "http://publications.europa.eu/resource/authority/access-right";
@@ -85,6 +85,34 @@ impl System {
                 Ok(())
             }
         }
+    }
+
+    pub(super) fn patch(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let change = json!({"title": [{"text": title(step.after.serial)}]});
+        self.apis[step.operation.node].change("PATCH", &self.dataset_path(step), &change).map(drop)
+    }
+
+    /// Runs a script that knows nothing about access rights or specifications.
+    pub(super) fn run_script(&self, step: Step<'_>) -> anyhow::Result<Outcome> {
+        let target = step.operation;
+        let fields = json!({
+            "iri": format!("https://{}.example/{}", NODES[target.node], DATASETS[target.dataset]),
+            "title": [{"text": title(step.after.serial), "language": "sv"}],
+            "description": [{"text": "Ett prov.", "language": "sv"}],
+        });
+        self.apis[target.node].change("POST", "/api/v1/datasets", &fields)?;
+        if step.before.nodes[target.node].catalogue.datasets[target.dataset].access
+            == Access::Public
+        {
+            return self.upload(step);
+        }
+        let edition = step.after.editions.last().context("the model made no edition")?;
+        let path = format!("{}/files?name={}", self.dataset_path(step), edition.name);
+        let response = self.send(step, "POST", &path, "text/csv", &edition.original())?;
+        Invariant::LastWord.require(response.status == 422, || {
+            format!("a script shares a file of a restricted dataset: {response}")
+        })?;
+        Ok(Outcome::Acknowledged)
     }
 
     fn restore_from_trash(&self, node: usize, hash: &str) -> anyhow::Result<()> {
