@@ -40,6 +40,7 @@ mod held;
 mod hiding;
 mod identity_numbers;
 mod insight;
+mod integrators;
 mod inventory;
 mod jobs;
 mod joining;
@@ -514,7 +515,9 @@ async fn the_token_path_is_shown_only_to_local_clients() {
 #[tokio::test]
 async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     let node = node();
-    let request = Request::get("/api/v1/events?after=4")
+    let number = |change| node.app.index.reader().event_number(change);
+    let id = |change| format!("id: {}\n", number(change));
+    let request = Request::get(format!("/api/v1/events?after={}", number(4)))
         .header(header::ACCEPT, "text/event-stream")
         .body(Body::empty())
         .unwrap();
@@ -522,7 +525,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     assert_eq!(response.status(), StatusCode::OK);
     let mut stream = response.into_body().into_data_stream();
     let mut seen = String::new();
-    while !seen.contains("id: 8\n") {
+    while !seen.contains(&id(8)) {
         seen.push_str(core::str::from_utf8(&stream.next().await.unwrap().unwrap()).unwrap());
     }
     // There are four changes, but the agency's profile produces no event.
@@ -532,7 +535,7 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
     node.world.lock().unwrap().other_publishes(new);
     let next = stream.next().await.unwrap().unwrap();
     let next = core::str::from_utf8(&next).unwrap();
-    assert!(next.contains("id: 9\n") && next.contains("\"title\":\"Ny\""), "{next}");
+    assert!(next.contains(&id(9)) && next.contains("\"title\":\"Ny\""), "{next}");
     node.stop.cancel();
     assert!(stream.next().await.is_none());
 }
@@ -540,12 +543,12 @@ async fn events_are_followed_from_any_number_and_end_when_the_node_stops() {
 #[tokio::test]
 async fn an_event_number_from_a_lost_log_is_gone() {
     let node = node();
-    // A rebuilt store numbers its changes from 1 again.
+    let newest = format!("the newest is {}", node.app.index.reader().event_number(8));
     for path in ["/api/v1/events?after=9", "/api/v1/events?after=18446744073709551615"] {
         let answer = get(&node, path).await;
         assert_eq!(answer.status, StatusCode::GONE, "{path}");
         let problem: Problem = answer.json();
-        assert!(problem.detail.contains("the newest is 8"), "{}", problem.detail);
+        assert!(problem.detail.contains(&newest), "{}", problem.detail);
     }
 }
 

@@ -154,3 +154,18 @@ fn report() {
 fn redact() {
     play("redact");
 }
+
+#[test]
+fn edit() {
+    play("edit");
+}
+
+#[test]
+fn files() {
+    play("files");
+}
+
+#[test]
+fn agency() {
+    play("agency");
+}

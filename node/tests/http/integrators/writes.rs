@@ -1,0 +1,185 @@
+//! A write loses nothing silently, and can be repeated.
+
+use super::*;
+
+const TURTLE: [(&str, &str); 1] = [("content-type", "text/turtle")];
+
+fn turtle(more: &str) -> String {
+    format!(
+        "@prefix dct: <http://purl.org/dc/terms/> . @prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
+         <{IRI}> a dcat:Dataset ; {more} dct:title \"Fakturor\"@sv ; dct:description \"Varje natt.\"@sv ."
+    )
+}
+
+async fn patch(node: &Node, dataset: &str, body: Value) -> Answer {
+    change(node, "PATCH", dataset, &[], body).await
+}
+
+/// Uploads a file without naming its hash, and returns the parameters that share it.
+async fn upload(node: &Node, table: &str) -> String {
+    let length = table.len().to_string();
+    let begun = change(node, "POST", "/api/v1/uploads", &[("upload-length", &length)], "").await;
+    let place = begun.header("location");
+    let headers = [("upload-offset", "0"), ("content-type", "application/offset+octet-stream")];
+    assert_eq!(change(node, "PATCH", place, &headers, table).await.status, 204);
+    format!("name=f.csv&upload={}", place.rsplit('/').next().unwrap())
+}
+
+#[tokio::test]
+async fn only_an_explicit_value_lifts_a_restriction() {
+    let (node, dataset) = node_with_table().await;
+    ok(&patch(&node, &dataset, json!({"access_rights": "non-public"})).await);
+    for rights in [Value::Null, json!("")] {
+        let mut nightly = fields();
+        nightly["access_rights"] = rights.clone();
+        publish(&node, &nightly).await;
+        assert_eq!(patch(&node, &dataset, json!({"access_rights": rights})).await.status, 422);
+        assert_eq!(share(&node, &dataset, &invoices(0..21), &[]).await.status, 422);
+    }
+    ok(&call(&node, "DELETE", &dataset).await);
+    publish(&node, &fields()).await;
+    assert_eq!(share(&node, &dataset, &invoices(0..21), &[]).await.status, 422);
+
+    let report = ok(&patch(&node, &dataset, json!({"access_rights": "public"})).await);
+    assert_eq!(report["warnings"][0]["rule"], "restriction-lifted");
+    ok(&share(&node, &dataset, &invoices(0..21), &[]).await);
+}
+
+#[tokio::test]
+async fn json_keeps_what_it_cannot_express_and_lists_what_it_removes() {
+    let node = node();
+    let link = "https://provby.example/f.csv";
+    let described = turtle(&format!(
+        "dcat:keyword \"inköp\"@sv ; dct:temporal [ dcat:startDate \"2020\" ] ; \
+         dcat:distribution [ dcat:accessURL <{link}> ; dct:accessRights \"sekretess\" ] ;"
+    ));
+    ok(&change(&node, "POST", DATASETS, &TURTLE, described).await);
+    let mut nightly = fields();
+    nightly["distribution"] = json!([{"access_url": link}]);
+
+    let preview = ok(&change(&node, "POST", "/api/v1/datasets?dry_run", &[], &nightly).await);
+    let report = ok(&change(&node, "POST", DATASETS, &[], &nightly).await);
+    let keyword = json!([{"property": "keyword", "language": "sv", "value": "inköp"}]);
+    assert_eq!((&preview["removed"], &report["removed"]), (&keyword, &keyword));
+    assert_eq!(report["warnings"][0]["rule"], "values-removed");
+    let rdf = get(&node, &format!("/dataset/{}.ttl", report["id"].as_str().unwrap())).await;
+    assert!(rdf.text().contains("sekretess") && rdf.text().contains("startDate"));
+    assert_eq!(ok(&change(&node, "POST", DATASETS, &[], &nightly).await)["change"], Value::Null);
+}
+
+#[tokio::test]
+async fn rdf_and_imports_replace_a_description_and_report_the_loss() {
+    let node = node();
+    for path in [DATASETS, "/api/v1/imports?add_only"] {
+        let dataset = publish(&node, &fields()).await;
+        ok(&patch(&node, &dataset, json!({"frequency": "daily"})).await);
+        let report = ok(&change(&node, "POST", path, &TURTLE, turtle("")).await);
+        assert_eq!(report["warnings"][0]["rule"], "values-removed");
+        assert!(each(&report["warnings"], "message")[0].contains("frequency"), "{report}");
+    }
+}
+
+#[tokio::test]
+async fn a_patch_changes_only_its_fields() {
+    let node = node();
+    let mut new = fields();
+    new["title"].as_array_mut().unwrap().push(json!({"text": "Invoices", "language": "en"}));
+    new["keyword"] = swedish("inköp");
+    new["licence"] = json!("CC0-1.0");
+    new["distribution"] = json!([{"access_url": "https://provby.example/a"}]);
+    let dataset = publish(&node, &new).await;
+    for (body, removed) in [
+        (json!({"title": [{"text": "Reskontra"}]}), vec!["Fakturor"]),
+        (json!({"add_keyword": swedish("avtal")}), vec![]),
+        (json!({"keyword": null}), vec!["avtal", "inköp"]),
+    ] {
+        assert_eq!(
+            each(&ok(&patch(&node, &dataset, body.clone()).await)["removed"], "value"),
+            removed
+        );
+        assert_eq!(ok(&patch(&node, &dataset, body).await)["change"], Value::Null);
+    }
+    ok(&patch(&node, &dataset, json!({"remove_distribution": ["https://provby.example/a"]})).await);
+    assert_eq!(read(&node, &dataset).await["licences"], json!(["CC0-1.0"]));
+    for body in [json!({"title": null}), json!({"colour": "red"}), json!({"frequency": "x"})] {
+        assert_eq!(patch(&node, &dataset, body).await.status, 422);
+    }
+}
+
+#[tokio::test]
+async fn a_write_with_an_outdated_tag_changes_nothing() {
+    let (node, dataset) = node_with_table().await;
+    let first = get(&node, &dataset).await;
+    let matching = [("if-match", first.header("etag"))];
+    publish(&node, &json!({"title": swedish("Annat"), "description": swedish("Annat.")})).await;
+    let edited = change(&node, "PATCH", &dataset, &matching, json!({"frequency": "daily"})).await;
+    ok(&edited);
+    for (method, path, body) in [
+        ("PATCH", dataset.clone(), json!({"frequency": "annual"}).to_string()),
+        ("POST", DATASETS.to_owned(), fields().to_string()),
+        ("POST", format!("{dataset}/files?name=f.csv"), invoices(0..21)),
+        ("DELETE", format!("{dataset}/files?name=f.csv"), String::new()),
+        ("DELETE", dataset.clone(), String::new()),
+        ("POST", "/api/v1/withdrawals".to_owned(), String::new()),
+    ] {
+        for headers in [matching, [("if-none-match", "*")], [("if-match", "")]] {
+            let answer = change(&node, method, &path, &headers, &body).await;
+            assert_eq!(answer.status, 412, "{method} {path} {headers:?}: {}", answer.text());
+        }
+    }
+    let current = [("if-none-match", edited.header("etag"))];
+    assert_eq!(get_with(&node, &dataset, &current).await.status, 304);
+    let shared =
+        share(&node, &dataset, &invoices(0..21), &[("if-match", edited.header("etag"))]).await;
+    ok(&share(&node, &dataset, &invoices(0..22), &[("if-match", shared.header("etag"))]).await);
+    assert_eq!(get_with(&node, &dataset, &current).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_new_dataset_with_a_file_can_be_repeated_but_replaces_no_other() {
+    let node = node();
+    let create = async |description: &str, rows| {
+        let path = format!("{DATASETS}?{}", upload(&node, &invoices(0..rows)).await);
+        let new = json!({"title": swedish("Statistik"), "description": swedish(description)});
+        let first = change(&node, "POST", &path, &[], &new).await;
+        assert_eq!(change(&node, "POST", &path, &[], &new).await.status, first.status);
+        first
+    };
+    let dataset = format!("{DATASETS}/{}", ok(&create("Skolan", 20).await)["id"].as_str().unwrap());
+    ok(&patch(&node, &dataset, json!({"keyword": swedish("elever")})).await);
+    assert_eq!(ok(&create("Skolan", 21).await)["removed"], Value::Null);
+    assert_eq!(create("Biblioteket", 22).await.status, 409);
+    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 21);
+}
+
+#[tokio::test]
+async fn sharing_an_upload_can_be_repeated_but_undoes_no_later_edition() {
+    let (node, dataset) = node_with_table().await;
+    let path = format!("{dataset}/files?{}", upload(&node, &invoices(0..21)).await);
+    let first = ok(&call(&node, "POST", &path).await);
+    let second = ok(&call(&node, "POST", &path).await);
+    assert_eq!((&second["is_new"], &second["edition"]), (&json!(false), &first["edition"]));
+    ok(&share(&node, &dataset, &invoices(0..22), &[]).await);
+    assert_eq!(call(&node, "POST", &path).await.status, 404);
+    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 22);
+}
+
+#[tokio::test]
+async fn empty_parameters_and_wrapped_bodies_are_refused() {
+    let (node, dataset) = node_with_table().await;
+    let files = format!("{dataset}/files?name=f.csv");
+    for more in ["edition=", "edition", "personal_data=", "dry_run", "hash="] {
+        assert_eq!(call(&node, "DELETE", &format!("{files}&{more}")).await.status, 400, "{more}");
+    }
+    let import = change(&node, "POST", "/api/v1/imports?allow_shrink=", &TURTLE, turtle("")).await;
+    assert_eq!(import.status, 400);
+    for header in [
+        ("content-type", "multipart/form-data; boundary=x"),
+        ("content-type", "text/csv; boundary=x"),
+        ("content-encoding", "gzip"),
+        ("content-range", "bytes 0-99/500"),
+    ] {
+        assert_eq!(change(&node, "POST", &files, &[header], invoices(0..21)).await.status, 415);
+    }
+    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 20);
+}
