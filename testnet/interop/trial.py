@@ -125,6 +125,7 @@ class Node:
         self.data = Path(name).resolve()
         self.data.mkdir(mode=0o700)
         self.port = free_port()
+        self.url = f"http://127.0.0.1:{self.port}"
         self.address = f"/ip4/127.0.0.1/tcp/{free_port()}"
         self.command = [str(trial.binaries / "delad"), "--data", str(self.data), "--agency", name]
 
@@ -143,7 +144,7 @@ class Node:
         return run(*self.command, *arguments, **variables)
 
     def dela(self, *arguments: str, **variables: str) -> Output:
-        defaults = {"DELA_NODE": f"http://127.0.0.1:{self.port}", "DELA_DATA": str(self.data)}
+        defaults = {"DELA_NODE": self.url, "DELA_DATA": str(self.data)}
         return run(self.trial.binaries / "dela", *arguments, **(defaults | variables))
 
     def request(self, path: str, body: str | None = None, **headers: str) -> Any:
