@@ -95,7 +95,7 @@ def test_gdal_pandas_and_duckdb_read_a_filtered_table_from_its_url(node, places,
     extensions = Path(duckdb_extension_httpfs.__path__[0]).rglob("httpfs.duckdb_extension")
     duckdb.execute(f"LOAD '{next(extensions)}'")
     assert [name for (name,) in duckdb.sql(f"SELECT plats FROM '{csv}'").fetchall()] == expected
-    for url in (csv, geojson):
+    for url in (f"{csv}#/rows.csv", geojson):
         _, _, geometries, [names] = pyogrio.raw.read(url, columns=["plats"])
         assert names.tolist() == expected
     assert len(geometries) == last

@@ -23,6 +23,9 @@ use crate::{Draft, Files};
 /// about 100 MB as Parquet.
 const EXPORTS_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
+/// The most exports. Each filter can give another, and the folder is listed for every new one.
+const EXPORTS_MAX: usize = 1_000;
+
 /// The extension of a complete export.
 const EXTENSION: &str = "export";
 
@@ -86,9 +89,9 @@ impl Files {
         }
         exports.sort_unstable();
         let mut total = 0;
-        for (_, bytes, path) in exports.into_iter().rev() {
+        for (newer, (_, bytes, path)) in exports.into_iter().rev().enumerate() {
             total += bytes;
-            if total > bytes_max {
+            if total > bytes_max || newer >= EXPORTS_MAX {
                 unless_missing(fs::remove_file(path))?;
             }
         }

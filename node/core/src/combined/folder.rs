@@ -25,6 +25,9 @@ pub(super) const MERGED: &str = "table";
 /// The extension of a merged table's export.
 const EXPORT: &str = "export";
 
+/// The most exports of one table, so that a few clients can read ranges of different results.
+const EXPORTS_MAX: usize = 4;
+
 /// The folder of one specification.
 #[derive(Debug)]
 pub(super) struct Folder {
@@ -186,10 +189,11 @@ impl SealedFile {
 
     pub(super) fn keep_export(&self, key: &Hash, draft: &Draft) -> io::Result<PathBuf> {
         let path = self.export_path(key);
-        for other in list_folder(self.path.parent().unwrap_or(&self.path))? {
-            if parse(&other).is_some_and(|(_, kind)| kind == EXPORT) {
-                unless_missing(fs::remove_file(&other))?;
-            }
+        let mut others = list_folder(self.path.parent().unwrap_or(&self.path))?;
+        others.retain(|other| parse(other).is_some_and(|(_, kind)| kind == EXPORT));
+        others.sort_by_cached_key(|other| other.metadata().and_then(|found| found.modified()).ok());
+        for other in others.iter().rev().skip(EXPORTS_MAX - 1) {
+            unless_missing(fs::remove_file(other))?;
         }
         fs::rename(draft.path(), &path)?;
         // Rows may have been withdrawn while the export was written.

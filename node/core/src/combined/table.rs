@@ -315,7 +315,7 @@ impl CombinedTable {
         Draft::beside(&self.file.export_path(key))
     }
 
-    /// Stores a complete export in place of any other, and returns its path. It is deleted with the
+    /// Stores a complete export in place of the oldest, and returns its path. It is deleted with the
     /// table.
     pub fn keep_export(&self, key: &blake3::Hash, draft: &Draft) -> io::Result<PathBuf> {
         self.file.keep_export(key, draft)

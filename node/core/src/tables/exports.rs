@@ -1,4 +1,4 @@
-//! The cache of whole tables as Parquet files.
+//! The cache of results that are served with range requests.
 
 use std::io;
 use std::path::PathBuf;

@@ -2,10 +2,10 @@
 //! queries and responses.
 
 mod download;
+mod export_file;
 mod options;
 pub(super) mod page;
 mod parameters;
-mod parquet_file;
 mod response;
 
 use axum::http::request::Parts;

@@ -71,13 +71,21 @@ impl IntoResponses for ParquetTable {
     }
 }
 
+fn text_table(media_type: &str) -> Responses {
+    let mut responses = NotModified::responses();
+    responses.extend([
+        response(200, "The matching rows", &[media_type]),
+        response(206, "The requested range of them", &[media_type]),
+    ]);
+    responses
+}
+
 /// A table as CSV.
 pub(crate) struct CsvTable;
 
 impl IntoResponses for CsvTable {
     fn responses() -> Responses {
-        let rows = response(200, "The matching rows", &["text/csv"]);
-        NotModified::responses().into_iter().chain([rows]).collect()
+        text_table("text/csv")
     }
 }
 
@@ -86,8 +94,7 @@ pub(crate) struct GeoJsonTable;
 
 impl IntoResponses for GeoJsonTable {
     fn responses() -> Responses {
-        let rows = response(200, "The matching rows", &["application/geo+json"]);
-        NotModified::responses().into_iter().chain([rows]).collect()
+        text_table("application/geo+json")
     }
 }
 
@@ -111,6 +118,8 @@ impl<Page: ToSchema> IntoResponses for MatchingRows<Page> {
         }
         let mut responses = ParquetTable::responses();
         responses.insert(status, rows);
+        // A body here would become part of the type of every JSON result in TypeScript.
+        responses.extend([response(206, "A range of a Parquet file, as at `rows.parquet`", &[])]);
         responses
     }
 }

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, LINK};
+use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, LINK, RANGE};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -14,7 +14,7 @@ use dela_tables::{Cursor, Request, TableFile, Warning};
 
 use super::download::{Download, Format};
 use super::options::{PARQUET, RowOptions};
-use super::{page, parquet_file};
+use super::{export_file, page};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
 use crate::middleware::compression::Compressible;
@@ -59,6 +59,8 @@ pub(crate) async fn respond(
     }
     let headers = edition_headers(&table);
     let wants_bytes = parts.headers.get(ACCEPT).is_some_and(|accepted| accepted == BYTES);
+    let is_compressible =
+        !matches!(options.format, Some(PARQUET | Format::Xlsx)) && !is_for_ranges(&parts);
     let paging = Paging::new(&table, here, &parts);
     let mut response = match options.format {
         None => respond_with_page(table, request, paging, parts).await?,
@@ -75,12 +77,11 @@ pub(crate) async fn respond(
         }
     };
     response.headers_mut().extend(headers);
-    match options.format {
-        Some(PARQUET) if wants_bytes => set_header(&mut response, CONTENT_TYPE, BYTES),
-        Some(PARQUET | Format::Xlsx) => {}
-        _ => {
-            response.extensions_mut().insert(Compressible);
-        }
+    if wants_bytes && options.format == Some(PARQUET) {
+        set_header(&mut response, CONTENT_TYPE, BYTES);
+    }
+    if is_compressible {
+        response.extensions_mut().insert(Compressible);
     }
     Ok(response)
 }
@@ -114,16 +115,28 @@ async fn respond_with_download(
     parts: Parts,
 ) -> ApiResult<Response> {
     if is_whole && download.format == PARQUET {
-        let (response, summary) = parquet_file::respond(download, parts).await?;
+        let (response, summary) = export_file::parquet(download, parts).await?;
         return Ok(summary.add_to(response, &paging));
     }
     let metadata = serde_json::json!([download.source.metadata(), download.language.tag()]);
     let tag = entity_tag(&download.table, &parts, &metadata.to_string())?;
+    let has_extension = parts.uri.path().contains("/rows.") && download.format != PARQUET;
+    if let Some(tag) = tag.as_ref().filter(|_| has_extension && is_for_ranges(&parts))
+        && let Some((response, summary)) =
+            export_file::text(Arc::clone(&download), tag, &parts).await?
+    {
+        return Ok(summary.add_to(response, &paging));
+    }
     let response = async {
         let (response, summary) = download.respond(&parts).await?;
         Ok(summary.add_to(response, &paging))
     };
     unless_current(tag, &parts, Box::pin(response)).await
+}
+
+/// Returns whether a request is for a range, or for the length that a client needs first.
+fn is_for_ranges(parts: &Parts) -> bool {
+    parts.method == Method::HEAD || parts.headers.contains_key(RANGE)
 }
 
 /// Returns the entity tag of a result. SQL has none, because its result may depend on the time.

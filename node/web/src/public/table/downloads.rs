@@ -82,10 +82,9 @@ impl Downloads<'_> {
                 p { (frame.text(if is_fixed { msg::LIVE_FIXED } else { msg::LIVE_CURRENT })) }
                 p { (frame.text(msg::LIVE_EXCEL)) }
                 pre.line { (url("csv")) }
-                @if self.has_places {
-                    p { (frame.text(msg::LIVE_QGIS)) }
-                    pre.line { (url("geojson")) }
-                }
+                p { (frame.text(msg::LIVE_QGIS)) }
+                // GDAL recognises CSV only by the end of a URL.
+                pre.line { @if self.has_places { (url("geojson")) } @else { (url("csv")) "#/rows.csv" } }
             }
         }
     }

@@ -1,4 +1,4 @@
-//! A whole table as a Parquet file, which is written once and then served with range requests.
+//! A result as a file, which is written once and then served with range requests.
 //!
 //! Invariant: the entity tag covers everything that determines the bytes, so ranges with the same
 //! tag belong to the same file, even if it was evicted and written again between them.
@@ -20,8 +20,42 @@ use crate::limits::wait_for_download;
 use crate::request::{blocking, blocking_query};
 use crate::response::download::{Watchdog, ranged};
 
-/// Responds with the file of the table, or a range of it.
-pub(super) async fn respond(
+/// The most cells of a result that is stored as text for range requests: about 100 MB.
+const TEXT_CELLS_MAX: usize = 5_000_000;
+
+/// Responds with a range of a result that has the entity tag `tag`, unless it is too large to store.
+/// GDAL reads a URL in this way.
+pub(super) async fn text(
+    download: Arc<Download>,
+    tag: &str,
+    parts: &Parts,
+) -> ApiResult<Option<(Response, Summary)>> {
+    let queried = Arc::clone(&download);
+    let cursor = blocking_query(move || queried.table.run(&queried.request)).await?;
+    let cells = cursor.remaining().saturating_mul(cursor.fields().len());
+    let summary = Summary::of(&cursor, &download.source.warnings);
+    drop(cursor);
+    let Some(exports) = exports_of(&download).await?.filter(|_| cells <= TEXT_CELLS_MAX) else {
+        return Ok(None);
+    };
+    let file = find_or_write(&download, exports, blake3::hash(tag.as_bytes())).await?;
+    let mut response = ranged(file, tag, parts.headers.clone())?;
+    download.describe(&mut response);
+    Ok(Some((response, summary)))
+}
+
+async fn exports_of(download: &Download) -> ApiResult<Option<Exports>> {
+    Ok(match download.table.origin() {
+        Origin::Edition(shared, _) => {
+            Some(Exports::Edition(download.app.shelf(shared).await?, shared.edition.file))
+        }
+        Origin::Combined(combined) => Some(Exports::Combined(Arc::clone(combined))),
+        Origin::Sql(_) => None,
+    })
+}
+
+/// Responds with the whole table as Parquet, or a range of it.
+pub(super) async fn parquet(
     download: Arc<Download>,
     parts: Parts,
 ) -> ApiResult<(Response, Summary)> {
@@ -30,11 +64,7 @@ pub(super) async fn respond(
     let index = if let Origin::Edition(_, index) = table.origin() { *index } else { 0 };
     let inputs = (dela_os::VERSION, index, table.schema(), warnings, metadata);
     let key = blake3::hash(&serde_json::to_vec(&inputs).map_err(|it| ApiError::internal(&it))?);
-    let exports = match table.origin() {
-        Origin::Edition(it, _) => Exports::Edition(download.app.shelf(it).await?, it.edition.file),
-        Origin::Combined(combined) => Exports::Combined(Arc::clone(combined)),
-        Origin::Sql(_) => return download.respond(&parts).await,
-    };
+    let Some(exports) = exports_of(&download).await? else { return download.respond(&parts).await };
     let file = find_or_write(&download, exports, key).await?;
     let mut response = ranged(file, &format!("\"{key}\""), parts.headers)?;
     download.describe(&mut response);
