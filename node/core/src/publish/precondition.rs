@@ -25,12 +25,7 @@ pub struct Precondition {
 pub fn dataset_version(record: &RecordId, files: &[DataFile]) -> String {
     let mut hasher = blake3::Hasher::new();
     hasher.update(record.as_bytes());
-    for file in files {
-        hasher.update(blake3::hash(file.name.as_bytes()).as_bytes());
-        for edition in &file.editions {
-            hasher.update(edition.file.as_bytes());
-        }
-    }
+    hasher.update(serde_json::json!(files).to_string().as_bytes());
     format!("{:.24}", hasher.finalize().to_hex().as_str())
 }
 

@@ -147,8 +147,12 @@ async fn a_new_dataset_with_a_file_can_be_repeated_but_replaces_no_other() {
     };
     let dataset = format!("{DATASETS}/{}", ok(&create("Skolan", 20).await)["id"].as_str().unwrap());
     ok(&patch(&node, &dataset, json!({"keyword": swedish("elever")})).await);
-    assert_eq!(ok(&create("Skolan", 21).await)["removed"], Value::Null);
+    let repeated = ok(&create("Skolan", 21).await);
+    assert_eq!((&repeated["change"], &repeated["removed"]), (&json!("changed"), &Value::Null));
     assert_eq!(create("Biblioteket", 22).await.status, 409);
+    assert_eq!(create("Biblioteket", 20).await.status, 409, "an earlier edition is no correction");
+    ok(&patch(&node, &dataset, json!({"title": swedish("Statistik 2025")})).await);
+    assert_eq!(create("Skolan", 23).await.status, 409);
     assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 21);
 }
 
@@ -182,4 +186,14 @@ async fn empty_parameters_and_wrapped_bodies_are_refused() {
         assert_eq!(change(&node, "POST", &files, &[header], invoices(0..21)).await.status, 415);
     }
     assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 20);
+}
+
+#[tokio::test]
+async fn a_removal_by_a_former_name_does_not_look_done() {
+    let (node, dataset) = node_with_table().await;
+    let renamed = format!("{dataset}/files?name=g.csv&replaces=f.csv");
+    ok(&change(&node, "POST", &renamed, &[("content-type", "text/csv")], invoices(0..21)).await);
+    let answer = call(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
+    assert_eq!(answer.status, 422);
+    assert!(answer.text().contains("g.csv"), "{}", answer.text());
 }

@@ -12,16 +12,17 @@ use dela_catalogue::compose::changes;
 use dela_catalogue::compose::patch::{Editor, stated_fields};
 use dela_catalogue::vocabulary::{self, is_restricted};
 use dela_protocol::api::{
-    DatasetPatch, DescriptionChanges, Extended, NewDataset, NewDatasetDetails, PublishReport,
+    ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, NewDataset,
+    NewDatasetDetails, PropertyValue, PublishReport,
 };
-use dela_protocol::dcat::Resource;
+use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::description::Description;
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::{identity_numbers, losses, messages, other_publisher, plan};
 use crate::publish::community::specifications::with_conforms_to;
-use crate::publish::storage::own_files::hashes;
 use crate::publish::transaction::ends_files;
 use crate::publish::{
     CommitError, EditionPlan, Precondition, PublishError, Publisher, refuse_errors, refused,
@@ -38,6 +39,16 @@ pub enum EntryChange {
     Fields(Box<DatasetFields>),
     /// A change to some fields of an existing dataset.
     Patch(EntityId, Box<DatasetPatch>),
+}
+
+impl EntryChange {
+    fn entry(&self, agency: &AgencyId) -> EntityId {
+        match self {
+            Self::Replace(_, description) => EntityId::of(agency, description.iri()),
+            Self::Fields(fields) => fields.id,
+            Self::Patch(id, _) => *id,
+        }
+    }
 }
 
 /// The validated fields of a dataset.
@@ -101,19 +112,27 @@ impl DatasetFields {
         });
         with_conforms_to(edited?, &self.conforms_to)
     }
+}
 
-    /// Returns whether a published dataset has the description and the licence of these fields, as
-    /// it does if the same request created it.
-    fn describes(&self, published: &Description) -> bool {
-        let old = Resource::of(published);
-        let new = Resource::of(&self.composed);
-        let old_licences = vocabulary::licences_of(&old);
-        let has_licence = vocabulary::licences_of(&new).iter().all(|licence| {
-            old_licences.is_empty() || old_licences.iter().any(|known| known.key == licence.key)
-        });
-        let mut texts = new.description.iter();
-        has_licence && texts.any(|new| old.description.iter().any(|old| old.text == new.text))
-    }
+fn share_a_text(old: &[Text], new: &[Text]) -> bool {
+    new.iter().any(|new| old.iter().any(|old| old.text == new.text))
+}
+
+/// Returns whether a dataset has a new one's description and licence, as after the same request.
+fn is_described_alike(old: &Resource, new: &Resource) -> bool {
+    let old_licences = vocabulary::licences_of(old);
+    let has_licence = vocabulary::licences_of(new).iter().all(|licence| {
+        old_licences.is_empty() || old_licences.iter().any(|known| known.key == licence.key)
+    });
+    has_licence && share_a_text(&old.description, &new.description)
+}
+
+/// Reports a new edition of an existing dataset among its added values.
+fn added_edition(report: &EditionReport) -> PropertyValue {
+    let mut added = PropertyValue::default();
+    "file".clone_into(&mut added.property);
+    added.value = format!("{}, edition {}", report.name, report.edition.file);
+    added
 }
 
 fn edit(
@@ -171,11 +190,7 @@ impl Publisher {
         plan: Option<EditionPlan>,
     ) -> Result<WrittenEntry, CommitError> {
         let language = options.check.language;
-        let id = match &change {
-            EntryChange::Replace(_, new) => EntityId::of(&self.index.own(), new.iri()),
-            EntryChange::Fields(fields) => fields.id,
-            EntryChange::Patch(id, _) => *id,
-        };
+        let id = change.entry(&self.index.own());
         // A patch removes only what it names, which needs no warning.
         let is_explicit = matches!(change, EntryChange::Patch(..));
         let turn = self.turn().await?;
@@ -216,6 +231,9 @@ impl Publisher {
             (Some(mut plan), entry) => {
                 plan.options.dry_run |= options.dry_run;
                 let (report, position) = Box::pin(turn.commit(entry, id, plan)).await?;
+                changes
+                    .added
+                    .extend((report.is_new && before.is_some()).then(|| added_edition(&report)));
                 warnings.splice(..0, report.more.warnings);
                 position
             }
@@ -226,7 +244,7 @@ impl Publisher {
             id,
             iri: description.iri().to_owned(),
             title: title_of(&description),
-            change,
+            change: change.or(changes.added.first().map(|_| ChangeKind::Changed)),
             warnings,
             position: position.unwrap_or_default(),
         };
@@ -279,7 +297,14 @@ impl Publisher {
     ) -> Result<bool, PublishError> {
         let has_iri = fields.dataset.iri.as_ref().is_some_and(|iri| !iri.trim().is_empty());
         let Some(file) = fields.file.filter(|_| !has_iri) else { return Ok(false) };
-        let has_file = hashes(&self.own_files.signed(&fields.id)?).contains(&file);
-        Ok(!has_file && !fields.describes(published))
+        let files = self.own_files.signed(&fields.id)?;
+        // The same file with another description or licence corrects them.
+        let is_correction =
+            files.iter().filter_map(DataFile::newest).any(|newest| newest.file == file);
+        let old = Resource::of(published);
+        let new = Resource::of(&fields.composed);
+        // A renamed dataset keeps the IRI that its first title gave it.
+        let is_renamed = !share_a_text(&old.title, &new.title);
+        Ok(is_renamed || !(is_correction || is_described_alike(&old, &new)))
     }
 }

@@ -64,7 +64,7 @@ pub enum CommitError {
     #[error("the {0} already exists")]
     Exists(&'static str),
     /// A new dataset has the title of another one.
-    #[error("your agency already has a dataset \"{title}\", with another description or licence")]
+    #[error("your dataset \"{title}\" was created with this title, and is described differently")]
     Taken {
         /// The id of the other dataset.
         id: EntityId,

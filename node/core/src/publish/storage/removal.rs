@@ -24,6 +24,8 @@ use dela_store::CoveredRecords;
 
 use super::own_files::{FileIntent, TrashEntry, hashes};
 use crate::control::command::{Command, request};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::file_schemas;
 use crate::publish::editions::without_files;
 use crate::publish::{
     CommitError, EditionPlan, HeldEdition, Precondition, PublishError, PublishGuard, Publisher,
@@ -226,6 +228,28 @@ impl Publisher {
         request(&self.commands, |reply| Command::Turn { reply }).await.ok_or(PublishError::Stopped)
     }
 
+    /// Fails for a name that still leads visitors to a renamed file, so that the file does not seem to
+    /// be gone. Removing it instead could delete editions that the request did not mean.
+    fn refuse_former_name(&self, dataset: EntityId, name: &str) -> Result<(), PublishError> {
+        let named = DatasetRef { agency: self.index.own(), dataset };
+        let files = self.own_files.signed(&dataset)?;
+        if files.iter().any(|file| file.name == name) {
+            return Ok(());
+        }
+        for file in files {
+            let schemas = file_schemas(&self.index, named, &file.name)?;
+            if schemas
+                .is_some_and(|schemas| schemas.former_names.iter().any(|former| former == name))
+            {
+                return Err(crate::publish::refused(
+                    format!("{name} is still shared, and is now named {}", file.name),
+                    "nothing was removed; use its current name, with an edition to remove only that",
+                ));
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the editions that a request removes, among the shared files and in the trash.
     fn choose(&self, request: &RemovalRequest) -> Result<Vec<Placed>, PublishError> {
         let RemovalRequest { name, edition, is_personal_data, .. } = request;
@@ -255,6 +279,7 @@ impl Publisher {
             chosen.extend(past.into_iter().filter(|(of, ..)| *of == dataset));
         }
         if chosen.is_empty() {
+            self.refuse_former_name(dataset, name)?;
             let what =
                 edition.map_or_else(|| name.clone(), |hash| format!("{name}, edition {hash}"));
             return Err(PublishError::NoFile(what));
