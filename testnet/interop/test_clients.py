@@ -119,6 +119,8 @@ def test_the_next_page_of_posted_sql_stays_on_its_edition(node):
     Path("djup.csv").write_text(TABLE + "Grundet,0\n")
     require(node.dela("put", "djup.csv", "--dataset", dataset, "--yes"))
     assert first["rows"] + json.load(node.request(first["next"]))["rows"] == [[1], [2], [3], [4]]
+    download = node.request(first["next"] + "&_format=csv")
+    assert download.headers["X-Table-Edition"] == first["sources"][0]["version"]
 
 
 def test_the_api_page_has_every_path_and_examples_that_work(node, places):

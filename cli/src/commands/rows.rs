@@ -101,8 +101,8 @@ struct CombinedArgs {
     /// Fail if the result has a warning, other than about licences; implies --complete
     #[arg(long)]
     strict: bool,
-    /// Fail unless a combined table has this version
-    #[arg(long, value_name = "HASH", conflicts_with_all = ["file", "table"])]
+    /// Fail unless a combined table, or the table of --edition, has this version
+    #[arg(long, value_name = "HASH")]
     table_version: Option<String>,
 }
 
@@ -118,6 +118,7 @@ struct Caveats {
     /// The file and the edition of a dataset's table. Nodes up to 0.3.0 do not name them.
     file: Option<String>,
     edition: Option<FileId>,
+    version: Option<String>,
     /// The sources of a combined table.
     #[serde(skip)]
     sources: Option<CombinedSources>,
@@ -226,7 +227,7 @@ impl RowsArgs {
         let client = global.client();
         let name = &self.dataset.id_or_iri(&client)?;
         let CombinedArgs { spec, complete, table_version, .. } = &self.combined;
-        if !(*spec || *complete || table_version.is_some()) {
+        if !(*spec || *complete || (table_version.is_some() && self.edition.is_none())) {
             let id = match &self.dataset {
                 DatasetName::Title(_) => Ok(name.clone()),
                 other => other.resolve(&client),
@@ -342,11 +343,9 @@ impl RowsArgs {
             output.say(&format!("source: {}, edition {edition}", clean(file)));
         }
         if last < page.total {
-            let pin = match (&caveats.sources, caveats.edition) {
-                (Some(sources), _) => format!(" --table-version {}", sources.version),
-                (None, Some(edition)) => format!(" --edition {edition}"),
-                (None, None) => String::new(),
-            };
+            let edition = caveats.edition.map(|hash| format!(" --edition {hash}"));
+            let version = caveats.version.as_ref().map(|hash| format!(" --table-version {hash}"));
+            let pin: String = edition.into_iter().chain(version).collect();
             output.suggest(&format!(
                 "`--offset {last}{pin}` shows the next rows, and `--csv` prints all of them"
             ));

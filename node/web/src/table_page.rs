@@ -9,6 +9,7 @@ use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::table::EDITION;
 use dela_http::request::{blocking, blocking_large, blocking_query};
+use dela_protocol::id::FileId;
 use dela_tables::{QueryError, Wish};
 
 use super::components::layout::{Frame, Masthead};
@@ -68,7 +69,9 @@ impl Opened {
         } else {
             let dataset = id.parse::<DatasetName>()?;
             // A visitor who turns the page stays on the edition, even if a newer one has arrived.
-            if let Some(paged) = question.hash(table::PAGED_FROM)?
+            let pin = question.rest.iter().find(|(name, _)| name == table::PAGED_FROM);
+            if let Some(paged) =
+                pin.and_then(|(_, pin)| pin.split('-').next()?.parse::<FileId>().ok())
                 && app.edition(dataset.clone(), &question).await?.edition.file != paged
             {
                 question.rest.push((EDITION.to_owned(), paged.to_string()));

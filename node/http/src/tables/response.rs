@@ -6,6 +6,7 @@ use std::io::Write;
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use dela_core::tables::{OpenTable, Origin};
+use dela_protocol::id::FileId;
 use dela_tables::Warning;
 
 use crate::error::ApiError;
@@ -29,6 +30,9 @@ const FILE: HeaderName = HeaderName::from_static("x-table-file");
 /// The hash of its edition. `X-Table-Version` is only for combined tables, because released clients
 /// recognise those by it.
 const EDITION: HeaderName = HeaderName::from_static("x-table-edition");
+
+/// The longest list in such a header. Reverse proxies allow 4 KiB for all headers.
+const LIST_BYTES_MAX: usize = 1_024;
 
 /// The maximum size of a response that is built in memory, the same as for a whole catalogue. A
 /// small file can store a value once and use it in many rows.
@@ -65,10 +69,22 @@ pub(crate) fn too_long(limit: &str) -> ApiError {
     )
 }
 
-/// Returns the headers that name the file and the edition of a dataset's table.
+/// Returns the headers that name the files and the editions of a result, except in combined tables.
 pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
-    let Origin::Edition(shared, _) = table.origin() else { return HeaderMap::new() };
-    let facts = [(FILE, url::segment(&shared.name)), (EDITION, shared.edition.file.to_string())];
+    let named = |file: &str, edition: FileId| (url::segment(file), edition.to_string());
+    let (files, editions): (Vec<_>, Vec<_>) = match table.origin() {
+        Origin::Edition(shared, _) => {
+            [named(&shared.name, shared.edition.file)].into_iter().unzip()
+        }
+        Origin::Sql(sql) => {
+            let datasets = sql.sources.iter().filter(|source| source.specification.is_none());
+            let read = datasets.flat_map(|source| &source.rows.editions);
+            read.map(|read| named(&read.file, read.edition)).unzip()
+        }
+        Origin::Combined(_) => return HeaderMap::new(),
+    };
+    let mut facts = vec![(FILE, files.join(", ")), (EDITION, editions.join(", "))];
+    facts.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
     facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
 }
 

@@ -223,10 +223,10 @@ pub(crate) fn left_out(frame: &Frame, count: usize) -> Markup {
 /// The parameter with the [`paging_pin`] of the previous page. Other links do not keep it.
 pub(crate) const PAGED_FROM: &str = "_paged_from";
 
-/// Returns the hash of a file's edition, or the version of any other table.
+/// Returns the version of a table. That of a file begins with the hash of its edition and a hyphen.
 fn paging_pin(table: &OpenTable) -> String {
     match table.origin() {
-        Origin::Edition(shared, _) => shared.edition.file.to_string(),
+        Origin::Edition(shared, _) => format!("{}-{:.8}", shared.edition.file, table.version()),
         Origin::Combined(_) | Origin::Sql(_) => table.version(),
     }
 }
