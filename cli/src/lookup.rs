@@ -59,6 +59,17 @@ impl FromStr for DatasetName {
 }
 
 impl DatasetName {
+    /// Removes `_file` from the URL of a table's page, and returns its value.
+    pub(crate) fn take_file(&mut self) -> Option<String> {
+        let Self::Iri(url) = self else { return None };
+        let (path, query) = url.split('#').next()?.split_once('?')?;
+        let (files, others): (Vec<_>, Vec<_>) =
+            query.split('&').partition(|pair| pair.starts_with("_file="));
+        let encoded = files.first()?.strip_prefix("_file=")?.replace('+', " ");
+        *url = format!("{path}?{}", others.join("&"));
+        Some(percent_encoding::percent_decode_str(&encoded).decode_utf8_lossy().into_owned())
+    }
+
     /// Returns the id or id prefix to send to the node. Any other name is looked up first.
     pub(crate) fn resolve(&self, client: &Client) -> Result<String, Error> {
         let iri = match self {
@@ -68,6 +79,8 @@ impl DatasetName {
         };
         let page = client.datasets_with_iri(iri)?.value;
         match page.datasets.as_slice() {
+            // A title such as "Skola:betyg" has the form of an IRI.
+            [] if !iri.contains('/') && !iri.starts_with("urn:") => find_title(client, iri, None),
             [] => id_in_url(iri)?.ok_or_else(|| {
                 Error::not_found(format!("no dataset has the IRI {iri}")).hint(SEARCH_HINT)
             }),

@@ -37,7 +37,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
             ("schema", "Show or correct a table's columns and types"),
             ("redact", "Mask or leave out parts of a file"),
             ("withdraw", "Withdraw a dataset"),
-            ("trash", "List or restore files that are no longer shared"),
+            ("trash", "List or restore the files of withdrawn or restricted datasets"),
         ],
     ),
     (
@@ -91,7 +91,7 @@ const OPTIONS: &str = "  \
 
 const FIRST_STEPS: &str = "  \
   dela search badvatten
-  dela rows Badvatten --where 'temperatur>20' --csv
+  dela rows Badvatten --where 'grader>20' --csv
   dela put prover.csv --new --title Badvatten --description 'Sommarens prover'
   dela put prover.csv --dataset Badvatten
 

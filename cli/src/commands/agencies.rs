@@ -22,7 +22,8 @@ pub(crate) struct AgenciesArgs {
 impl AgenciesArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
-        let Some(name) = &self.agency else {
+        // Other nouns take the verb `list`.
+        let Some(name) = self.agency.as_ref().filter(|name| *name != "list") else {
             return list(&client, output);
         };
         let id = lookup::agency(&client, name)?;

@@ -36,7 +36,8 @@ pub(crate) struct DiffArgs {
 }
 
 impl DiffArgs {
-    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+    pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        self.file = self.file.or(self.dataset.take_file());
         let client = global.client();
         let table = self.table.map(|index| index.to_string());
         let since = self.since.map(|hash| hash.to_string());

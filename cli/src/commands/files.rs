@@ -35,7 +35,8 @@ struct FileEdition<'a> {
 }
 
 impl FilesArgs {
-    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+    pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        self.name = self.name.or(self.dataset.take_file());
         let client = global.client();
         let mut files = client.dataset(&self.dataset.resolve(&client)?)?.value.files;
         if let Some(name) = &self.name {

@@ -40,7 +40,8 @@ pub(crate) struct GetArgs {
 }
 
 impl GetArgs {
-    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+    pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        self.name = self.name.or(self.dataset.take_file());
         let is_stdout = self.output.as_deref() == Some(Path::new("-"));
         if is_stdout && output.is_json() {
             return Err(Error::usage("--json does not apply to a file that is written to stdout"));

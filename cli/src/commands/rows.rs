@@ -222,7 +222,8 @@ impl FromStr for Condition {
 }
 
 impl RowsArgs {
-    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+    pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        self.file = self.file.or(self.dataset.take_file());
         let format = self.download_format(output)?;
         let client = global.client();
         let name = &self.dataset.id_or_iri(&client)?;
@@ -320,6 +321,9 @@ impl RowsArgs {
         }
         let error = Error::refused("no rows found");
         Err(error.hint(match table {
+            _ if self.conditions.iter().any(|condition| condition.value.contains(',')) => {
+                "to match one of several values, write a condition such as 'kommun in Umeå,Luleå'"
+            }
             _ if !self.words.is_empty() || !self.conditions.is_empty() => {
                 "remove a condition or a word; without any, all rows match"
             }

@@ -40,7 +40,8 @@ pub(crate) struct ShowArgs {
 }
 
 impl ShowArgs {
-    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+    pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        self.dataset.take_file();
         let client = global.client();
         if let Some(format) = self.rdf {
             let id = self.dataset.resolve_full_id(&client)?;

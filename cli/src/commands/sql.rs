@@ -59,8 +59,12 @@ impl SqlArgs {
         ];
         let options: Vec<_> =
             options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect();
-        let answer =
-            output.with_spinner("waiting for the node", || client.sql(&query, &options))?;
+        let answer = output.with_spinner("waiting for the node", || client.sql(&query, &options));
+        let answer = answer.map_err(|error| {
+            let may_lack_table = self.tables.is_empty() && error.status() == Some(400);
+            let hint = "name each table of the query, as in `--table t=DATASET` for `FROM t`";
+            Error::from(error).hints(may_lack_table.then(|| hint.to_owned()))
+        })?;
         let result = &answer.value;
         if let Some(format) = format {
             // A download has no place for the warnings, so it is a second query on the same editions.

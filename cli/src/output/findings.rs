@@ -98,6 +98,9 @@ fn flags(field: Field, command: DescribedBy) -> Option<&'static str> {
         (Field::Licence, _) => "--licence LICENCE",
         (Field::PublisherType, _) => "--publisher-type TYPE",
         (Field::Contact, DescribedBy::Publish) => "--contact-name NAME --contact-email EMAIL",
+        (Field::AccessRights, DescribedBy::Publish) => {
+            "--access-rights public|restricted|non-public"
+        }
         (Field::Themes, DescribedBy::Publish) => "--theme THEME",
         (Field::Keywords, DescribedBy::Publish) => "--keyword 'TEXT@sv'",
         _ => return None,

@@ -68,6 +68,8 @@ fn looks_like_syntax(value: &str) -> bool {
         || value.strip_suffix('%').is_some_and(|rest| rest.ends_with(char::is_alphabetic))
         || [" and ", " or "].iter().any(|word| lowercase.contains(word))
         || lowercase == "null"
+        // A list has no space after its commas, unlike a name.
+        || value.split(',').skip(1).any(|rest| rest.starts_with(char::is_alphabetic))
 }
 
 /// Warns if a column must equal two values, which in a search for datasets means either of them.

@@ -65,6 +65,7 @@ async fn each_part_of_a_query_is_applied_refused_or_named_in_a_warning() {
         ("belopp__differs=0+and+belopp%3C10", 20, vec!["filter-unmatched"]),
         ("belopp__in=1,tre", 1, vec!["filter-unmatched"]),
         ("namn__differs='F1'", 20, vec!["filter-unmatched"]),
+        ("namn__differs=F1,F2", 20, vec!["filter-unmatched"]),
         ("namn=F1&namn=F2", 0, vec!["filters-conflict"]),
         ("namn=", 20, vec!["parameter-ignored"]),
         ("_sort=namn&_sort_desc=belopp", 20, vec!["parameter-ignored"]),
