@@ -13,14 +13,11 @@ from urllib.parse import urlencode
 from urllib.request import urlopen
 
 SCHEMA = """
-PRAGMA foreign_keys = ON;
+PRAGMA secure_delete = ON;
 CREATE TABLE IF NOT EXISTS position (after INTEGER);
 CREATE TABLE IF NOT EXISTS pending (id TEXT PRIMARY KEY);
 CREATE TABLE IF NOT EXISTS datasets (id TEXT PRIMARY KEY, json TEXT);
-CREATE TABLE IF NOT EXISTS rows (
-    dataset TEXT REFERENCES datasets ON DELETE CASCADE,
-    file TEXT, edition TEXT, sheet INTEGER, json TEXT
-);
+CREATE TABLE IF NOT EXISTS rows (dataset TEXT, file TEXT, edition TEXT, sheet INTEGER, json TEXT);
 CREATE INDEX IF NOT EXISTS rows_by_dataset ON rows (dataset);
 """
 
@@ -75,15 +72,21 @@ class Mirror:
 
     def copy(self, dataset_id: str) -> None:
         dataset = self.get_json(f"datasets/{dataset_id}")
-        # The old rows go even if the new ones cannot be fetched, because they may be private.
+        is_listed = dataset and dataset["kind"] == "dataset"
+        files = dataset.get("files", []) if is_listed else []
+        listed = [edition["file"] for file in files for edition in file["editions"]]
+        # Removed editions go even if the new ones cannot be fetched, because they may be private.
         with self.db:
+            removed = "dataset = ? AND edition NOT IN (SELECT value FROM json_each(?))"
+            self.db.execute(f"DELETE FROM rows WHERE {removed}", [dataset_id, json.dumps(listed)])
             self.db.execute("DELETE FROM datasets WHERE id = ?", [dataset_id])
-        with self.db:
-            if dataset and dataset["kind"] == "dataset":
+            if is_listed:
                 values = [dataset_id, json.dumps(dataset)]
                 self.db.execute("INSERT INTO datasets VALUES (?, ?)", values)
-                for file in dataset.get("files", []):
-                    self.copy_file(dataset_id, file["name"], file["editions"][0]["file"])
+        with self.db:
+            self.db.execute("DELETE FROM rows WHERE dataset = ?", [dataset_id])
+            for file in files:
+                self.copy_file(dataset_id, file["name"], file["editions"][0]["file"])
             self.db.execute("DELETE FROM pending WHERE id = ?", [dataset_id])
 
     def copy_file(self, dataset_id: str, name: str, edition: str) -> None:

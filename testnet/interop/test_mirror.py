@@ -53,6 +53,7 @@ def test_the_copy_follows_editions_removals_and_a_rollback(trial):
     require(node.dela("put", "--remove", "f.csv", "--dataset", first, "--personal-data", "--yes"))
     require(node.dela("withdraw", second, "--reason", "Fel", "--yes"))
     assert copied() == {first: 0}
+    assert query("SELECT * FROM rows") == []
 
     trial.stop(node.name)
     shutil.rmtree(node.data)
