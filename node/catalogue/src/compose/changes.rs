@@ -16,14 +16,34 @@ use crate::triples::{DescriptionExt as _, tag_of};
 /// The maximum length of a path, and of a distribution's URL. Both are repeated for many values.
 const LABEL_CHARS_MAX: usize = 300;
 
+/// The properties whose objects are parts of the entry.
+const PARTS: [&str; 4] = [
+    term::DCAT_DISTRIBUTION,
+    term::DCAT_CONTACT_POINT,
+    term::DCTERMS_TEMPORAL,
+    term::VCARD_HAS_TELEPHONE,
+];
+
 /// Returns the values that only one of the descriptions has.
 pub fn between(before: &Description, after: &Description) -> DescriptionChanges {
     let old = values(before);
     let new = values(after);
     let mut changes = DescriptionChanges::default();
-    changes.removed = old.difference(&new).cloned().collect();
-    changes.added = new.difference(&old).cloned().collect();
+    changes.removed = surplus(&old, &new);
+    changes.added = surplus(&new, &old);
     changes
+}
+
+/// How often each value occurs. Two contact points can have the same address.
+type Counts = BTreeMap<PropertyValue, usize>;
+
+/// Returns each value as many times as `these` has more of it than `those`.
+fn surplus(these: &Counts, those: &Counts) -> Vec<PropertyValue> {
+    let repeated = these.iter().flat_map(|(value, count)| {
+        let other = those.get(value).copied().unwrap_or(0);
+        std::iter::repeat_n(value, count.saturating_sub(other))
+    });
+    repeated.cloned().collect()
 }
 
 /// Returns the properties that have fewer values than before. A replaced value is no loss.
@@ -40,8 +60,8 @@ pub fn lost_properties(changes: &DescriptionChanges) -> Vec<String> {
     losses.into_iter().filter(|(_, lost)| *lost > 0).map(|(name, _)| name.to_owned()).collect()
 }
 
-fn values(description: &Description) -> BTreeSet<PropertyValue> {
-    let mut found = BTreeSet::new();
+fn values(description: &Description) -> Counts {
+    let mut found = Counts::new();
     let mut visited = BTreeSet::from([description.entity()]);
     let mut queue = VecDeque::from([(description.entity(), PropertyValue::default())]);
     while let Some((node, parent)) = queue.pop_front() {
@@ -54,9 +74,7 @@ fn values(description: &Description) -> BTreeSet<PropertyValue> {
                 let is_distribution = property.predicate == term::DCAT_DISTRIBUTION;
                 let part = object.as_node().filter(|part| description.subject(part).is_some());
                 // The IRI of such a part only names it. Other IRIs, such as a theme's, are values.
-                let is_own_part = part.is_some()
-                    && (is_distribution
-                        || object.text().is_some_and(|iri| iri.starts_with(description.iri())));
+                let is_own_part = part.is_some() && PARTS.contains(&&*property.predicate);
                 if let Some(part) = part.filter(|part| visited.insert(part.clone())) {
                     if is_distribution {
                         let url = urls_of(description, &part).first().copied();
@@ -67,7 +85,7 @@ fn values(description: &Description) -> BTreeSet<PropertyValue> {
                 if let Some(text) = object.text().filter(|_| !is_own_part) {
                     text.clone_into(&mut value.value);
                     value.language = tag_of(object).map(str::to_owned);
-                    found.insert(value);
+                    *found.entry(value).or_default() += 1;
                 }
             }
         }

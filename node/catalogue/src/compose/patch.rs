@@ -28,7 +28,7 @@ pub struct Editor<'a> {
 }
 
 /// Returns the change that sets the fields to which `dataset` gives a value.
-pub fn stated_fields(dataset: &NewDataset) -> DatasetPatch {
+fn stated_fields(dataset: &NewDataset) -> DatasetPatch {
     fn list<T: Clone>(values: &[T]) -> Option<Vec<T>> {
         (!values.is_empty()).then(|| values.to_vec())
     }
@@ -54,6 +54,23 @@ impl<'a> Editor<'a> {
         Self { before, entry: before.entity(), graph }
     }
 
+    /// Sets the fields to which `dataset` gives a value.
+    pub fn state(&mut self, dataset: &NewDataset) -> Result<(), ComposeError> {
+        self.apply_stated(stated_fields(dataset))
+    }
+
+    /// Applies the fields of a [`NewDataset`], whose one contact point replaces several.
+    fn apply_stated(&mut self, mut patch: DatasetPatch) -> Result<(), ComposeError> {
+        if self.parts(term::DCAT_CONTACT_POINT).len() > 1 {
+            patch.contact_name.take_if(|name| name.is_empty());
+            patch.contact_email.take_if(|address| address.is_empty());
+            if patch.contact_name.is_some() || patch.contact_email.is_some() {
+                self.set(term::DCAT_CONTACT_POINT, []);
+            }
+        }
+        self.apply(&patch)
+    }
+
     /// Replaces every field that a [`NewDataset`] has, and keeps all other properties.
     pub fn restate(&mut self, dataset: &NewDataset) -> Result<(), ComposeError> {
         for property in [term::DCTERMS_TITLE, term::DCTERMS_DESCRIPTION, term::DCTERMS_LICENSE] {
@@ -65,14 +82,15 @@ impl<'a> Editor<'a> {
         patch.distribution.get_or_insert_default();
         patch.licence.get_or_insert_default();
         patch.landing_page.get_or_insert_default();
-        // No field can state a telephone number, and it needs the rest of its contact point.
-        let has_telephone =
-            |contact: &Node| !self.before.objects(contact, term::VCARD_HAS_TELEPHONE).is_empty();
-        if !self.parts(term::DCAT_CONTACT_POINT).iter().any(has_telephone) {
+        // A property without a field, such as a telephone number, needs the rest of its contact point.
+        let contacts = self.parts(term::DCAT_CONTACT_POINT);
+        let with_field = [term::RDF_TYPE, term::VCARD_FN, term::VCARD_HAS_EMAIL];
+        let mut details = self.graph.triples.iter().filter(|(node, ..)| contacts.contains(node));
+        if details.all(|(_, property, _)| with_field.contains(&property.as_str())) {
             patch.contact_name.get_or_insert_default();
             patch.contact_email.get_or_insert_default();
         }
-        self.apply(&patch)
+        self.apply_stated(patch)
     }
 
     /// Applies a change.
@@ -177,12 +195,21 @@ impl<'a> Editor<'a> {
                 .or_else(|| main_language.clone()),
         };
         let changed: Vec<Text> = changed.iter().map(with_language).collect();
-        values.retain(|value| {
-            // A text without a language is normally Swedish.
-            let language = tag_of(value).unwrap_or("sv");
-            let mut languages = changed.iter().map(|text| text.language.as_deref().unwrap_or("sv"));
-            !languages.any(|changed| changed.eq_ignore_ascii_case(language))
-        });
+        let untagged = changed.iter().find(|text| text.language.is_none());
+        let all_are_tagged = values.len() > 1 && values.iter().all(|old| tag_of(old).is_some());
+        if let Some(text) = untagged.filter(|_| all_are_tagged) {
+            let expected = "marked with a language, and the dataset has several translations";
+            return Err(invalid(field, &text.text, expected));
+        }
+        for text in &changed {
+            let language = text.language.as_deref();
+            // `en` replaces `en-gb`, unless the dataset has both.
+            if values.iter().any(|old| tag_of(old) == language) {
+                values.retain(|old| tag_of(old) != language);
+            } else {
+                values.retain(|old| base_language(tag_of(old)) != base_language(language));
+            }
+        }
         values.extend(texts(field, &changed)?.iter().map(Text::to_object));
         if values.is_empty() || changed.is_empty() {
             return Err(ComposeError::Missing { field });
@@ -212,15 +239,34 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// Changes the first contact point, and removes it if it then has neither a name nor an address.
+    /// Changes the only contact point. An empty name and an empty address remove all of them.
     fn change_contact(&mut self, patch: &DatasetPatch) -> Result<(), ComposeError> {
-        if patch.contact_name.is_none() && patch.contact_email.is_none() {
-            return Ok(());
-        }
         let link = term::DCAT_CONTACT_POINT;
-        let contact = match self.parts(link).into_iter().next() {
-            Some(contact) => contact,
-            None => self.graph.part(&self.entry, link, term::VCARD_ORGANIZATION, "contact"),
+        let is_blank = |text: &str| text.trim().is_empty();
+        let (field, value) = match (&patch.contact_name, &patch.contact_email) {
+            (None, None) => return Ok(()),
+            (Some(name), Some(address)) if is_blank(name) && is_blank(address) => {
+                self.set(link, []);
+                return Ok(());
+            }
+            (Some(name), _) => ("contact_name", name),
+            (None, Some(address)) => ("contact_email", address),
+        };
+        let contact = match self.parts(link).as_slice() {
+            [] => {
+                let new = self.graph.part(&self.entry, link, term::VCARD_ORGANIZATION, "contact");
+                // A contact point that was just removed may have had this IRI.
+                let triples = &mut self.graph.triples;
+                triples.retain(|(node, property, _)| *node != new || property == term::RDF_TYPE);
+                new
+            }
+            [only] => only.clone(),
+            _ => {
+                let expected = "enough to choose among the dataset's several contact points; \
+                                publish the description as RDF, or first remove them all by \
+                                clearing both the name and the email address";
+                return Err(invalid(field, value, expected));
+            }
         };
         if let Some(name) = &patch.contact_name {
             self.set_on(&contact, term::VCARD_FN, given(Some(name)).map(Object::plain));
@@ -229,8 +275,8 @@ impl<'a> Editor<'a> {
             let iri = given(Some(address)).map(mailto).transpose()?;
             self.set_on(&contact, term::VCARD_HAS_EMAIL, iri.map(Object::Iri));
         }
-        let lacks = |property| self.values(&contact, property).is_empty();
-        if lacks(term::VCARD_FN) && lacks(term::VCARD_HAS_EMAIL) {
+        let mut triples = self.graph.triples.iter();
+        if !triples.any(|(node, property, _)| *node == contact && property != term::RDF_TYPE) {
             self.set(link, []);
         }
         Ok(())
@@ -249,6 +295,9 @@ impl<'a> Editor<'a> {
         }
         let common_licence = self.common_licence(&earlier);
         for new in patch.distribution.iter().flatten().chain(&patch.add_distribution) {
+            if self.keep_distributions(new, &earlier, patch.add_distribution.contains(new))? {
+                continue;
+            }
             let node = self.add_distribution(new, &earlier)?;
             if self.values(&node, term::DCTERMS_LICENSE).is_empty() {
                 self.set_on(&node, term::DCTERMS_LICENSE, common_licence.clone());
@@ -278,24 +327,54 @@ impl<'a> Editor<'a> {
         licences.all(|other| other == first).then_some(first)
     }
 
+    /// Returns a distribution, and a description that has nothing else.
+    fn compose_distribution(
+        &self,
+        new: &NewDistribution,
+    ) -> Result<(Node, Description), ComposeError> {
+        let mut stated = Composer { triples: Vec::new(), iri: self.graph.iri.clone() };
+        let node = stated.distribution(&self.entry, new, None)?;
+        Ok((node, Description::new(&stated.iri, stated.triples)?))
+    }
+
+    /// Keeps the earlier distributions that `new` describes. Returns whether there are any.
+    fn keep_distributions(
+        &mut self,
+        new: &NewDistribution,
+        earlier: &[Node],
+        is_addition: bool,
+    ) -> Result<bool, ComposeError> {
+        let (node, stated) = self.compose_distribution(new)?;
+        let before = self.before;
+        let titles = stated.objects(&node, term::DCTERMS_TITLE);
+        // A replacement may be meant to correct the spelling of a format.
+        let formats = if is_addition { format_keys } else { formats_of };
+        let is_described = |old: &&Node| {
+            urls_of(before, old) == urls_of(&stated, &node)
+                && formats(before, old) == formats(&stated, &node)
+                && (titles.is_empty() || before.objects(old, term::DCTERMS_TITLE) == titles)
+        };
+        let described: Vec<&Node> = earlier.iter().filter(is_described).collect();
+        for old in &described {
+            self.graph.add(&self.entry, term::DCAT_DISTRIBUTION, object_of(old));
+        }
+        Ok(!described.is_empty())
+    }
+
     /// Adds a distribution, with the further properties of the earlier one that had its URL.
     fn add_distribution(
         &mut self,
         new: &NewDistribution,
         earlier: &[Node],
     ) -> Result<Node, ComposeError> {
-        let mut stated = Composer { triples: Vec::new(), iri: self.graph.iri.clone() };
-        let node = stated.distribution(&self.entry, new, None)?;
-        let stated = Description::new(&stated.iri, stated.triples)?;
+        let (node, stated) = self.compose_distribution(new)?;
         self.graph.triples.retain(|(subject, ..)| *subject != node);
         self.graph.triples.extend(stated.owned_triples());
 
         let before = self.before;
         let urls = urls_of(&stated, &node);
         let has_same_data = |old: &Node| urls_of(before, old).first() == urls.first();
-        let has_same_format = |old: &Node| {
-            before.objects(old, term::DCTERMS_FORMAT) == stated.objects(&node, term::DCTERMS_FORMAT)
-        };
+        let has_same_format = |old: &Node| format_keys(before, old) == format_keys(&stated, &node);
         let predecessor = earlier
             .iter()
             .filter(|old| urls_of(before, old).iter().any(|url| urls.contains(url)))
@@ -323,10 +402,31 @@ pub(super) fn urls_of<'d>(description: &'d Description, distribution: &Node) -> 
     urls.filter_map(Object::text).collect()
 }
 
+/// Returns the formats of a distribution, written as a field with the same text would give them.
+fn formats_of(description: &Description, distribution: &Node) -> Vec<Object> {
+    let formats = description.objects(distribution, term::DCTERMS_FORMAT).iter();
+    formats.filter_map(Object::text).map(super::values::format).collect()
+}
+
+/// Returns the formats of a distribution, with one value for all spellings of a known format.
+fn format_keys(description: &Description, distribution: &Node) -> Vec<Object> {
+    let key = |format: Object| {
+        format.text().and_then(vocabulary::format_key).map_or(format, Object::plain)
+    };
+    formats_of(description, distribution).into_iter().map(key).collect()
+}
+
 /// Returns the language of the text that one without a language replaces: the only one, or Swedish.
 fn main_language(values: &[Object]) -> Option<String> {
     let mut languages = values.iter().filter_map(tag_of);
-    languages.find(|language| values.len() == 1 || *language == "sv").map(str::to_owned)
+    languages
+        .find(|language| values.len() == 1 || base_language(Some(language)) == "sv")
+        .map(str::to_owned)
+}
+
+/// Returns a language tag without its region. A text without a language is normally Swedish.
+fn base_language(tag: Option<&str>) -> &str {
+    tag.and_then(|tag| tag.split('-').next()).unwrap_or("sv")
 }
 
 fn frequency_iri(typed: &str) -> Result<String, ComposeError> {

@@ -151,9 +151,15 @@ async fn a_new_dataset_with_a_file_can_be_repeated_but_replaces_no_other() {
     assert_eq!((&repeated["change"], &repeated["removed"]), (&json!("changed"), &Value::Null));
     assert_eq!(create("Biblioteket", 22).await.status, 409);
     assert_eq!(create("Biblioteket", 20).await.status, 409, "an earlier edition is no correction");
+    ok(&patch(&node, &dataset, json!({"description": swedish("Grundskolan")})).await);
+    for rows in [21, 22] {
+        let report = ok(&create("Skolan", rows).await);
+        assert_eq!(report["removed"], Value::Null);
+        assert!(each(&report["warnings"], "rule").contains(&"edit-kept"), "{report}");
+    }
     ok(&patch(&node, &dataset, json!({"title": swedish("Statistik 2025")})).await);
     assert_eq!(create("Skolan", 23).await.status, 409);
-    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 21);
+    assert_eq!(read(&node, &format!("{dataset}/rows")).await["total"], 22);
 }
 
 #[tokio::test]
@@ -196,4 +202,58 @@ async fn a_removal_by_a_former_name_does_not_look_done() {
     let answer = call(&node, "DELETE", &format!("{dataset}/files?name=f.csv")).await;
     assert_eq!(answer.status, 422);
     assert!(answer.text().contains("g.csv"), "{}", answer.text());
+}
+
+/// Publishes a dataset as Turtle, and returns its path.
+async fn publish_turtle(node: &Node, turtle: String) -> String {
+    let report = ok(&change(node, "POST", DATASETS, &TURTLE, turtle).await);
+    format!("{DATASETS}/{}", report["id"].as_str().unwrap())
+}
+
+#[tokio::test]
+async fn a_field_never_picks_one_of_several_contact_points() {
+    let node = node();
+    let contact = |name| {
+        let vcard = "http://www.w3.org/2006/vcard/ns#";
+        format!(
+            "dcat:contactPoint [ <{vcard}fn> '{name}' ; <{vcard}hasEmail> <mailto:a@provby.example> ] ;"
+        )
+    };
+    let dataset = publish_turtle(&node, turtle(&(contact("Arkiv") + &contact("Inköp")))).await;
+    for body in [json!({"contact_email": null}), json!({"contact_name": "Kansli"})] {
+        assert_eq!(patch(&node, &dataset, body).await.status, 422);
+    }
+    let mut nightly = fields();
+    assert_eq!(ok(&change(&node, "POST", DATASETS, &[], &nightly).await)["removed"], Value::Null);
+
+    nightly["contact_name"] = json!("Arkiv");
+    nightly["contact_email"] = json!("a@provby.example");
+    let report = ok(&change(&node, "POST", DATASETS, &[], &nightly).await);
+    assert_eq!(each(&report["removed"], "value"), ["mailto:a@provby.example", "Inköp"]);
+}
+
+#[tokio::test]
+async fn a_title_replaces_its_regional_variant_or_must_name_its_language() {
+    let node = node();
+    let title = json!({"title": [{"text": "Reskontra"}]});
+    let translated = turtle("dct:title 'Invoices'@en ;");
+    let dataset = publish_turtle(&node, translated.replace("@sv", "@sv-SE")).await;
+    let report = ok(&patch(&node, &dataset, title.clone()).await);
+    assert_eq!(each(&report["removed"], "value"), ["Fakturor"]);
+
+    publish_turtle(&node, translated.replace("@sv", "@fi")).await;
+    assert_eq!(patch(&node, &dataset, title).await.status, 422);
+}
+
+#[tokio::test]
+async fn a_known_link_is_not_added_twice_and_a_link_to_the_dataset_counts_as_a_value() {
+    let node = node();
+    let links = format!(
+        "dcat:landingPage <{IRI}> ; dcat:distribution [ dcat:accessURL <{IRI}> ; dct:format 'CSV' ] ;"
+    );
+    let dataset = publish_turtle(&node, turtle(&links)).await;
+    let known = json!({"add_distribution": [{"access_url": IRI, "format": "csv"}]});
+    assert_eq!(ok(&patch(&node, &dataset, known).await)["change"], Value::Null);
+    let report = ok(&patch(&node, &dataset, json!({"landing_page": null})).await);
+    assert_eq!(each(&report["removed"], "property"), ["landing_page"]);
 }

@@ -33,6 +33,24 @@ pub(crate) fn shrink(shrink: &PublishError, language: Language) -> Option<Findin
     Some(Finding { severity: Severity::Error, ..warning })
 }
 
+/// Returns the warning that a repeated request left an edited description as it is.
+pub(crate) fn edit_kept(iri: &str, language: Language) -> Finding {
+    finding(
+        "edit-kept",
+        iri,
+        localised(
+            language,
+            "beskrivningen har ändrats sedan samma fält senast skickades, och ändringen behölls"
+                .to_owned(),
+            "the description was edited after these fields were last sent, and the edit was kept"
+                .to_owned(),
+        ),
+        words("en upprepad begäran delar bara filen", "a repeated request only shares the file"),
+        words("ändra beskrivningen med `dela edit`", "change the description with `dela edit`"),
+        language,
+    )
+}
+
 /// Returns the warning that a source will overwrite a manual change to an entry.
 pub(crate) fn kept(source: &str, iri: &str, language: Language) -> Finding {
     finding(

@@ -4,12 +4,15 @@
 //! - A change is merged with the published description under the publishing lock.
 //! - Fields lift a restriction only by stating other access rights.
 //! - A file for a new dataset never replaces another dataset that has the same title.
+//! - Repeating a request with a file undoes no later edit.
 //! - The report lists every value that was removed.
+
+use std::io;
 
 use dela_catalogue::check::{self, CheckOptions};
 use dela_catalogue::compose::ComposeError;
 use dela_catalogue::compose::changes;
-use dela_catalogue::compose::patch::{Editor, stated_fields};
+use dela_catalogue::compose::patch::Editor;
 use dela_catalogue::vocabulary::{self, is_restricted};
 use dela_protocol::api::{
     ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, NewDataset,
@@ -42,6 +45,17 @@ pub enum EntryChange {
 }
 
 impl EntryChange {
+    /// Returns a hash of the fields that come with a file, which identifies a repeated request.
+    fn fields_hash(&self) -> io::Result<Option<String>> {
+        match self {
+            Self::Fields(fields) if fields.file.is_some() => {
+                let json = serde_json::to_vec(&(&fields.dataset, &fields.details))?;
+                Ok(Some(blake3::hash(&json).to_string()))
+            }
+            _ => Ok(None),
+        }
+    }
+
     fn entry(&self, agency: &AgencyId) -> EntityId {
         match self {
             Self::Replace(_, description) => EntityId::of(agency, description.iri()),
@@ -90,6 +104,14 @@ pub struct WrittenEntry {
     pub version: Option<String>,
 }
 
+/// The entry that results from a change.
+struct Resolved {
+    kind: RecordKind,
+    description: Description,
+    /// Whether repeated fields were left out because they would undo an edit.
+    keeps_edit: bool,
+}
+
 impl DatasetFields {
     /// Returns the description that results from these fields and the published one.
     fn merged(&self, published: Option<&Description>) -> Result<Description, PublishError> {
@@ -104,7 +126,7 @@ impl DatasetFields {
         let edited = edit(published.unwrap_or(&self.composed), |editor| {
             match (published, self.file) {
                 (None, _) => {}
-                (Some(_), Some(_)) => editor.apply(&stated_fields(&self.dataset))?,
+                (Some(_), Some(_)) => editor.state(&self.dataset)?,
                 (Some(_), None) => editor.restate(&self.dataset)?,
             }
             editor.take_publisher(&self.composed, details.publisher.is_some());
@@ -193,12 +215,13 @@ impl Publisher {
         let id = change.entry(&self.index.own());
         // A patch removes only what it names, which needs no warning.
         let is_explicit = matches!(change, EntryChange::Patch(..));
+        let fields_hash = change.fields_hash().map_err(PublishError::from)?;
         let turn = self.turn().await?;
         turn.require(&options.precondition, &DatasetName::Id(id), None).await?;
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
         let resolved = self.blocking(move |this| Ok(this.resolve(change, published)));
-        let (kind, description) = resolved.await??;
+        let Resolved { kind, description, keeps_edit } = resolved.await??;
         let findings = check::description(kind, &description, options.check);
         if options.strict {
             refuse_errors(&findings, options.check.profile)?;
@@ -223,6 +246,7 @@ impl Publisher {
         }
         changes.dry_run = options.dry_run;
         warnings.extend(identity_numbers::warning(&description, language));
+        warnings.extend(keeps_edit.then(|| messages::edit_kept(description.iri(), language)));
         warnings.extend(findings);
         let keeper = self.shares.keeper(&id);
         warnings.extend(keeper.map(|source| messages::kept(&source, description.iri(), language)));
@@ -240,6 +264,9 @@ impl Publisher {
             (None, Some(entry)) if !options.dry_run => Some(turn.send(vec![entry]).await?.position),
             (None, _) => turn.position().await?,
         };
+        if fields_hash.is_some() && !options.dry_run {
+            self.remember_fields(id, fields_hash).await?;
+        }
         let base = PublishReport {
             id,
             iri: description.iri().to_owned(),
@@ -250,6 +277,22 @@ impl Publisher {
         };
         let version = self.blocking(move |this| this.versions(&id, None)).await?.into_iter().next();
         Ok(WrittenEntry { report: Extended { base, more: changes }, version })
+    }
+
+    /// Stores the hash of the fields that came with a file. The caller holds the publishing lock.
+    async fn remember_fields(
+        &self,
+        id: EntityId,
+        hash: Option<String>,
+    ) -> Result<(), PublishError> {
+        self.blocking(move |this| Ok(this.guards.update(&id, |guard| guard.last_fields = hash)?))
+            .await
+    }
+
+    /// Returns whether the dataset's last request with fields and a file had the same fields.
+    fn is_repeated(&self, change: &EntryChange) -> Result<bool, PublishError> {
+        let Some(hash) = change.fields_hash()? else { return Ok(false) };
+        Ok(self.guards.read(&change.entry(&self.index.own()))?.last_fields == Some(hash))
     }
 
     /// Returns the kind and the description of a published entry, even a hidden one. Reads the disk.
@@ -269,24 +312,30 @@ impl Publisher {
         &self,
         change: EntryChange,
         published: Option<(RecordKind, Description)>,
-    ) -> Result<(RecordKind, Description), CommitError> {
+    ) -> Result<Resolved, CommitError> {
+        let is_repeated = self.is_repeated(&change)?;
+        let mut keeps_edit = false;
         let dataset = published.filter(|(kind, _)| *kind == RecordKind::Dataset);
         let description = match (change, dataset) {
-            (EntryChange::Replace(kind, description), _) => return Ok((kind, description)),
+            (EntryChange::Replace(kind, description), _) => {
+                return Ok(Resolved { kind, description, keeps_edit });
+            }
             (EntryChange::Patch(_, patch), Some((_, published))) => patched(&published, &patch)?,
             (EntryChange::Patch(id, _), None) => return Err(PublishError::NoDataset(id).into()),
             (EntryChange::Fields(fields), Some((_, published))) => {
-                if self.is_taken(&fields, &published)? {
+                if self.is_taken(&fields, &published, is_repeated)? {
                     return Err(CommitError::Taken { id: fields.id, title: title_of(&published) });
                 }
-                fields.merged(Some(&published))?
+                let merged = fields.merged(Some(&published))?;
+                keeps_edit = is_repeated && merged != published;
+                if keeps_edit { published } else { merged }
             }
             // A withdrawal does not lift a restriction either.
             (EntryChange::Fields(fields), None) => {
                 fields.merged(self.own_files.last_restriction(&fields.id)?.as_ref())?
             }
         };
-        Ok((RecordKind::Dataset, description))
+        Ok(Resolved { kind: RecordKind::Dataset, description, keeps_edit })
     }
 
     /// Returns whether a file for a new dataset only shares its title with a published one.
@@ -294,6 +343,7 @@ impl Publisher {
         &self,
         fields: &DatasetFields,
         published: &Description,
+        is_repeated: bool,
     ) -> Result<bool, PublishError> {
         let has_iri = fields.dataset.iri.as_ref().is_some_and(|iri| !iri.trim().is_empty());
         let Some(file) = fields.file.filter(|_| !has_iri) else { return Ok(false) };
@@ -305,6 +355,6 @@ impl Publisher {
         let new = Resource::of(&fields.composed);
         // A renamed dataset keeps the IRI that its first title gave it.
         let is_renamed = !share_a_text(&old.title, &new.title);
-        Ok(is_renamed || !(is_correction || is_described_alike(&old, &new)))
+        Ok(is_renamed || !(is_repeated || is_correction || is_described_alike(&old, &new)))
     }
 }

@@ -55,6 +55,9 @@ pub(crate) struct Guard {
     pub(crate) settings: GuardSettings,
     /// By file name.
     pub(crate) doubtful: BTreeMap<String, DoubtfulFile>,
+    /// The hash of the last fields that came together with a file, as from `dela put --new`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) last_fields: Option<String>,
 }
 
 impl Guard {
