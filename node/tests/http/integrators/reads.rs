@@ -63,7 +63,7 @@ async fn each_part_of_a_query_is_applied_refused_or_named_in_a_warning() {
     let (node, dataset) = node_with_table().await;
     for (query, total, warnings) in [
         ("belopp__differs=0+and+belopp%3C10", 20, vec!["filter-unmatched"]),
-        ("belopp__in=1,tre", 1, vec!["filter-unmatched"]),
+        ("belopp__in=1,fyra", 1, vec!["filter-unmatched"]),
         ("namn__differs='F1'", 20, vec!["filter-unmatched"]),
         ("namn__differs=F1,F2", 20, vec!["filter-unmatched"]),
         ("namn=F1&namn=F2", 0, vec!["filters-conflict"]),
@@ -81,7 +81,8 @@ async fn each_part_of_a_query_is_applied_refused_or_named_in_a_warning() {
             "{query}"
         );
         let strict = get(&node, &format!("{path}&_strict")).await;
-        assert_eq!(strict.status, if warnings.is_empty() { 200 } else { 409 }, "{query}");
+        let is_accepted = warnings.iter().all(|code| *code == "parameter-ignored");
+        assert_eq!(strict.status, if is_accepted { 200 } else { 409 }, "{query}");
     }
     for query in ["rows?_file=f.csv&_file=g.csv", "rows.csv?_format=xlsx", "rows?_strict=maybe"] {
         assert_eq!(get(&node, &format!("{dataset}/{query}")).await.status, 400, "{query}");

@@ -43,7 +43,6 @@ pub(crate) async fn respond(
 ) -> ApiResult<Response> {
     question.require_version(&table)?;
     let mut request = question.request(&table)?;
-    request.warnings = question.ignored();
     if options.is_strict {
         let table = table.clone();
         let request = request.clone();
@@ -51,6 +50,8 @@ pub(crate) async fn respond(
             return Err(doubt.into());
         }
     }
+    // A form sends its unused fields empty, so these are no error with `_strict`.
+    request.warnings = question.ignored();
     let has_limit = question.non_empty_pairs().any(|(name, _)| matches!(name, "_limit" | "_size"));
     if options.format.is_none() && !matches!(table.origin(), Origin::Sql(_)) {
         request.query.limit = request.query.limit.min(rows_max(width(&table, &request)));
