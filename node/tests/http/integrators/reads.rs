@@ -21,6 +21,12 @@ async fn the_next_page_stays_on_its_edition_in_every_interface() {
     ] {
         links.push(read(&node, &path).await.pointer(next).unwrap().as_str().unwrap().to_owned());
     }
+    let search = format!("/api/3/action/datastore_search?resource_id={resource}&limit=10");
+    let first = read(&node, &format!("{search}&include_next_page=true")).await;
+    let next_page = &first["result"]["next_page"];
+    for filters in [json!(next_page), json!({"$and": [{"belopp": {"gt": 0}}, next_page]})] {
+        links.push(format!("{search}&filters={}", filters.to_string().replace('"', "%22")));
+    }
     let csv = get(&node, &format!("{dataset}/rows.csv?_limit=10")).await;
     assert_eq!(csv.header("x-table-file"), "f.csv");
     assert_eq!(

@@ -66,10 +66,10 @@ pub(super) async fn table(
         Ok::<_, core::convert::Infallible>(found)
     };
     let (dataset, file) = blocking(find).await??;
-    let edition = arguments.text(EDITION)?.map(|hash| (EDITION.to_owned(), hash));
+    let edition = filters::pin(arguments, EDITION)?.map(|hash| (EDITION.to_owned(), hash));
     let question = TableRequest { file: Some(file), table: 0, rest: Vec::from_iter(edition) };
     let (_, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
-    table.require_version(arguments.text(VERSION)?).map_err(ApiError::from)?;
+    table.require_version(filters::pin(arguments, VERSION)?).map_err(ApiError::from)?;
     Ok(table)
 }
 
@@ -115,7 +115,7 @@ fn search(table: &TableFile, pins: &[(String, String)], arguments: &Arguments) -
     }
     let mut head = head(arguments, pins, &selection, offset, limit)?;
     if arguments.flag("include_next_page", false)?
-        && let Some(filter) = next_page(&selection, export.last_row)?
+        && let Some(filter) = next_page(&selection, pins, export.last_row)?
     {
         head["next_page"] = filter;
     }
@@ -178,6 +178,7 @@ fn head(
 /// Returns the filter that selects the rows after the last one of a page, if it has any.
 fn next_page(
     selection: &RowSelection<'_>,
+    pins: &[(String, String)],
     last_row: Option<u32>,
 ) -> Result<Option<Value>, Failure> {
     let descending = selection.id_descends.ok_or_else(|| {
@@ -185,7 +186,12 @@ fn next_page(
         Failure::Validation("include_next_page", why.to_owned())
     })?;
     let operator = if descending { "lt" } else { "gt" };
-    Ok(last_row.map(|row| json!({ "_id": { operator: field::id_of(row) } })))
+    let Some(row) = last_row else { return Ok(None) };
+    let mut condition = json!({ operator: field::id_of(row) });
+    for (name, value) in pins.iter().filter(|(name, _)| filters::is_pin(name)) {
+        condition[name] = json!(value);
+    }
+    Ok(Some(json!({ "_id": condition })))
 }
 
 fn records_format(arguments: &Arguments) -> Result<RecordsFormat, Failure> {

@@ -6,6 +6,7 @@
 //! Invariant: a filter is parsed completely, within limits, before any row is examined.
 
 use core::ops::{Range, RangeInclusive};
+use std::borrow::Cow;
 
 use dela_tables::{
     BETWEEN, Column, Comparison, Filter, Query, QueryError, RowSet, Table, TableFile,
@@ -16,6 +17,7 @@ use super::field::{self, Field};
 use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::{Arguments, as_text};
 use crate::request::shown;
+use crate::request::table::{EDITION, VERSION};
 
 /// The most comparisons and the deepest nesting, as in CKAN. Each comparison reads one column, and
 /// a list of values counts as one.
@@ -34,16 +36,8 @@ pub(super) enum Condition<'t> {
 impl<'t> Condition<'t> {
     /// Parses `filters`.
     pub(super) fn read(table: &'t Table, arguments: &Arguments) -> Result<Self, Failure> {
-        let parsed: Value;
-        let value = match arguments.value("filters") {
-            Some(Value::String(text)) => {
-                parsed = serde_json::from_str(text).map_err(|_| invalid("Cannot parse JSON"))?;
-                &parsed
-            }
-            other => other.unwrap_or(&Value::Null),
-        };
         let mut parser = Parser { table, comparisons: 0 };
-        match value {
+        match &*filters(arguments)? {
             Value::Array(members) if !members.is_empty() => parser.alternatives(members, 0),
             Value::Null | Value::Array(_) => Ok(Self::All(Vec::new())),
             other => parser.object(other, 0),
@@ -98,6 +92,41 @@ impl<'t> Condition<'t> {
             }
         })
     }
+}
+
+fn filters(arguments: &Arguments) -> Result<Cow<'_, Value>, Failure> {
+    match arguments.value("filters") {
+        Some(Value::String(text)) => {
+            serde_json::from_str(text).map_err(|_| invalid("Cannot parse JSON"))
+        }
+        other => Ok(Cow::Borrowed(other.unwrap_or(&Value::Null))),
+    }
+}
+
+/// Returns whether a key beside a field's operators names the table's edition or version.
+pub(super) fn is_pin(key: &str) -> bool {
+    [EDITION, VERSION].contains(&key)
+}
+
+/// Returns the edition or the version that a request names: as an argument, or in a `next_page`
+/// anywhere in its filters.
+pub(super) fn pin(arguments: &Arguments, name: &'static str) -> Result<Option<String>, Failure> {
+    let mut found = arguments.text(name)?;
+    let filters = filters(arguments)?;
+    // Each value comes with whether it is the condition on a field, whose keys are not columns.
+    let mut pending = vec![(&*filters, false)];
+    while let Some((value, is_on_field)) = pending.pop() {
+        pending.extend(value.as_array().into_iter().flatten().map(|member| (member, is_on_field)));
+        if !is_on_field {
+            let members = value.as_object().into_iter().flatten();
+            pending.extend(members.map(|(key, member)| (member, key != "$or" && key != "$and")));
+        } else if let Some(named) = value.get(name).map(as_text)
+            && *found.get_or_insert_with(|| named.clone()) != named
+        {
+            return Err(invalid(format!("The request has two different values for {name}")));
+        }
+    }
+    Ok(found)
 }
 
 /// Returns the indices of the rows with these values of `_id`.
@@ -168,11 +197,12 @@ impl<'t> Parser<'t> {
     /// Parses the condition on one field: a value, an object of operators, or a list of either.
     fn field(&mut self, field: Field<'t>, value: &Value) -> Result<Condition<'t>, Failure> {
         match value {
-            Value::Object(operators) if operators.is_empty() => {
+            Value::Object(operators) if operators.keys().all(|name| is_pin(name)) => {
                 Err(invalid(format!("The filter on {} has no operator", shown(field.name()))))
             }
             Value::Object(operators) => {
-                let all = operators.iter().map(|(name, value)| self.operator(field, name, value));
+                let operators = operators.iter().filter(|(name, _)| !is_pin(name));
+                let all = operators.map(|(name, value)| self.operator(field, name, value));
                 Ok(Condition::All(all.collect::<Result<_, _>>()?))
             }
             Value::Array(members) => {
