@@ -324,6 +324,9 @@ impl RowsArgs {
             _ if self.conditions.iter().any(|condition| condition.value.contains(',')) => {
                 "to match one of several values, write a condition such as 'kommun in Umeå,Luleå'"
             }
+            _ if self.words.iter().any(|word| word.contains(['=', '<', '>'])) => {
+                "words are searched for as text; put --where before a condition"
+            }
             _ if !self.words.is_empty() || !self.conditions.is_empty() => {
                 "remove a condition or a word; without any, all rows match"
             }

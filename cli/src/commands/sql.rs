@@ -102,7 +102,11 @@ impl SqlArgs {
             } else {
                 rows.licences.join(", ")
             };
-            output.say(&clean(&format!("{name}: {title}, from {from} ({licences})")));
+            let files = match rows.editions.as_slice() {
+                [only] => format!("{}, edition {}", only.file, only.edition.short()),
+                several => format!("{} files", several.len()),
+            };
+            output.say(&clean(&format!("{name}: {title}, from {from} ({licences}); {files}")));
         }
         Ok(())
     }
