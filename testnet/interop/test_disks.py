@@ -13,6 +13,7 @@ NAMES = [
     "restriction-at-low-hub",
     "sum-at-low-node",
     "removal-after-withdrawal-on-full-disk",
+    "restricted-withdrawal-on-full-disk",
     "separate-store",
 ]
 

@@ -193,6 +193,7 @@ impl PreparedPublication {
             let dataset = statement.entity(&own);
             if statement.kind == RecordKind::Withdrawal {
                 own_files.keep_restriction(&dataset)?;
+                publisher.remember_access_rights(&dataset)?;
             }
             if own_files.signed(&dataset)?.is_empty() {
                 continue;

@@ -257,3 +257,29 @@ async fn a_known_link_is_not_added_twice_and_a_link_to_the_dataset_counts_as_a_v
     let report = ok(&patch(&node, &dataset, json!({"landing_page": null})).await);
     assert_eq!(each(&report["removed"], "property"), ["landing_page"]);
 }
+
+#[tokio::test]
+async fn a_dataset_without_files_keeps_its_access_rights_through_a_withdrawal() {
+    let node = node();
+    let dataset = publish(&node, &fields()).await;
+    for (rights, status) in [("restricted", 422), ("non-public", 422), ("public", 200)] {
+        ok(&patch(&node, &dataset, json!({"access_rights": rights})).await);
+        ok(&call(&node, "DELETE", &dataset).await);
+        publish(&node, &fields()).await;
+        assert_eq!(share(&node, &dataset, &invoices(0..20), &[]).await.status, status);
+        let again = ok(&patch(&node, &dataset, json!({"access_rights": rights})).await);
+        assert_eq!(again["removed"], Value::Null);
+    }
+}
+
+#[tokio::test]
+async fn the_same_title_and_description_do_not_replace_an_unrelated_table() {
+    let node = node();
+    let new = json!({"title": swedish("Export"), "description": swedish("Öppna data")});
+    for (table, status) in
+        [("namn,belopp\nA,1\n", 200), ("plats,djup\nB,2\n", 409), ("namn,summa\nA,3\n", 200)]
+    {
+        let path = format!("{DATASETS}?{}", upload(&node, table).await);
+        assert_eq!(change(&node, "POST", &path, &[], &new).await.status, status, "{table}");
+    }
+}

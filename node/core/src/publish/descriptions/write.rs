@@ -14,6 +14,7 @@ use dela_catalogue::compose::ComposeError;
 use dela_catalogue::compose::changes;
 use dela_catalogue::compose::patch::Editor;
 use dela_catalogue::vocabulary::{self, is_restricted};
+use dela_os::{atomic_file, disk};
 use dela_protocol::api::{
     ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, NewDataset,
     NewDatasetDetails, PropertyValue, PublishReport,
@@ -76,6 +77,8 @@ pub struct DatasetFields {
     pub conforms_to: Vec<String>,
     /// The file that comes with the fields. Omitted fields then keep their values.
     pub file: Option<FileId>,
+    /// Whether that file would replace a table with which it has no column in common.
+    is_other_table: bool,
     dataset: NewDataset,
     details: NewDatasetDetails,
     /// The description that a new dataset would get.
@@ -195,6 +198,7 @@ impl Publisher {
                 exists: matches!(published, Some((RecordKind::Dataset, _))),
                 conforms_to: details.conforms_to.clone(),
                 file: None,
+                is_other_table: false,
                 dataset,
                 details,
                 composed,
@@ -207,7 +211,7 @@ impl Publisher {
     #[doc(hidden)]
     pub async fn write_entry(
         &self,
-        change: EntryChange,
+        mut change: EntryChange,
         options: WriteOptions,
         plan: Option<EditionPlan>,
     ) -> Result<WrittenEntry, CommitError> {
@@ -218,6 +222,10 @@ impl Publisher {
         let fields_hash = change.fields_hash().map_err(PublishError::from)?;
         let turn = self.turn().await?;
         turn.require(&options.precondition, &DatasetName::Id(id), None).await?;
+        if let (EntryChange::Fields(fields), Some(plan)) = (&mut change, &plan) {
+            let files = self.blocking(move |this| Ok(this.own_files.signed(&id)?)).await?;
+            fields.is_other_table = plan.replaces_other_table(&files);
+        }
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
         let resolved = self.blocking(move |this| Ok(this.resolve(change, published)));
@@ -279,6 +287,24 @@ impl Publisher {
         Ok(WrittenEntry { report: Extended { base, more: changes }, version })
     }
 
+    /// Stores a dataset's restriction before it is withdrawn. The caller holds the publishing lock.
+    pub(in crate::publish) fn remember_access_rights(
+        &self,
+        id: &EntityId,
+    ) -> Result<(), PublishError> {
+        let Some((RecordKind::Dataset, published)) = self.published_entry(id)? else {
+            return Ok(());
+        };
+        let stated = Resource::of(&published).access_rights;
+        let rights = vocabulary::access_right_iri("restricted")
+            .filter(|iri| stated.contains(iri))
+            .or_else(|| vocabulary::access_right_iri("non-public"))
+            .filter(|_| is_restricted(&published));
+        let store = || self.guards.update(id, |guard| guard.withdrawn_rights.clone_from(&rights));
+        // A withdrawal must also work on a full disk.
+        Ok(disk::with_reserve(atomic_file::folder_of(&self.guards.0), store)?)
+    }
+
     /// Stores the hash of the fields that came with a file. The caller holds the publishing lock.
     async fn remember_fields(
         &self,
@@ -331,8 +357,13 @@ impl Publisher {
                 if keeps_edit { published } else { merged }
             }
             // A withdrawal does not lift a restriction either.
-            (EntryChange::Fields(fields), None) => {
-                fields.merged(self.own_files.last_restriction(&fields.id)?.as_ref())?
+            (EntryChange::Fields(mut fields), None) => {
+                let rights = &mut fields.details.access_rights;
+                if rights.as_ref().is_none_or(|text| text.trim().is_empty()) {
+                    *rights =
+                        self.guards.read(&fields.id).map_err(PublishError::from)?.withdrawn_rights;
+                }
+                fields.merged(None)?
             }
         };
         Ok(Resolved { kind: RecordKind::Dataset, description, keeps_edit })
@@ -355,6 +386,8 @@ impl Publisher {
         let new = Resource::of(&fields.composed);
         // A renamed dataset keeps the IRI that its first title gave it.
         let is_renamed = !share_a_text(&old.title, &new.title);
-        Ok(is_renamed || !(is_repeated || is_correction || is_described_alike(&old, &new)))
+        Ok(is_renamed
+            || fields.is_other_table
+            || !(is_repeated || is_correction || is_described_alike(&old, &new)))
     }
 }

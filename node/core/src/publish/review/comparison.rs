@@ -159,6 +159,17 @@ impl EditionPlan {
         Shape { outlines: &self.file.edition.tables, schemas: self.file.schemas() }
     }
 
+    /// Returns whether it would replace a table with which it has no column in common.
+    pub(crate) fn replaces_other_table(&self, files: &[DataFile]) -> bool {
+        let new = self.shape();
+        let newest =
+            files.iter().find(|file| file.name == self.file.name).and_then(DataFile::newest);
+        newest.filter(|newest| newest.file != self.file.edition.file).is_some_and(|newest| {
+            let old = Shape { outlines: &newest.tables, schemas: &[] };
+            old.has_rows() && new.has_rows() && !new.has_any_column(&old.columns(0))
+        })
+    }
+
     /// Returns the concerns about a file that has no public edition.
     fn first_concerns(&self, contract: &FileContract) -> Vec<Concern> {
         let failure = self.failure(None, contract);

@@ -1,6 +1,6 @@
 //! The guard of each dataset: its settings, and the last good edition of each doubtful file.
 //!
-//! Invariant: the state has hashes only, so a removed file leaves no cell here.
+//! Invariant: the state has no content of a file, so a removed file leaves no cell here.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -58,6 +58,9 @@ pub(crate) struct Guard {
     /// The hash of the last fields that came together with a file, as from `dela put --new`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_fields: Option<String>,
+    /// The IRI of the access rights that restricted the dataset when it was last withdrawn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) withdrawn_rights: Option<String>,
 }
 
 impl Guard {

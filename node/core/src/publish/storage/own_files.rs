@@ -188,18 +188,6 @@ impl OwnFiles {
         Ok(())
     }
 
-    /// Returns the last description of a withdrawn dataset with files in the trash, if it was
-    /// restricted.
-    pub(crate) fn last_restriction(
-        &self,
-        dataset: &EntityId,
-    ) -> Result<Option<Description>, PublishError> {
-        let entries = self.trash.entries()?;
-        let origins = entries.iter().filter_map(|entry| entry.origin());
-        let origins = origins.filter(|origin| origin.dataset == *dataset);
-        Ok(origins.filter_map(TrashOrigin::description).find(is_restricted))
-    }
-
     /// Makes the manifest of these files, carrying over the origin of each known edition.
     fn manifest_of(&self, dataset: &EntityId, files: Vec<DataFile>, before: &Manifest) -> Manifest {
         let known = hashes(&before.files);
