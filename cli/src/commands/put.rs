@@ -76,8 +76,8 @@ pub(crate) struct PutArgs {
     #[arg(long, value_name = "DATASET", required_unless_present = "new")]
     #[arg(conflicts_with_all = ["publisher", "publisher_iri", "publisher_type"])]
     dataset: Option<DatasetName>,
-    /// Create a new dataset for the file (requires --description, except with --dry-run); another
-    /// dataset with the same title is never replaced
+    /// Create a new dataset for the file (requires --description, except with --dry-run); repeating
+    /// the command adds an edition to that dataset
     #[arg(long, conflicts_with_all = ["dataset", "remove"], requires = "described")]
     new: bool,
     /// Set the new dataset's title [default: derived from the file]
