@@ -82,7 +82,7 @@ impl<'a> Editor<'a> {
         patch.distribution.get_or_insert_default();
         patch.licence.get_or_insert_default();
         patch.landing_page.get_or_insert_default();
-        // A property without a field, such as a telephone number, needs the rest of its contact point.
+        // Keep a contact point that has details which JSON cannot state, such as a phone number.
         let contacts = self.parts(term::DCAT_CONTACT_POINT);
         let with_field = [term::RDF_TYPE, term::VCARD_FN, term::VCARD_HAS_EMAIL];
         let mut details = self.graph.triples.iter().filter(|(node, ..)| contacts.contains(node));

@@ -30,9 +30,9 @@ struct SuggestionList {
 struct ListedSuggestion {
     /// Its id, which stays the same for as long as the reason lasts.
     id: String,
-    /// What to do.
+    /// The suggested task.
     title: String,
-    /// Why.
+    /// The reason for the suggestion.
     reason: String,
     /// The first step: `follow`, `answer`, `update`, `improve`, `import` or `share`.
     action: &'static str,

@@ -249,7 +249,8 @@ async fn answer(
     question.require_version(&table)?;
     parameters.columns.extend(question.take(VERSION).map(|value| (VERSION.to_owned(), value)));
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
-    let (callback, warnings) = (parameters.callback.clone(), table_headers(&table));
+    let callback = parameters.callback.clone();
+    let warnings = table_headers(&table);
     let body = match form {
         "export" => {
             let export = export::export(&app, &id, table, &parameters, &request.headers, version);
