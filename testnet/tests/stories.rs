@@ -84,7 +84,9 @@ impl Terminal {
 
     fn mask(&mut self, text: &str) -> String {
         let text = self.time.replace_all(text, |found: &Captures<'_>| {
-            found[0].replace(|character: char| character.is_ascii_digit(), "#")
+            let masked = found[0].replace(|character: char| character.is_ascii_digit(), "#");
+            // A fraction of a second has no trailing zeros, so its length varies, down to none.
+            masked.split_once('.').map_or(masked.clone(), |(seconds, _)| format!("{seconds}Z"))
         });
         let masked = self.id.replace_all(&text, |found: &Captures<'_>| {
             let id = &found[0];
