@@ -37,7 +37,7 @@ pub struct Arguments {
     #[arg(long)]
     charter: bool,
     /// Simulate only councils, each with a dishonest minority; the fault options are ignored
-    #[arg(long, conflicts_with_all = ["charter", "jobs"])]
+    #[arg(long, conflicts_with = "charter")]
     council: bool,
     /// Simulate the file replicas of 100 agencies, a third of them dishonest; the fault options are
     /// ignored
@@ -197,31 +197,47 @@ fn run_hubs(arguments: &Arguments, agencies: u16) -> anyhow::Result<()> {
 
 /// Simulates councils alone, without replication.
 fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
-    let (first, count) = match arguments.seed {
-        Some(seed) => (seed, 1),
-        None => (arguments.from, arguments.seeds),
+    let runs = |seed| {
+        [
+            ("the lasting rules", council::Simulation::lasting(seed, None)),
+            ("the rules of release 0.2.0", council::Simulation::new(seed)),
+        ]
     };
-    let (mut tally, mut broken) = (council::Tally::default(), 0_u64);
-    for seed in first..first.saturating_add(count) {
-        let lasting = council::Simulation::lasting(seed, None).run();
-        match lasting.and_then(|_| council::Simulation::new(seed).run()) {
-            Ok(happened) => tally.add(&happened),
-            Err(failure) => {
-                broken += 1;
-                crate::print(&failure.to_string());
+    if let Some(seed) = arguments.seed {
+        for (rules, simulation) in runs(seed) {
+            let mut simulation = if arguments.quiet { simulation } else { simulation.traced() };
+            let result = simulation.run();
+            for line in simulation.trace() {
+                crate::print(line);
             }
+            result?;
+            crate::print(&format!("seed {seed} passes under {rules}"));
         }
+        return Ok(());
     }
-    for deed in council::Deed::ALL {
+    let tally = Mutex::new(council::Tally::default());
+    let broken = AtomicU64::new(0);
+    arguments.for_each_seed(|seed| {
+        let result = runs(seed).into_iter().try_for_each(|(_, mut simulation)| {
+            let happened = simulation.run()?;
+            tally.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&happened);
+            Ok::<_, council::Failure>(())
+        });
+        if let Err(failure) = result {
+            broken.fetch_add(1, Ordering::Relaxed);
+            crate::print(&failure.to_string());
+        }
+    })?;
+    let tally = tally.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
+    for deed in council::Deed::ALL.iter().filter(|_| !arguments.quiet) {
         let count = tally.deeds.get(deed).copied().unwrap_or(0);
-        if !arguments.quiet {
-            crate::print(&format!("{:<36} {count:>12}", deed.to_string()));
-        }
+        crate::print(&format!("{:<36} {count:>12}", deed.to_string()));
     }
-    match broken {
-        0 => Ok(()),
-        broken => bail!("{broken} of {count} councils violated an invariant"),
+    match broken.into_inner() {
+        0 => crate::print(&format!("{} seeds from {} pass", arguments.seeds, arguments.from)),
+        broken => bail!("{broken} of {} councils violated an invariant", arguments.seeds),
     }
+    Ok(())
 }
 
 fn replay(seed: u64, mut simulation: Simulation, quiet: bool) -> anyhow::Result<()> {

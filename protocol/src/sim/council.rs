@@ -19,6 +19,7 @@ mod people;
 mod plot;
 mod seat;
 mod tally;
+mod trace;
 
 use core::fmt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -137,6 +138,7 @@ pub struct Simulation {
     /// The acts that dishonest seats have signed and are keeping for later.
     withheld: Vec<Vec<u8>>,
     tally: Tally,
+    trace: Option<Vec<String>>,
 }
 
 /// A node's result: the members and the chain of charters.
@@ -183,6 +185,7 @@ impl Simulation {
             in_force: BTreeMap::new(),
             withheld: Vec::new(),
             tally: Tally::default(),
+            trace: None,
         }
     }
 
@@ -264,9 +267,14 @@ impl Simulation {
     fn network_changes(&mut self) {
         if self.side.is_some() && self.per_mille(60) {
             self.side = None;
+            self.note(|_| "the partition ends".to_owned());
         } else if self.side.is_none() && self.per_mille(25) {
             self.side = Some((0..NODES).map(|_| self.per_mille(500)).collect());
             self.tally.did(Deed::Partition);
+            self.note(|run| {
+                let cut: Vec<usize> = (0..NODES).filter(|it| run.is_cut(0, *it)).collect();
+                format!("nodes {cut:?} are cut off from the others")
+            });
         }
     }
 
@@ -279,9 +287,13 @@ impl Simulation {
     fn give(&mut self, from: Sender, to: usize, acts: &[Vec<u8>]) -> Run {
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
         let was_in = node.digest();
+        let before = self.trace.is_some().then(|| node.clone());
         let (new, error) = node.take_encoded(acts);
         if node.digest() != was_in {
             self.changed.insert(to);
+        }
+        if let Some(before) = before {
+            self.note_changes(to, &before);
         }
         if let (Some(error), Sender::Node(from)) = (&error, from) {
             let what = format!("node {to} refused what node {from} passed on: {error}");
@@ -360,6 +372,7 @@ impl Simulation {
             *node = again;
         }
         self.tally.did(Deed::Restart);
+        self.note(|_| format!("node {index} restarts"));
         Ok(())
     }
 
@@ -422,7 +435,14 @@ impl Simulation {
             let is_same = evaluation(node) == reference
                 && (self.floods || node.digest() == self.node(0).digest());
             if !is_same {
-                let what = format!("nodes 0 and {index} differ after healing");
+                let kinds = |from, to| -> Vec<u8> {
+                    lacking(from, to).iter().filter_map(|act| act.first().copied()).collect()
+                };
+                let what = format!(
+                    "nodes 0 and {index} differ after healing, and lack acts of the kinds {:?} and {:?}",
+                    kinds(node, self.node(0)),
+                    kinds(self.node(0), node)
+                );
                 return Err(self.broken(Violation::Diverged, what));
             }
             if let Err(Broken(violation, what)) = ledger::recount(node, &self.ledger) {

@@ -98,6 +98,7 @@ impl Simulation {
         let mut owed = &in_force(node) - &listed.collect();
         owed.retain(|id| node.motion(id).is_some_and(|it| Some(it.council) != node.charter()));
         for act in &closings {
+            self.note(|_| format!("seat {index} closes the previous council"));
             let closing = act.get(1..).and_then(|bytes| Closing::decode(bytes, &self.id).ok());
             self.require(
                 closing.is_some_and(|it| it.kept.is_superset(&owed)),
@@ -142,6 +143,7 @@ impl Simulation {
         let backup = self.lasting.as_mut().and_then(|it| it.backups.insert(index, present));
         let Some(backup) = backup.filter(|_| !self.floods) else { return Ok(()) };
         self.exchange(index, peer)?;
+        self.note(|_| format!("node {index} is restored from a backup"));
         let missed = lacking(self.node(peer), &backup);
         if let Some(node) = self.nodes.get_mut(index) {
             *node = backup;
@@ -159,6 +161,7 @@ impl Simulation {
                 person.and_then(|it| it.new_council_key((self.seed, index), recovers, self.now()));
             let Some((key, card)) = new else { return Ok(()) };
             self.submit_acts(index, &[[&[kind::RECOVERED_SEAT], card.bytes()].concat()])?;
+            self.note(|_| format!("seat {index} has a new key; by a recovery: {recovers}"));
             let has_seat = self.node(index).seat_of(&self.first, &key.public()).is_some();
             self.require(has_seat == recovers, "only a recovery replaces a key", index)?;
             self.ledger.replaced.insert(*key.public().as_bytes(), *lost.public().as_bytes());
@@ -209,6 +212,7 @@ impl Simulation {
         let all_keys = [old_keys.clone(), seat_keys(&new)].concat();
         // These acts never reach the federation, so the ledger must not offer them to plotters.
         let ledger = core::mem::take(&mut self.ledger);
+        let trace = self.trace.take();
         let mut decide = |keys: &[SecretKey], decision| {
             let motion = self.moved(keys.first()?, &old, decision);
             let id = motion.id();
@@ -224,6 +228,7 @@ impl Simulation {
         let late = decide(&all_keys, Decision::Amend(new))
             .and_then(|_| decide(&old_keys, Decision::Suspend { agency, generation: 1 }));
         self.ledger = ledger;
+        self.trace = trace;
         self.require(
             late.is_some_and(|id| !in_force(&node).contains(&id)),
             "a closed council decides nothing",

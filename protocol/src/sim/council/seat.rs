@@ -55,6 +55,15 @@ impl Simulation {
         };
         let motion = Motion::sign(key, &self.id, &statement).expect("the motion is well-formed");
         self.ledger.moved(&motion);
+        self.note(|run| {
+            format!(
+                "{} moves {} under charter {}: {}",
+                run.signer(motion.mover()),
+                motion.id().short(),
+                charter.statement().number,
+                run.describe(&statement.decision)
+            )
+        });
         motion
     }
 
@@ -62,6 +71,8 @@ impl Simulation {
     pub(super) fn voted(&mut self, key: &SecretKey, motion: MotionId, is_for: bool) -> Vec<u8> {
         let vote = Vote::sign(key, &self.id, motion, is_for, self.now());
         self.ledger.voted(&vote);
+        let side = if is_for { "for" } else { "against" };
+        self.note(|run| format!("{} votes {side} {}", run.signer(vote.voter()), motion.short()));
         Act::Vote(vote).encode()
     }
 
