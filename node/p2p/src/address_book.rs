@@ -135,6 +135,11 @@ impl BookEntry {
         self.places.iter().chain(claimed).cloned().collect()
     }
 
+    /// Returns the addresses to tell others: those in its record, and the one where it was last reached.
+    pub(crate) fn current_addresses(&self) -> Vec<Multiaddr> {
+        self.places.iter().take(1).chain(&self.claimed).cloned().collect()
+    }
+
     pub(crate) fn agency(&self) -> Option<AgencyId> {
         self.record()?.agency()
     }
@@ -282,6 +287,8 @@ impl AddressBook {
                 // It has become a leaf.
                 entry.places.clear();
             }
+            // The node has given up these addresses.
+            entry.places.retain(|it| claimed.contains(it) || !entry.claimed.contains(it));
             // Earlier failures were at the old addresses, so end the backoff.
             entry.not_before = None;
             entry.claimed = claimed;

@@ -31,6 +31,9 @@ const PLACES_MAX: usize = 4;
 /// How long a result is valid.
 const VALID_FOR: Duration = Duration::from_secs(60 * 60);
 
+/// How long a failure is valid at most, if the peer is set up as a hub behind a web server.
+const WEB_FAILURE_VALID_FOR: Duration = Duration::from_secs(2 * 60);
+
 /// The shortest time between two tests of one peer, if it reconnects or has new addresses.
 const REPEAT_AFTER: Duration = Duration::from_secs(10);
 
@@ -40,6 +43,20 @@ struct Test {
     places: Vec<Multiaddr>,
     /// The newest result, which stays while the test is repeated.
     has_reached: Option<bool>,
+    /// The number of tests in a row that have failed.
+    failures: u32,
+}
+
+impl Test {
+    /// Returns how long its result is trusted. A failure may only mean that a service started late.
+    fn valid_for(&self) -> Duration {
+        if self.failures == 0 || self.places.is_empty() {
+            return VALID_FOR;
+        }
+        let longest =
+            if self.places.iter().any(address::is_web) { WEB_FAILURE_VALID_FOR } else { VALID_FOR };
+        REPEAT_AFTER.saturating_mul(1 << self.failures.min(16)).min(longest)
+    }
 }
 
 /// The running and recent tests.
@@ -68,7 +85,9 @@ impl DialBacks {
         let reached = dials.any(move |dial| core::future::ready(dial.is_ok_and(|it| it.0 == peer)));
         self.running.push(reached.map(move |has_reached| (peer, has_reached)).boxed());
         let has_reached = self.has_reached(&peer);
-        self.tests.insert(peer, Test { at: Instant::now(), places, has_reached });
+        let failures =
+            self.tests.get(&peer).filter(|it| it.places == places).map_or(0, |it| it.failures);
+        self.tests.insert(peer, Test { at: Instant::now(), places, has_reached, failures });
     }
 }
 
@@ -103,7 +122,7 @@ impl Network {
             let DialBacks { tests, running, .. } = &self.dial_backs;
             let is_due = tests.get(peer).map_or(tests.len() < NODES_MAX, |test| {
                 let has_changed = test.at < link.since || test.places != places;
-                test.at.elapsed() >= if has_changed { REPEAT_AFTER } else { VALID_FOR }
+                test.at.elapsed() >= if has_changed { REPEAT_AFTER } else { test.valid_for() }
             });
             if is_due && running.len() < RUNNING_MAX {
                 self.dial_backs.start(*peer, places);
@@ -116,10 +135,30 @@ impl Network {
             // The peer may simply have stopped.
             return;
         }
-        let test = self.dial_backs.tests.get_mut(&peer);
-        if test.is_some_and(|test| test.has_reached.replace(has_reached) != Some(has_reached)) {
+        let Some(test) = self.dial_backs.tests.get_mut(&peer) else { return };
+        test.failures = if has_reached { 0 } else { test.failures.saturating_add(1) };
+        if test.has_reached.replace(has_reached) != Some(has_reached) {
             self.known_nodes.invalidate();
             self.send_role(peer);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_is_tested_again_soon_and_then_less_often() {
+        let seconds = |place: &str| {
+            [0, 1, 2, 99].map(|failures| {
+                let places = vec![place.parse().unwrap()];
+                Test { at: Instant::now(), places, has_reached: None, failures }
+                    .valid_for()
+                    .as_secs()
+            })
+        };
+        assert_eq!(seconds("/dns4/hub.example/tcp/443/wss"), [3600, 20, 40, 120]);
+        assert_eq!(seconds("/ip4/192.0.2.1/tcp/4801"), [3600, 20, 40, 3600]);
     }
 }

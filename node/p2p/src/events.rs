@@ -184,6 +184,9 @@ impl Network {
         }
         self.outbox.disconnected(&peer, now.instant);
         self.end_rounds(&peer);
+        if self.role.is_leaf() && link.is_to_hub() && link.on_demand.is_none() {
+            self.compare_nodes_with_all();
+        }
         self.presences.forget(&peer);
         self.events.push_back(NetworkEvent::Disconnected { node: link.node });
         self.dial_from_book();

@@ -43,6 +43,7 @@ mod pending;
 mod presence;
 mod removals;
 mod replicas;
+mod resolving;
 mod rng;
 mod roles;
 mod serving;
@@ -92,7 +93,7 @@ pub use serving::{FileService, RelayedPiece};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 #[doc(hidden)]
-pub use topology::{NodeView, Topology};
+pub use topology::{NodeView, Topology, web_origin};
 pub use traffic::Bytes;
 use traffic::Traffic;
 

@@ -8,7 +8,7 @@
 //! Invariants: a rate limit applies both to the rounds that a peer can trigger and to its requests.
 //! A round continues only while it yields new records.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
 use dela_protocol::hubs::HUBS_PER_LEAF;
@@ -28,6 +28,9 @@ use crate::{Network, address, codec};
 /// The minimum time between two rounds that a peer's differing root triggers. It is longer than a
 /// round, so that two nodes that never converge do not keep each other busy.
 const ROUND_INTERVAL_MIN: Duration = Duration::from_secs(10);
+
+/// How soon a peer answers a round with one of its own.
+const ECHO_WITHIN: Duration = Duration::from_secs(1);
 
 /// The maximum number of requests from one peer within a rate limit window. A new node sends 18 in
 /// its first round.
@@ -54,6 +57,11 @@ pub(crate) struct Exchange {
     last: Option<Instant>,
     /// Whether there are new records that should spread quickly.
     has_news: bool,
+    /// The addresses of the hubs that this hub has told its leaves about, and when it last did so.
+    told_hubs: BTreeSet<String>,
+    told_at: Option<Instant>,
+    /// The hubs that offered other records too soon after this leaf's last round with them.
+    postponed: BTreeSet<PeerId>,
     /// The issue time of the newest record of this node seen at a peer. The next own record must be
     /// newer.
     newer_than: Timestamp,
@@ -80,6 +88,9 @@ impl Network {
         let Some(link) = self.links.get(&peer).filter(|_| self.discover) else { return };
         let begun = self.exchange.begun.get(&peer);
         if begun.is_some_and(|at| now.instant.duration_since(*at) < ROUND_INTERVAL_MIN) {
+            if self.role.is_leaf() {
+                self.exchange.postponed.insert(peer);
+            }
             return;
         }
         self.exchange.begun.insert(peer, now.instant);
@@ -90,6 +101,10 @@ impl Network {
 
     /// Starts a round with a random peer if one is due.
     pub(crate) fn compare_nodes_due(&mut self) {
+        for peer in core::mem::take(&mut self.exchange.postponed) {
+            self.compare_nodes(peer);
+        }
+        self.tell_leaves_of_new_hubs();
         let now = self.now().instant;
         let pace = &self.pace;
         // A leaf that has its hubs needs other addresses only for files, and can wait for them.
@@ -105,7 +120,30 @@ impl Network {
         }
     }
 
-    /// Starts a round with every peer, after this node's own record has changed.
+    /// Prompts the leaves to fetch the address of a hub that is new or has moved. This hub may be
+    /// the next to go, and they would then know none.
+    fn tell_leaves_of_new_hubs(&mut self) {
+        if self.role.is_leaf()
+            || self.exchange.told_at.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN)
+        {
+            return;
+        }
+        let topology = std::sync::Arc::clone(&self.topology.borrow());
+        let hubs = topology.nodes.values().filter(|it| it.is_proven && it.agency.is_some());
+        let hubs: BTreeSet<String> = hubs.filter_map(|it| it.address.clone()).collect();
+        if hubs.is_subset(&self.exchange.told_hubs) {
+            return;
+        }
+        self.exchange.told_hubs = hubs;
+        self.exchange.told_at = Some(Instant::now());
+        let leaves = self.links.iter().filter(|(_, link)| link.role.is_leaf());
+        for peer in leaves.map(|(peer, _)| *peer).collect::<Vec<_>>() {
+            self.exchange.begun.remove(&peer);
+            self.compare_nodes(peer);
+        }
+    }
+
+    /// Starts a round with every peer, after this node's own record has changed or a leaf has lost a hub.
     pub(crate) fn compare_nodes_with_all(&mut self) {
         let peers: Vec<PeerId> = self.links.keys().copied().collect();
         for peer in peers {
@@ -170,7 +208,12 @@ impl Network {
         // This fails if the peer has already disconnected.
         self.swarm.behaviour_mut().peers.send_response(channel, answer).ok();
         if differs {
-            self.compare_nodes(peer);
+            // The peer's request may only be its reaction to our own round.
+            let is_echo =
+                self.exchange.begun.get(&peer).is_some_and(|at| at.elapsed() < ECHO_WITHIN);
+            if !is_echo {
+                self.compare_nodes(peer);
+            }
         }
     }
 

@@ -28,6 +28,15 @@ const LEAF_FILE: &str = "leaf";
 /// The most messages from one peer in a minute. It sends one when it connects or something changes.
 const MESSAGES_MAX: u32 = 30;
 
+/// The files that identify the machine. Containers share the kernel's boot id, but the packaged units
+/// hide it.
+const MACHINE_IDS: [&str; 2] = ["/proc/sys/kernel/random/boot_id", "/etc/machine-id"];
+
+/// Returns the first of these files that has a content.
+fn first_id(paths: &[impl AsRef<std::path::Path>]) -> Option<Vec<u8>> {
+    paths.iter().filter_map(|path| std::fs::read(path).ok()).find(|id| !id.trim_ascii().is_empty())
+}
+
 /// The role of this node.
 #[derive(Debug)]
 pub(crate) struct OwnRole {
@@ -35,7 +44,7 @@ pub(crate) struct OwnRole {
     is_declined: bool,
     pub(crate) council: Option<Arc<Federation>>,
     file: Option<PathBuf>,
-    /// A hash of the kernel's boot id, which containers share.
+    /// A hash of one of the [`MACHINE_IDS`].
     boot: Option<blake3::Hash>,
     served: RequestCounts,
 }
@@ -69,7 +78,7 @@ impl OwnRole {
     pub(crate) fn open(config: &NetworkConfig, knows_others: bool) -> Self {
         let file = config.book.as_ref().map(|book| book.with_file_name(LEAF_FILE));
         let was_leaf = knows_others && file.as_ref().is_some_and(|file| file.exists());
-        let boot = std::fs::read("/proc/sys/kernel/random/boot_id").ok();
+        let boot = first_id(&MACHINE_IDS);
         Self {
             is_hub: was_leaf.then_some(false),
             is_declined: false,
@@ -82,6 +91,10 @@ impl OwnRole {
 
     pub(crate) fn is_leaf(&self) -> bool {
         self.is_hub == Some(false)
+    }
+
+    pub(crate) fn is_unreachable(&self) -> bool {
+        self.is_leaf() && !self.is_declined
     }
 
     pub(crate) fn machine(&self) -> Option<u64> {
@@ -217,5 +230,15 @@ mod tests {
             role.report.map(|it| (it.is_hub, it.has_reached)),
             Some((Some(true), Some(false)))
         );
+    }
+
+    #[test]
+    fn the_machine_is_identified_where_the_boot_id_is_hidden() {
+        let folder = tempfile::tempdir().unwrap();
+        let paths = ["hidden", "empty", "machine-id"].map(|name| folder.path().join(name));
+        std::fs::write(&paths[1], "\n").unwrap();
+        assert_eq!(first_id(&paths), None);
+        std::fs::write(&paths[2], "1f").unwrap();
+        assert_eq!(first_id(&paths).unwrap(), b"1f");
     }
 }

@@ -20,6 +20,8 @@ pub struct Topology {
     pub is_hub: Option<bool>,
     /// The nodes, including this one.
     pub nodes: BTreeMap<NodeId, NodeView>,
+    /// This node's external addresses, if peers have failed to reach it at all of them.
+    pub unreachable: Vec<String>,
     /// Whether this node learns of all others that it could dial.
     is_complete: bool,
 }
@@ -42,6 +44,13 @@ pub struct NodeView {
 }
 
 impl Topology {
+    /// Returns whether an address ends with the id of a node that has signed its current addresses.
+    pub fn knows(&self, address: &str) -> bool {
+        let peer = address.parse().ok().and_then(|it| address::split(it).1);
+        let view = peer.and_then(|peer| self.nodes.get(&address::node_of(&peer)?));
+        view.is_some_and(|view| view.agency.is_some())
+    }
+
     /// Returns an identifier of a node's host, or `None` if others cannot dial the node.
     pub fn host_of(&self, node: &NodeId) -> Option<String> {
         let unknown = || (!self.is_complete).then(|| node.to_string());
@@ -64,6 +73,20 @@ fn located(peer: PeerId, places: &[Multiaddr], machine: Option<u64>) -> NodeView
     NodeView { host, address, ..NodeView::default() }
 }
 
+/// Returns the URL of the web server that a secure WebSocket address leads to.
+pub fn web_origin(address: &str) -> Option<String> {
+    let address: Multiaddr = address.parse().ok()?;
+    let mut parts = address.iter();
+    let (Protocol::Dns(host) | Protocol::Dns4(host) | Protocol::Dns6(host)) = parts.next()? else {
+        return None;
+    };
+    let Protocol::Tcp(port) = parts.next()? else { return None };
+    let is_name = host.chars().all(|it| it.is_ascii_alphanumeric() || "-.".contains(it));
+    let port = if port == 443 { String::new() } else { format!(":{port}") };
+    (is_name && matches!(parts.next()?, Protocol::Wss(_) | Protocol::Tls))
+        .then(|| format!("https://{host}{port}"))
+}
+
 impl Network {
     /// Returns a watch channel with the roles of all known nodes.
     #[doc(hidden)]
@@ -77,7 +100,7 @@ impl Network {
         let has_reached = is_dialled.then_some(true).or(self.dial_backs.has_reached(peer));
         let mut view = NodeView::default();
         if has_reached != Some(false) && !link.is_some_and(|link| link.role.is_leaf()) {
-            let mut places = entry.addresses();
+            let mut places = entry.current_addresses();
             let report = link.and_then(|link| link.role.report.as_ref());
             places.extend(report.iter().flat_map(|report| address::read(&report.addresses)));
             places.retain(|it| {
@@ -117,9 +140,29 @@ impl Network {
                 view.host = view.host.as_ref().map(|_| node.to_string());
             }
         }
-        let topology = Topology { is_hub: self.role.is_hub, nodes, is_complete: self.discover };
+        let unreachable = self.swarm.external_addresses().filter(|_| self.role.is_unreachable());
+        let unreachable = unreachable.map(ToString::to_string).collect();
+        let topology =
+            Topology { is_hub: self.role.is_hub, nodes, unreachable, is_complete: self.discover };
         if **self.topology.borrow() != topology {
             self.topology.send_replace(Arc::new(topology));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_secure_websocket_address_with_a_name_has_a_web_origin() {
+        for (address, origin) in [
+            ("/dns4/hub.example/tcp/443/wss", Some("https://hub.example")),
+            ("/dns/hub.example/tcp/8443/tls/ws", Some("https://hub.example:8443")),
+            ("/dns4/hub.example/tcp/4801", None),
+            ("/dns4/hub.example@other.example/tcp/443/wss", None),
+        ] {
+            assert_eq!(web_origin(address).as_deref(), origin, "{address}");
         }
     }
 }

@@ -7,13 +7,14 @@ use dela_outbound::Policy;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{Boxed, MemoryTransport};
 use libp2p::core::upgrade::Version;
-use libp2p::{PeerId, Swarm, Transport, dns, identity, noise, swarm, tcp, websocket, yamux};
+use libp2p::{PeerId, Swarm, Transport, identity, noise, swarm, websocket, yamux};
 use tokio::sync::mpsc;
 
 use crate::behaviour::Behaviour;
 use crate::buffered::BufferedSocket;
 use crate::handshakes::Handshakes;
 use crate::http_proxy::Tunnel;
+use crate::resolving::ResolvingTcp;
 use crate::traffic::Traffic;
 use crate::ws_inbound::{Call, MESSAGE_BYTES_MAX};
 use crate::ws_transport::InboundWsTransport;
@@ -86,10 +87,7 @@ fn over_websocket(
     if let Some(proxy) = &policy.proxy {
         return in_websocket(Tunnel::through(proxy), policy, key, traffic);
     }
-    let tcp = || tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
-    // Without a resolver no host name works, and `over_tcp` logs the warning.
-    let Ok(named) = dns::tokio::Transport::system(tcp()) else { return over_tcp(key, traffic) };
-    in_websocket(named, policy, key, traffic)
+    in_websocket(ResolvingTcp::new(), policy, key, traffic)
 }
 
 fn in_websocket<T>(
@@ -111,18 +109,7 @@ where
 }
 
 fn over_tcp(key: &identity::Keypair, traffic: &Traffic) -> Result<Connections, NetworkError> {
-    let tcp = || tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
-    match dns::tokio::Transport::system(tcp()) {
-        Ok(named) => secured(named.map(|socket, _| BufferedSocket::new(socket)), key, traffic),
-        Err(error) => {
-            tracing::warn!(
-                %error,
-                "cannot read the DNS resolver configuration; addresses with host names will not \
-                 work"
-            );
-            secured(tcp().map(|socket, _| BufferedSocket::new(socket)), key, traffic)
-        }
-    }
+    secured(ResolvingTcp::new().map(|socket, _| BufferedSocket::new(socket)), key, traffic)
 }
 
 fn secured<T>(

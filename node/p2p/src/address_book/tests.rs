@@ -409,3 +409,12 @@ fn the_file_format_is_stable() {
         "another form needs another number in the first line, and the old one read beside it"
     );
 }
+
+#[test]
+fn an_address_that_a_node_has_given_up_is_not_passed_on() {
+    let mut book = book();
+    learn(&mut book, ordinary(1), 9, FAR);
+    book.reached(peer(1), &place(&at(1)), WALL);
+    learn(&mut book, record(1, 60, &[&at(2)]), 9, FAR);
+    assert_eq!(book.nodes().next().unwrap().1.current_addresses(), [place(&at(2))]);
+}
