@@ -28,10 +28,14 @@ pub mod certificate;
 pub mod charter;
 pub mod decision;
 mod flaw;
+pub(crate) mod keeping;
 mod listing;
 mod outcome;
 mod prevailing;
+mod proposing;
+mod routine;
 mod seat_keys;
+mod signing;
 pub(crate) mod succession;
 mod tally;
 
@@ -53,6 +57,10 @@ use flaw::RuleFlaw;
 #[doc(hidden)]
 pub use outcome::Outcome;
 use prevailing::{Prevailing, prevailing};
+#[doc(hidden)]
+pub use proposing::ProposalError;
+#[doc(hidden)]
+pub use signing::Objection;
 use succession::Closing;
 pub use tally::{MotionState, Progress};
 
@@ -296,12 +304,14 @@ impl Federation {
 
     /// Returns the applicant that a decision refuses. A refusal is a revocation in generation 0,
     /// before the first admission, so it has no effect except to record the reason. For a founder,
-    /// the same decision is a real revocation.
+    /// the same decision is a real revocation. A refusal has a higher generation if it must outrank
+    /// a motion to admit the applicant.
     pub fn refused_by(&self, decision: &Decision) -> Option<AgencyId> {
-        let Decision::Revoke { agency, generation: 0, .. } = decision else { return None };
+        let Decision::Revoke { agency, generation, .. } = decision else { return None };
         let founders = self.first.iter().flat_map(|first| &first.statement().founders);
         let is_founder = founders.into_iter().any(|card| card.id() == *agency);
-        (!is_founder).then_some(*agency)
+        let is_applicant = *generation == 0 || !self.members.contains_key(agency);
+        (is_applicant && !is_founder).then_some(*agency)
     }
 
     /// Returns the newest refusal of an agency that is not a member. Returns `None` if it was never
@@ -337,7 +347,7 @@ impl Federation {
     /// Fails if an act is provably invalid, which is the sender's fault. The acts before it are
     /// kept.
     pub fn take(&mut self, acts: &[Vec<u8>]) -> Result<Vec<Act>, (Vec<Act>, FederationError)> {
-        let (new, refused) = self.take_any(acts);
+        let (new, refused) = self.take_any(acts, AnyAct::decode);
         let new = new.into_iter().filter_map(AnyAct::into_plain).collect();
         match refused {
             Some(error) => Err((new, error)),
@@ -350,13 +360,26 @@ impl Federation {
         &mut self,
         acts: &[Vec<u8>],
     ) -> (Vec<Vec<u8>>, Option<FederationError>) {
-        let (new, refused) = self.take_any(acts);
+        self.take_decoding(acts, AnyAct::decode)
+    }
+
+    /// Like [`Self::take_encoded`], with a decoder that may remember its results.
+    pub(crate) fn take_decoding(
+        &mut self,
+        acts: &[Vec<u8>],
+        decode: impl FnMut(&[u8], &FederationId) -> Result<AnyAct, FederationError>,
+    ) -> (Vec<Vec<u8>>, Option<FederationError>) {
+        let (new, refused) = self.take_any(acts, decode);
         (new.iter().map(|act| self.encode(act)).collect(), refused)
     }
 
-    fn take_any(&mut self, acts: &[Vec<u8>]) -> (Vec<AnyAct>, Option<FederationError>) {
+    fn take_any(
+        &mut self,
+        acts: &[Vec<u8>],
+        mut decode: impl FnMut(&[u8], &FederationId) -> Result<AnyAct, FederationError>,
+    ) -> (Vec<AnyAct>, Option<FederationError>) {
         let (mut new, mut deferred) = (Vec::new(), Vec::new());
-        let mut take = |bytes: &Vec<u8>| match AnyAct::decode(bytes, &self.id) {
+        let mut take = |bytes: &Vec<u8>| match decode(bytes, &self.id) {
             Err(error) if error.is_from_later_version() => Ok(()),
             act => self.take_or_defer(act?, &mut new, &mut deferred),
         };

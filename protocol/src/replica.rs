@@ -390,6 +390,8 @@ struct Peer {
     knows_later_acts: bool,
     /// Its digest of acts, as of the last comparison that its request triggered.
     acts_compared: Option<Digest>,
+    /// Whether the last comparison showed that it has no act to give us.
+    are_acts_known: bool,
     /// The network that it connects from, or `None` for a configured peer.
     network: Option<u64>,
     /// Whether it has introduced a new agency.

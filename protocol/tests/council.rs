@@ -81,7 +81,7 @@ fn counting_keys_without_a_seat_is_caught() {
 
 #[test]
 fn a_council_stays_right_under_old_and_concurrent_motions() {
-    for seed in 0..16 {
+    for seed in (0..16).chain([1_184, 591_064_090, 591_064_113, 591_064_162]) {
         Simulation::lasting(seed, None).run().unwrap_or_else(|failure| panic!("{failure}"));
     }
 }
@@ -103,5 +103,21 @@ fn each_bug_in_the_lasting_rules_breaks_its_invariant() {
         let mut runs =
             (0..SEEDS_TO_FIND_IT).map(|seed| Simulation::lasting(seed, Some(flaw)).run());
         assert!(runs.any(|run| run.is_err_and(|it| it.what.contains(invariant))), "{flaw:?}");
+    }
+}
+
+/// Some of these take many seeds to find, so each has a seed that does.
+#[test]
+fn each_bug_in_the_rules_for_signing_breaks_its_invariant() {
+    for (flaw, seed, invariant) in [
+        (RuleFlaw::TrustsOpponents, 33, "has another charter"),
+        (RuleFlaw::TrustsOpponents, 63, "a minority cannot split the federation"),
+        (RuleFlaw::CardPardons, 1, "a new card changes nothing else"),
+        (RuleFlaw::IgnoresRivals, 7, "no late vote reverses a decision"),
+        (RuleFlaw::VouchesForUnpassed, 0, "an expired motion stays closed"),
+        (RuleFlaw::PinsProposedHead, 28, "keep keeps every record"),
+    ] {
+        let failure = Simulation::lasting(seed, Some(flaw)).run().unwrap_err();
+        assert!(failure.what.contains(invariant), "{flaw:?}: {failure}");
     }
 }

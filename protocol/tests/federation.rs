@@ -21,6 +21,7 @@ use dela_protocol::time::Timestamp;
 use proptest::prelude::*;
 use proptest::sample::Index;
 
+mod finality;
 mod succession;
 
 const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);

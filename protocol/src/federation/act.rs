@@ -85,7 +85,7 @@ pub(crate) fn is_plain(act: &[u8]) -> bool {
 
 /// An act of any kind that this version knows.
 #[derive(Debug, Clone)]
-pub(super) enum AnyAct {
+pub(crate) enum AnyAct {
     Plain(Act),
     ByRecoveredKey(Act),
     Closing(Closing),
@@ -93,7 +93,7 @@ pub(super) enum AnyAct {
 }
 
 impl AnyAct {
-    pub(super) fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, FederationError> {
+    pub(crate) fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, FederationError> {
         Ok(match bytes.split_first() {
             Some((&kind::CLOSING, rest)) => Self::Closing(Closing::decode(rest, federation)?),
             Some((&kind::RECOVERED_SEAT, rest)) => {

@@ -164,7 +164,15 @@ impl Card {
     pub fn has_same_details(&self, other: &Self) -> bool {
         let issued_at = self.statement.issued_at;
         self.id() == other.id()
+            && self.agency.recovered_at() == other.agency.recovered_at()
             && self.statement == CardStatement { issued_at, ..other.statement.clone() }
+    }
+
+    /// Returns whether two cards have the same name, number, domain and council key.
+    #[doc(hidden)]
+    pub fn has_same_entry(&self, other: &Self) -> bool {
+        let CardStatement { federation, issued_at, .. } = self.statement;
+        self.statement == CardStatement { federation, issued_at, ..other.statement.clone() }
     }
 
     /// Returns the id that the agency votes for to retract this card.

@@ -256,6 +256,14 @@ impl Charter {
         period.as_millis() % (24 * 60 * 60 * 1_000) == LASTING_RULES_MARK.as_millis()
     }
 
+    /// Returns the number of dishonest seats that must not be able to split the federation: fewer
+    /// than a third, and fewer than two quorums have in common.
+    pub(crate) fn dishonest_max(&self) -> usize {
+        let seats = self.statement.seats.len();
+        let overlap = (2 * usize::from(self.statement.thresholds.amend)).saturating_sub(seats);
+        seats.div_ceil(3).min(overlap).saturating_sub(1)
+    }
+
     /// Returns the seat that votes with this key.
     pub fn seat(&self, key: &PublicKey) -> Option<&Seat> {
         self.statement.seats.iter().find(|seat| seat.key == *key)

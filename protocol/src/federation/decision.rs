@@ -116,6 +116,16 @@ impl Decision {
         }
     }
 
+    /// Returns the generation of an admission, a suspension or a revocation.
+    pub(super) const fn standing_generation(&self) -> Option<u32> {
+        match self {
+            Self::Admit { generation, .. }
+            | Self::Suspend { generation, .. }
+            | Self::Revoke { generation, .. } => Some(*generation),
+            Self::Quota { .. } | Self::Amend(_) => None,
+        }
+    }
+
     /// Returns the number of seats of `council` that must be in favour.
     pub fn threshold(&self, council: &Charter) -> usize {
         let thresholds = council.statement().thresholds;
@@ -189,6 +199,14 @@ impl Motion {
         federation: &FederationId,
         statement: &MotionStatement,
     ) -> Result<Self, DecisionError> {
+        Self::decode(Self::signed_bytes(key, federation, statement), federation)
+    }
+
+    pub(super) fn signed_bytes(
+        key: &SecretKey,
+        federation: &FederationId,
+        statement: &MotionStatement,
+    ) -> Vec<u8> {
         let none = ByteBuf::new();
         let decision = &statement.decision;
         let (kind, generation, numbers, bytes, successor) = match decision {
@@ -224,8 +242,7 @@ impl Motion {
             statement.reason.clone(),
             statement.issued_at,
         );
-        let bytes = cose::sign(key, Domain::Motion, federation, &codec::encode(&payload));
-        Self::decode(bytes, federation)
+        cose::sign(key, Domain::Motion, federation, &codec::encode(&payload))
     }
 
     /// Decodes a motion and verifies its signature.

@@ -51,6 +51,16 @@ pub enum RuleFlaw {
     SkipsRecovery,
     /// Calls a council safe that needs every seat.
     IgnoresUnanimity,
+    /// Frees the supporters of an amendment on the word of opponents that may change their votes.
+    TrustsOpponents,
+    /// Gives a member's new card a new generation.
+    CardPardons,
+    /// Proposes and votes without regard to the other motions about the agency.
+    IgnoresRivals,
+    /// Lets a closing vouch for every motion that its seat supported.
+    VouchesForUnpassed,
+    /// Drops the records that an agency published after the motion to keep them.
+    PinsProposedHead,
 }
 
 impl Federation {

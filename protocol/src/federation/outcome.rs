@@ -112,7 +112,12 @@ impl Federation {
                 )
                 && self.passed_at(other) > statement.issued_at
         };
-        let is_settled = |other: &&Motion| outranks(other, motion).is_ge() || is_overtaken(other);
+        // A motion may repeat a decision that has been superseded, as when an agency takes its name back.
+        let prevails = |other: &Motion| others.iter().all(|it| outranks(it, other).is_le());
+        let is_settled = |other: &&Motion| {
+            let rank = outranks(other, motion);
+            rank.is_gt() || (rank.is_eq() && prevails(other)) || is_overtaken(other)
+        };
         if self.signed_at(motion, motion.mover(), false).is_some()
             && !self.breaks(RuleFlaw::IgnoresWithdrawals)
         {
@@ -138,7 +143,7 @@ impl Federation {
     }
 
     /// Returns an amendment other than `meant` that a key's seat supports, and that can still get
-    /// its votes. A withdrawn one can, until enough seats have confirmed the withdrawal.
+    /// its votes. A withdrawn or rejected one can, until enough seats have voted against it.
     #[doc(hidden)]
     pub fn competing_amendment(
         &self,
@@ -152,7 +157,7 @@ impl Federation {
             motion.statement().charter == council.id()
                 && Some(motion.id()) != meant
                 && seat.is_some_and(|seat| self.is_for(motion, seat))
-                && !self.is_voted_down(motion)
+                && !self.cannot_pass(motion)
         };
         self.motions.values().find(competes).map(Motion::id)
     }

@@ -14,7 +14,7 @@ use crate::id::{AgencyId, MotionId};
 
 /// The severity of a decision against a member. Within a generation, the more severe one prevails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Severity {
+pub(super) enum Severity {
     Suspended,
     RecordsKept,
     RecordsHidden,
@@ -163,15 +163,22 @@ const fn severity(disposition: Disposition) -> Severity {
     }
 }
 
+/// Returns the generation and the severity of a suspension or revocation.
+pub(super) const fn ending(decision: &Decision) -> Option<(u32, Severity)> {
+    match decision {
+        Decision::Suspend { generation, .. } => Some((*generation, Severity::Suspended)),
+        Decision::Revoke { generation, disposition, .. } => {
+            Some((*generation, severity(*disposition)))
+        }
+        Decision::Admit { .. } | Decision::Quota { .. } | Decision::Amend(_) => None,
+    }
+}
+
 /// Compares two decisions about one agency. The result is `Greater` if `one` takes away the effect
 /// of `other`, and `Equal` if they have the same effect.
 pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
-    use Decision::{Admit, Amend, Quota, Revoke, Suspend};
-    let ending = |decision: &Decision| match decision {
-        Suspend { generation, .. } => Some((*generation, Severity::Suspended)),
-        Revoke { generation, disposition, .. } => Some((*generation, severity(*disposition))),
-        Admit { .. } | Quota { .. } | Amend(_) => None,
-    };
+    use Decision::{Admit, Quota, Revoke, Suspend};
+
     match (&one.statement().decision, &other.statement().decision) {
         (Admit { generation, card }, Admit { generation: of, card: theirs }) => {
             let tie = if card.has_same_details(theirs) {
@@ -191,6 +198,9 @@ pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
             Quota { generation, serial, records_max, .. },
             Quota { generation: of, serial: number, records_max: max, .. },
         ) if generation == of => (serial, records_max).cmp(&(number, max)),
+        (ours @ Revoke { .. }, theirs) if ending(ours) == ending(theirs) && ours != theirs => {
+            one.id().cmp(&other.id())
+        }
         (one, other) => ending(one).zip(ending(other)).map_or(Ordering::Less, |(a, b)| a.cmp(&b)),
     }
 }

@@ -12,20 +12,22 @@ use super::card::Card;
 use super::charter::{Charter, Seat};
 use super::flaw::RuleFlaw;
 use super::{Act, ActKey, ActOutcome, Federation, proposed};
-use crate::agency::Change;
+use crate::agency::{Agency, Change};
 use crate::key::PublicKey;
 use crate::limits::RESTATEMENTS_MAX;
 use crate::time::Timestamp;
 
-/// Returns the time of the newest recovery of a card's agency.
-fn recovered_at(card: &Card) -> Option<Timestamp> {
-    let recoveries = card.agency().history().filter(|(_, change)| *change == Change::Recovery);
-    recoveries.map(|(keys, _)| keys.issued_at).max()
+impl Agency {
+    /// Returns the time of its newest recovery.
+    pub(super) fn recovered_at(&self) -> Option<Timestamp> {
+        let recoveries = self.history().filter(|(_, change)| *change == Change::Recovery);
+        recoveries.map(|(keys, _)| keys.issued_at).max()
+    }
 }
 
 /// Returns the key of the act with this card. Signing the card again does not change it.
 pub(super) fn act_key(card: &Card) -> ActKey {
-    let at = recovered_at(card).unwrap_or_default().as_millis().to_be_bytes();
+    let at = card.agency().recovered_at().unwrap_or_default().as_millis().to_be_bytes();
     let key = card.statement().council_key;
     key_of(kind::RECOVERED_SEAT, &[card.id().as_bytes().as_slice(), key.as_bytes(), &at].concat())
 }
@@ -37,7 +39,9 @@ impl Federation {
             && card.statement().federation == self.id
             && card.statement().council_key != seat.key
             && (self.breaks(RuleFlaw::SkipsRecovery)
-                || recovered_at(card)
+                || card
+                    .agency()
+                    .recovered_at()
                     .zip(seated())
                     .is_some_and(|(at, charter)| at > charter.statement().issued_at))
     }
@@ -54,6 +58,20 @@ impl Federation {
     pub fn seat_of<'a>(&self, council: &'a Charter, key: &PublicKey) -> Option<&'a Seat> {
         let mut seats = council.statement().seats.iter();
         council.seat(key).or_else(|| seats.find(|seat| self.keys_of(seat).any(|it| it == key)))
+    }
+
+    /// Returns whether a seat's newest key may be lost: the member's card has a later one, or the
+    /// agency has been recovered since it last named the key. `history` is the agency's key history.
+    #[doc(hidden)]
+    pub fn has_lost_key(&self, seat: &Seat, history: Option<&Agency>) -> bool {
+        let listed = self.member(&seat.agency).map(|member| &member.card);
+        let cards = self.recovered.iter().filter(|card| card.id() == seat.agency).chain(listed);
+        let newest =
+            cards.max_by_key(|card| (card.agency().recovered_at(), card.statement().issued_at));
+        newest.is_some_and(|card| {
+            history.and_then(Agency::recovered_at) > card.agency().recovered_at()
+                || self.keys_of(seat).all(|key| *key != card.statement().council_key)
+        })
     }
 
     /// Returns the encoded act that gives a recovered agency its seat back, if the card can.
@@ -83,7 +101,8 @@ impl Federation {
             return ActOutcome::Known;
         }
         self.recovered.push(card);
-        self.recovered.sort_by_key(|card| (recovered_at(card), card.statement().issued_at));
+        self.recovered
+            .sort_by_key(|card| (card.agency().recovered_at(), card.statement().issued_at));
         self.follow_charters();
         ActOutcome::New
     }

@@ -3,7 +3,7 @@
 //! A charter lists the decisions that were in force when it was written, but more can pass before
 //! it does. Acts have no order, so those look like decisions that are signed with the old keys
 //! years later. Each seat therefore signs a closing when it sees the new charter, with the unlisted
-//! motions that it supported or saw pass.
+//! motions that it saw pass, and the first admissions that it supported.
 //!
 //! Invariant: an unlisted decision lapses only if the closings of enough seats to pass an
 //! amendment, in both councils, leave it out, and its supporters could not pass it in the new one.
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use super::act::{key_of, kind};
 use super::charter::{Charter, Seat};
-use super::decision::{DecisionError, Motion};
+use super::decision::{Decision, DecisionError, Motion};
 use super::flaw::RuleFlaw;
 use super::prevailing::Prevailing;
 use super::{ActKey, ActOutcome, Federation, proposed};
@@ -146,8 +146,12 @@ impl Federation {
         let seat = self.seat_of(old, &public).or_else(|| self.seat_of(new, &public))?;
         self.closings_by(new, &public).is_empty().then(|| {
             let kept = self.unlisted(|motion| {
+                // A first admission may have passed unseen, and a late one takes nothing away.
+                let may_pass_late =
+                    matches!(motion.statement().decision, Decision::Admit { generation: 1, .. })
+                        || self.breaks(RuleFlaw::VouchesForUnpassed);
                 motion.statement().charter != new.id()
-                    && (self.is_in_force(motion) || self.is_for(motion, seat))
+                    && (self.is_in_force(motion) || (may_pass_late && self.is_for(motion, seat)))
             });
             Closing::sign(key, &self.id, new.id(), &kept)
         })

@@ -84,6 +84,17 @@ impl Federation {
         })
     }
 
+    /// Returns whether a motion would still fail if the dishonest seats among its opponents changed
+    /// their votes.
+    pub(super) fn cannot_pass(&self, motion: &Motion) -> bool {
+        self.council_of(motion).into_iter().chain(proposed(motion)).any(|council| {
+            let doubted =
+                if self.breaks(RuleFlaw::TrustsOpponents) { 0 } else { council.dishonest_max() };
+            let against = self.seats_voting(motion, council, false).len().saturating_sub(doubted);
+            council.statement().seats.len() - against < self.needed(motion, council)
+        })
+    }
+
     /// Returns the time that the deciding vote on a passed motion states.
     pub(super) fn passed_at(&self, motion: &Motion) -> Timestamp {
         let deciding = self.council_of(motion).and_then(|council| {

@@ -123,11 +123,24 @@ impl<S: Store> Replica<S> {
 
     /// Stores council acts, and applies their decisions to the stored data.
     fn store_acts(&mut self, acts: &[Vec<u8>]) -> Result<StoredActs, S::Error> {
+        let is_out = |council: &Federation, agency: &AgencyId| {
+            council.admittance(agency) != Admittance::Full
+        };
+        let members = self.council.members().map(|(agency, _)| *agency);
+        let expelled: Vec<AgencyId> = members.filter(|it| is_out(&self.council, it)).collect();
         let (new, refused) = self.council.take_encoded(acts);
         if !new.is_empty() {
             self.store.add_acts(&new)?;
             self.enforce()?;
             self.outputs.push(Output::Event(Event::Decided { acts: new.len() }));
+        }
+        if expelled.iter().any(|agency| !is_out(&self.council, agency)) {
+            // A key that was replaced in the meantime can be accepted now.
+            let unproven = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
+            for peer in unproven.map(|(id, _)| *id).collect::<Vec<_>>() {
+                self.greet_again(peer);
+                self.begin_round(peer);
+            }
         }
         Ok((new, refused))
     }
@@ -200,6 +213,13 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
+    /// Returns whether a catalogue stays beyond its pinned head, until the council has decided on
+    /// keeping the later records too.
+    pub(crate) fn retains(&self, held: &Catalogue) -> bool {
+        let head = held.head.as_ref().filter(|head| held.fulfils(head));
+        head.is_some_and(|head| self.council.retains(self.own_agency(), head))
+    }
+
     /// Fixes an agency's catalogue at a head.
     pub(super) fn pin(&mut self, agency: AgencyId, head: &Head) -> Result<(), S::Error> {
         let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
@@ -212,6 +232,14 @@ impl<S: Store> Replica<S> {
         if head.verify(&held.agency, &self.federation).is_err() {
             // Either the head is invalid, or its key is not known yet.
             return Ok(());
+        }
+        if self.retains(held) {
+            self.fetches.remove(&agency);
+            if held.claimed.is_none() {
+                return Ok(());
+            }
+            return self
+                .commit(Batch::of(Catalogue { claimed: None, ..held.clone() }, self.now), None);
         }
         // Records without a head were hidden, and are quarantined.
         self.drop_orphans(agency)?;
@@ -536,11 +564,15 @@ impl<S: Store> Replica<S> {
                 Ok(()) => self.on_greeted(peer),
                 Err(reason) => self.blame(peer, reason),
             },
-            Answer::Noted | Answer::Denied => {}
+            Answer::Noted => {
+                self.note_acts_of(peer, true);
+            }
+            Answer::Denied => {}
             Answer::Keys(theirs) => {
                 let ours: BTreeSet<ActKey> = self.shared_keys(&peer).into_iter().collect();
                 let keys: Vec<ActKey> =
                     theirs.into_iter().filter(|key| !ours.contains(key)).collect();
+                self.note_acts_of(peer, keys.is_empty());
                 if !keys.is_empty() {
                     let question = Question::Give { keys };
                     self.send_request(peer, Purpose::Membership, Request::Membership(question));
@@ -549,6 +581,18 @@ impl<S: Store> Replica<S> {
             Answer::Acts(acts) => self.on_acts(peer, &acts)?,
         }
         Ok(())
+    }
+
+    fn note_acts_of(&mut self, peer: NodeId, are_known: bool) {
+        self.peers.entry(peer).and_modify(|state| state.are_acts_known = are_known);
+    }
+
+    /// Returns whether this node has fetched the council's acts from a connected member.
+    #[doc(hidden)]
+    pub fn has_current_acts(&self) -> bool {
+        let is_listed =
+            |peer: &Peer| peer.agency.is_some_and(|it| self.council.member(&it).is_some());
+        self.peers.values().any(|peer| peer.are_acts_known && is_listed(peer))
     }
 
     fn on_acts(&mut self, peer: NodeId, acts: &[Vec<u8>]) -> Result<(), S::Error> {
@@ -561,6 +605,7 @@ impl<S: Store> Replica<S> {
             self.begin_rounds();
         }
         if new.is_empty() {
+            self.note_acts_of(peer, true);
             return Ok(());
         }
         // There may be more acts than fit in one response, and other peers may lack them too.

@@ -138,6 +138,7 @@ impl<S: Store> Replica<S> {
             _ if self.is_blocked(&agency) => (claimed.or(held), None),
             // Anything that our pinned agency signs later does not concern other nodes.
             Admittance::Pinned(pin) if self.own_agency() == Some(agency) => (Some(pin), None),
+            Admittance::Pinned(pin) if self.retains(catalogue) => (Some(pin), None),
             // Our own head from before a key recovery is fetched but not advertised, because it may
             // be a thief's.
             _ if self.own_agency() == Some(agency) => {

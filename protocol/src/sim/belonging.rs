@@ -45,6 +45,7 @@ impl Simulation {
             Admittance::Full | Admittance::Frozen => true,
             Admittance::Hidden => heads().next().is_none(),
             Admittance::None => heads().next().is_none() && held.bytes == 0,
+            Admittance::Pinned(_) if replica.retains(held) => held.claimed.is_none(),
             Admittance::Pinned(pin) => {
                 let positions = replica.store().positions(agency).unwrap_or_default();
                 heads().all(|head| head.rank() <= pin.rank())

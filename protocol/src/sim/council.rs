@@ -13,10 +13,12 @@
 //! ledger records every signature and counts votes independently of [`Federation`]. Every
 //! resignation was signed by the agency itself.
 
+mod finality;
 mod lasting;
 mod ledger;
 mod people;
 mod plot;
+mod records;
 mod seat;
 mod tally;
 mod trace;
@@ -30,8 +32,9 @@ use oorandom::Rand64;
 use people::{Person, people};
 pub use tally::{Deed, Tally};
 
+use crate::federation::act::AnyAct;
 use crate::federation::charter::{Charter, CharterStatement, Guests, Seat, Thresholds};
-use crate::federation::{Act, Federation, Flaw, Member, RuleFlaw};
+use crate::federation::{Act, Federation, FederationError, Flaw, Member, RuleFlaw};
 use crate::id::{AgencyId, CharterId, FederationId};
 use crate::time::Timestamp;
 
@@ -40,6 +43,9 @@ const NODES: usize = 10;
 
 /// The number of steps of chaos.
 const STEPS: u64 = 140;
+
+/// The same under the lasting rules, whose faults need several decisions about one agency.
+const LASTING_STEPS: u64 = 170;
 
 /// The maximum number of rounds of exchanges during healing.
 const ROUNDS_MAX: usize = 40;
@@ -139,6 +145,23 @@ pub struct Simulation {
     withheld: Vec<Vec<u8>>,
     tally: Tally,
     trace: Option<Vec<String>>,
+    decoded: DecodedActs,
+}
+
+/// The result of decoding each act, so that its signature is verified once and not at every node.
+#[derive(Debug, Default)]
+struct DecodedActs(BTreeMap<Vec<u8>, Result<AnyAct, FederationError>>);
+
+impl DecodedActs {
+    fn give(
+        &mut self,
+        node: &mut Federation,
+        acts: &[Vec<u8>],
+    ) -> (Vec<Vec<u8>>, Option<FederationError>) {
+        node.take_decoding(acts, |bytes, id| {
+            self.0.entry(bytes.to_vec()).or_insert_with(|| AnyAct::decode(bytes, id)).clone()
+        })
+    }
 }
 
 /// A node's result: the members and the chain of charters.
@@ -186,6 +209,7 @@ impl Simulation {
             withheld: Vec::new(),
             tally: Tally::default(),
             trace: None,
+            decoded: DecodedActs::default(),
         }
     }
 
@@ -207,7 +231,7 @@ impl Simulation {
         self.people.iter_mut().for_each(|person| person.apply(&self.id, now));
         let first = Act::Charter(self.first.clone()).encode();
         self.submit_acts(0, &[first])?;
-        while self.step < STEPS {
+        while self.step < if self.lasting.is_some() { LASTING_STEPS } else { STEPS } {
             self.step += 1;
             self.deliver()?;
             self.network_changes();
@@ -230,6 +254,8 @@ impl Simulation {
             self.check()?;
         }
         self.heal()?;
+        self.settle_records()?;
+        self.check_finality()?;
         self.join()?;
         self.sum_up();
         Ok(self.tally.clone())
@@ -269,7 +295,14 @@ impl Simulation {
             self.side = None;
             self.note(|_| "the partition ends".to_owned());
         } else if self.side.is_none() && self.per_mille(25) {
-            self.side = Some((0..NODES).map(|_| self.per_mille(500)).collect());
+            // Under the lasting rules, a single seat is often the one that is away.
+            let away =
+                (self.lasting.is_some() && self.per_mille(500)).then(|| self.index(NODES / 2));
+            self.side = Some(
+                (0..NODES)
+                    .map(|it| away.map_or_else(|| self.per_mille(500), |away| it == away))
+                    .collect(),
+            );
             self.tally.did(Deed::Partition);
             self.note(|run| {
                 let cut: Vec<usize> = (0..NODES).filter(|it| run.is_cut(0, *it)).collect();
@@ -288,10 +321,11 @@ impl Simulation {
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
         let was_in = node.digest();
         let before = self.trace.is_some().then(|| node.clone());
-        let (new, error) = node.take_encoded(acts);
+        let (new, error) = self.decoded.give(node, acts);
         if node.digest() != was_in {
             self.changed.insert(to);
         }
+        self.apply_pins(to);
         if let Some(before) = before {
             self.note_changes(to, &before);
         }
@@ -349,6 +383,7 @@ impl Simulation {
 
     /// Lets two nodes fetch the acts that they lack from each other, and forward the new ones.
     fn exchange(&mut self, one: usize, other: usize) -> Run<bool> {
+        self.exchange_records(one, other);
         let before = (self.node(one).digest(), self.node(other).digest());
         if before.0 == before.1 {
             return Ok(false);
@@ -361,8 +396,8 @@ impl Simulation {
     }
 
     fn restart(&mut self, index: usize) -> Run {
+        let again = self.rebuilt(&self.node(index).encoded_acts(|_| true))?;
         let node = self.node(index);
-        let again = self.rebuilt(&node.encoded_acts(|_| true))?;
         let is_same = evaluation(&again) == evaluation(node) && again.digest() == node.digest();
         if !is_same {
             let what = format!("node {index} evaluates otherwise after a restart");
@@ -376,14 +411,14 @@ impl Simulation {
         Ok(())
     }
 
-    fn rebuilt(&self, acts: &[Vec<u8>]) -> Run<Federation> {
+    fn rebuilt(&mut self, acts: &[Vec<u8>]) -> Run<Federation> {
         let mut again = Federation::chartered(self.id);
         if let Some(flaw) = self.flaw {
             again.plant(flaw);
         }
         again.plant_in_rules(self.rule_flaw);
-        let refused = again.take(acts).err();
-        refused.map_or(Ok(again), |(_, error)| {
+        let refused = self.decoded.give(&mut again, acts).1;
+        refused.map_or(Ok(again), |error| {
             let what = format!("a node refused its own acts: {error}");
             Err(self.broken(Violation::HonestRefused, what))
         })
@@ -458,7 +493,7 @@ impl Simulation {
         for _ in 0..DELIVERIES_MAX {
             let mut acts = lacking(self.node(0), &newcomer);
             acts.reverse();
-            match newcomer.take_encoded(&acts) {
+            match self.decoded.give(&mut newcomer, &acts) {
                 (_, Some(error)) => {
                     let what = format!("a newcomer refused what node 0 has: {error}");
                     return Err(self.broken(Violation::HonestRefused, what));

@@ -295,7 +295,7 @@ fn a_pinned_member_and_its_peers_have_equal_digests() {
 }
 
 #[test]
-fn a_kept_catalogue_is_frozen_at_the_named_head_even_where_more_was_stored() {
+fn a_kept_catalogue_has_what_was_published_during_the_vote_and_nothing_later() {
     let mut town = town(4, Guests::Read);
     admit(&mut town, BERG, 1);
     town.publish(BERG, vec![dataset("berg", "Berg"), dataset("dal", "Dal")]);
@@ -317,23 +317,57 @@ fn a_kept_catalogue_is_frozen_at_the_named_head_even_where_more_was_stored() {
         agency,
         generation: 1,
         disposition: Disposition::Keep,
-        last_head: Some(pinned.clone()),
+        last_head: Some(pinned),
         successor: None,
     };
+    let published = town.live(BERG, BERG);
     decide(&mut town, revoke);
-    town.pass(MINUTES);
-    let held: Vec<Option<Head>> = [LUFT, SKOG, VATTEN].map(|index| town.head(index, BERG)).to_vec();
-    for (index, head) in held.into_iter().enumerate() {
-        // A node that accepted later records cannot get back those that they replaced, unless a
-        // peer still holds them.
-        assert!(head.is_none_or(|head| head == pinned), "{index}");
-        assert!(town.held(index, BERG).iter().all(|one| one.position() < pinned.position()));
-    }
     town.publish(BERG, vec![dataset("sedan", "Sedan")]);
     town.pass(MINUTES);
-    for index in [LUFT, SKOG, VATTEN] {
-        assert!(town.held(index, BERG).iter().all(|one| one.position() < pinned.position()));
+    for seat in [SKOG, VATTEN] {
+        let now = town.now;
+        let due = town.replicas[seat].federation().sign_due_renewals(
+            &council(seat),
+            |_| town.head(seat, BERG),
+            now,
+        );
+        let acts: Vec<_> = due.unwrap().iter().map(Act::encode).collect();
+        let (taken, outputs) = town.replicas[seat].take_acts(&acts, now).unwrap();
+        assert_eq!(taken, Ok(1));
+        town.carry_out(seat, outputs);
+        town.pass(MINUTES);
     }
+    town.restart(VATTEN, MemoryStore::lose);
+    town.connect(VATTEN, LUFT);
+    town.pass(MINUTES);
+    for index in [LUFT, SKOG, VATTEN] {
+        assert_eq!(town.live(index, BERG), published, "{index}");
+    }
+}
+
+#[test]
+fn a_node_without_a_seat_retains_what_the_seats_have_missed() {
+    let mut town = town_with_berg();
+    let last_head = town.head(LUFT, BERG);
+    town.publish(BERG, vec![dataset("sist", "Sist")]);
+    town.pass(MINUTES);
+    let missed = town.head(BERG, BERG).unwrap();
+    let agency = missed.agency();
+    decide(
+        &mut town,
+        Decision::Revoke {
+            agency,
+            generation: 1,
+            disposition: Disposition::Keep,
+            last_head,
+            successor: None,
+        },
+    );
+    town.pass(MINUTES);
+    town.publish(BERG, vec![dataset("sedan", "Sedan")]);
+    let council = town.replicas[LUFT].federation();
+    assert!(council.is_left_out(&missed));
+    assert!(!council.is_left_out(&town.head(BERG, BERG).unwrap()));
 }
 
 #[test]
@@ -379,6 +413,25 @@ fn suspended_is_frozen_and_goes_on_when_it_is_admitted_again() {
     town.pass(MINUTES);
     assert_eq!(shown(&town, SKOG, BERG), 2);
     assert!(town.agrees());
+}
+
+#[test]
+fn a_key_that_was_replaced_during_a_suspension_is_accepted_after_the_readmission() {
+    let mut town = town(4, Guests::Apply);
+    admit(&mut town, BERG, 1);
+    town.publish(BERG, vec![dataset("berg", "Berg")]);
+    town.pass(MINUTES);
+    decide(&mut town, Decision::Suspend { agency: scribe(BERG).agency.id(), generation: 1 });
+    rotate(&mut town, BERG);
+    for other in [LUFT, SKOG, VATTEN] {
+        town.disconnect(BERG, other);
+        town.connect(BERG, other);
+    }
+    town.pass(MINUTES);
+    assert!(!town.replicas[LUFT].is_member(&node(BERG)));
+    admit(&mut town, BERG, 2);
+    town.pass(MINUTES);
+    assert!(town.replicas[LUFT].is_member(&node(BERG)));
 }
 
 #[test]

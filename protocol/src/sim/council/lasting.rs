@@ -3,9 +3,11 @@
 //!
 //! Each invariant has a name, with which its failures begin, and a planted bug in [`RuleFlaw`].
 
+use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ledger::NodeActs;
+use super::records::DISPUTED;
 use super::{NODES, Run, Sender, Simulation, Violation, lacking};
 use crate::federation::act::kind;
 use crate::federation::card::Card;
@@ -24,9 +26,12 @@ pub(super) struct Lasting {
     in_force: BTreeMap<usize, BTreeSet<MotionId>>,
     backups: BTreeMap<usize, Federation>,
     has_old_motions: bool,
+    pub(super) records: super::records::Records,
+    /// The motions that were meant to change only a member's name.
+    pub(super) renamings: BTreeSet<MotionId>,
 }
 
-fn in_force(node: &Federation) -> BTreeSet<MotionId> {
+pub(super) fn in_force(node: &Federation) -> BTreeSet<MotionId> {
     node.charters().flat_map(|(charter, _)| node.in_force(charter)).collect()
 }
 
@@ -50,7 +55,7 @@ impl Simulation {
         run
     }
 
-    fn require(&self, holds: bool, invariant: &str, index: usize) -> Run {
+    pub(super) fn require(&self, holds: bool, invariant: &str, index: usize) -> Run {
         if holds {
             Ok(())
         } else {
@@ -59,7 +64,7 @@ impl Simulation {
     }
 
     /// Returns the charter in force at a node, with its agency's key on that council.
-    fn seat_at(&self, index: usize) -> Option<(Charter, SecretKey)> {
+    pub(super) fn seat_at(&self, index: usize) -> Option<(Charter, SecretKey)> {
         let council = self.node(index).charter()?;
         Some((council.clone(), self.people.get(index)?.key_on(council)?.clone()))
     }
@@ -78,14 +83,21 @@ impl Simulation {
         }
         let index = self.index(NODES);
         self.close(index)?;
+        self.publish();
+        self.sign_routine_acts(index)?;
         let Some((council, key)) = self.seat_at(index) else { return Ok(()) };
-        match self.below(20) {
+        match self.below(24) {
             0 | 1 => self.withdraw(index, &key),
-            2..=5 => self.rename(index, &council, &key),
+            2..=5 => self.rename(index, &key),
             6 | 7 => self.restore(index),
             8 => self.lose_key(index, &key),
             9 if self.seed.is_multiple_of(4) => self.leave_old_motions(index, &council, &key),
-            10..=13 => self.use_replaced_keys(index),
+            10 | 11 => self.use_replaced_keys(index),
+            12..=17 => self.dispute(index, &key),
+            18..=21 => {
+                self.oppose_amendments(index);
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -111,9 +123,11 @@ impl Simulation {
 
     fn withdraw(&mut self, index: usize, key: &SecretKey) -> Run {
         let motions = self.node(index).motions();
-        let own = motions
-            .iter()
-            .find(|it| it.progress == Progress::Open && *it.motion.mover() == key.public());
+        let own = motions.iter().find(|it| {
+            it.progress == Progress::Open
+                && *it.motion.mover() == key.public()
+                && it.motion.statement().reason.is_empty()
+        });
         let Some(id) = own.map(|it| it.motion.id()) else { return Ok(()) };
         let vote = self.voted(key, id, false);
         self.submit_acts(index, &[vote])?;
@@ -125,15 +139,34 @@ impl Simulation {
     }
 
     /// Proposes a member's new card, whatever else is open about that member.
-    fn rename(&mut self, index: usize, council: &Charter, key: &SecretKey) -> Run {
-        let about = self.index(self.people.len());
+    fn rename(&mut self, index: usize, key: &SecretKey) -> Run {
+        let among = if self.per_mille(500) { DISPUTED } else { self.people.len() };
+        let about = self.index(among);
         let decision = self.people.get(about).and_then(|person| {
-            let generation = self.node(index).member(&person.id())?.generation.checked_add(1)?;
-            Some(Decision::Admit { card: person.card(self.id, self.now()), generation })
+            let member = self.node(index).member(&person.id());
+            let generation = member.filter(|it| it.standing != Standing::Resigned)?.generation;
+            Some(Decision::Admit {
+                card: person.card(self.id, self.now().after(Duration::from_millis(1))),
+                generation,
+            })
         });
         let Some(decision) = decision else { return Ok(()) };
-        let motion = self.moved(key, council, decision);
-        self.submit_acts(index, &[Act::Motion(motion).encode()])
+        let motion = self.propose_at(index, key, decision)?;
+        if let Some(lasting) = &mut self.lasting {
+            lasting.renamings.extend(motion);
+        }
+        Ok(())
+    }
+
+    /// Lets a node sign the votes and renewals that need no person.
+    pub(super) fn sign_routine_acts(&mut self, index: usize) -> Run {
+        let Some((_, key)) = self.seat_at(index) else { return Ok(()) };
+        let node = self.node(index);
+        let renewals = node.sign_due_renewals(&key, |it| self.held(index, it).cloned(), self.now());
+        let votes = node.sign_due_votes(&key, self.now()).into_iter().map(Act::Vote);
+        let acts = votes.chain(renewals.into_iter().flatten());
+        let acts: Vec<Vec<u8>> = acts.map(|act| self.record(&act)).collect();
+        self.submit_acts(index, &acts)
     }
 
     /// Takes a backup, or restores it. The seat signs nothing until it has synchronised with a peer,
@@ -178,7 +211,7 @@ impl Simulation {
             .lasting
             .as_mut()
             .is_none_or(|it| core::mem::replace(&mut it.has_old_motions, true));
-        let Some(agency) = self.people.first().map(|it| it.agency.id()).filter(|_| !is_repeated)
+        let Some(agency) = self.people.last().map(|it| it.agency.id()).filter(|_| !is_repeated)
         else {
             return Ok(());
         };
@@ -209,10 +242,17 @@ impl Simulation {
                 .collect()
         };
         let (agency, old_keys) = (heir.id(), seat_keys(&old));
-        let all_keys = [old_keys.clone(), seat_keys(&new)].concat();
+        // The seats that the amendment does not need are away.
+        let present = old_keys.iter().take(old.statement().thresholds.amend.into()).cloned();
+        let all_keys: Vec<SecretKey> = present.chain(seat_keys(&new)).collect();
         // These acts never reach the federation, so the ledger must not offer them to plotters.
         let ledger = core::mem::take(&mut self.ledger);
         let trace = self.trace.take();
+        // A seat proposes this in time, but the others vote for it only after the closing.
+        let pending = old_keys
+            .first()
+            .map(|key| self.moved(key, &old, Decision::Suspend { agency, generation: 2 }));
+        let pending = pending.filter(|it| node.take(&[Act::Motion(it.clone()).encode()]).is_ok());
         let mut decide = |keys: &[SecretKey], decision| {
             let motion = self.moved(keys.first()?, &old, decision);
             let id = motion.id();
@@ -227,13 +267,21 @@ impl Simulation {
         };
         let late = decide(&all_keys, Decision::Amend(new))
             .and_then(|_| decide(&old_keys, Decision::Suspend { agency, generation: 1 }));
+        let late_votes: Vec<Vec<u8>> =
+            (pending.iter().flat_map(|it| old_keys.iter().map(|key| (key, it.id()))))
+                .map(|(key, id)| self.voted(key, id, true))
+                .collect();
+        let stays_closed = node.take(&late_votes).is_ok()
+            && pending.is_none_or(|it| !in_force(&node).contains(&it.id()));
         self.ledger = ledger;
         self.trace = trace;
+
         self.require(
             late.is_some_and(|id| !in_force(&node).contains(&id)),
             "a closed council decides nothing",
             index,
-        )
+        )?;
+        self.require(stays_closed, "an expired motion stays closed", index)
     }
 
     /// Checks the invariants at a node whose acts have changed.

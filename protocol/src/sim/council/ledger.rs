@@ -19,7 +19,7 @@ pub(super) struct Broken(pub(super) Violation, pub(super) String);
 type Checked<T = ()> = Result<T, Broken>;
 
 /// The keys in favour of each motion.
-type Supporters = BTreeMap<MotionId, BTreeSet<[u8; 32]>>;
+pub(super) type Supporters = BTreeMap<MotionId, BTreeSet<[u8; 32]>>;
 
 /// Everything that anyone has signed in this federation.
 #[derive(Debug, Default)]
@@ -37,7 +37,11 @@ impl Ledger {
         *self.replaced.get(key).unwrap_or(key)
     }
 
-    fn needed(&self, decision: &Decision, council: &Charter) -> usize {
+    pub(super) fn supports(&self, motion: &Motion, key: &crate::key::PublicKey) -> bool {
+        self.supporters.get(&motion.id()).is_some_and(|keys| keys.contains(key.as_bytes()))
+    }
+
+    pub(super) fn needed(&self, decision: &Decision, council: &Charter) -> usize {
         let terms = council.statement();
         let is_mild = self.lasting.as_ref().is_none_or(|founders| match decision {
             Decision::Admit { card, generation } => {
@@ -256,7 +260,7 @@ fn has_resigned(supporters: &Supporters, card: &Card) -> bool {
 }
 
 /// A member's generation, the severity of its suspension or revocation, and its quota.
-type MemberState = (u32, u8, u64);
+pub(super) type MemberState = (u32, u8, u64);
 
 fn seen(member: &Member) -> MemberState {
     let harshness = match &member.standing {
@@ -271,7 +275,7 @@ fn seen(member: &Member) -> MemberState {
 }
 
 /// Computes an agency's expected state from the council's decisions and its own resignation.
-fn expected(
+pub(super) fn expected(
     founder: Option<&Card>,
     about: &[&Motion],
     usual: u64,

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::agency::{Agency, Keys};
+use crate::agency::{Agency, Keys, Signer};
 use crate::federation::card::{Card, CardStatement};
 use crate::federation::charter::{Charter, Seat, Thresholds};
-use crate::id::{AgencyId, CharterId, FederationId, MotionId};
+use crate::head::{Commitment, Head};
+use crate::id::{AgencyId, CharterId, Digest, FederationId, HeadId, MotionId, hash};
 use crate::key::{PublicKey, SecretKey};
+use crate::record::Position;
 use crate::time::Timestamp;
 
 /// The number of applicants, which have neither a node nor a seat.
@@ -146,6 +148,22 @@ impl Person {
 
     pub(super) fn apply(&mut self, federation: &FederationId, now: Timestamp) {
         self.application = Some(self.card(*federation, now));
+    }
+
+    /// Signs the head of a catalogue whose records differ from those at every other position.
+    pub(super) fn head(&self, federation: &FederationId, seq: u64, now: Timestamp) -> Option<Head> {
+        let commitment = Commitment {
+            position: Position { epoch: 0, seq },
+            floor: 0,
+            live_count: 1,
+            withdrawal_count: 0,
+            bytes: 1,
+            digest: Digest::from_bytes(hash("simulated records", &[&seq.to_be_bytes()])),
+            previous: HeadId::NONE,
+            issued_at: now,
+            heartbeat_by: now,
+        };
+        Some(Head::sign(&Signer::new(&self.agency, self.key.clone())?, federation, &commitment))
     }
 
     /// Returns its secret key for this public key.

@@ -23,8 +23,25 @@ impl Simulation {
     }
 
     /// Returns the council keys of all dishonest agencies.
-    fn keys(&self) -> Vec<SecretKey> {
+    pub(super) fn keys(&self) -> Vec<SecretKey> {
         self.dishonest().filter_map(|person| person.key_on(&self.first)).cloned().collect()
+    }
+
+    /// Returns the keys of the dishonest seats that vote both ways on amendments.
+    fn turncoats(&self) -> Vec<SecretKey> {
+        self.keys().into_iter().take(self.first.dishonest_max()).collect()
+    }
+
+    /// Opposes the amendments that are open at a node, in the hope that their supporters move on.
+    pub(super) fn oppose_amendments(&mut self, index: usize) {
+        let open =
+            self.node(index).open_motions().filter(|it| it.statement().decision.agency().is_none());
+        for id in open.map(Motion::id).collect::<Vec<_>>() {
+            for key in self.turncoats() {
+                let vote = self.voted(&key, id, false);
+                self.post(Sender::Plotter, index, &[vote]);
+            }
+        }
     }
 
     /// Sends acts to a random subset of the nodes.
@@ -83,7 +100,11 @@ impl Simulation {
         let Some(motion) = self.some_motion() else { return };
         self.tally.did(Deed::DoubleVote);
         self.tally.did(Deed::TwoFaced);
-        for is_for in [true, false] {
+        // A third of the seats can split the federation, so only fewer reverse votes on amendments.
+        let is_amendment = self.lasting.is_some() && motion.statement().decision.agency().is_none();
+        let may_oppose =
+            !is_amendment || self.turncoats().iter().any(|it| it.public() == key.public());
+        for is_for in [true, false].into_iter().filter(|is_for| *is_for || may_oppose) {
             let vote = self.voted(key, motion.id(), is_for);
             self.send(&[Act::Motion(motion.clone()).encode(), vote]);
         }

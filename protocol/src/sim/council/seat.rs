@@ -5,6 +5,7 @@ use super::people::{Person, dishonest_max};
 use super::{Deed, NODES, Run, Simulation};
 use crate::federation::charter::{Charter, CharterStatement, Seat, Thresholds};
 use crate::federation::decision::{Decision, Disposition, Motion, MotionStatement, Vote};
+use crate::federation::keeping::RENEWAL;
 use crate::federation::{Act, Federation, Progress, Standing};
 use crate::id::{AgencyId, MotionId};
 use crate::key::{PublicKey, SecretKey};
@@ -54,29 +55,66 @@ impl Simulation {
             issued_at: self.now(),
         };
         let motion = Motion::sign(key, &self.id, &statement).expect("the motion is well-formed");
-        self.ledger.moved(&motion);
-        self.note(|run| {
-            format!(
-                "{} moves {} under charter {}: {}",
-                run.signer(motion.mover()),
-                motion.id().short(),
-                charter.statement().number,
-                run.describe(&statement.decision)
-            )
-        });
+        self.record(&Act::Motion(motion.clone()));
         motion
+    }
+
+    /// Records an act in the ledger and the trace, and returns it encoded.
+    pub(super) fn record(&mut self, act: &Act) -> Vec<u8> {
+        match act {
+            Act::Motion(motion) => {
+                self.ledger.moved(motion);
+                self.note(|run| {
+                    format!(
+                        "{} moves {} under {}: {}",
+                        run.signer(motion.mover()),
+                        motion.id().short(),
+                        motion.statement().charter.short(),
+                        run.describe(&motion.statement().decision)
+                    )
+                });
+            }
+            Act::Vote(vote) => {
+                self.ledger.voted(vote);
+                let side = if vote.is_for() { "for" } else { "against" };
+                self.note(|run| {
+                    format!("{} votes {side} {}", run.signer(vote.voter()), vote.motion().short())
+                });
+            }
+            Act::Charter(_) => {}
+        }
+        act.encode()
+    }
+
+    /// Proposes a decision as a seat's node does, and returns the motion if it is new.
+    pub(super) fn propose_at(
+        &mut self,
+        index: usize,
+        key: &SecretKey,
+        decision: Decision,
+    ) -> Run<Option<MotionId>> {
+        let node = self.node(index);
+        let decision = node.ranked(&key.public(), decision);
+        if let Some(id) = node.equal_motion(&key.public(), &decision).map(Motion::id) {
+            let vote = self.voted(key, id, true);
+            self.has_voted(index, id);
+            return self.submit_acts(index, &[vote]).map(|()| None);
+        }
+        let Ok(motion) = node.propose(key, decision, String::new(), self.now()) else {
+            return Ok(None);
+        };
+        let id = motion.id();
+        let act = self.record(&Act::Motion(motion));
+        self.submit_acts(index, &[act]).map(|()| Some(id))
     }
 
     /// Signs a vote and records it in the ledger.
     pub(super) fn voted(&mut self, key: &SecretKey, motion: MotionId, is_for: bool) -> Vec<u8> {
         let vote = Vote::sign(key, &self.id, motion, is_for, self.now());
-        self.ledger.voted(&vote);
-        let side = if is_for { "for" } else { "against" };
-        self.note(|run| format!("{} votes {side} {}", run.signer(vote.voter()), motion.short()));
-        Act::Vote(vote).encode()
+        self.record(&Act::Vote(vote))
     }
 
-    fn is_honest(&self, key: &PublicKey) -> bool {
+    pub(super) fn is_honest(&self, key: &PublicKey) -> bool {
         self.people.iter().take(NODES).any(|person| person.owns(key))
     }
 
@@ -122,10 +160,15 @@ impl Simulation {
         for (motion, council) in waiting {
             let keys = self.keys_for(index, &motion, &council);
             let has_voted = |person: &Person| person.voted.contains(&motion.id());
-            if keys.is_empty() || self.people.get(index).is_some_and(has_voted) {
+            // People sometimes change their minds after a vote against.
+            let reconsiders = self.lasting.is_some() && self.per_mille(50);
+            if keys.is_empty() || (self.people.get(index).is_some_and(has_voted) && !reconsiders) {
                 continue;
             }
             let is_for = self.is_convinced(index, &motion);
+            if self.lasting.is_some() && !self.may_vote(index, &keys, &motion, is_for) {
+                continue;
+            }
             if self.per_mille(150) {
                 continue;
             }
@@ -138,6 +181,19 @@ impl Simulation {
             self.submit_acts(index, &votes)?;
         }
         Ok(())
+    }
+
+    /// Returns whether a node would sign a vote. Its previous vote may have closed the motion.
+    fn may_vote(&self, index: usize, keys: &[SecretKey], motion: &Motion, is_for: bool) -> bool {
+        let node = self.node(index);
+        keys.iter().map(SecretKey::public).all(|key| {
+            if is_for {
+                node.objection(&key, motion).is_none()
+            } else {
+                // Rejecting a renewal is a decision to give the records up.
+                node.signed_at(motion, &key, true).is_none() && motion.statement().reason != RENEWAL
+            }
+        })
     }
 
     fn keys_for(&self, index: usize, motion: &Motion, council: &Charter) -> Vec<SecretKey> {
@@ -201,6 +257,9 @@ impl Simulation {
             self.decision(index)
         };
         let Some(decision) = decision else { return Ok(()) };
+        if self.lasting.is_some() {
+            return self.propose_at(index, &key, decision).map(drop);
+        }
         let motion = self.moved(&key, &council, decision);
         if is_amendment {
             // It may have another key on the next council, with which it has yet to vote.
@@ -235,7 +294,11 @@ impl Simulation {
         let person = self.people.get(about)?;
         let agency = person.id();
         let member = self.node(index).member(&agency);
-        let card = person.application.clone()?;
+        // A readmission uses the listed card, unless that is a founder's or has been retracted.
+        let listed =
+            member.filter(|it| self.lasting.is_some() && it.standing != Standing::Resigned);
+        let listed = listed.map(|it| &it.card).filter(|it| it.statement().federation == self.id);
+        let card = listed.or(person.application.as_ref())?.clone();
         Some(match (member, kind) {
             (None, _) => Decision::Admit { card, generation: 1 },
             (Some(member), _) if member.standing != Standing::Member => {
@@ -281,6 +344,12 @@ impl Simulation {
                 let new = self.people.get(somebody).map(|person| person.seat(0))?;
                 if seats.len() < 7 && seats.iter().all(|seat| seat.agency != new.agency) {
                     seats.push(new);
+                }
+            }
+            (1 | 3, _) if self.lasting.is_some() && somebody.is_multiple_of(2) => {
+                let new = self.people.get(somebody).map(|person| person.seat(0))?;
+                if seats.iter().all(|seat| seat.agency != new.agency) {
+                    *seats.get_mut(at)? = new;
                 }
             }
             _ => {}

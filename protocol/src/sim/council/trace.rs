@@ -1,6 +1,7 @@
 //! The trace of a council simulation: every signature, fault and change of a node's result.
 
 use super::{Federation, NODES, Simulation};
+use crate::federation::Admittance;
 use crate::federation::charter::Charter;
 use crate::federation::decision::Decision;
 use crate::id::AgencyId;
@@ -75,11 +76,15 @@ impl Simulation {
         }
         for (agency, member) in node.members().filter(|(id, it)| before.member(id) != Some(it)) {
             let number = self.number_of(*agency);
-            let admittance = node.admittance(agency);
-            changes.push(format!(
-                "agency {number} is {admittance:?} in generation {}",
-                member.generation
-            ));
+            let standing = match node.admittance(agency) {
+                Admittance::Pinned(head) => format!("kept at {}", head.position().seq),
+                other @ (Admittance::Full
+                | Admittance::Frozen
+                | Admittance::Hidden
+                | Admittance::None) => format!("{other:?}"),
+            };
+            changes
+                .push(format!("agency {number} is {standing} in generation {}", member.generation));
         }
         for change in changes {
             self.note(|_| format!("  at node {index}: {change}"));

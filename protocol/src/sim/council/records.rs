@@ -1,0 +1,190 @@
+//! Agencies that go on publishing while the council disputes their membership.
+//!
+//! Each publication replaces a record, so a node that follows it can no longer supply an earlier
+//! catalogue. A head stands for a complete catalogue here.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{NODES, ROUNDS_MAX, Run, Simulation};
+use crate::federation::decision::{Decision, Disposition, Motion};
+use crate::federation::keeping::RENEWAL;
+use crate::federation::{Admittance, Standing};
+use crate::head::Head;
+use crate::id::AgencyId;
+use crate::key::SecretKey;
+
+/// The number of these agencies. They are few, so that the motions about them meet.
+pub(super) const DISPUTED: usize = 2;
+
+/// The catalogues at the nodes.
+#[derive(Debug, Default)]
+pub(super) struct Records {
+    held: BTreeMap<(usize, AgencyId), Head>,
+    /// The newest catalogue that each node has received.
+    received: BTreeMap<(usize, AgencyId), Head>,
+    /// The agencies whose records a node has deleted because it was told to.
+    deleted: BTreeSet<AgencyId>,
+}
+
+impl Simulation {
+    pub(super) fn held(&self, index: usize, agency: &AgencyId) -> Option<&Head> {
+        self.lasting.as_ref()?.records.held.get(&(index, *agency))
+    }
+
+    fn disputed(&self) -> Vec<AgencyId> {
+        self.people.iter().take(DISPUTED).map(super::Person::id).collect()
+    }
+
+    /// Sometimes lets an agency publish, whatever its standing. Most nodes hear of it.
+    pub(super) fn publish(&mut self) {
+        let author = self.index(DISPUTED * 10);
+        let person = self.people.get(author).filter(|_| author < DISPUTED);
+        let Some(head) = person.and_then(|it| it.head(&self.id, self.step, self.now())) else {
+            return;
+        };
+        self.note(|_| format!("agency {author} publishes"));
+        for index in 0..NODES {
+            if !self.is_cut(author, index) && self.per_mille(900) {
+                self.receive(index, &head);
+            }
+        }
+    }
+
+    fn receive(&mut self, index: usize, head: &Head) {
+        let agency = head.agency();
+        let is_allowed = match self.node(index).admittance(&agency) {
+            Admittance::Full => true,
+            Admittance::Pinned(pin) => pin == head,
+            Admittance::Frozen | Admittance::Hidden | Admittance::None => false,
+        };
+        let is_new = self.held(index, &agency).is_none_or(|held| held.rank() < head.rank());
+        // The agency's own node is shut down in the end, so its copy does not count.
+        let is_own = self.people.get(index).is_some_and(|it| it.id() == agency);
+        if let Some(lasting) = self.lasting.as_mut().filter(|_| is_allowed && is_new && !is_own) {
+            lasting.records.held.insert((index, agency), head.clone());
+            lasting.records.received.insert((index, agency), head.clone());
+        }
+    }
+
+    pub(super) fn exchange_records(&mut self, one: usize, other: usize) {
+        for agency in self.disputed() {
+            for (from, to) in [(one, other), (other, one)] {
+                let served = self.held(from, &agency).filter(|held| {
+                    [Admittance::Full, Admittance::Pinned(held)]
+                        .contains(&self.node(from).admittance(&agency))
+                });
+                if let Some(head) = served.cloned() {
+                    self.receive(to, &head);
+                }
+            }
+        }
+    }
+
+    /// Drops the catalogues that a node's decisions no longer allow.
+    pub(super) fn apply_pins(&mut self, index: usize) {
+        let own = self.people.get(index).map(super::Person::id);
+        let Some((lasting, node)) = self.lasting.as_mut().zip(self.nodes.get(index)) else {
+            return;
+        };
+        let Records { held, deleted, .. } = &mut lasting.records;
+        held.retain(|(at, agency), head| {
+            *at != index
+                || match node.admittance(agency) {
+                    Admittance::Full | Admittance::Frozen => true,
+                    Admittance::Pinned(pin) => head.rank() <= pin.rank() || node.retains(own, head),
+                    Admittance::Hidden | Admittance::None => {
+                        deleted.insert(*agency);
+                        false
+                    }
+                }
+        });
+    }
+
+    /// Proposes a decision about one of these agencies, whatever else is open.
+    pub(super) fn dispute(&mut self, index: usize, key: &SecretKey) -> Run {
+        let about = self.index(DISPUTED);
+        let kind = self.below(8);
+        let Some(agency) = self.disputed().get(about).copied() else { return Ok(()) };
+        let member = self.node(index).member(&agency);
+        let member =
+            member.filter(|it| matches!(it.standing, Standing::Member | Standing::Suspended));
+        let Some(generation) = member.map(|it| it.generation) else { return Ok(()) };
+        let revoke = |disposition, last_head| Decision::Revoke {
+            agency,
+            generation,
+            disposition,
+            last_head,
+            successor: None,
+        };
+        let decision = match (kind, self.held(index, &agency)) {
+            (0, _) => revoke(Disposition::Purge, None),
+            (1 | 2, _) => Decision::Quota { agency, generation, serial: 1, records_max: self.step },
+            (3, _) | (_, None) => Decision::Suspend { agency, generation },
+            (_, Some(head)) => revoke(Disposition::Keep, Some(head.clone())),
+        };
+        self.propose_at(index, key, decision).map(drop)
+    }
+
+    /// Lets the seats pass the renewals, and checks that every node then has the kept records.
+    pub(super) fn settle_records(&mut self) -> Run {
+        if self.lasting.is_none() {
+            return Ok(());
+        }
+        for _ in 0..ROUNDS_MAX {
+            let before = self.node(0).digest();
+            self.step += 1;
+            for index in 0..NODES {
+                self.sign_routine_acts(index)?;
+            }
+            self.heal()?;
+            self.pass_renewals()?;
+            self.heal()?;
+            if self.node(0).digest() == before {
+                return self.disputed().iter().try_for_each(|agency| self.check_kept(agency));
+            }
+        }
+        self.require(false, "routine acts end", 0)
+    }
+
+    /// Votes for the open renewals with every seat. A council can need its dishonest seats too.
+    fn pass_renewals(&mut self) -> Run {
+        let node = self.node(0);
+        let honest = (0..NODES).filter_map(|index| Some(self.seat_at(index)?.1));
+        let mut keys: Vec<SecretKey> = honest.chain(self.keys()).collect();
+        keys.retain(|key| {
+            node.charter().is_some_and(|it| node.seat_of(it, &key.public()).is_some())
+        });
+        let open = node.open_motions().filter(|it| it.statement().reason == RENEWAL);
+        for motion in open.cloned().collect::<Vec<Motion>>() {
+            for key in &keys {
+                let objects = self.is_honest(&key.public())
+                    && self.node(0).objection(&key.public(), &motion).is_some();
+                if !objects {
+                    let vote = self.voted(key, motion.id(), true);
+                    self.submit_acts(0, &[vote])?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn check_kept(&self, agency: &AgencyId) -> Run {
+        let node = self.node(0);
+        let Admittance::Pinned(pin) = node.admittance(agency) else { return Ok(()) };
+        let records = self.lasting.as_ref().map(|it| &it.records);
+        let Some(records) = records.filter(|it| !it.deleted.contains(agency)) else {
+            return Ok(());
+        };
+        let others =
+            || self.people.iter().take(NODES).enumerate().filter(|(_, it)| it.id() != *agency);
+        let seats = others()
+            .filter(|(_, it)| node.charters().all(|(charter, _)| it.key_on(charter).is_some()));
+        let received = seats.filter_map(|(index, _)| records.received.get(&(index, *agency)));
+        let Some(newest) = received.map(Head::rank).max() else { return Ok(()) };
+        others().try_for_each(|(index, _)| {
+            let is_whole = pin.rank() >= newest
+                && self.held(index, agency).is_some_and(|it| it == pin || node.is_left_out(it));
+            self.require(is_whole, "keep keeps every record", index)
+        })
+    }
+}
