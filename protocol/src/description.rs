@@ -201,6 +201,12 @@ impl Description {
         self.subject(subject).map_or(&[], |subject| subject.objects(predicate))
     }
 
+    /// Returns the values of a property of the described entity itself.
+    #[doc(hidden)]
+    pub fn entity_objects(&self, predicate: &str) -> &[Object] {
+        self.objects(&Node::Iri(self.iri().to_owned()), predicate)
+    }
+
     /// Returns the subject with this name, with all its properties.
     pub fn subject(&self, name: &Node) -> Option<&Subject> {
         let (first, rest) = self.subjects.split_first()?;

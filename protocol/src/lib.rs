@@ -42,6 +42,8 @@ pub mod file_replicas;
 pub mod fork;
 #[cfg(feature = "fuzz")]
 pub mod fuzz;
+#[doc(hidden)]
+pub mod handover;
 pub mod head;
 #[doc(hidden)]
 pub mod hubs;

@@ -17,6 +17,7 @@ use crate::counts::Counts;
 use crate::description::Description;
 use crate::edition::Editions;
 use crate::file_replicas::Offer;
+use crate::handover::Handover;
 use crate::id::{AgencyId, EntityId, FederationId, RecordId};
 use crate::key::KeyError;
 use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
@@ -370,6 +371,7 @@ impl Record {
             }
             LaterKind::Offer => self.offer().map(|_| Offer::iri().to_owned())?,
             LaterKind::Specification => self.specification()?.iri(&self.agency()),
+            LaterKind::Handover => Handover::of(self)?.statement(&self.agency()).iri,
             LaterKind::Campaign => CampaignBody::of(self)?.iri(),
             LaterKind::MonthlySummary => MonthlySummary::iri(&MonthlySummary::of(self)?.month),
         })

@@ -18,12 +18,16 @@ use crate::rdf::{self, Format};
 mod data_json;
 #[doc(hidden)]
 pub mod files;
+#[doc(hidden)]
+pub mod handover;
 mod identifier;
 mod merge;
 #[doc(hidden)]
 pub mod national;
 pub mod portal;
 mod profile;
+#[doc(hidden)]
+pub mod renaming;
 
 pub use data_json::data_json;
 pub use profile::Profile;

@@ -6,8 +6,7 @@ use dela_protocol::description::{Description, Literal, LiteralKind, Node, Object
 pub(crate) trait DescriptionExt {
     /// Returns the node of the described entity.
     fn entity(&self) -> Node;
-    /// Returns the values of one of the entity's own properties.
-    fn entity_objects(&self, predicate: &str) -> &[Object];
+
     /// Returns a copy of each triple.
     fn owned_triples(&self) -> impl Iterator<Item = Triple>;
 }
@@ -15,10 +14,6 @@ pub(crate) trait DescriptionExt {
 impl DescriptionExt for Description {
     fn entity(&self) -> Node {
         Node::Iri(self.iri().to_owned())
-    }
-
-    fn entity_objects(&self, predicate: &str) -> &[Object] {
-        self.objects(&self.entity(), predicate)
     }
 
     fn owned_triples(&self) -> impl Iterator<Item = Triple> {

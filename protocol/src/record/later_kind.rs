@@ -12,11 +12,18 @@ pub(crate) enum LaterKind {
     Specification = 11,
     Campaign = 12,
     MonthlySummary = 13,
+    Handover = 14,
 }
 
 impl LaterKind {
-    const ALL: [Self; 5] =
-        [Self::FileSchemas, Self::Offer, Self::Specification, Self::Campaign, Self::MonthlySummary];
+    const ALL: [Self; 6] = [
+        Self::FileSchemas,
+        Self::Offer,
+        Self::Specification,
+        Self::Campaign,
+        Self::MonthlySummary,
+        Self::Handover,
+    ];
 
     /// Returns `None` for a kind of a later release.
     pub(super) fn from_number(number: u8) -> Option<Self> {

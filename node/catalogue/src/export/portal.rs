@@ -22,7 +22,6 @@ use dela_protocol::id::AgencyId;
 
 use super::Document;
 use super::merge::{self, BlankTrees, Triple};
-use crate::triples::DescriptionExt as _;
 
 const VCARD: &str = "http://www.w3.org/2006/vcard/ns#";
 
@@ -66,7 +65,7 @@ fn name(agency: &AgencyId, kind: &str, content: &[u8]) -> String {
 }
 
 /// Assigns IRIs to blank distributions, agents and contacts, as the harvester requires.
-fn name_blanks(
+pub(super) fn name_blanks(
     agency: &AgencyId,
     description: &Description,
     trees: &mut BlankTrees<'_>,

@@ -8,7 +8,6 @@ use dela_protocol::description::Description;
 
 use crate::language::{Words, words};
 use crate::rdf::iri::TOP_LEVEL_TYPES;
-use crate::triples::DescriptionExt as _;
 use crate::{check, vocabulary};
 
 /// A category of indicators.

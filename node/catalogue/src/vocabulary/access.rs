@@ -8,7 +8,6 @@ use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Object};
 
 use super::dcat_us::POD;
-use crate::triples::DescriptionExt as _;
 
 /// Values that restrict access, or the first words of such values: in lower case, with a space
 /// between words.

@@ -3,7 +3,6 @@
 use dela_protocol::dcat::{Agent, Text, term};
 use dela_protocol::description::{Description, Node, Object, Triple};
 
-use crate::triples::DescriptionExt as _;
 use crate::vocabulary;
 
 /// The source of a new dataset's publisher.

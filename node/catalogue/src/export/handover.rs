@@ -1,0 +1,87 @@
+//! The description with which a successor publishes another agency's entry.
+//!
+//! Invariants: the entry and its distributions keep the IRIs that portals know. The former agency is
+//! credited, and a third organisation stays the publisher of its own data.
+
+use dela_protocol::dcat::{Text, term};
+use dela_protocol::description::{Description, DescriptionError, Node, Object, Triple};
+use dela_protocol::id::AgencyId;
+
+use super::national::ORGANISATION;
+use super::{merge, portal};
+use crate::compose::Publisher;
+use crate::vocabulary::names;
+
+const PROVENANCE: &str = "http://purl.org/dc/terms/provenance";
+const PROVENANCE_STATEMENT: &str = "http://purl.org/dc/terms/ProvenanceStatement";
+
+/// Returns the successor's description. `agency`, `number` and `former` identify the former agency.
+pub fn taken_over(
+    original: &Description,
+    agency: &AgencyId,
+    number: Option<&str>,
+    former: &Publisher,
+    successor: &Publisher,
+) -> Result<Description, DescriptionError> {
+    let named = merge::merge([original], |it, trees| portal::name_blanks(agency, it, trees));
+    let mut triples: Vec<Triple> =
+        named.triples().map(|it| (it.0.clone(), it.1.to_owned(), it.2.clone())).collect();
+    let named = Description::new(original.iri(), triples.clone())?;
+    let entry = Node::Iri(original.iri().to_owned());
+
+    let publishers = named.entity_objects(term::DCTERMS_PUBLISHER);
+    if publishers.iter().all(|it| is_agency(&named, it, number, former)) {
+        triples.retain(|(subject, predicate, _)| {
+            *subject != entry || predicate != term::DCTERMS_PUBLISHER
+        });
+        triples.retain(|(subject, ..)| subject.iri() != Some(&successor.iri));
+        triples.extend(agent(&entry, term::DCTERMS_PUBLISHER, successor));
+        let has_creator = !named.entity_objects(term::DCTERMS_CREATOR).is_empty();
+        let credit = if has_creator {
+            "http://purl.org/dc/terms/contributor"
+        } else {
+            term::DCTERMS_CREATOR
+        };
+        match publishers.first() {
+            Some(publisher) => triples.push((entry.clone(), credit.to_owned(), publisher.clone())),
+            None => triples.extend(agent(&entry, credit, former)),
+        }
+    }
+
+    let provenance = format!("urn:dela:{agency}:provenance");
+    let mut say = |predicate: &str, object| {
+        triples.push((Node::Iri(provenance.clone()), predicate.to_owned(), object));
+    };
+    say(term::RDF_TYPE, Object::Iri(PROVENANCE_STATEMENT.to_owned()));
+    for (language, words) in [("sv", "Tidigare publicerad av"), ("en", "Previously published by")] {
+        let name = Text::in_languages(&former.name, &[language]).unwrap_or_default();
+        say(term::DCTERMS_DESCRIPTION, Object::in_language(format!("{words} {name}"), language));
+    }
+    triples.push((entry, PROVENANCE.to_owned(), Object::Iri(provenance)));
+    Description::new(original.iri(), triples)
+}
+
+fn is_agency(
+    description: &Description,
+    publisher: &Object,
+    number: Option<&str>,
+    agency: &Publisher,
+) -> bool {
+    let text = publisher.text().unwrap_or_default();
+    let listed =
+        publisher.as_node().map(|it| description.objects(&it, term::FOAF_NAME)).unwrap_or_default();
+    let mut listed = listed.iter().filter_map(Object::text).chain([text]).map(names::fold);
+    text == agency.iri
+        || number.is_some_and(|number| text.strip_prefix(ORGANISATION) == Some(number))
+        || listed.any(|name| agency.name.iter().any(|own| names::fold(&own.text) == name))
+}
+
+/// Returns the triples that give an entry an agent in a role.
+fn agent(entry: &Node, role: &str, agent: &Publisher) -> Vec<Triple> {
+    let names = agent.name.iter().map(|name| (term::FOAF_NAME, name.to_object()));
+    let kind = agent.kind.clone().map(|kind| (term::DCTERMS_TYPE, Object::Iri(kind)));
+    (names.chain(kind).chain([(term::RDF_TYPE, Object::Iri(term::FOAF_AGENT.to_owned()))]))
+        .map(|(predicate, object)| (Node::Iri(agent.iri.clone()), predicate.to_owned(), object))
+        .chain([(entry.clone(), role.to_owned(), Object::Iri(agent.iri.clone()))])
+        .collect()
+}
