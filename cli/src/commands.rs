@@ -17,6 +17,7 @@ mod export;
 mod federation;
 mod files;
 mod get;
+mod handover;
 mod held;
 mod hide;
 mod import;
@@ -115,6 +116,7 @@ pub(crate) enum Command {
     #[command(alias = "suggestion")]
     Suggestions(suggestions::SuggestionsArgs),
     Report(report::ReportArgs),
+    Handover(handover::HandoverArgs),
     #[command(alias = "campaigns")]
     Campaign(campaign::CampaignArgs),
     Watch(watch::WatchArgs),
@@ -139,6 +141,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Files(args) => args.run(global, output),
         Command::Diff(args) => args.run(global, output),
         Command::Edit(args) => args.run(global, output),
+        Command::Handover(args) => args.run(global, output),
         Command::Agency(args) => args.run(global, output),
         Command::Suggestions(args) => args.run(global, output),
         Command::Schema(args) => args.run(global, output),

@@ -213,6 +213,10 @@ impl From<ClientError> for Error {
                      for nginx, its operator must raise `client_max_body_size`",
                 )
             }
+            ClientError::NotANode { found, .. } if successor_id(&found).is_some() => {
+                Self::refused("the dataset has been handed over to another agency")
+                    .hint(format!("its id is now {}", successor_id(&found).unwrap_or_default()))
+            }
             ClientError::NotANode { .. } => unreachable(SELECT_NODE_HINT),
             ClientError::BrokenOff { .. } => unreachable(
                 "check with `dela status` that the node is still running, then try again",
@@ -306,4 +310,10 @@ impl From<io::Error> for Error {
         Self::refused(format!("the output cannot be written: {error}"))
             .hint("check whether the disk is full")
     }
+}
+
+/// Returns the id of the dataset that a node redirects to.
+fn successor_id(found: &str) -> Option<&str> {
+    let mut parts = found.strip_prefix("it redirects to /")?.split(['/', '.', '?']);
+    parts.find(|part| part.parse::<dela_protocol::id::EntityId>().is_ok())
 }

@@ -97,6 +97,14 @@ impl DatasetName {
         }
     }
 
+    /// Returns an id or an IRI, and looks for a title only among one agency's datasets.
+    pub(crate) fn among(&self, client: &Client, agency: AgencyId) -> Result<String, Error> {
+        match self {
+            Self::Title(title) => find_title(client, title, Some(agency)),
+            other => other.id_or_iri(client),
+        }
+    }
+
     /// Like [`Self::resolve_own`], but refuses a title, which may come to mean another dataset.
     pub(crate) fn resolve_for_deletion(&self, client: &Client) -> Result<String, Error> {
         let id = self.resolve_own(client)?;
@@ -208,6 +216,27 @@ fn with_candidates(error: Error, datasets: &[DatasetSummary]) -> Error {
 
 /// Resolves an agency's id, id prefix, name or organisation number.
 pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
+    find_agency(client, name, |name, typed| names::fold(name).contains(&names::fold(typed)))
+}
+
+/// Like [`agency`], for a command that changes something: a part of a word matches nothing.
+pub(crate) fn agency_to_change(client: &Client, name: &str) -> Result<AgencyId, Error> {
+    find_agency(client, name, has_words)
+}
+
+/// Returns whether `typed` is one word of a name, or its first words. Its last words may be the whole
+/// name of another agency.
+fn has_words(name: &str, typed: &str) -> bool {
+    let [name, typed] =
+        [name, typed].map(|it| it.split_whitespace().map(names::fold).collect::<Vec<_>>());
+    name.starts_with(&typed) || matches!(typed.as_slice(), [word] if name.contains(word))
+}
+
+fn find_agency(
+    client: &Client,
+    name: &str,
+    is_part: fn(&str, &str) -> bool,
+) -> Result<AgencyId, Error> {
     let name = name.trim();
     if let Ok(id) = name.parse() {
         return Ok(id);
@@ -222,7 +251,7 @@ pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
         }
         after = page.next;
     }
-    match named(name, all.clone()).as_slice() {
+    match matching(name, all.clone(), is_part).as_slice() {
         // The list has no organisation numbers, so the node looks them up.
         [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),
         [] => {
@@ -237,10 +266,18 @@ pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
 }
 
 /// Returns the agencies that match an id, an id prefix or a whole name. If there are none, returns
-/// those whose names contain `name`.
+/// those whose names have its [whole words](has_words).
 pub(crate) fn named(
     name: &str,
     agencies: impl IntoIterator<Item = (AgencyId, String)>,
+) -> Vec<(AgencyId, String)> {
+    matching(name, agencies, has_words)
+}
+
+fn matching(
+    name: &str,
+    agencies: impl IntoIterator<Item = (AgencyId, String)>,
+    is_part: fn(&str, &str) -> bool,
 ) -> Vec<(AgencyId, String)> {
     let digits = name.trim().to_lowercase();
     let wanted = names::fold(name);
@@ -250,7 +287,7 @@ pub(crate) fn named(
         let by_id = is_id(&digits, AgencyId::BYTES) && id.to_string().starts_with(&digits);
         if by_id || (folded == wanted && !wanted.is_empty()) {
             exact.push((id, its_name));
-        } else if !wanted.is_empty() && folded.contains(&wanted) {
+        } else if !wanted.is_empty() && is_part(&its_name, name) {
             partial.push((id, its_name));
         }
     }
@@ -308,5 +345,16 @@ mod tests {
         for text in ["", "-", "https://", "https://x/ y"] {
             assert!(text.parse::<DatasetName>().is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_part_of_a_word_names_no_agency() {
+        for typed in ["Storsala", "storsala KOMMUN", "kommun"] {
+            assert!(has_words("Storsala kommun", typed), "{typed}");
+        }
+        for typed in ["Sala", "Sala kommun", "Stor", "Storsala kom"] {
+            assert!(!has_words("Storsala kommun", typed), "{typed}");
+        }
+        assert!(!has_words("Östra Provby kommun", "Provby kommun"));
     }
 }

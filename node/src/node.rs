@@ -348,7 +348,12 @@ fn record_address(data: &Path, address: SocketAddr) {
 
 /// Builds the access control for the HTTP server.
 fn access(config: &Config, identity: &Identity, address: SocketAddr) -> Result<Access, StartError> {
-    let hosts = config.hosts.iter().cloned().chain([address.ip().to_string()]).collect();
+    // Peers that dial a WebSocket address send its host name.
+    let origins = config.external_addresses.iter().filter_map(|it| dela_p2p::web_origin(it));
+    let dialled =
+        origins.filter_map(|it| Some(it.strip_prefix("https://")?.split(':').next()?.to_owned()));
+    let hosts =
+        config.hosts.iter().cloned().chain(dialled).chain([address.ip().to_string()]).collect();
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
     let trace = AuditLog::open(&config.data).map_err(system("opening the audit log"))?;
     let access = access.shared_by(Tokens::open(&config.data)?, trace);
@@ -535,6 +540,7 @@ fn start_driver(
     let stop = tasks.token();
     let driver = Driver::new(parts(stop.clone()))
         .with_introductions(details.introductions())
+        .reporting_acts(details.index().lacks_acts())
         .with_task_monitor(tasks.monitor().clone());
     let (sender, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Handle::current();

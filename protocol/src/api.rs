@@ -19,6 +19,7 @@ mod events;
 mod extended;
 mod federation;
 mod files;
+mod handover;
 mod health;
 mod hidden;
 mod imports;
@@ -70,6 +71,7 @@ pub use events::{Event, EventDetails, EventKind, EventList};
 pub use extended::Extended;
 pub use federation::{AgencyStates, FederationReport};
 pub use files::{DatasetFiles, EditionReport, ImportFiles, SourceFiles, UploadNotices};
+pub use handover::{HandoverEntry, HandoverReport, NewHandover};
 pub use health::{
     HealthCheck, HealthChecks, HealthPart, HealthReport, HealthState, NodeProblem, NodeProblemList,
     PartHealth,

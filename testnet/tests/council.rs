@@ -10,7 +10,7 @@ use dela_testnet::cluster::Cluster;
 use dela_testnet::{national, sample};
 use serde_json::Value;
 
-use crate::governing::run_dela;
+use crate::governing::{dela, run_dela};
 
 /// A council of `seats`, and one more node that has applied.
 struct Hall {
@@ -20,8 +20,13 @@ struct Hall {
 
 impl Hall {
     fn new(seats: usize, admit: Option<u16>) -> Self {
+        Self::of(sample::agencies(seats + 1), admit)
+    }
+
+    fn of(agencies: Vec<sample::Sample>, admit: Option<u16>) -> Self {
+        let seats = agencies.len() - 1;
         let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
-        let mut cluster = Cluster::prepare_alone(program, sample::agencies(seats + 1)).unwrap();
+        let mut cluster = Cluster::prepare_alone(program, agencies).unwrap();
         cluster.start_all().unwrap();
         let terms = NewFederation { admit, ..NewFederation::named("Prov") };
         let invitation = national::found(&mut cluster, seats, terms).unwrap();
@@ -118,25 +123,23 @@ fn the_admission_threshold_neither_silences_nor_readmits_and_the_effect_is_shown
     hall.expect(1, &quota, "open");
     assert!(hall.run(1, &format!("withdraw {quota}")).unwrap_err().contains("only the seat"));
 
-    let card = hall.cluster.folder().join("card");
-    std::fs::write(&card, hall.cluster.members[2].client.card(false).unwrap().value.card).unwrap();
-    let overtaken = hall.run(0, "revoke D --records purge").unwrap();
-    let renewal = hall.run(0, &format!("admit --card {}", card.display())).unwrap();
-    hall.vote(1, &renewal, "");
+    let overtaken = hall.run(0, "suspend D").unwrap();
+    let revocation = hall.run(0, "revoke D --records purge").unwrap();
+    hall.expect(1, &revocation, "open");
+    assert_eq!(hall.run(1, "revoke D --records purge").unwrap(), revocation);
     hall.expect(0, &overtaken, "superseded");
     assert!(hall.run(1, &format!("vote {overtaken}")).unwrap_err().contains("superseded"));
 
-    let revocation = hall.run(0, "revoke D --records purge").unwrap();
-    hall.vote(1, &revocation, "");
     let readmission = hall.run(1, "admit D").unwrap();
     hall.expect(0, &readmission, "open");
     assert_eq!(hall.standing(0), StandingView::Revoked);
 
     let (client, mut last) = (hall.cluster.members[0].client.clone(), String::new());
-    for number in 0..MOTIONS_PER_SEAT_MAX {
+    // The first quota is still open.
+    for number in 1..MOTIONS_PER_SEAT_MAX {
         let new = NewMotion::Quota {
             agency: hall.applicant.clone(),
-            records_max: number as u64,
+            records_max: 100 + number as u64,
             reason: String::new(),
         };
         last = client.move_motion(&new).unwrap().value.motion.unwrap().id.to_string();
@@ -168,6 +171,110 @@ fn an_application_survives_restarts_and_two_proposals_of_it_become_one_decision(
     assert!(
         report.applications.is_empty() && report.motions.iter().all(|it| it.awaited.is_empty())
     );
+}
+
+#[test]
+fn an_applicant_with_the_name_of_a_member_is_admitted_only_by_its_id() {
+    let mut agencies = sample::agencies(2);
+    agencies[1].name = agencies[0].name.to_uppercase();
+    let mut hall = Hall::of(agencies, None);
+    let (_, _, messages) = run_dela(&hall.cluster, 0, &["federation", "admit", "--all"]);
+    assert!(messages.contains("held back"), "{messages}");
+    assert_eq!(hall.wait(0, |_| true).members.len(), 1);
+    hall.run(0, "admit D").unwrap();
+    assert_eq!(hall.standing(0), StandingView::Member);
+}
+
+#[test]
+fn keep_counts_the_files_that_end_and_keeps_what_is_published_during_the_vote() {
+    let mut hall = Hall::new(2, Some(1));
+    hall.run(0, "admit D").unwrap();
+    let member = hall.cluster.members[2].client.clone();
+    hall.wait(2, |it| it.members.len() == 3);
+    hall.cluster.wait_for(2, "readiness", |it| it.recovery.is_none()).unwrap();
+    national::share(&member, "Före", b"\0fil").unwrap();
+    hall.cluster.wait_for_agreement(1).unwrap();
+    let motion = hall.run(0, "revoke D --records keep").unwrap();
+    let later = national::share(&member, "Under", b"\0mer").unwrap();
+    hall.cluster.wait_for_agreement(2).unwrap();
+    hall.expect(1, &motion, "open");
+    let (_, _, messages) = run_dela(&hall.cluster, 1, &["federation", "vote", &motion]);
+    assert!(
+        messages.contains("unavailable: 2") && messages.contains("dela help handover"),
+        "{messages}"
+    );
+    for seat in 0..2 {
+        hall.wait(seat, |it| {
+            it.motions.len() > 2 && it.motions.iter().all(|it| it.awaited.is_empty())
+        });
+        assert_eq!(hall.standing(seat), StandingView::Revoked);
+    }
+    hall.cluster.wait_for_agreement(2).unwrap();
+    let page = national::get(&format!("{}/dataset/{later}?lang=en", hall.cluster.members[0].http));
+    assert!(String::from_utf8(page.unwrap()).unwrap().contains("no longer a member"));
+}
+
+#[test]
+fn the_seat_of_a_revoked_agency_is_not_counted_on() {
+    let mut hall = Hall::new(3, None);
+    let agency = hall.wait(2, |_| true).own.agency;
+    let motion = hall.run(0, &format!("revoke {agency} --records hide")).unwrap();
+    assert!(!hall.doctor(0).contains("council-absent-seats"));
+    hall.vote(1, &motion, "");
+    assert!(hall.doctor(1).contains("council-absent-seats"));
+}
+
+#[test]
+fn a_repeated_or_outdated_card_changes_nothing() {
+    let mut hall = Hall::new(1, None);
+    hall.run(0, "admit D").unwrap();
+    hall.wait(1, |it| it.members.len() == 2);
+    let [old, new] = ["nyby", "storby"].map(|name| {
+        dela(&hall.cluster, 1, &["agency", "--domain", &format!("{name}.example")]);
+        let path = hall.cluster.folder().join(name);
+        std::fs::write(&path, hall.cluster.members[1].client.card(false).unwrap().value.card)
+            .unwrap();
+        format!("admit --card {}", path.display())
+    });
+    hall.run(0, "suspend D").unwrap();
+    hall.run(0, &new).unwrap();
+    assert!(hall.run(0, &new).unwrap_err().contains("already in force"));
+    assert!(hall.run(0, &old).unwrap_err().contains("newer card"));
+    assert_eq!(hall.standing(0), StandingView::Suspended);
+}
+
+#[test]
+fn the_copy_of_a_revoked_agency_counts_once_the_council_names_its_successor() {
+    let mut hall = Hall::new(1, None);
+    hall.run(0, "admit D").unwrap();
+    let own = hall.wait(0, |_| true).own.agency.to_string();
+    hall.wait(1, |it| it.members.len() == 2);
+    hall.cluster.wait_for(1, "readiness", |it| it.recovery.is_none()).unwrap();
+    national::share(&hall.cluster.members[1].client, "Badplatser", b"\0fil").unwrap();
+    hall.cluster.wait_for_agreement(1).unwrap();
+    let take = ["--json", "handover", "take", "--from", &hall.applicant, "--all", "--force"];
+    let report: Value = serde_json::from_str(&dela(&hall.cluster, 0, &take)).unwrap();
+    let id = report["datasets"][0]["id"].as_str().unwrap();
+    let read = |path: String| {
+        String::from_utf8(
+            national::get(&format!("{}{path}", hall.cluster.members[0].http)).unwrap(),
+        )
+        .unwrap()
+    };
+    let exports = || {
+        [&hall.applicant, &own]
+            .map(|it| read(format!("/datasets/dcat?agency={it}")).contains("Badplatser"))
+    };
+
+    hall.run(0, "revoke D --records keep").unwrap();
+    assert_eq!(exports(), [true, false]);
+    hall.run(0, &format!("revoke D --records keep --successor {own}")).unwrap();
+    assert_eq!(exports(), [false, true]);
+    dela(&hall.cluster, 0, &["edit", id, "--title", "Våra Badplatser"]);
+    dela(&hall.cluster, 0, &take);
+    assert_eq!(read(format!("/dataset/{id}/file/prov.bin")), "\0fil");
+    dela(&hall.cluster, 0, &["withdraw", id, "--reason", "Inaktuell"]);
+    assert_eq!(exports(), [false, false]);
 }
 
 #[test]

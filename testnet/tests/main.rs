@@ -15,6 +15,8 @@ mod council;
 mod docs;
 mod downloads;
 mod governing;
+#[cfg(target_os = "linux")]
+mod handover;
 mod held;
 mod hubs;
 mod layers;

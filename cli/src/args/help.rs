@@ -61,6 +61,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
             ("quality", "Show metadata quality scores"),
             ("report", "Show the network's report"),
             ("federation", "Manage membership, motions and blocked agencies"),
+            ("handover", "Move datasets to a successor"),
             ("leave", "Withdraw everything and leave the federation"),
         ],
     ),

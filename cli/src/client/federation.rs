@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use dela_protocol::api::{
     ActList, Admissions, CardText, CouncilReport, DomainCheck, DomainProof, ExpectedMembers,
-    HiddenEntry, HiddenList, InvitationText, Join, KeyChange, Moving, NewAdmissions, NewFederation,
-    NewHidden, NewKey, NewMotion, NewResignation, NewVote, NodePolicy, Resignation, Voted,
-    WhoseDomain,
+    HandoverReport, HiddenEntry, HiddenList, InvitationText, Join, KeyChange, Moving,
+    NewAdmissions, NewFederation, NewHandover, NewHidden, NewKey, NewMotion, NewResignation,
+    NewVote, NodePolicy, Resignation, Voted, WhoseDomain,
 };
 use serde_json::value::{RawValue, to_raw_value};
 use ureq::http::Method;
@@ -127,6 +127,16 @@ impl Client {
             flag("dry_run", dry_run).as_slice(),
             new,
         )
+    }
+
+    /// `POST /api/v1/handover/STEP`: carries out one step of a handover.
+    pub(crate) fn handover(
+        &self,
+        step: &str,
+        new: &NewHandover,
+        dry_run: bool,
+    ) -> ApiResult<HandoverReport> {
+        self.call_with(Method::POST, &["handover", step], flag("dry_run", dry_run).as_slice(), new)
     }
 
     /// `GET /api/v1/federation/expected`: returns the seat's list of expected members.

@@ -54,6 +54,10 @@ impl AgencyArgs {
             for (name, _) in fields {
                 output.field(name, details[name].as_str().unwrap_or("(not set)"))?;
             }
+            let urls = details["portal_urls"].as_array().into_iter().flatten();
+            for url in urls.filter_map(|url| url.as_str()) {
+                output.field("portal URL", url)?;
+            }
             Ok(())
         })
     }

@@ -13,7 +13,10 @@ use std::path::Path;
 
 use clap::{Args, Subcommand, ValueEnum};
 use confirm::ConfirmArgs;
-use dela_protocol::api::{CouncilReport, NewKey, NewMotion, NewResignation, NewVote, Voted};
+use dela_catalogue::vocabulary::names;
+use dela_protocol::api::{
+    CouncilReport, MotionKind, MotionOutcomes, NewKey, NewMotion, NewResignation, NewVote, Voted,
+};
 use dela_protocol::federation::decision::Disposition;
 use dela_protocol::id::AgencyId;
 
@@ -109,7 +112,7 @@ struct VoteArgs {
     against: bool,
     /// Vote for a change to the charter (the federation's rules) even if it would undo earlier
     /// council decisions, such as admitting a member, or you have already voted for a competing
-    /// change that can still pass
+    /// change that can still pass; vote for any motion without having reached another member
     #[arg(long, alias = "anyway", conflicts_with = "against")]
     force: bool,
     #[command(flatten)]
@@ -151,6 +154,9 @@ struct SuspendArgs {
 }
 
 /// Propose revoking an agency's membership
+///
+/// Its shared files are no longer served, and other nodes delete their copies, also with `--records
+/// keep`. To preserve them, hand its datasets over first: see `dela help handover`.
 #[derive(Debug, Args)]
 struct RevokeArgs {
     /// The member: its name, id or id prefix
@@ -187,7 +193,7 @@ struct ResignArgs {
 /// The values of `dela federation revoke --records`.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum RecordDisposition {
-    /// Keep the records as they are now
+    /// Keep the descriptions, but not the files
     Keep,
     /// Hide the records; nodes still store them
     Hide,
@@ -415,10 +421,23 @@ fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(),
     Ok(())
 }
 
+/// Previews the agency's resignation, and prints the node's warnings.
+pub(super) fn foresee_resignation(
+    client: &Client,
+    new: NewResignation,
+    output: &mut Output,
+) -> Result<dela_protocol::api::Resignation, Error> {
+    let answer = client.foresee_resignation(new)?;
+    for warning in answer.extension::<MotionOutcomes>().warnings {
+        output.warning(&warning);
+    }
+    Ok(answer.value)
+}
+
 fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
     let client = global.writing_client(&args.token, output);
     let new = NewResignation { anyway: args.force };
-    let foreseen = client.foresee_resignation(new)?.value;
+    let foreseen = foresee_resignation(&client, new, output)?;
     args.confirm.ask(&show::leaving(&foreseen), Some(&foreseen.name), output)?;
     let answer = client.resign(new)?;
     if output.is_json() {
@@ -442,7 +461,18 @@ fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Erro
     show_voted(&voted, output)
 }
 
+/// Returns the node's warnings about a motion.
+fn warnings(answer: &Answer<Voted>) -> Vec<String> {
+    let warnings = answer.extension::<MotionOutcomes>().warnings;
+    let revokes = answer.value.motion.as_ref().is_some_and(|it| it.kind == MotionKind::Revoke);
+    let help = if revokes { " See `dela help handover`." } else { "" };
+    warnings.iter().map(|warning| format!("{}{help}", clean(warning))).collect()
+}
+
 fn show_voted(answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
+    for warning in warnings(answer) {
+        output.warning(&warning);
+    }
     output.json_or(answer, |voted, output| {
         voted.motion.iter().try_for_each(|it| show::motion(it, &answer.extension(), output))
     })
@@ -463,21 +493,23 @@ fn read(path: &Path) -> Result<String, Error> {
     fs::read_to_string(path).map_err(|error| Error::usage(format!("{}: {error}", path.display())))
 }
 
-/// Resolves an id, an id prefix, a name or part of a name to the id of one member or applicant.
+/// Resolves an id, an id prefix, a name or whole words of one to the id of one member or applicant.
 fn resolve_agency(client: &Client, text: &str) -> Result<String, Error> {
     resolve_among(known_agencies(client)?, text)
 }
 
 fn resolve_among(known: Vec<(AgencyId, String)>, text: &str) -> Result<String, Error> {
+    let similar = names::similar(text, known.iter().map(|(_, it)| (it.clone(), it.clone())));
     match lookup::named(text, known).as_slice() {
         [(id, _)] => Ok(id.to_string()),
         [] => Err(Error::refused(format!("no member or applicant matches \"{text}\""))
+            .hints(similar.iter().map(|it| format!("did you mean \"{}\"?", clean(it))))
             .hint("`dela federation` lists them with their ids")),
         several => Err(lookup::ambiguous_agency(text, several)),
     }
 }
 
-/// Returns the members and applicants that match an id, an id prefix, a name or part of a name.
+/// Returns the members and applicants that match an id, an id prefix, a name or whole words of one.
 fn matching_agencies(client: &Client, text: &str) -> Result<Vec<(AgencyId, String)>, Error> {
     Ok(lookup::named(text, known_agencies(client)?))
 }

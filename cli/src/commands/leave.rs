@@ -45,10 +45,16 @@ struct LeavePlan {
 
 impl LeavePlan {
     /// Builds the plan from dry runs, without changing anything.
-    fn fetch(client: &Client, council: &CouncilReport, new: NewResignation) -> Result<Self, Error> {
+    fn fetch(
+        client: &Client,
+        council: &CouncilReport,
+        new: NewResignation,
+        output: &mut Output,
+    ) -> Result<Self, Error> {
         // Preview the resignation first, so that a refusal comes before anything is withdrawn.
-        let resignation =
-            has_membership(council).then(|| client.foresee_resignation(new)).transpose()?;
+        let resignation = has_membership(council)
+            .then(|| super::federation::foresee_resignation(client, new, output))
+            .transpose()?;
         let sources = client.sources()?.value.sources;
         let kept = sources.iter().map(|source| source.records);
         let withdrawn = client.withdraw_all(true)?.value;
@@ -59,7 +65,7 @@ impl LeavePlan {
             entries: withdrawn.withdrawn.saturating_add(kept.sum()),
             specifications: specifications.map(|one| clean(&one.message).into_owned()).collect(),
             sources,
-            resignation: resignation.map(|answer| answer.value),
+            resignation,
         })
     }
 
@@ -102,7 +108,7 @@ impl LeaveArgs {
         let client = global.writing_client(&self.token, output);
         let new = NewResignation { anyway: self.force };
         let council = client.council()?.value;
-        let plan = LeavePlan::fetch(&client, &council, new)?;
+        let plan = LeavePlan::fetch(&client, &council, new, output)?;
         let consequences = plan.consequences(&clean(&council.federation.name));
         self.confirm.ask(&consequences, Some(&plan.agency), output)?;
 

@@ -131,6 +131,7 @@ pub struct Driver {
     opening: StartupPublication,
     /// Changes of the agency's details.
     introductions: watch::Receiver<Option<Introduction>>,
+    lacks_acts: watch::Sender<bool>,
     disk: Disk,
     eraser: erasure::Eraser,
     agencies_checked: Option<agency_changes::LastCheck>,
@@ -173,6 +174,7 @@ impl Driver {
             verified: mpsc::channel(CHECKS_MAX),
             opening,
             introductions: watch::channel(None).1,
+            lacks_acts: watch::Sender::default(),
             disk,
             eraser: erasure::Eraser::new(),
             agencies_checked: None,
@@ -191,6 +193,14 @@ impl Driver {
     #[must_use]
     pub fn with_introductions(self, introductions: watch::Receiver<Option<Introduction>>) -> Self {
         Self { introductions, ..self }
+    }
+
+    /// Reports on this channel whether the council's acts have yet to be fetched from a peer.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reporting_acts(self, lacks_acts: watch::Sender<bool>) -> Self {
+        lacks_acts.send_replace(self.network.knows_others());
+        Self { lacks_acts, ..self }
     }
 
     /// Runs the loop until it is stopped, then shuts down the network and flushes the store.
@@ -764,6 +774,8 @@ impl Driver {
             catalogues: self.replica.catalogues().count() as u64,
             last_change,
         });
+        self.lacks_acts
+            .send_replace(self.network.knows_others() && !self.replica.has_current_acts());
         self.status_sent_at = Instant::now();
         self.status_took = self.status_sent_at.duration_since(begun);
         Ok(())

@@ -52,6 +52,7 @@ use crate::tasks::{self, Tasks, spawn_blocking};
 pub mod community;
 pub mod descriptions;
 mod editions;
+mod handover;
 pub mod own_records;
 mod precondition;
 mod redaction;
@@ -545,14 +546,19 @@ fn description_of(statement: &Statement) -> Description {
 /// Returns the agency as the default publisher of its datasets, or `None` if its profile has no
 /// name.
 fn default_publisher(index: &Index) -> Result<Option<compose::Publisher>, IndexError> {
-    let own = index.own();
-    let profile = index.profile(&own)?;
-    let publisher = compose::Publisher {
-        iri: profile_iri(&own),
+    Ok(Some(as_publisher(index, &index.own())?).filter(|publisher| !publisher.name.is_empty()))
+}
+
+fn as_publisher(
+    index: &Index,
+    agency: &dela_protocol::id::AgencyId,
+) -> Result<compose::Publisher, IndexError> {
+    let profile = index.profile(agency)?;
+    Ok(compose::Publisher {
+        iri: profile_iri(agency),
         name: profile.names,
         kind: profile.agent_type,
-    };
-    Ok(Some(publisher).filter(|publisher| !publisher.name.is_empty()))
+    })
 }
 
 /// Returns the error for a request that cannot be carried out, with a hint about what to do.

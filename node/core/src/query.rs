@@ -46,6 +46,7 @@ mod events;
 mod federation;
 mod feed;
 pub mod gaps;
+mod handovers;
 pub mod hidden;
 mod listing;
 mod names;
@@ -121,6 +122,7 @@ pub struct Index {
 #[derive(Debug, Default)]
 struct Caches {
     topology: OnceLock<watch::Receiver<Arc<dela_p2p::Topology>>>,
+    lacks_acts: watch::Sender<bool>,
     progress: Mutex<IndexingProgress>,
     arrivals: Mutex<gaps::Arrivals>,
     latest_changes: Mutex<feed::LatestChanges>,

@@ -14,6 +14,7 @@ pub(crate) mod editions;
 pub(crate) mod events;
 pub(crate) mod federation;
 pub(crate) mod files;
+pub(crate) mod handover;
 pub(crate) mod health;
 pub(crate) mod held;
 pub(crate) mod hidden;

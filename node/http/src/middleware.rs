@@ -5,6 +5,7 @@ pub mod auth;
 pub(crate) mod compression;
 pub(crate) mod cors;
 pub(crate) mod gaps;
+pub(crate) mod moved;
 pub(crate) mod panics;
 pub mod request_context;
 pub(crate) mod request_log;

@@ -54,6 +54,8 @@ fn slow_routes() -> OpenApiRouter<App> {
         .routes(routes!(sources::run, sources::cancel))
         .routes(routes!(sources::accept))
         .routes(routes!(own_records::export_records))
+        .routes(routes!(crate::api::handover::take_over))
+        .routes(routes!(crate::api::handover::hand_over))
         .merge(trash::routes())
         .merge(campaigns::routes())
         .merge(report::routes())
@@ -216,6 +218,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state((app.clone(), roles), auth::authorise))
         .layer(from_fn_with_state(app.clone(), middleware::usage::count))
         .layer(from_fn_with_state(app.clone(), middleware::gaps::mark))
+        .layer(from_fn_with_state(app.clone(), middleware::moved::redirect))
         .layer(from_fn_with_state(app.clone(), websocket::accept_peers));
     let others = ckan::routes()
         .merge(atom::routes())

@@ -228,8 +228,8 @@ async fn a_doubtful_vote_needs_confirmation() {
     // A new amendment is accepted, but a concurrent one is refused.
     let amend = |rest: &str| format!(r#"{{"kind": "amend", "name": "Provet igen"{rest}}}"#);
     assert_eq!(post(&node, MOTIONS, &amend("")).await.0, StatusCode::CREATED);
-    refused(MOTIONS, amend(""), "already voted for the amendment").await;
-    let anyway = amend(r#", "anyway": true"#);
+    refused(MOTIONS, amend(r#", "purpose": "Annat""#), "already voted for the amendment").await;
+    let anyway = amend(r#", "purpose": "Annat", "anyway": true"#);
     assert_eq!(post(&node, MOTIONS, &anyway).await.0, StatusCode::CREATED);
     let body = vote(amended, r#""for": true, "anyway": true"#);
     let (status, answer) = post(&node, VOTES, &body).await;

@@ -148,6 +148,16 @@ async fn a_vote_needs_every_detail_of_one_entry_and_a_proof_over_https() {
 }
 
 #[tokio::test]
+async fn listed_agencies_may_share_a_domain_and_write_their_names_in_capitals() {
+    let seat = Seat::expecting(&[ABY, [BEBY[0], BEBY[1], ABY[2]]]).await;
+    let aby = seat.apply(10, ABY);
+    seat.round(Confirmed).await;
+    let beby = seat.apply(12, ["BEBY", BEBY[1], ABY[2]]);
+    seat.round(Confirmed).await;
+    assert_eq!(seat.used_for(), [Some(aby), Some(beby)]);
+}
+
+#[tokio::test]
 async fn an_impostor_does_not_share_the_proof_of_the_real_agency() {
     for real in 0..2 {
         let seat = Seat::expecting(&[ABY]).await;
@@ -267,7 +277,6 @@ async fn an_invalid_list_is_refused_whole() {
         (["Beby", "412000-1089", BEBY[2]], "valid organisation number"),
         (["Beby", BEBY[1], "https://beby.example"], "needs a domain"),
         (["Beby", "4120001070", BEBY[2]], "repeats"),
-        (["Beby", BEBY[1], "ABY.example"], "repeats"),
     ] {
         let error = seat.expect(&[ABY, entry]).await.unwrap_err();
         assert!(error.contains("entry 2") && error.contains(expected), "{error}");

@@ -28,6 +28,12 @@ pub struct Admissions {
     pub motions: Vec<MotionView>,
     /// The named agencies that were members already.
     pub members: Vec<AgencyId>,
+    /// The applicants that `all` left out, because another agency has their name or number.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub held_back: Vec<AgencyId>,
+    /// A sentence about each such applicant, also if it was named.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// `/api/v1/federation/expected`: the agencies that this node's seat votes for automatically.
@@ -47,7 +53,7 @@ pub struct ExpectedMembers {
 pub struct ExpectedMember {
     /// The domain that it must claim, and prove over HTTPS.
     pub domain: String,
-    /// The exact name on its card.
+    /// The name on its card. Case and punctuation are ignored.
     pub name: String,
     /// The organisation number on its card, with or without the hyphen.
     pub organisation_number: String,

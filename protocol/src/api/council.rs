@@ -348,7 +348,8 @@ pub struct VoteView {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 pub enum NewMotion {
-    /// Admit an applicant, or the agency whose card is given. This also readmits a former member.
+    /// Admit an applicant, or the agency whose card is given. This also readmits a former member,
+    /// unless the card has another name, number, domain or key: then only the card is replaced.
     Admit {
         /// The applicant's id, or a prefix of it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -445,7 +446,8 @@ pub struct NewVote {
     #[serde(rename = "for")]
     pub is_for: bool,
     /// Vote for an amendment even if it would end decisions in force, or if this seat has voted for
-    /// another one that can still pass.
+    /// another one that can still pass. Vote for any motion even if the node has not reached a peer,
+    /// or an older motion could undo a newer one.
     #[serde(default)]
     pub anyway: bool,
 }
@@ -598,6 +600,9 @@ pub struct MotionOutcomes {
     /// For each motion id: `open`, `passed`, `rejected`, `superseded` by another decision,
     /// `withdrawn` by its proposer, or `expired` with its council.
     pub outcomes: BTreeMap<String, String>,
+    /// For a proposal or a vote, the consequences that are easy to overlook.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl MotionOutcomes {

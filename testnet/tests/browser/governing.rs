@@ -110,7 +110,7 @@ fn two_agencies_form_a_federation_in_the_web_ui() {
 #[test]
 fn one_form_admits_all_applicants_that_its_confirmation_lists() {
     let mut agencies = sample::agencies(4);
-    agencies[2].name = agencies[1].name.clone();
+    agencies[2].name = agencies[0].name.clone();
     let program = Path::new(env!("CARGO_BIN_EXE_dela-testnet"));
     let mut cluster = Cluster::prepare_alone(program, agencies).unwrap();
     cluster.start_all().unwrap();
@@ -128,11 +128,12 @@ fn one_form_admits_all_applicants_that_its_confirmation_lists() {
     look(&browser, &axe(), &format!("{}{GOVERN}", cluster.members[0].http));
     browser.follow("#admit-all");
     let listed = browser.text("main");
-    assert_eq!(listed.matches("samma namn").count(), 2, "{listed}");
+    assert_eq!(listed.matches("samma namn").count(), 1, "{listed}");
+    assert!(listed.contains("Antas inte nu") && listed.contains(&ids[2].short()), "{listed}");
     assert!(listed.contains(&ids[1].to_string()), "{listed}");
 
     apply(&mut cluster, 3);
     browser.follow("#confirm");
     let members = seat.council().unwrap().value.members;
-    assert_eq!(ids.map(|id| members.iter().any(|it| it.agency == id)), [true, true, true, false]);
+    assert_eq!(ids.map(|id| members.iter().any(|it| it.agency == id)), [true, true, false, false]);
 }

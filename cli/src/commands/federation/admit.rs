@@ -14,12 +14,14 @@ use crate::output::{Cut, Left, Output, Table};
 ///
 /// If another seat has already proposed an agency, this votes for that motion. Verify each identity
 /// first. A former member, or an agency whose card you pass with --card, is admitted on its own.
+/// A card with a new name or key only replaces the old one: it ends no suspension or revocation.
 #[derive(Debug, Args)]
 pub(super) struct AdmitArgs {
     /// The agencies: their names, ids or id prefixes
     #[arg(value_name = "AGENCY", required_unless_present_any = ["card", "all"])]
     agency: Vec<String>,
-    /// Admit every applicant that has not been refused, and that you have not voted against
+    /// Admit every applicant that has not been refused, that you have not voted against, and
+    /// that has no other agency's name or organisation number
     #[arg(long, conflicts_with_all = ["agency", "card"])]
     all: bool,
     /// Read the agency's card from this file (see `dela federation card`)
@@ -49,6 +51,9 @@ impl AdmitArgs {
                 return output.json_or(&preview, show_admissions);
             }
             let lines: Vec<String> = motions.iter().map(|it| show::proposal(it, output)).collect();
+            for warning in &preview.value.warnings {
+                output.warning(warning);
+            }
             self.why.confirm.ask(&lines, None, output)?;
             // An agency that applies during the prompt was not confirmed.
             new.agencies = motions.iter().filter_map(|it| Some(it.agency?.to_string())).collect();
@@ -59,8 +64,15 @@ impl AdmitArgs {
 }
 
 fn show_admissions(result: &Admissions, output: &mut Output) -> Result<(), Error> {
+    for warning in &result.warnings {
+        output.warning(warning);
+    }
     if result.motions.is_empty() {
-        output.say("no applicant is waiting");
+        output.say(if result.held_back.is_empty() {
+            "no applicant is waiting"
+        } else {
+            "nobody was admitted"
+        });
         return Ok(());
     }
     let mut table = Table::new([Left("MOTION"), Cut("NAME"), Cut("WAITING FOR")]);

@@ -8,7 +8,7 @@ use clap::Args;
 use dela_protocol::api::{MotionProgress, NewMotion, NewVote, Voted, is_typed};
 
 use super::show;
-use crate::client::Client;
+use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::output::{Output, Terminal, clean, number};
 
@@ -30,7 +30,7 @@ impl ConfirmArgs {
         if self.terminal().is_none() {
             return Ok(());
         }
-        self.before(&client.foresee_motion(motion)?.value, output)
+        self.before(&client.foresee_motion(motion)?, output)
     }
 
     /// Previews a vote in favour and prompts for confirmation. A vote against needs none.
@@ -43,10 +43,11 @@ impl ConfirmArgs {
         if !vote.is_for || self.terminal().is_none() {
             return Ok(());
         }
-        self.before(&client.foresee_vote(vote)?.value, output)
+        self.before(&client.foresee_vote(vote)?, output)
     }
 
-    fn before(&self, foreseen: &Voted, output: &mut Output) -> Result<(), Error> {
+    fn before(&self, answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
+        let foreseen = &answer.value;
         let Some(motion) = &foreseen.motion else {
             let consequence = "sign the first charter; the signature cannot be withdrawn";
             return self.ask(&[consequence], None, output);
@@ -66,7 +67,9 @@ impl ConfirmArgs {
         let ends = ends
             .map(|ended| format!("it would cancel this decision: {}", show::ended(ended, output)));
         let mut consequences = vec![show::proposal(motion, output)];
-        consequences.extend(datasets.into_iter().chain(ends).chain([decided]));
+        consequences.extend(
+            datasets.into_iter().chain(ends).chain(super::warnings(answer)).chain([decided]),
+        );
         self.ask(&consequences, foresight.and_then(|known| known.loses.as_deref()), output)
     }
 

@@ -64,5 +64,7 @@ fn show_proof(proof: &DomainProof, output: &mut Output) -> Result<(), Error> {
     output.field("web", "https://DOMAIN/.well-known/dela.json")?;
     output.line(&format!("{{\"agencies\": [\"{agency}\"]}}"))?;
     output.field("dns", "_dela.DOMAIN, TXT")?;
-    Ok(output.line(&proof.text)?)
+    output.line(&proof.text)?;
+    output.suggest("seats that vote automatically for expected members accept only the web proof");
+    Ok(())
 }

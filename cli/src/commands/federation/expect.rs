@@ -19,7 +19,7 @@ const HEADINGS: [&[&str]; 3] = [
 
 /// Show or replace the list of agencies that your node votes for automatically
 ///
-/// The node votes for an applicant whose card has exactly the domain, name and organisation number
+/// The node votes for an applicant whose card has the domain, name and organisation number
 /// of an entry, and who proves the domain over HTTPS. Each entry is used once. Current and former
 /// members, and refused applicants, always need a person's vote.
 #[derive(Debug, Args)]

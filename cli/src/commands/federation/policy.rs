@@ -111,7 +111,7 @@ fn named(client: &Client, name: &str) -> Result<AgencyId, Error> {
     // The council's list comes first: two agencies may share a name, and the name must be reported
     // as ambiguous even if only one of them has records on this node.
     match matching_agencies(client, name)?.as_slice() {
-        [] => lookup::agency(client, name),
+        [] => lookup::agency_to_change(client, name),
         [(id, _)] => Ok(*id),
         several => Err(lookup::ambiguous_agency(name, several)),
     }

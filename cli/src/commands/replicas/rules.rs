@@ -31,7 +31,7 @@ impl SubjectArgs {
             return Ok(RuleSubject::Dataset(dataset.id_or_iri(client)?));
         }
         let name = self.agency.as_deref().unwrap_or_default();
-        let found = lookup::agency(client, name);
+        let found = lookup::agency_to_change(client, name);
         if found.is_err() && is_undo {
             let overview = client.replicas().map_err(explain)?.value;
             let rules = overview.pins.into_iter().chain(overview.exclusions);

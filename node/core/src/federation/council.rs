@@ -40,6 +40,7 @@ use crate::tasks::{spawn_blocking, spawn_state_change};
 use crate::{membership, policy};
 
 mod admissions;
+mod consequences;
 mod expected;
 mod hiding;
 mod impact;
@@ -410,6 +411,7 @@ impl Council {
         request(&self.commands, command).await.ok_or(CouncilError::Stopped)
     }
 
+    /// Returns the decision that a request asks for. [`Federation::ranked`] then numbers it.
     fn decision(
         &self,
         federation: &Federation,
@@ -420,7 +422,7 @@ impl Council {
         Ok(match new {
             NewMotion::Admit { agency, card, reason } => {
                 let card = match (card, agency) {
-                    (Some(text), _) => membership::card_from_text(&text)?,
+                    (Some(text), _) => unused_card(federation, &text)?,
                     (None, Some(agency)) => self.applicant(federation, &agency)?,
                     (None, None) => return Err(CouncilError::NotMember("nobody".to_owned())),
                 };
@@ -428,8 +430,7 @@ impl Council {
                 if before.is_some_and(|it| it.standing == Standing::Member && it.card == card) {
                     return Err(CouncilError::SoAlready(card.statement().name.clone(), "a member"));
                 }
-                let generation = before.map_or(1, |member| member.generation.saturating_add(1));
-                (Decision::Admit { card, generation }, reason)
+                (Decision::Admit { card, generation: 0 }, reason)
             }
             NewMotion::Refuse { agency, reason } => (self.refusal(federation, &agency)?, reason),
             NewMotion::Suspend { agency, reason } => {
@@ -438,17 +439,26 @@ impl Council {
                     let name = member.card.statement().name.clone();
                     return Err(CouncilError::SoAlready(name, "suspended"));
                 }
-                (Decision::Suspend { agency, generation: member.generation }, reason)
+                (Decision::Suspend { agency, generation: 0 }, reason)
             }
             NewMotion::Revoke { agency, disposition, successor, reason } => {
-                let (agency, found) = member(federation, &agency)?;
+                let (agency, listed) = member(federation, &agency)?;
+                if let Standing::Revoked { disposition: decided, .. } = listed.standing
+                    && decided != Disposition::Keep
+                    && disposition == Disposition::Keep
+                {
+                    return Err(voting::refused(
+                        "only a readmission makes a decision milder; admit the agency again, and then \
+                         revoke it with `--records keep`",
+                    ));
+                }
                 let successor = successor.map(|id| member(federation, &id)).transpose()?;
                 if successor.as_ref().is_some_and(|(id, _)| *id == agency) {
                     return Err(CouncilError::OwnSuccessor(agency));
                 }
                 let decision = Decision::Revoke {
                     agency,
-                    generation: found.generation,
+                    generation: 0,
                     disposition,
                     last_head: self.last_head(agency, disposition)?,
                     successor: successor.map(|(id, _)| id),
@@ -456,20 +466,8 @@ impl Council {
                 (decision, reason)
             }
             NewMotion::Quota { agency, records_max, reason } => {
-                let (agency, member) = member(federation, &agency)?;
-                let mut serial = 1_u32;
-                for state in federation.motions() {
-                    if let Decision::Quota { agency: of, serial: used, .. } =
-                        state.motion.statement().decision
-                        && of == agency
-                    {
-                        // A motion that has not passed must not be able to use up the numbers.
-                        let has_passed = state.seats_for.len() >= state.needed;
-                        serial = serial.max(if has_passed { used } else { 0 }).saturating_add(1);
-                    }
-                }
-                let generation = member.generation;
-                (Decision::Quota { agency, generation, serial, records_max }, reason)
+                let (agency, _) = member(federation, &agency)?;
+                (Decision::Quota { agency, generation: 0, serial: 0, records_max }, reason)
             }
             amendment @ NewMotion::Amend { .. } => amend(federation, charter, amendment, now)?,
         })
@@ -497,7 +495,7 @@ impl Council {
     }
 
     /// Returns the head at which a revoked member's kept records are frozen: the one that this node
-    /// has.
+    /// has. If the member publishes more before the motion passes, the seats renew it.
     fn last_head(
         &self,
         agency: AgencyId,
@@ -543,6 +541,32 @@ impl Council {
         let card = cards.into_iter().find(|card| card.id() == id).cloned();
         card.ok_or_else(|| CouncilError::NotMember(text.to_owned()))
     }
+}
+
+/// Reads a card. Fails if it is outdated, or if repeating a change of details would readmit the agency.
+fn unused_card(federation: &Federation, text: &str) -> Result<Card, CouncilError> {
+    let card = membership::card_from_text(text)?;
+    let Some(member) = federation.member(&card.id()) else { return Ok(card) };
+    // Other keys may mean a recovery from a thief, whose card can have any date.
+    if card.agency() == member.card.agency()
+        && card.statement().issued_at < member.card.statement().issued_at
+        && !card.has_same_entry(&member.card)
+    {
+        return Err(voting::refused(
+            "the council has admitted a newer card of this agency; to go back to these details, \
+             run `dela federation card` at its node again",
+        ));
+    }
+    let is_out = matches!(member.standing, Standing::Suspended | Standing::Revoked { .. });
+    if is_out
+        && card == member.card
+        && federation.admitted_cards(card.id()).any(|it| !it.has_same_entry(&card))
+    {
+        return Err(voting::refused(
+            "these details are already in force; to readmit the agency, admit it by its name",
+        ));
+    }
+    Ok(card)
 }
 
 /// Parses the new recovery keys. Returns `None` if they are to stay unchanged.

@@ -185,7 +185,8 @@ fn check_web(web: &impl Fetch, address: &str, agency: AgencyId) -> DomainAnswer 
         );
         return answer(DomainOutcome::Failed, &reason);
     }
-    match serde_json::from_slice::<DomainProof>(&document.body) {
+    let json = document.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&document.body);
+    match serde_json::from_slice::<DomainProof>(json) {
         Ok(proof) => match_agency(&proof.agencies, agency, address),
         Err(error) => answer(
             DomainOutcome::Failed,

@@ -99,7 +99,8 @@ impl OwnDetails {
         }))
     }
 
-    pub(super) fn index(&self) -> &Index {
+    #[doc(hidden)]
+    pub fn index(&self) -> &Index {
         self.0.council.index()
     }
 

@@ -33,6 +33,7 @@ pub(crate) mod checks;
 pub(crate) mod council;
 pub(crate) mod editions;
 pub(crate) mod export;
+pub(crate) mod handover;
 pub mod hubs;
 pub(crate) mod jobs;
 pub(crate) mod keys;
@@ -46,12 +47,13 @@ pub(crate) mod tasks;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 17] = [
+pub const KINDS: [&str; 18] = [
     backup::KIND,
     checks::KIND,
     council::KIND,
     editions::KIND,
     export::KIND,
+    handover::KIND,
     hubs::KIND,
     jobs::KIND,
     keys::KIND,
@@ -172,7 +174,7 @@ pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
         jobs::KIND => "/share/jobs",
         links::KIND => "/share/links",
         sources::KIND => "/share/sources",
-        withdrawals::KIND => "/share/datasets",
+        handover::KIND | withdrawals::KIND => "/share/datasets",
         council::KIND | membership::KIND => "/share/federation",
         export::KIND if problem.id.ends_with(export::SETUP) => "/share/setup",
         _ => return None,

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
+use dela_catalogue::export::renaming::Renaming;
 use dela_os::clock::now;
 use dela_protocol::CodecError;
 use dela_protocol::agency::profile_iri;
@@ -72,6 +73,13 @@ pub struct Overview {
 }
 
 impl Index {
+    /// Returns an agency's present name, and those that the council has known it by.
+    pub(crate) fn renaming(&self, agency: &AgencyId) -> Result<Renaming, IndexError> {
+        let federation = self.live_federation();
+        let former = federation.admitted_cards(*agency).map(|card| card.statement().name.as_str());
+        Ok(Renaming::new(profile_iri(agency), &self.profile(agency)?.names, former))
+    }
+
     /// Returns the node's details for the header and footer of each web page.
     pub fn overview(&self) -> Result<Overview, IndexError> {
         let (behind, recovering) = {

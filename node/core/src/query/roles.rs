@@ -6,6 +6,7 @@ use std::sync::Arc;
 use dela_p2p::{NodeView, Topology};
 use dela_protocol::api::{HubView, NetworkRoles};
 use dela_protocol::federation::Admittance;
+use dela_protocol::federation::charter::Seat;
 use dela_protocol::id::{AgencyId, NodeId};
 use dela_protocol::limits::REPLICAS_TARGET;
 use tokio::sync::watch;
@@ -27,6 +28,18 @@ impl Index {
         self.caches.topology.get_or_init(|| topology);
     }
 
+    /// Returns the channel on which the driver says that no peer's council acts have been fetched.
+    #[doc(hidden)]
+    pub fn lacks_acts(&self) -> watch::Sender<bool> {
+        self.caches.lacks_acts.clone()
+    }
+
+    /// Returns whether a seat's agency is known to have replaced the seat's key.
+    pub(crate) fn has_lost_key(&self, seat: &Seat) -> bool {
+        let catalogue = self.reader().catalogue(&seat.agency);
+        self.live_federation().has_lost_key(seat, catalogue.as_ref().map(|it| &it.agency))
+    }
+
     pub(crate) fn topology(&self) -> Arc<Topology> {
         self.caches.topology.get().map(|it| Arc::clone(&it.borrow())).unwrap_or_default()
     }
@@ -43,7 +56,14 @@ impl Index {
             (council.admittance(&agency) == Admittance::Full)
                 .then(|| (*node, name.unwrap_or_else(|| agency.short()), view.clone()))
         });
-        named.collect()
+        let mut named: Vec<_> = named.collect();
+        // A node that was rebuilt from its agency's keys has a new id.
+        let running = named.iter().filter(|(.., it)| !it.is_down && it.host.is_some());
+        let running: BTreeSet<AgencyId> = running.filter_map(|(.., it)| it.agency).collect();
+        named.retain(|(.., it)| {
+            !it.is_down || it.agency.is_none_or(|agency| !running.contains(&agency))
+        });
+        named
     }
 
     /// Returns the names of the connected or recently connected members with an earlier release.

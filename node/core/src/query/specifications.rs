@@ -237,6 +237,10 @@ impl Index {
         for (agency, dataset) in self.conforming(&specification.keys)? {
             // The search index may be behind the store.
             let Some(description) = self.visible_dataset(&agency, &dataset)? else { continue };
+            // During a handover, two agencies have the same rows.
+            if self.is_secondary(&agency, description.iri())? {
+                continue;
+            }
             let keys = conforms_to(&description).iter().map(|iri| iri_key(iri)).collect();
             if !specification.is_among(&keys) {
                 continue;

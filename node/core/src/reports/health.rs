@@ -170,6 +170,9 @@ impl HealthReporter<'_> {
                 .iter()
                 .flat_map(|council| problems::council::find(self.index, council.has_seat(), say)),
         );
+        let unlisted = self.council.iter().filter(|it| it.has_unlisted_key() && !it.has_seat());
+        summarised.extend(unlisted.map(|_| problems::council::unlisted_key(say)));
+        summarised.extend(problems::hubs::unreachable(&self.index.topology().unreachable, say));
         summarised.extend(problems::hubs::find(
             &roles,
             figures.as_ref().map_or(0, |figures| figures.without_room),
@@ -226,6 +229,11 @@ impl HealthReporter<'_> {
         });
         let export = export.transpose().map(Option::flatten);
         survey.add(problems::export::KIND, export, self.tasks);
+        survey.add(
+            problems::handover::KIND,
+            problems::handover::find(self.publisher, say),
+            self.tasks,
+        );
         let editions = problems::editions::find(self.publisher, say);
         survey.add(problems::editions::KIND, editions, self.tasks);
         let overdue =

@@ -1,8 +1,10 @@
-//! The agency's profile record, which gives other nodes its name, organisation number and type.
+//! The agency's profile record, which gives other nodes its name, organisation number and type,
+//! and the contact and catalogue licence with which they export it for the national portal.
 //!
-//! Invariant: the record depends only on those three details, so it is signed again only when one
+//! Invariant: the record depends only on those details, so it is signed again only when one
 //! of them changes.
 
+use dela_catalogue::export::files::segment;
 use dela_catalogue::vocabulary::{self, names};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::dcat::{Agent, Text, term};
@@ -13,7 +15,11 @@ use dela_protocol::record::{RecordKind, Statement};
 use dela_store::{Reader, StoreError};
 
 use super::details::{Details, Field};
+use super::national;
 use crate::query::{Index, IndexError};
+
+const FOAF_MADE: &str = "http://xmlns.com/foaf/0.1/made";
+const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
 
 /// Returns the name of an agency that has not chosen one.
 pub fn placeholder_name(agency: &AgencyId) -> String {
@@ -28,7 +34,15 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let number = number.and_then(|digits| card::organisation_number(&digits));
     let kind = details.get(Field::Kind).and_then(vocabulary::publisher_type_iri);
     let iri = profile_iri(agency);
+    let licence = details.get(Field::Licence);
+    let email = details.get(Field::Email).filter(|_| licence != Some(national::NO_PORTAL));
+    let catalogue = (licence == Some(national::CC0)).then(|| catalogue_iri(agency));
     let properties = [
+        (
+            term::FOAF_MBOX,
+            email.map(|it| Object::Iri(format!("mailto:{}", segment(it).replace("%40", "@")))),
+        ),
+        (FOAF_MADE, catalogue.clone().map(Object::Iri)),
         (term::RDF_TYPE, Some(Object::Iri(term::FOAF_AGENT.to_owned()))),
         (term::FOAF_NAME, Some(Object::plain(name))),
         (term::DCTERMS_IDENTIFIER, number.map(Object::plain)),
@@ -37,7 +51,31 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let triples = properties.into_iter().filter_map(|(predicate, object)| {
         Some((Node::Iri(iri.clone()), predicate.to_owned(), object?))
     });
-    Ok(Statement::describe(RecordKind::Profile, &Description::new(&iri, triples)?))
+    let licence = catalogue
+        .map(|it| (Node::Iri(it), term::DCTERMS_LICENSE.to_owned(), Object::Iri(CC0.to_owned())));
+    Ok(Statement::describe(RecordKind::Profile, &Description::new(&iri, triples.chain(licence))?))
+}
+
+fn catalogue_iri(agency: &AgencyId) -> String {
+    format!("urn:dela:{agency}:catalogue")
+}
+
+/// Returns the details that an agency has signed for its export to the national portal.
+pub fn signed_details(index: &Index, agency: &AgencyId) -> Result<Details, IndexError> {
+    let mut details = Details::default();
+    let Some(profile) = published(index.reader(), agency)? else { return Ok(details) };
+    let mut addresses = profile.entity_objects(term::FOAF_MBOX).iter();
+    let email = addresses.find_map(|it| it.text()?.strip_prefix("mailto:"));
+    let email = email.map(|it| percent_encoding::percent_decode_str(it).decode_utf8_lossy());
+    let licences = profile.objects(&Node::Iri(catalogue_iri(agency)), term::DCTERMS_LICENSE);
+    details.set(Field::Name, chosen_name(index.reader(), agency)?);
+    details.set(Field::OrganisationNumber, index.profile_number(agency)?);
+    details.set(Field::Email, email.and_then(|it| Field::Email.read(&it).ok()?));
+    details.set(
+        Field::Licence,
+        licences.iter().any(|it| it.text() == Some(CC0)).then(|| national::CC0.to_owned()),
+    );
+    Ok(details)
 }
 
 /// Returns an agency's published profile.

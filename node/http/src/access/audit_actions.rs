@@ -430,6 +430,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "voted|vote to admit applicants",
     ),
     (
+        &["POST /api/v1/handover/take"],
+        "kopierade|kopiera en annan organisations datamängder",
+        "copied|copy another agency's datasets",
+    ),
+    (
+        &["POST /api/v1/handover/give"],
+        "överlämnade|överlämna datamängder till en efterträdare",
+        "handed|hand datasets over to a successor",
+    ),
+    (
         &["PUT /api/v1/federation/expected"],
         "bytte|byta listan över väntade medlemmar",
         "replaced|replace the list of expected members",

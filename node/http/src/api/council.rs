@@ -24,9 +24,17 @@ use crate::request::{
 type VotedBody = Json<Extended<Voted, MotionOutcomes>>;
 
 /// Names the motion in the audit log, and adds its outcome to the response.
-fn recorded(council: &Council, about: &About, voted: Voted) -> VotedBody {
+async fn recorded(council: Council, about: &About, voted: Voted) -> ApiResult<VotedBody> {
     voted.motion.iter().for_each(|motion| about.set_target(motion.id));
-    Json(Extended { more: council.outcomes(voted.motion.as_slice()), base: voted })
+    let outcomes = council.outcomes(voted.motion.as_slice());
+    blocking(move || with_warnings(&council, voted, outcomes)).await
+}
+
+fn with_warnings(council: &Council, base: Voted, mut more: MotionOutcomes) -> ApiResult<VotedBody> {
+    if let Some(motion) = &base.motion {
+        more.warnings = council.consequences(motion)?.into_iter().map(|it| it.english).collect();
+    }
+    Ok(Json(Extended { base, more }))
 }
 
 /// Get the charter, the members and the council's motions
@@ -119,14 +127,13 @@ pub(crate) async fn motion(
     let new: NewMotion = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let preview = blocking(move || council.foresee_motion(new, now()));
-        return Ok((
-            StatusCode::OK,
-            Json(Extended { base: preview.await?, more: MotionOutcomes::default() }),
-        ));
+        let preview = move || {
+            with_warnings(&council, council.foresee_motion(new, now())?, MotionOutcomes::default())
+        };
+        return Ok((StatusCode::OK, blocking(preview).await?));
     }
     let voted = council.move_motion(new, now()).await?;
-    Ok((StatusCode::CREATED, recorded(&council, &about, voted)))
+    Ok((StatusCode::CREATED, recorded(council, &about, voted).await?))
 }
 
 /// Vote on a motion or sign the first charter
@@ -158,14 +165,13 @@ pub(crate) async fn vote(
     let new: NewVote = sent(parameters, &headers, stream).await?;
     let council = app.council()?;
     if dry_run {
-        let preview = blocking(move || council.foresee_vote(&new, now()));
-        return Ok((
-            StatusCode::OK,
-            Json(Extended { base: preview.await?, more: MotionOutcomes::default() }),
-        ));
+        let preview = move || {
+            with_warnings(&council, council.foresee_vote(&new, now())?, MotionOutcomes::default())
+        };
+        return Ok((StatusCode::OK, blocking(preview).await?));
     }
     let voted = council.vote(new, now()).await?;
-    Ok((StatusCode::CREATED, recorded(&council, &about, voted)))
+    Ok((StatusCode::CREATED, recorded(council, &about, voted).await?))
 }
 
 /// Withdraw a motion
@@ -191,7 +197,8 @@ pub(crate) async fn withdraw(
     _: NoParameters,
 ) -> ApiResult<VotedBody> {
     let council = app.council()?;
-    Ok(recorded(&council, &about, council.withdraw(&id, now()).await?))
+    let voted = council.withdraw(&id, now()).await?;
+    recorded(council, &about, voted).await
 }
 
 /// Leave the federation
@@ -221,15 +228,19 @@ pub(crate) async fn resignation(
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
-) -> ApiResult<(StatusCode, Json<Resignation>)> {
+) -> ApiResult<(StatusCode, Json<Extended<Resignation, MotionOutcomes>>)> {
     let dry_run = parameters.flag("dry_run")?;
     let new: NewResignation = json_body_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
+    let mut more = MotionOutcomes::default();
+    let reader = council.clone();
+    more.warnings
+        .extend(blocking(move || reader.consequence_of_resigning()).await?.map(|it| it.english));
     if dry_run {
         let preview = blocking(move || council.foresee_resignation(new, now()));
-        return Ok((StatusCode::OK, Json(preview.await?)));
+        return Ok((StatusCode::OK, Json(Extended { base: preview.await?, more })));
     }
-    Ok((StatusCode::CREATED, Json(council.resign(new, now()).await?)))
+    Ok((StatusCode::CREATED, Json(Extended { base: council.resign(new, now()).await?, more })))
 }
 
 /// Rotate the agency's key

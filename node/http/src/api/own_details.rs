@@ -29,6 +29,10 @@ pub(crate) struct AgencyDetails {
     domain: Option<String>,
     /// The licence of its catalogue on the national portal: `CC0-1.0`, or `none` to stay off it.
     licence: Option<String>,
+    /// At a leaf, the URLs at hubs of which one is registered with the national portal. `HUB` stands
+    /// for a host name that is not known. Ignored in a change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    portal_urls: Vec<String>,
 }
 
 impl AgencyDetails {
@@ -61,8 +65,9 @@ fn service(app: &App) -> ApiResult<OwnDetails> {
     responses((status = 200, body = AgencyDetails, description = "The details"))
 )]
 pub(crate) async fn get(app: App, _: NoParameters) -> ApiResult<Json<AgencyDetails>> {
+    let portal_urls = dela_core::site::national::urls_at_hubs(&app.index).unwrap_or_default();
     let current = blocking(move || service(&app).map(|details| details.current())).await?;
-    let mut details = AgencyDetails::default();
+    let mut details = AgencyDetails { portal_urls, ..AgencyDetails::default() };
     for (field, value) in details.fields() {
         *value = current.get(field).map(str::to_owned);
     }

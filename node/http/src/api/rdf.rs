@@ -14,11 +14,12 @@ use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::ConditionalRequest;
 use crate::response::openapi::{NotModified, RdfCatalogue};
 
-/// Export this agency's catalogue for national portals
+/// Export an agency's catalogue for national portals
 ///
 /// The catalogue follows the harvesting rules of dataportal.se: one main catalogue lists
 /// everything, distributions, publishers and contacts have IRIs, and there are no catalogue
-/// records. The default format is RDF/XML. Select another with `Accept` or `format`.
+/// records. The default format is RDF/XML. Select another with `Accept` or `format`. Without
+/// `agency`, it is that of this node's agency. Download URLs lead to this node.
 #[utoipa::path(
     get,
     path = "/datasets/dcat",
@@ -29,6 +30,7 @@ use crate::response::openapi::{NotModified, RdfCatalogue};
             description = "The RDF format: rdf-xml (the default), turtle, json-ld, n-triples, \
             n-quads or trig"),
         ProfileParameter,
+        ("agency" = Option<String>, Query, description = "Export this member instead: its id, name or organisation number"),
     ),
     responses(RdfCatalogue, NotModified)
 )]
@@ -38,17 +40,19 @@ pub(crate) async fn own_catalogue(
     request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
+    let named = parameters.one("agency")?;
     let (format, profile) = chosen(&mut parameters, &request.headers)?;
     let context = RequestContext::here();
     blocking_large(move || {
-        let own = app.index.own();
+        let agency = named.map_or(Ok(app.index.own()), |name| app.index.agency_named(&name))?;
         let details = app.own_details.as_ref().map(OwnDetails::current).unwrap_or_default();
-        let export = national::export(&app.index, &details, here.of(""))?;
-        let version =
-            version_in(&app, &own, "portal", (format, profile))?.with(format!("{export:?}"));
+        let export = national::export(&app.index, agency, &details, here.of(""))?;
+        let version = version_in(&app, &agency, "portal", (format, profile))?
+            .with(format!("{export:?}"))
+            .with(national::version(&app.index, &agency)?);
         let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&request, media_type(format), shared, || {
-            let (mut descriptions, files) = national::entries(&app.index)?;
+            let (mut descriptions, files) = national::entries(&app.index, &agency)?;
             Ok(export.catalogue(&mut descriptions, &files).in_profile(profile).write(format))
         })
     })

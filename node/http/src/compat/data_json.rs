@@ -8,11 +8,11 @@ use crate::error::ApiResult;
 use crate::limits::RequestContext;
 use crate::public_url::PublicAddress;
 use crate::rdf::{distributions, version_of};
-use crate::request::{NoParameters, blocking_large};
+use crate::request::{Parameters, blocking_large};
 use crate::response::conditional::ConditionalRequest;
 use crate::response::openapi::NotModified;
 
-/// Export this agency's datasets as DCAT-US 1.1
+/// Export an agency's datasets as DCAT-US 1.1
 ///
 /// This is the format of data.gov and similar portals. If DCAT has several values where DCAT-US
 /// allows one, the first is used. The complete catalogue is at `/datasets/dcat`.
@@ -21,6 +21,9 @@ use crate::response::openapi::NotModified;
     path = "/data.json",
     operation_id = "data_json",
     tag = "rdf",
+    params(
+        ("agency" = Option<String>, Query, description = "Export this member instead: its id, name or organisation number"),
+    ),
     responses(
         (status = 200, body = Object,
             description = "The catalogue, in the Project Open Data schema"),
@@ -31,18 +34,25 @@ pub(crate) async fn data_json(
     app: App,
     here: PublicAddress,
     request: ConditionalRequest,
-    _: NoParameters,
+    mut parameters: Parameters,
 ) -> ApiResult<Response> {
+    let named = parameters.one("agency")?;
+    parameters.finish()?;
     let context = RequestContext::here();
     blocking_large(move || {
-        let own = app.index.own();
-        let address = here.of("/data.json");
-        let name = app.index.profile(&own)?.name;
-        let version = version_of(&app, &own, "data.json")?.with(&address).with(&name);
+        let agency = named.map_or(Ok(app.index.own()), |name| app.index.agency_named(&name))?;
+        let query =
+            if agency == app.index.own() { String::new() } else { format!("?agency={agency}") };
+        let address = here.of(&format!("/data.json{query}"));
+        let name = app.index.profile(&agency)?.name;
+        let version = version_of(&app, &agency, "data.json")?
+            .with(&address)
+            .with(&name)
+            .with(dela_core::site::national::version(&app.index, &agency)?);
         let shared = (&app.response_cache, context.as_ref());
         version.answer_shared(&request, "application/json", shared, || {
             Ok(export::data_json(
-                &distributions::descriptions(&app.index, &here, &own)?,
+                &distributions::descriptions(&app.index, &here, &agency)?,
                 &name,
                 &address,
             ))

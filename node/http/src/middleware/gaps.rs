@@ -36,6 +36,7 @@ pub(crate) async fn mark(State(app): State<App>, request: Request, next: Next) -
 fn covered(index: &Index, path: &str, query: &str) -> Option<Vec<AgencyId>> {
     let segments: Vec<&str> = path.split('/').skip(1).collect();
     match *segments {
+        ["datasets", "dcat"] | ["data.json"] if query.contains("agency=") => Some(filtered(query)),
         ["datasets", "dcat"] | ["data.json"] | ["api", "v1", "inventory"] => {
             Some(vec![index.own()])
         }

@@ -5,7 +5,6 @@ use dela_core::query::{Index, IndexError};
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{AgencyId, EntityId};
-use dela_protocol::note::Note;
 
 use crate::public_url::PublicAddress;
 
@@ -32,9 +31,11 @@ pub(crate) fn descriptions(
     here: &PublicAddress,
     agency: &AgencyId,
 ) -> Result<Vec<Description>, IndexError> {
-    let mut all = index.descriptions(agency)?;
-    all.retain(|one| Note::of(one).is_none());
-    all.iter_mut().try_for_each(|one| add_files(index, here, agency, one))?;
+    let (mut all, shared) = dela_core::site::national::entries(index, agency)?;
+    for (description, shared) in all.iter_mut().zip(&shared) {
+        let dataset = EntityId::of(agency, description.iri());
+        files::add(description, shared, &here.of(""), &dataset);
+    }
     Ok(all)
 }
 

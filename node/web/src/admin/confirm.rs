@@ -8,6 +8,7 @@
 use dela_catalogue::language::Words;
 use dela_core::federation::council::{Council, CouncilError};
 use dela_core::membership::Invitation;
+use dela_core::publish::in_language;
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::notices::motion_name;
 use dela_http::App;
@@ -175,12 +176,23 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
     let make = move |_: &_, ui: &AdminUi<'_>| {
         let impact = action.predict(&council)?;
         let before = council.report().charter;
-        let preview = match &impact {
+        let mut preview = match &impact {
             Impact::Moved(to, _) if council.way_back().is_some_and(|back| back == *to) => Preview {
                 title: format!("{}?", ui.text(msg::MOVE_BACK)),
                 text: html! { p { (ui.text(msg::MOVE_BACK_TEXT)) } },
             },
             _ => explain(ui, &of, &impact, before.as_ref()),
+        };
+        let warnings = match &impact {
+            Impact::Voted(Voted { motion: Some(motion), .. }) => council.consequences(motion)?,
+            Impact::Resigned(_) => Vec::from_iter(council.consequence_of_resigning()?),
+            _ => Vec::new(),
+        };
+        preview.text = html! {
+            (preview.text)
+            @for warning in &warnings {
+                p.warning role="note" { "⚠ " (in_language(warning, ui.language())) }
+            }
         };
         Ok(page(ui, &name, &fields, &preview, &impact))
     };

@@ -81,7 +81,7 @@ fn all(
             a href=(ui.path("/federation/council")) { (text(msg::SEE_COUNCIL)) }
         }
         @if report.own.has_seat && !report.is_founded { (founding(ui, report)) }
-        (applicants::section(ui, report, may_move))
+        (applicants::section(ui, report, &council.duplicate_applicants(), may_move))
         section #motions {
             h2 { (text(msg::MOTIONS)) }
             @if count == 0 { p { (text(msg::NO_MOTIONS)) } }

@@ -8,8 +8,8 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use dela_core::federation::council::Council;
 use dela_core::federation::own_details::{LogoChange, OwnDetails, SaveError};
-use dela_core::site::LOGO_BYTES_MAX;
 use dela_core::site::details::{Details, Fault, Field};
+use dela_core::site::{LOGO_BYTES_MAX, national};
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_os::clock::now;
@@ -66,6 +66,21 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     signed.show(app, make).await
 }
 
+/// Shows a leaf the URL to register with the national portal, which cannot reach the leaf itself.
+fn portal_urls(form: &DetailsForm<'_>) -> Markup {
+    let delivers = form.values.get(Field::Licence) != Some(national::NO_PORTAL);
+    html! {
+        @if let Some(urls) = national::urls_at_hubs(form.details.index()).filter(|_| delivers) {
+            h2 #portal { (form.ui.text(msg::PORTAL_URL)) }
+            p { (form.ui.text(msg::PORTAL_URL_TEXT)) }
+            ul { @for url in &urls { li { code.id { (url) } } } }
+            @if urls.iter().any(|url| url.starts_with("https://HUB/")) {
+                p { (form.ui.text(msg::PORTAL_URL_HUB)) }
+            }
+        }
+    }
+}
+
 fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
     let ui = form.ui;
     let main = html! {
@@ -73,6 +88,7 @@ fn around(form: &DetailsForm<'_>, notices: &Markup) -> Markup {
         (notices)
         p { (ui.text(msg::LEAD)) }
         (form.markup())
+        (portal_urls(form))
     };
     ui.around(ui.text(msg::TITLE), PATH, &main)
 }

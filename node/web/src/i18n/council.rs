@@ -207,10 +207,10 @@ pub(crate) const SUSPEND_MEANS: Words = words(
     "Nothing new will be accepted from the agency until the council admits it again.",
 );
 pub(crate) const KEEP_MEANS: Words = words(
-    "Organisationen är inte längre medlem. Det den har publicerat finns kvar som det är nu, men \
-     uppdateras inte.",
-    "The agency will no longer be a member. Its records will stay as they are and will not be \
-     updated.",
+    "Organisationen är inte längre medlem. Dess beskrivningar finns kvar, men uppdateras inte. \
+     Dess filer går inte längre att hämta.",
+    "The agency will no longer be a member. Its descriptions will stay and will not be updated. \
+     Its files will no longer be available.",
 );
 pub(crate) const HIDE_MEANS: Words = words(
     "Organisationen är inte längre medlem. Det den har publicerat döljs hos alla i federationen.",
@@ -516,6 +516,10 @@ pub(crate) const REFUSE_ONE: Words = words("Avslå en ansökan", "Refuse an appl
 pub(crate) const DUPLICATE: Words = words(
     "En annan sökande eller medlem har samma namn eller nummer.",
     "Another applicant or member has the same name or number.",
+);
+pub(crate) const HELD_BACK: Words = words(
+    "Antas inte nu. Välj rätt sökande i listan",
+    "Held back. Select the right applicant in the list",
 );
 pub(crate) const YOU_VOTED: Words = words("ni har röstat ja", "you have voted yes");
 pub(crate) const SELECT_APPLICANTS: Words =

@@ -22,3 +22,16 @@ pub(crate) const EARLIER_VERSIONS: Words = words(
     "Tidigare versioner av beskrivningen (innehållet sparas inte)",
     "Earlier versions of the description (their content is not kept)",
 );
+
+// Successors
+
+pub(crate) const HANDED_OVER: Words = words("Överlämnad av", "Handed over by");
+pub(crate) const COPIED: Words = words(
+    "Enligt utgivaren är detta en kopia av data från",
+    "Its publisher states that this is a copy of data from",
+);
+pub(crate) const FORMER_MEMBER: Words = words(
+    "Utgivaren är inte längre medlem. Beskrivningen uppdateras inte, och federationen tillhandahåller inte filerna.",
+    "The publisher is no longer a member. The description is not updated, and the federation does not serve the files.",
+);
+pub(crate) const SUCCESSOR: Words = words("Efterträdare:", "Successor:");

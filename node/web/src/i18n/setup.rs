@@ -90,6 +90,17 @@ pub(crate) const DELAYED: Words = words(
     "The server cannot publish at the moment. Changes to the name, number and type will be \
      published automatically as soon as it can.",
 );
+pub(crate) const PORTAL_URL: Words = words("Adress för dataportal.se", "URL for dataportal.se");
+pub(crate) const PORTAL_URL_TEXT: Words = words(
+    "Andra når inte den här servern, så ett nav lämnar ut er katalog och era filer i ert namn. \
+     Registrera en av de här adresserna hos portalen.",
+    "Others cannot reach this server, so a hub serves your catalogue and files under your name. \
+     Register one of these URLs with the portal.",
+);
+pub(crate) const PORTAL_URL_HUB: Words = words(
+    "Byt ut HUB mot webbadressen till ett av federationens nav.",
+    "Replace HUB with the web address of one of the federation's hubs.",
+);
 pub(crate) const OUTDATED_CARD: Words = words(
     "I federationens medlemslista står era tidigare uppgifter kvar tills rådet har godkänt de \
      nya. Kontakta någon i rådet.",

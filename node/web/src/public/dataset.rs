@@ -28,6 +28,7 @@ pub(crate) mod holders;
 mod origin;
 pub(crate) mod reading;
 mod relations;
+pub(crate) mod succession;
 mod text;
 
 pub(crate) use distributions::size;

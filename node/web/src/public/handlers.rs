@@ -158,6 +158,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let tables = dataset::files::Tables::load(&loader, &view, table, frame.language)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
+        let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) };
         let parts = (offer.as_ref(), &same, &known);
         let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
         Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used, freshness))

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use dela_catalogue::vocabulary::names;
 use dela_protocol::api::{Admissions, NewAdmissions};
 use dela_protocol::federation::card::Card;
 use dela_protocol::federation::decision::Decision;
@@ -15,12 +16,21 @@ use dela_protocol::time::Timestamp;
 use futures::StreamExt as _;
 
 use super::impact::preview;
-use super::voting::{open_motions, refused, support};
+use super::voting::{refused, support};
 use super::{Council, CouncilError, charter_with_seat, find_by_prefix, report};
 use crate::tasks::spawn_blocking;
 
 /// The most domains that are checked at once. Each takes a thread for up to half a minute.
 pub(super) const DOMAIN_CHECKS_MAX: usize = 16;
+
+/// Returns the name and the organisation number on a card, without case and punctuation.
+pub(super) fn marks(card: &Card) -> impl Iterator<Item = String> {
+    let statement = card.statement();
+    [&statement.name, &statement.organisation_number]
+        .into_iter()
+        .map(|it| names::fold(it))
+        .filter(|it| !it.is_empty())
+}
 
 impl Council {
     /// Proposes or votes for the admission of each applicant. With `dry_run`, nothing is submitted.
@@ -31,10 +41,14 @@ impl Council {
         dry_run: bool,
         now: Timestamp,
     ) -> Result<Admissions, CouncilError> {
+        if !dry_run && self.index.live_federation().open_motions().any(|it| it.admitted().is_some())
+        {
+            self.ensure_has_acts().await?;
+        }
         let (_turn, council) = (self.acting.lock().await, self.clone());
         let (result, acts) = spawn_blocking(move || {
             let (federation, mut result) = (council.index.live_federation(), Admissions::default());
-            let cards = council.select(&federation, &new, &mut result.members)?;
+            let cards = council.select(&federation, &new, &mut result)?;
             let (ids, acts) = council.sign_admissions(&federation, cards, &new.reason, now)?;
             let after = preview(&federation, &acts)?;
             let states: Vec<_> = ids.iter().filter_map(|id| after.motion(id)).collect();
@@ -62,7 +76,7 @@ impl Council {
     /// Returns the cards of the agencies that have applied or are proposed, and were never members.
     pub(super) fn applicants(&self, federation: &Federation) -> BTreeMap<AgencyId, Card> {
         let applications = self.index.applications();
-        let proposed = open_motions(federation).into_iter().filter_map(|motion| motion.admitted());
+        let proposed = federation.open_motions().filter_map(|motion| motion.admitted());
         let cards = proposed.chain(applications.iter().map(|(card, _)| card));
         cards
             .filter(|card| federation.member(&card.id()).is_none())
@@ -86,11 +100,36 @@ impl Council {
         opposed.collect()
     }
 
+    /// Returns each applicant that has the name or the number of a member, a former member or another
+    /// waiting applicant, with that agency.
+    pub(super) fn duplicates(&self, federation: &Federation) -> BTreeMap<AgencyId, AgencyId> {
+        let applicants = self.applicants(federation);
+        let opposed = self.opposed(federation);
+        let waiting = applicants.values().filter(|card| !opposed.contains(&card.id()));
+        let mut holders: BTreeMap<String, Vec<AgencyId>> = BTreeMap::new();
+        for card in federation.members().map(|(_, member)| &member.card).chain(waiting) {
+            for mark in marks(card) {
+                holders.entry(mark).or_default().push(card.id());
+            }
+        }
+        let other = |card: &Card| {
+            let mut same = marks(card).filter_map(|mark| holders.get(&mark)).flatten();
+            same.find(|id| **id != card.id()).copied()
+        };
+        applicants.values().filter_map(|card| Some((card.id(), other(card)?))).collect()
+    }
+
+    /// Returns the applicants that a seat could mistake for another agency.
+    #[doc(hidden)]
+    pub fn duplicate_applicants(&self) -> Vec<AgencyId> {
+        self.duplicates(&self.index.live_federation()).into_keys().collect()
+    }
+
     fn select(
         &self,
         federation: &Federation,
         new: &NewAdmissions,
-        members: &mut Vec<AgencyId>,
+        result: &mut Admissions,
     ) -> Result<Vec<Card>, CouncilError> {
         charter_with_seat(federation, &self.council_key())?;
         if new.agencies.len() > APPLICATIONS_MAX || (new.agencies.is_empty() && !new.all) {
@@ -106,7 +145,7 @@ impl Council {
                 whole.map_or_else(|| find_by_prefix("applicant", text, known.clone()), Ok)?;
             match federation.member(&agency) {
                 None => named.push(agency),
-                Some(member) if member.standing == Standing::Member => members.push(agency),
+                Some(member) if member.standing == Standing::Member => result.members.push(agency),
                 Some(member) => {
                     let name = member.card.statement().name.clone();
                     return Err(CouncilError::SoAlready(
@@ -118,6 +157,23 @@ impl Council {
         }
         let opposed = self.opposed(federation);
         applicants.retain(|id, _| named.contains(id) || (new.all && !opposed.contains(id)));
+        for (agency, other) in self.duplicates(federation) {
+            let Some(card) = applicants.get(&agency) else { continue };
+            let mut warning = format!(
+                "{} ({}) has the same name or organisation number as {}",
+                card.statement().name,
+                agency.short(),
+                other.short()
+            );
+            if !named.contains(&agency) {
+                warning.push_str(
+                    ", and is held back; ask the agency for its id, and admit it by that",
+                );
+                applicants.remove(&agency);
+                result.held_back.push(agency);
+            }
+            result.warnings.push(warning);
+        }
         Ok(applicants.into_values().collect())
     }
 
@@ -128,11 +184,11 @@ impl Council {
         reason: &str,
         now: Timestamp,
     ) -> Result<(Vec<MotionId>, Vec<Act>), CouncilError> {
-        let (open, key) = (open_motions(federation), self.council_key());
+        let key = self.council_key();
         let (mut ids, mut acts) = (Vec::new(), Vec::new());
         for card in cards {
             let decision = Decision::Admit { card, generation: 1 };
-            let (id, signed) = support(federation, &open, &key, decision, reason.to_owned(), now)?;
+            let (id, signed) = support(federation, &key, decision, reason.to_owned(), now)?;
             ids.push(id);
             acts.extend(signed);
         }

@@ -13,6 +13,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use dela_catalogue::language::words;
+use dela_catalogue::vocabulary::names;
 use dela_os::clock::now;
 use dela_os::data_folder::{self, review};
 use dela_os::state_file::StateFile;
@@ -58,7 +59,7 @@ fn identity_of(card: &Card) -> (Option<String>, String) {
 }
 
 fn matches(entry: &ExpectedMember, card: &Card) -> bool {
-    entry.name == card.statement().name
+    names::fold(&entry.name) == names::fold(&card.statement().name)
         && entry.used_for.is_none_or(|agency| agency == card.id())
         && identity(&entry.domain, &entry.organisation_number) == identity_of(card)
 }
@@ -79,8 +80,8 @@ fn validate(list: &mut ExpectedMembers) -> Result<(), CouncilError> {
             .map_err(|_| invalid("needs a domain like exempelby.example, without https://"))?;
         entry.organisation_number = organisation_number(entry.organisation_number.trim())
             .ok_or_else(|| invalid("needs a valid organisation number of ten digits"))?;
-        if !seen.insert(entry.domain.clone()) || !seen.insert(entry.organisation_number.clone()) {
-            return Err(invalid("repeats the domain or the number of an earlier entry"));
+        if !seen.insert(entry.organisation_number.clone()) {
+            return Err(invalid("repeats the number of an earlier entry"));
         }
     }
     Ok(())
@@ -127,8 +128,13 @@ impl Council {
         let _turn = self.acting.lock().await;
         let before = self.expected()?.members;
         for entry in &mut list.members {
-            entry.used_for =
-                before.iter().find(|it| it.domain == entry.domain).and_then(|it| it.used_for);
+            entry.used_for = before
+                .iter()
+                .find(|it| {
+                    it.organisation_number == entry.organisation_number
+                        || (it.domain == entry.domain && it.name == entry.name)
+                })
+                .and_then(|it| it.used_for);
         }
         self.save_expected(&list)?;
         review::end(&self.expected_file()).map_err(|error| self.file_error(error))?;
@@ -153,7 +159,13 @@ impl Council {
         let decided = (federation.members().map(|(_, member)| &member.card))
             .chain(supported.filter_map(|it| it.motion.admitted()))
             .chain(opposed.iter().filter_map(|agency| applicants.get(agency)));
-        let (domains, numbers): (BTreeSet<_>, BTreeSet<_>) = decided.map(identity_of).unzip();
+        let mut decided: BTreeSet<_> = decided.map(identity_of).collect();
+        let numbers: BTreeSet<String> = decided.iter().map(|(_, number)| number.clone()).collect();
+        // Agencies may share a domain if the list has each of them.
+        for entry in &list.members {
+            decided.remove(&identity(&entry.domain, &entry.organisation_number));
+        }
+        let domains: BTreeSet<_> = decided.into_iter().map(|(domain, _)| domain).collect();
         let is_eligible = |card: &Card| {
             let (domain, number) = identity_of(card);
             !domains.contains(&domain)
@@ -172,6 +184,7 @@ impl Council {
         let check_domain =
             move |card: &Card| domains.check(card.id(), &card.statement().domain, now()).ok();
         while live.wait_for(|it| it.recovery.is_none()).await.is_ok() {
+            self.wait_for_acts().await;
             let seen = self.index.applications();
             let checked = self.admit_expected(&mut tried, check_domain.clone()).await;
             let pause = reporter.record(checked.as_ref()).unwrap_or(RETRY_MIN);

@@ -15,7 +15,7 @@ use crate::control::command::Command;
 use crate::query::Index;
 
 /// The public reason of the motions. It has both languages, because it is signed once.
-const REASON: &str = "Nya uppgifter om organisationen / Updated agency details"; // typos: svenska
+pub(super) const REASON: &str = "Nya uppgifter om organisationen / Updated agency details"; // typos: svenska
 
 impl Council {
     /// Returns whether the member list shows other details than the agency has now.
@@ -25,9 +25,19 @@ impl Council {
         let (listed, keys) = (member.card.statement(), self.keys());
         member.standing == Standing::Member
             && (listed.name != keys.name()
+                || listed.council_key != keys.council.public()
                 || listed.organisation_number
                     != keys.card.organisation_number.as_deref().unwrap_or_default()
                 || listed.domain != keys.card.domain.as_deref().unwrap_or_default())
+    }
+
+    /// Returns whether the member list has a council key that this node lacks.
+    pub(crate) fn has_unlisted_key(&self) -> bool {
+        let federation = self.index.live_federation();
+        federation.member(&self.index.own()).is_some_and(|member| {
+            member.standing == Standing::Member
+                && member.card.statement().council_key != self.council_key().public()
+        })
     }
 
     pub(in crate::federation) const fn index(&self) -> &Index {
@@ -69,12 +79,10 @@ impl Council {
         };
         let charter = charter.statement();
         let [seat] = charter.seats.as_slice() else { return Ok(()) };
-        // A new admission would also end a suspension or a quota.
-        let is_ordinary =
-            member.standing == Standing::Member && member.records_max == charter.records_max;
+
         // A node that is still recovering may not know the council's latest decisions.
         let is_current = self.index.driver_status().recovery.is_none();
-        if seat.agency != own || !is_ordinary || !is_current {
+        if seat.agency != own || member.standing != Standing::Member || !is_current {
             return Ok(());
         }
         if self.has_outdated_card() {

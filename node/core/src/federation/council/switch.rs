@@ -75,7 +75,11 @@ impl Council {
             peers.retain(|peer| !dela_p2p::stays_on_this_machine(peer));
         }
         let spare = peers.split_off(peers.len().min(1));
-        for peer in hubs.iter().chain(&spare).chain(&self.place.peers) {
+        // A node may have moved, stopped or become a leaf since it was configured.
+        let topology = self.index.topology();
+        let configured =
+            self.place.peers.iter().filter(|peer| hubs.is_empty() || !topology.knows(peer));
+        for peer in hubs.iter().chain(&spare).chain(configured) {
             if !peers.contains(peer) {
                 peers.push(peer.clone());
             }

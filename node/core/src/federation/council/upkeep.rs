@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use dela_catalogue::language::words;
 use dela_os::clock::now;
-use dela_protocol::federation::decision::{Motion, Vote};
-use dela_protocol::federation::{Act, Federation, Outcome};
 
-use super::Council;
-use super::voting::{open_motions, proposed, same_admission};
+use dela_protocol::federation::{Act, Federation};
+
+use super::voting::not_proposed;
+use super::{Council, CouncilError};
 use crate::tasks::{Backoff, Tasks, Work};
 
 static ROUTINE_ACTS: Work = Work {
@@ -35,12 +35,11 @@ impl Council {
             .await
             .is_ok()
         {
+            self.wait_for_acts().await;
             let turn = self.acting.lock().await;
             let federation = self.index.live_federation();
             seen = Some(federation.digest());
-            let acts = self.due_acts(&federation);
-            let submitted =
-                if acts.is_empty() { Ok(()) } else { self.submit(acts).await.map(drop) };
+            let submitted = self.submit_due_acts(&federation).await;
             drop(turn);
             if let Some(pause) = reporter.record(submitted) {
                 let changed = live.wait_for(|live| Some(live.council.digest()) != seen);
@@ -50,39 +49,30 @@ impl Council {
         }
     }
 
-    fn due_acts(&self, federation: &Federation) -> Vec<Vec<u8>> {
-        let secret = self.council_key();
-        let (key, mut acts) =
-            (secret.public(), Vec::from_iter(federation.sign_due_closing(&secret)));
-        let Some(charter) = federation.charter() else { return acts };
-        let has_seat = |council| federation.seat_of(council, &key).is_some();
-        if !has_seat(charter) {
+    async fn submit_due_acts(&self, federation: &Federation) -> Result<(), CouncilError> {
+        let key = self.council_key();
+        let mut acts = Vec::from_iter(federation.sign_due_closing(&key));
+        if !self.has_seat() {
             let card = self.keys().card(federation.id(), now());
             acts.extend(card.ok().and_then(|card| federation.reclaim_seat(&card)));
         }
-        let has_signed =
-            |motion: &Motion, is_for| federation.signed_at(motion, &key, is_for).is_some();
-        let mut vote = |motion: &Motion, is_for| {
-            if !has_signed(motion, true) && !has_signed(motion, false) {
-                let vote = Vote::sign(&secret, &federation.id(), motion.id(), is_for, now());
-                acts.push(Act::Vote(vote).encode());
-            }
+        acts.extend(
+            federation.sign_due_votes(&key, now()).into_iter().map(|it| Act::Vote(it).encode()),
+        );
+        let renewals = self.due_renewals(federation);
+        acts.extend(renewals.iter().flatten().map(Act::encode));
+        if !acts.is_empty() {
+            self.submit(acts).await?;
+        }
+        renewals.map(drop)
+    }
+
+    /// Signs the acts that keep the records which a revoked agency published during the vote.
+    pub(super) fn due_renewals(&self, federation: &Federation) -> Result<Vec<Act>, CouncilError> {
+        let held = |agency: &_| {
+            let catalogue = self.index.reader().catalogue(agency)?;
+            catalogue.head.clone().filter(|head| catalogue.fulfils(head))
         };
-        // Seats that have proposed the same admission at the same time gather on one motion.
-        let open = open_motions(federation);
-        let supported = open.iter().filter(|motion| has_signed(motion, true));
-        for motion in supported.filter_map(|it| same_admission(&open, &it.statement().decision)) {
-            vote(motion, true);
-        }
-        // Confirming a withdrawal frees the supporters of an amendment to vote for another.
-        for state in federation.motions().iter().filter(|it| it.council.id() == charter.id()) {
-            let is_withdrawn = federation.outcome(&state.motion.id()) == Some(Outcome::Withdrawn);
-            if is_withdrawn
-                && proposed(state.motion).is_some_and(|it| has_seat(charter) || has_seat(it))
-            {
-                vote(state.motion, false);
-            }
-        }
-        acts
+        federation.sign_due_renewals(&self.council_key(), held, now()).map_err(not_proposed)
     }
 }

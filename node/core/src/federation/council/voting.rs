@@ -1,16 +1,18 @@
 //! Signs and submits this seat's motions, votes and withdrawals.
 //!
 //! Invariants: success means that the node keeps every act. The seat never votes for a motion that
-//! has closed, and supports an amendment only after a peer has confirmed that the node is current.
+//! has closed, and votes in favour only after the node has fetched the council's acts from a peer.
 
 use std::time::Duration;
 
 use dela_protocol::api::{NewMotion, NewVote, Voted};
 use dela_protocol::federation::charter::Charter;
-use dela_protocol::federation::decision::{Decision, Motion, MotionStatement, Vote};
-use dela_protocol::federation::{Act, Federation, MotionState, Outcome, Progress};
+use dela_protocol::federation::decision::{Decision, Motion, Vote};
+use dela_protocol::federation::{
+    Act, Federation, MotionState, Objection, Outcome, Progress, ProposalError,
+};
 use dela_protocol::id::MotionId;
-use dela_protocol::key::{PublicKey, SecretKey};
+use dela_protocol::key::SecretKey;
 use dela_protocol::limits::{ADMISSIONS_PER_SEAT_MAX, MOTIONS_PER_SEAT_MAX};
 use dela_protocol::time::Timestamp;
 
@@ -18,15 +20,20 @@ use super::impact::preview;
 use super::{Council, CouncilError, charter_with_seat, find_by_prefix, report};
 use crate::control::command::{Command, CommandRefused};
 
-/// How long support for an amendment waits for a peer's confirmation after a start.
+/// How long a vote waits for the node to synchronise with a peer.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(20);
 
 impl Council {
-    /// Proposes a motion, and returns its state. If another seat has proposed the same admission,
+    /// Proposes a motion, and returns its state. If another seat has proposed the same thing,
     /// this is a vote for that motion.
     pub async fn move_motion(&self, new: NewMotion, now: Timestamp) -> Result<Voted, CouncilError> {
         if matches!(new, NewMotion::Amend { anyway: false, .. }) {
             self.ensure_current().await?;
+        }
+        if self.may_lack_acts()
+            && matches!(self.sign_motion(new.clone(), now)?.1[..], [Act::Vote(_)])
+        {
+            self.ensure_has_acts().await?;
         }
         let _turn = self.acting.lock().await;
         let (motion, acts) = self.sign_motion(new, now)?;
@@ -39,8 +46,14 @@ impl Council {
         let federation = self.index.live_federation();
         let is_amendment =
             find(&federation, &new.motion).is_ok_and(|it| it.needed_of_next.is_some());
-        if is_amendment && new.is_for && !new.anyway {
-            self.ensure_current().await?;
+        if new.is_for && !new.anyway && find(&federation, &new.motion).is_ok() {
+            // A refusal needs no peer.
+            self.sign_vote(&new, now)?;
+            if is_amendment {
+                self.ensure_current().await?;
+            } else {
+                self.ensure_has_acts().await?;
+            }
         }
         let _turn = self.acting.lock().await;
         let (motion, act) = self.sign_vote(&new, now)?;
@@ -78,11 +91,33 @@ impl Council {
         let confirmed =
             live.wait_for(|it| it.recovery.is_none() || it.council.members().count() < 2);
         if tokio::time::timeout(CONFIRMED_WITHIN, confirmed).await.is_ok() {
-            return Ok(());
+            return self.ensure_has_acts().await;
         }
         let reason = "the node has not synchronised with a peer since it started, so this seat may \
                       already have voted for another amendment";
         Err(CommandRefused::NotYet(reason.to_owned()).into())
+    }
+
+    /// Returns whether other seats may have decided something that this node has not fetched.
+    pub(super) fn may_lack_acts(&self) -> bool {
+        let federation = self.index.live_federation();
+        let mut seats = federation.charter().into_iter().flat_map(|it| &it.statement().seats);
+        seats.any(|seat| seat.agency != self.index.own()) && *self.index.lacks_acts().borrow()
+    }
+
+    /// Waits until the node has fetched the council's acts from a peer.
+    pub(super) async fn wait_for_acts(&self) {
+        if self.may_lack_acts() {
+            // The index holds the sender, so this cannot fail.
+            self.index.lacks_acts().subscribe().wait_for(|lacks| !lacks).await.ok();
+        }
+    }
+
+    pub(super) async fn ensure_has_acts(&self) -> Result<(), CouncilError> {
+        let reason = "the node has not reached another member, so the motion may have closed; vote \
+                      again when `dela peers` shows a connection";
+        let waited = tokio::time::timeout(CONFIRMED_WITHIN, self.wait_for_acts()).await;
+        waited.map_err(|_| CommandRefused::NotYet(reason.to_owned()).into())
     }
 
     /// Signs a motion. The acts have no effect until they are submitted.
@@ -93,11 +128,40 @@ impl Council {
     ) -> Result<(MotionId, Vec<Act>), CouncilError> {
         let (federation, key) = (self.index.live_federation(), self.council_key());
         let charter = charter_with_seat(&federation, &key)?;
-        if matches!(new, NewMotion::Amend { anyway: false, .. }) {
-            ensure_no_competing_vote(&federation, &key.public(), None)?;
-        }
+        let is_forced = matches!(new, NewMotion::Amend { anyway: true, .. });
         let (decision, reason) = self.decision(&federation, charter, new, now)?;
-        support(&federation, &open_motions(&federation), &key, decision, reason, now)
+        if let Decision::Amend(next) = &decision {
+            self.ensure_seats_can_vote(&federation, next)?;
+            let equal = federation.equal_motion(&key.public(), &decision);
+            if let Some(next) = equal.and_then(proposed).filter(|_| !is_forced) {
+                self.ensure_nothing_ends(&federation, charter, next)?;
+            }
+            let competing = federation.competing_amendment(&key.public(), equal.map(Motion::id));
+            if let Some(other) = competing.filter(|_| !is_forced) {
+                return Err(CouncilError::VotedOther(other.short()));
+            }
+        }
+        support(&federation, &key, decision, reason, now)
+    }
+
+    /// Fails if a charter would give a new seat to an agency whose listed council key is lost.
+    fn ensure_seats_can_vote(
+        &self,
+        federation: &Federation,
+        next: &Charter,
+    ) -> Result<(), CouncilError> {
+        let is_seated =
+            |key| federation.charter().is_some_and(|it| federation.seat_of(it, key).is_some());
+        let mut seats = next.statement().seats.iter().filter(|seat| !is_seated(&seat.key));
+        match seats.find(|seat| self.index.has_lost_key(seat)) {
+            None => Ok(()),
+            Some(seat) => Err(refused(format!(
+                "{} has new keys, and could not vote with the council key that this charter names; \
+                 run `dela federation card` at its node, pass the result to `dela federation admit \
+                 --card FILE`, and then propose the amendment again",
+                seat.name
+            ))),
+        }
     }
 
     /// Signs a vote, and returns it with its motion, which is `None` for the first charter.
@@ -134,7 +198,12 @@ impl Council {
             ensure_open(&federation, id)?;
             if let Some(next) = next.filter(|_| !new.anyway) {
                 self.ensure_nothing_ends(&federation, state.council, next)?;
-                ensure_no_competing_vote(&federation, &key, Some(id))?;
+                self.ensure_seats_can_vote(&federation, next)?;
+            }
+            if let Some(objection) =
+                federation.objection(&key, state.motion).filter(|_| !new.anyway)
+            {
+                return Err(objected(objection));
             }
         }
         Ok((Some(id), sign(id)))
@@ -159,8 +228,11 @@ impl Council {
 
     /// Submits acts to the driver: all of them, or none if a motion would be dropped.
     pub(super) async fn take(&self, acts: &[Act]) -> Result<(), CouncilError> {
-        preview(&self.index.live_federation(), acts)?;
-        self.submit(acts.iter().map(Act::encode).collect()).await?;
+        let after = preview(&self.index.live_federation(), acts)?;
+        // A renewal travels with the deciding vote, so that no node drops records in between. If
+        // it cannot be signed, the upkeep tries again and reports that.
+        let renewals = self.due_renewals(&after).unwrap_or_default();
+        self.submit(acts.iter().chain(&renewals).map(Act::encode).collect()).await?;
         Ok(ensure_kept(&self.index.live_federation(), acts)?)
     }
 
@@ -178,41 +250,35 @@ pub(super) fn proposed(motion: &Motion) -> Option<&Charter> {
     Some(next)
 }
 
-pub(super) fn open_motions(federation: &Federation) -> Vec<&Motion> {
-    let open = federation.motions().into_iter().filter(|it| it.progress == Progress::Open);
-    open.map(|state| state.motion).collect()
+pub(super) fn not_proposed(error: ProposalError) -> CouncilError {
+    match error {
+        ProposalError::Invalid(error) => error.into(),
+        other => refused(other.to_string()),
+    }
 }
 
-/// Returns the motion that seats gather on among those for the same admission.
-pub(super) fn same_admission<'a>(open: &[&'a Motion], decision: &Decision) -> Option<&'a Motion> {
-    let Decision::Admit { card, generation } = decision else { return None };
-    let is_same = |motion: &&Motion| {
-        let Decision::Admit { card: other, generation: of } = &motion.statement().decision else {
-            return false;
-        };
-        of == generation && other.has_same_details(card)
-    };
-    open.iter().copied().filter(is_same).max_by_key(|motion| motion.id())
-}
-
-/// Signs a seat's support for a decision: a motion, or a vote if the admission is already `open`.
+/// Signs a seat's support for a decision: a motion, or a vote if the same one is already open.
 pub(super) fn support(
     federation: &Federation,
-    open: &[&Motion],
     key: &SecretKey,
     decision: Decision,
-    reason: String,
+    mut reason: String,
     now: Timestamp,
 ) -> Result<(MotionId, Vec<Act>), CouncilError> {
     let vote = |id| Act::Vote(Vote::sign(key, &federation.id(), id, true, now));
-    if let Some(motion) = same_admission(open, &decision) {
+    charter_with_seat(federation, key)?;
+    let decision = federation.ranked(&key.public(), decision);
+    if let Some(motion) = federation.equal_motion(&key.public(), &decision) {
         let is_new = federation.signed_at(motion, &key.public(), true).is_none();
         return Ok((motion.id(), Vec::from_iter(is_new.then(|| vote(motion.id())))));
     }
-    let charter = charter_with_seat(federation, key)?.id();
-    let issued_at = federation.motion_time(decision.agency(), now);
-    let statement = MotionStatement { charter, decision, reason, issued_at };
-    let motion = Motion::sign(key, &federation.id(), &statement)?;
+    if let Decision::Admit { card, generation } = &decision
+        && reason.is_empty()
+        && federation.member(&card.id()).is_some_and(|it| it.generation == *generation)
+    {
+        super::own_card::REASON.clone_into(&mut reason);
+    }
+    let motion = federation.propose(key, decision, reason, now).map_err(not_proposed)?;
     let id = motion.id();
     // The motion counts as the mover's vote on the current council. A separate vote shows that its
     // seat on the new council agrees too.
@@ -253,11 +319,22 @@ fn ensure_open(federation: &Federation, motion: MotionId) -> Result<(), CouncilE
     }
 }
 
-fn ensure_no_competing_vote(
-    federation: &Federation,
-    key: &PublicKey,
-    meant: Option<MotionId>,
-) -> Result<(), CouncilError> {
-    let other = federation.competing_amendment(key, meant);
-    other.map_or(Ok(()), |other| Err(CouncilError::VotedOther(other.short())))
+fn objected(objection: Objection) -> CouncilError {
+    match objection {
+        Objection::Competing(other) => CouncilError::VotedOther(other.short()),
+        Objection::Opposed => refused(
+            "this seat has voted against the amendment, and other seats may have relied on that; \
+             ask its proposer to withdraw it and propose it again",
+        ),
+        Objection::OutOfOrder(other) => refused(format!(
+            "this motion and the motion {} were written without knowledge of each other, so the \
+             older could undo the newer; propose the decision again from this node",
+            other.short()
+        )),
+        Objection::TwoDecisions => refused(
+            "this motion would change the agency's details, and also readmit it or reset its \
+             quota; propose the decision that you mean from this node, or use --force",
+        ),
+        _ => refused("the motion has closed"),
+    }
 }

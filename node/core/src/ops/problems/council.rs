@@ -1,6 +1,7 @@
 //! Problems with the federation's council.
 
 use dela_protocol::federation::Standing;
+use dela_protocol::federation::charter::Seat;
 
 use super::{Problem, quoted};
 use crate::ops::health::Localiser;
@@ -52,6 +53,34 @@ const FRAGILE: Texts = Texts(
       Se även `dela federation amend`.",
         "Give at least three agencies a seat on the Federation page, and do not require all their \
       votes. See also `dela federation amend`.",
+    ],
+);
+const ABSENT: Texts = Texts(
+    "absent-seats",
+    [
+        "Rådet har platser som inte kan väntas rösta, eftersom organisationen har lämnat federationen \
+         eller förlorat sin nyckel:",
+        "The council has seats that cannot be expected to vote, because their agencies have left or \
+         have lost their keys:",
+    ],
+    [
+        "Ändra rådets platser på sidan Federationen. Anta först det nya kortet från den som har ny \
+         nyckel. Se även `dela federation amend`.",
+        "Change the seats on the Federation page. First admit the new card of an agency that has a \
+         new key. See also `dela federation amend`.",
+    ],
+);
+const LEFT_OUT: Texts = Texts(
+    "records-left-out",
+    [
+        "Den här noden har senare poster än de som rådet har beslutat att behålla från",
+        "This node has later records than those that the council has decided to keep of",
+    ],
+    [
+        "Be rådet att anta organisationen igen, och att avsluta medlemskapet när posterna har kommit \
+         fram. Om de inte ska behållas blockerar ni organisationen och häver sedan blockeringen.",
+        "Ask the council to readmit the agency, and to revoke it again once the records have \
+         arrived. If they should not be kept, block the agency and then unblock it.",
     ],
 );
 const RENEW: [&str; 2] = [
@@ -109,7 +138,15 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
     // A later charter shows that the council has settled on one of the rivals.
     let mut rivals = federation.rivals().iter().filter_map(|id| federation.motion(id));
     let is_split = rivals.any(|it| Some(it.council.id()) == terms.previous);
+    let left_out = federation.members().filter(|(agency, member)| {
+        let head = || index.reader().catalogue(agency)?.head.clone();
+        matches!(member.standing, Standing::Revoked { .. })
+            && **agency != index.own()
+            && head().is_some_and(|it| federation.is_left_out(&it))
+    });
+    let left_out: Vec<String> = left_out.map(|(_, it)| it.card.statement().name.clone()).collect();
     let mut found = vec![
+        (!left_out.is_empty()).then(|| naming(LEFT_OUT, &left_out).urgent()),
         when(is_split, RIVALS).map(Problem::urgent),
         differs.then(|| naming(OUTDATED, &outdated)),
     ];
@@ -119,9 +156,21 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
         let is_uneven = terms.thresholds.admit < terms.thresholds.revoke;
         let awaited: Vec<String> =
             federation.awaited_closings().iter().map(|it| it.name.clone()).collect();
+        let is_absent = |seat: &&Seat| {
+            let standing = federation.member(&seat.agency).map(|member| &member.standing);
+            matches!(standing, Some(Standing::Resigned | Standing::Revoked { .. }))
+                || index.has_lost_key(seat)
+        };
+        let absent: Vec<String> =
+            terms.seats.iter().filter(is_absent).map(|it| it.name.clone()).collect();
+        let voting = terms.seats.len() - absent.len();
+        let needed = usize::from(terms.thresholds.amend);
+        let is_fragile = !federation.survives_a_lost_seat() || voting <= needed;
         found.extend([
+            (members > 1 && !absent.is_empty())
+                .then(|| naming(ABSENT, &absent).urgent_if(voting < needed)),
             when(!has_seat_key, LOST_KEY).map(|it| it.urgent_if(members > 1)),
-            when(members >= ROBUST_FROM && !federation.survives_a_lost_seat(), FRAGILE),
+            when(members >= ROBUST_FROM && is_fragile, FRAGILE),
             when(is_uneven && !federation.has_lasting_rules(charter), OLD_RULES),
             (members > 1 && !awaited.is_empty()).then(|| naming(UNCLOSED, &awaited)),
         ]);
@@ -140,4 +189,17 @@ pub(crate) fn restored_list(say: Localiser) -> Problem {
         "Give the current list again. The command is `dela federation expect FILE`.",
     );
     Problem::new(KIND, "restored-list", cause, remedy)
+}
+
+/// Returns the problem of a member whose listed card has a council key that its node lacks.
+pub(crate) fn unlisted_key(say: Localiser) -> Problem {
+    let cause = say.of(
+        "Medlemslistan har organisationens tidigare rådsnyckel, så ni kan varken få en plats i \
+         rådet eller lämna federationen.",
+        "The member list has the agency's previous council key, so it can neither take a seat nor \
+         resign.",
+    );
+    let remedy = say.of("Skicka ert nya kort till någon i rådet, som antar det. Kortet skrivs ut av `dela federation card`.",
+"Send your new card to a council member, who admits it. `dela federation card` prints it.");
+    Problem::new(KIND, "unlisted-key", cause, remedy)
 }

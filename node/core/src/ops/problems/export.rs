@@ -49,7 +49,7 @@ pub(crate) fn find(
     {
         return Ok(None);
     }
-    let export = national::export(index, details, "https://node.example".to_owned())?;
+    let export = national::export(index, index.own(), details, "https://node.example".to_owned())?;
     let missing = [
         (!export.is_cc0).then(|| say.of("kataloglicens", "catalogue licence")),
         export.number.is_none().then(|| say.of("organisationsnummer", "organisation number")),
@@ -91,7 +91,7 @@ pub(crate) fn find(
 
 /// Writes the export, and validates it as a portal would read it.
 fn first_error(index: &Index, export: &Export) -> Result<Option<String>, IndexError> {
-    let (mut descriptions, files) = national::entries(index)?;
+    let (mut descriptions, files) = national::entries(index, &export.agency.id)?;
     Ok(descriptions.chunks_mut(BATCH).zip(files.chunks(BATCH)).find_map(|(descriptions, files)| {
         let bytes = export.catalogue(descriptions, files).write(Format::NTriples);
         let entries = match import::read(&bytes, &ImportOptions::default(), &export.agency.id) {

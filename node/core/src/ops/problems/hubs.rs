@@ -69,3 +69,19 @@ pub(crate) fn find(roles: &NetworkRoles, unplaced: u64, say: Localiser) -> Vec<P
     });
     too_few.into_iter().chain(no_room).collect()
 }
+
+/// Returns the problem of a node that peers cannot reach at its `external_addresses`.
+pub(crate) fn unreachable(addresses: &[String], say: Localiser) -> Option<Problem> {
+    let cause = say.of(
+        "Andra noder når inte den här servern på dess offentliga adress, så den är inget nav.",
+        "Other nodes cannot reach this server at its public address, so it is not a hub.",
+    );
+    let remedy = say.of(
+        "Be IT att kontrollera DNS, brandvägg och webbserver. Noden blir ett nav av sig själv när \
+         adressen fungerar. Inställningarna är `external_addresses` och `public_url`.",
+        "Ask the operator to check DNS, the firewall and the web server. The node becomes a hub by \
+         itself once the address works. The settings are `external_addresses` and `public_url`.",
+    );
+    (!addresses.is_empty())
+        .then(|| Problem::new(KIND, "unreachable", cause, remedy).with_detail(addresses.join(", ")))
+}

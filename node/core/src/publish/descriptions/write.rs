@@ -339,6 +339,9 @@ impl Publisher {
         change: EntryChange,
         published: Option<(RecordKind, Description)>,
     ) -> Result<Resolved, CommitError> {
+        if published.is_none() {
+            self.ensure_not_handed_over(&change.entry(&self.index.own()))?;
+        }
         let is_repeated = self.is_repeated(&change)?;
         let mut keeps_edit = false;
         let dataset = published.filter(|(kind, _)| *kind == RecordKind::Dataset);

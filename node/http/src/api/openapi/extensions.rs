@@ -5,8 +5,8 @@ use dela_protocol::api::{
     CouncilReport, DatasetSpecifications, DatasetView, Deed, DescriptionChanges, EditionReport,
     Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport, LinkList,
     MotionOutcomes, NamedToken, NetworkRoles, NewDataset, NewDatasetDetails, NoteReport,
-    NoteWarnings, PeerList, PublishReport, SearchPage, Source, SourceFiles, SourceReport,
-    UploadNotices, Voted,
+    NoteWarnings, PeerList, PublishReport, Resignation, SearchPage, Source, SourceFiles,
+    SourceReport, UploadNotices, Voted,
 };
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
@@ -27,6 +27,7 @@ pub(super) fn apply(components: &mut Components) {
     extend::<DatasetView, DatasetSpecifications>(components);
     extend::<CouncilReport, MotionOutcomes>(components);
     extend::<Voted, MotionOutcomes>(components);
+    extend::<Resignation, MotionOutcomes>(components);
     extend::<PeerList, NetworkRoles>(components);
     extend::<Deed, DeedSentence>(components);
     extend::<NamedToken, TokenCreator>(components);

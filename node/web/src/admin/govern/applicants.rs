@@ -9,6 +9,7 @@ use dela_os::clock::now;
 use dela_protocol::api::{
     ApplicationView, CouncilReport, MotionKind, MotionProgress, MotionView, NewAdmissions,
 };
+use dela_protocol::id::AgencyId;
 use maud::{Markup, html};
 
 use super::{PATH, ask, button, choose_agency, reason};
@@ -25,14 +26,18 @@ use crate::public::council as shown;
 const CHECK_FOR: Duration = Duration::from_secs(25);
 
 /// Lists the applicants by name, with the actions of a seat.
-pub(super) fn section(ui: &AdminUi<'_>, report: &CouncilReport, may_move: bool) -> Markup {
+pub(super) fn section(
+    ui: &AdminUi<'_>,
+    report: &CouncilReport,
+    duplicates: &[AgencyId],
+    may_move: bool,
+) -> Markup {
     let mut all: Vec<_> =
         report.applications.iter().filter(|it| it.agency != report.own.agency).collect();
     all.sort_by_key(|one| (one.refused.is_some(), &one.name));
     let columns =
         [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
-    let rows =
-        html! { @for one in &all { (row(ui, report, one, may_move.then_some(all.len() == 1))) } };
+    let rows = html! { @for one in &all { (row(ui, report, one, duplicates.contains(&one.agency), may_move.then_some(all.len() == 1))) } };
     let inside = html! {
         (scrolling_table(ui.frame, columns.map(Plain), &rows))
         @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants")) }
@@ -75,6 +80,7 @@ fn row(
     ui: &AdminUi<'_>,
     report: &CouncilReport,
     one: &ApplicationView,
+    is_duplicate: bool,
     is_ticked: Option<bool>,
 ) -> Markup {
     let motions = report.motions.iter().filter(|it| {
@@ -88,7 +94,7 @@ fn row(
                     label { input type="checkbox" name="agency" value=(one.agency) checked[is_ticked]; " " (one.name) }
                 } @else { (one.name) }
                 " " code.quiet { (one.agency.short()) }
-                (duplicate(ui, report, one))
+                @if is_duplicate { br; strong { (ui.text(msg::DUPLICATE)) } }
             }
             td { (shown::number(ui.frame, &one.organisation_number, one.organisation_number_is_sound)) }
             td { (domain(ui, one)) }
@@ -110,18 +116,6 @@ fn domain(ui: &AdminUi<'_>, one: &ApplicationView) -> Markup {
         (shown::domain(ui.frame, &one.domain, one.domain_check.as_ref()))
         @if !one.domain.is_empty() && one.domain_check.is_none() { span.quiet { " – " (ui.text(msg::NOT_CHECKED)) } }
     }
-}
-
-/// Warns of an applicant that a seat could mistake for another agency.
-fn duplicate(ui: &AdminUi<'_>, report: &CouncilReport, one: &ApplicationView) -> Markup {
-    let applicants =
-        report.applications.iter().map(|it| (it.agency, &it.name, &it.organisation_number));
-    let members = report.members.iter().map(|it| (it.agency, &it.name, &it.organisation_number));
-    let is_duplicate = applicants.chain(members).any(|(agency, name, number)| {
-        agency != one.agency
-            && (*name == one.name || (!number.is_empty() && *number == one.organisation_number))
-    });
-    html! { @if is_duplicate { br; strong { (ui.text(msg::DUPLICATE)) } } }
 }
 
 fn selection(fields: &Fields) -> NewAdmissions {
@@ -147,13 +141,17 @@ pub(in crate::admin) async fn review(
     }
     new.all = fields.one("all") == "yes";
     let mut motions: Vec<MotionView> = Vec::new();
+    let mut held_back = Vec::new();
     if new.all || !new.agencies.is_empty() {
-        motions = council.admit(new.clone(), true, now()).await?.motions;
+        let preview = council.admit(new.clone(), true, now()).await?;
+        motions = preview.motions;
+        held_back = preview.held_back;
     }
-    if motions.is_empty() {
+    if motions.is_empty() && held_back.is_empty() {
         return redirect(signed.language(), PATH, [("fault", "applicants")], "");
     }
     let make = move |_: &_, ui: &AdminUi<'_>| {
+        let duplicates = council.duplicate_applicants();
         let (passed, open): (Vec<_>, Vec<_>) =
             motions.iter().partition(|it| it.progress == MotionProgress::Passed);
         let inside = html! {
@@ -165,14 +163,20 @@ pub(in crate::admin) async fn review(
                         strong { (motion.name) }
                         @if let Some(one) = report.applications.iter().find(|it| Some(it.agency) == motion.agency) {
                             " " (one.organisation_number) " " (domain(ui, one))
-                            br; code.id { (one.agency) } (duplicate(ui, &report, one))
+                            br; code.id { (one.agency) } @if duplicates.contains(&one.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
                         }
                     } } }
                 }
             }
+            @if !held_back.is_empty() {
+                h2 { (ui.text(msg::HELD_BACK)) }
+                p { (ui.text(msg::DUPLICATE)) }
+                ul { @for one in report.applications.iter().filter(|it| held_back.contains(&it.agency)) {
+                    li { strong { (one.name) } " " code { (one.agency.short()) } }
+                } }
+            }
             p.buttons {
-                button.button #confirm type="submit" { (ui.text(msg::DO)) }
-                " " a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
+                @if !motions.is_empty() { button.button #confirm type="submit" { (ui.text(msg::DO)) } " " } a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
             }
         };
         let form = ui.form(&format!("{PATH}/admit-selected"), &[("reason", &new.reason)], &inside);

@@ -1,0 +1,107 @@
+//! The consequences of a motion or a resignation that are easy to overlook. Every interface shows them.
+
+use dela_protocol::api::{MotionKind, MotionProgress, MotionView};
+use dela_protocol::federation::Standing;
+use dela_protocol::id::AgencyId;
+use dela_protocol::record::RecordKind;
+use dela_tables::Sentence;
+
+use super::admissions::marks;
+use super::{Council, CouncilError, own_card};
+use crate::query::IndexError;
+
+impl Council {
+    /// Returns the warnings about a motion. Reads the store.
+    #[doc(hidden)]
+    pub fn consequences(&self, motion: &MotionView) -> Result<Vec<Sentence>, CouncilError> {
+        let agency = motion.agency.filter(|_| motion.progress != MotionProgress::Refused);
+        Ok(match (motion.kind, agency) {
+            (MotionKind::Revoke, Some(agency)) => {
+                Vec::from_iter(self.files_end(agency, &motion.name)?)
+            }
+            (MotionKind::Admit, Some(agency)) => self
+                .standing_after(agency, motion)
+                .into_iter()
+                .chain(self.has_double(agency))
+                .collect(),
+            _ => Vec::new(),
+        })
+    }
+
+    /// Returns the warning about resigning after a handover. Reads the store.
+    #[doc(hidden)]
+    pub fn consequence_of_resigning(&self) -> Result<Option<Sentence>, CouncilError> {
+        let count =
+            self.index.handovers(&self.index.own())?.iter().filter(|it| it.copy.is_none()).count();
+        Ok((count > 0).then(|| Sentence {
+            swedish: format!("Överlämnade datamängder vars gamla adresser slutar fungera: {count}. De fortsätter \
+                 att fungera om rådet i stället avslutar medlemskapet och behåller det publicerade."),
+            english: format!("Handed-over datasets whose old URLs stop working: {count}. They keep working if \
+                 the council revokes the membership and keeps the records instead."),
+        }))
+    }
+
+    fn files_end(&self, agency: AgencyId, name: &str) -> Result<Option<Sentence>, IndexError> {
+        let mut files = 0;
+        for record in self.index.reader().records_of_kind(&agency, RecordKind::Dataset) {
+            files += self.index.public_files(&agency, &record?.entity())?.len();
+        }
+        Ok((files > 0).then(|| Sentence {
+            swedish: format!("Filer från {name} som inte längre går att hämta efter beslutet: {files}. Alla andra \
+                 noder raderar sina kopior, även om beskrivningarna behålls. För att bevara filerna \
+                 låter ni en efterträdare ta över datamängderna före beslutet."),
+            english: format!("Shared files of {name} that a revocation makes unavailable: {files}. All other nodes \
+                 delete their copies, even if the records are kept. To preserve the files, have a \
+                 successor take the datasets over before the decision (a handover)."),
+        }))
+    }
+
+    fn standing_after(&self, agency: AgencyId, motion: &MotionView) -> Option<Sentence> {
+        let federation = self.index.live_federation();
+        // A preview is not among the motions.
+        let is_new_card = federation
+            .motion(&motion.id)
+            .map_or(motion.reason == own_card::REASON, |it| federation.is_new_card(it.motion));
+        let name = &motion.name;
+        if !is_new_card {
+            let quota = federation.charter()?.statement().records_max;
+            let is_readmission = federation.member(&agency)?.standing != Standing::Member
+                || federation.admitted_cards(agency).count() > 1;
+            return is_readmission.then(|| Sentence {
+    swedish: format!("Beslutet antar {name} på nytt. Det häver en avstängning eller uteslutning, och \
+                     kvoten blir {quota} poster."),
+    english: format!("This admits {name} again. It lifts any suspension or revocation, and sets the \
+                     quota to {quota} records."),
+  });
+        }
+        (is_new_card && federation.member(&agency)?.standing != Standing::Member).then(|| Sentence {
+            swedish: format!("Beslutet ändrar bara uppgifterna om {name}, som förblir avstängd eller utesluten. \
+                 Att anta organisationen igen är ett eget beslut."),
+            english: format!("This only changes the details of {name}, which stays suspended or revoked. To readmit \
+                 it, admit it by its name once this motion has passed."),
+        })
+    }
+
+    fn has_double(&self, agency: AgencyId) -> Option<Sentence> {
+        let federation = self.index.live_federation();
+        let other = match federation.member(&agency) {
+            None => *self.duplicates(&federation).get(&agency)?,
+            Some(member) => {
+                let own: Vec<String> = marks(&member.card).collect();
+                let mut others = federation
+                    .members()
+                    .filter(|(id, it)| **id != agency && it.standing == Standing::Member);
+                *others.find(|(_, it)| marks(&it.card).any(|mark| own.contains(&mark)))?.0
+            }
+        };
+        let other = other.short();
+        Some(Sentence {
+            swedish: format!(
+                "En annan sökande eller medlem, {other}, har samma namn eller organisationsnummer."
+            ),
+            english: format!(
+                "Another applicant or member, {other}, has the same name or organisation number."
+            ),
+        })
+    }
+}

@@ -1,0 +1,146 @@
+//! Handovers: a successor copies entries (`taking`), and their publisher then consents (`giving`).
+//!
+//! Invariants:
+//! - Each agency signs only its own records.
+//! - An entry moves whole or not at all, and one that fails does not stop the others.
+//! - Both steps can be repeated.
+
+use std::collections::BTreeSet;
+
+use dela_protocol::api::{HandoverEntry, NewHandover};
+use dela_protocol::description::Description;
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::id::{AgencyId, Digest, EntityId, FileId};
+use dela_protocol::record::RecordKind;
+use dela_protocol::table_schema::FileSchemas;
+
+use super::{PublishError, Publisher, refused, title_of};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::file_schemas;
+use crate::query::{DatasetName, Index, IndexError, description};
+
+mod conflicts;
+mod giving;
+mod taking;
+
+/// The kinds of entries that are handed over.
+const KINDS: [RecordKind; 3] =
+    [RecordKind::Dataset, RecordKind::DatasetSeries, RecordKind::DataService];
+
+/// An agency's entry, with its files and their schemas.
+#[derive(Debug, Clone)]
+struct Entry {
+    named: DatasetRef,
+    kind: RecordKind,
+    description: Description,
+    files: Vec<DataFile>,
+    schemas: Vec<FileSchemas>,
+}
+
+impl Entry {
+    fn read(index: &Index, agency: AgencyId, iri: &str) -> Result<Option<Self>, IndexError> {
+        let named = DatasetRef { agency, dataset: EntityId::of(&agency, iri) };
+        let record = index.reader().newest_of(&agency, &named.dataset)?;
+        let Some(record) = record.filter(|it| KINDS.contains(&it.kind())) else { return Ok(None) };
+        let Some(description) = description(&record)? else { return Ok(None) };
+        let editions = index.signed_editions(&agency, &named.dataset)?;
+        let public = editions.filter(|_| !dela_catalogue::vocabulary::is_restricted(&description));
+        let files = public.map(|it| it.files).unwrap_or_default();
+        let schemas =
+            files.iter().filter_map(|it| file_schemas(index, named, &it.name).transpose());
+        let schemas = schemas.collect::<Result<_, _>>()?;
+        Ok(Some(Self { named, kind: record.kind(), description, files, schemas }))
+    }
+
+    /// Returns a digest of its content. Signing the same content again does not change it.
+    fn digest(&self) -> Digest {
+        let mut hasher = blake3::Hasher::new_derive_key("dela 1 handover");
+        hasher.update(&self.description.encode());
+        hasher
+            .update(&Editions { dataset: self.named.dataset, files: self.files.clone() }.encode());
+        for schemas in &self.schemas {
+            hasher.update(&schemas.encode());
+        }
+        Digest::from_bytes(hasher.finalize().into())
+    }
+
+    fn hashes(&self) -> BTreeSet<FileId> {
+        self.files.iter().flat_map(|file| &file.editions).map(|edition| edition.file).collect()
+    }
+
+    fn describe_in(&self, report: &mut HandoverEntry) {
+        report.title = title_of(&self.description);
+        report.files = self.files.len() as u64;
+    }
+}
+
+fn new_report(iri: &str, former: &AgencyId, successor: &AgencyId) -> HandoverEntry {
+    let mut report = HandoverEntry::default();
+    report.former_id = EntityId::of(former, iri).to_string();
+    report.id = EntityId::of(successor, iri).to_string();
+    iri.clone_into(&mut report.iri);
+    report
+}
+
+/// Returns the text of a failure for the report about one entry.
+fn explained(error: &PublishError) -> String {
+    match error {
+        PublishError::Dataset { message, hint } => format!("{message}; {hint}"),
+        other => other.to_string(),
+    }
+}
+
+impl Publisher {
+    /// Returns the other agency of a handover. Fails unless this node has its whole catalogue.
+    fn other_party(&self, request: &NewHandover) -> Result<AgencyId, PublishError> {
+        self.refuse_while_recovering()?;
+        let other = self.index.agency_named(request.agency.trim())?;
+        if other == self.index.own() {
+            return Err(refused("an agency cannot be its own successor", "name the other agency"));
+        }
+        self.ensure_whole(&other)?;
+        Ok(other)
+    }
+
+    fn ensure_whole(&self, agency: &AgencyId) -> Result<(), IndexError> {
+        let catalogue = self.index.whole_catalogue(agency)?;
+        let is_whole = catalogue.is_checked()
+            && catalogue.head.as_ref().is_some_and(|it| it.position() >= catalogue.cursor);
+        if is_whole { Ok(()) } else { Err(IndexError::Incomplete(*agency)) }
+    }
+
+    /// Returns the IRIs of the former publisher's entries that a request selects.
+    fn selected(
+        &self,
+        request: &NewHandover,
+        former: &AgencyId,
+    ) -> Result<BTreeSet<String>, PublishError> {
+        if request.all != request.datasets.is_empty() {
+            return Err(refused(
+                "a handover needs either some datasets or all",
+                "set `datasets` or `all`",
+            ));
+        }
+        let mut iris = BTreeSet::new();
+        for kind in KINDS.into_iter().filter(|_| request.all) {
+            for record in self.index.reader().records_of_kind(former, kind) {
+                iris.extend(description(&record?)?.map(|it| it.iri().to_owned()));
+            }
+        }
+        for text in &request.datasets {
+            iris.insert(self.iri_of(text.parse()?)?);
+        }
+        Ok(iris)
+    }
+
+    /// Returns the IRI of an entry, even if it is withdrawn.
+    fn iri_of(&self, name: DatasetName) -> Result<String, IndexError> {
+        if let DatasetName::Iri(iri) = name {
+            return Ok(iri);
+        }
+        match self.index.described(&name) {
+            Err(IndexError::Withdrawn { iri, .. }) => Ok(iri),
+            found => Ok(found?.description.iri().to_owned()),
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Redirects the URLs of a dataset that was handed over to those of its successor.
+//!
+//! Invariant: the API's description of the old entry stays gone, so a mirror never stores the new
+//! entry under the old id.
+
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use axum::http::header::{CACHE_CONTROL, LOCATION};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+
+use crate::app::App;
+use crate::request::blocking;
+
+/// The paths that continue with a dataset's id, each with the start of what must follow it.
+const PATHS: [(&str, &str); 6] = [
+    ("/dataset/", ""),
+    ("/api/v1/datasets/", "/rows"),
+    ("/api/v1/datasets/", "/schema"),
+    ("/rowstore/dataset/", ""),
+    ("/datastore/dump/", ""),
+    ("/feeds/editions/", ""),
+];
+
+/// Splits a path and query around the dataset's id.
+fn split(url: &str) -> Option<[&str; 3]> {
+    PATHS.into_iter().find_map(|(before, required)| {
+        let rest = url.strip_prefix(before)?;
+        let (id, after) = rest.split_at(rest.find(['/', '.', '?']).unwrap_or(rest.len()));
+        after.starts_with(required).then_some([before, id, after])
+    })
+}
+
+/// Middleware that replaces "not found" and "gone" by a redirect, if the dataset has moved.
+pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Next) -> Response {
+    let url = request.uri().path_and_query().filter(|_| request.method().is_safe()).cloned();
+    let response = next.run(request).await;
+    let url = url.filter(|_| matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE));
+    let Some([before, id, after]) = url.as_ref().and_then(|url| split(url.as_str())) else {
+        return response;
+    };
+    let Ok(name) = id.parse() else { return response };
+    match blocking(move || app.index.moved_to(&name)).await {
+        Ok(Some(new)) => {
+            // A dataset can return, and a cached redirect would then form a circle.
+            let headers = [
+                (LOCATION, format!("{before}{new}{after}")),
+                (CACHE_CONTROL, "no-cache".to_owned()),
+            ];
+            (StatusCode::MOVED_PERMANENTLY, headers).into_response()
+        }
+        Ok(None) => response,
+        Err(error) => error.into_response(),
+    }
+}
