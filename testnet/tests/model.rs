@@ -21,8 +21,9 @@ use crate::tidy::root;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-/// The operations that the fixed seeds leave out because they are slow or need mounts.
-const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store";
+/// The operations that the fixed seeds leave out because they are slow or need mounts. The
+/// handover has a sequence of its own.
+const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over";
 
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
@@ -200,6 +201,14 @@ fn fixed_seeds_keep_the_invariants() {
 #[test]
 fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
     let file = root().join("testnet/model/identity-number-in-backup.txt");
+    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
+fn data_outlive_an_agency_that_hands_them_over_and_closes() {
+    let file = root().join("testnet/model/handover-and-keep.txt");
+    assert!(model_after(&fs::read_to_string(&file).unwrap()).nodes[1].is_kept);
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }

@@ -31,6 +31,7 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
         Check::local_state,
         Check::titles,
         Check::other_files,
+        Check::redirects,
         Check::combined_table,
         Check::summary,
         Check::routes,
@@ -72,6 +73,17 @@ impl Check<'_> {
             || (agency.standing == Standing::Member
                 && agency.current_at.contains(&self.node)
                 && self.model.nodes[self.node].is_in_federation())
+    }
+
+    /// Returns whether this node must list a publisher's datasets, even if it serves no files.
+    fn has_records(self, publisher: usize) -> bool {
+        let agency = &self.model.nodes[publisher];
+        if agency.standing != Standing::Revoked {
+            return self.is_current(publisher);
+        }
+        agency.is_kept
+            && agency.current_at.contains(&self.node)
+            && self.model.nodes[self.node].is_in_federation()
     }
 
     fn has_space(self) -> bool {

@@ -64,6 +64,7 @@ impl Model {
                 });
             }
             Kind::Patch | Kind::Nightly => dataset.title = self.serial,
+            Kind::HandOver => self.hand_over(operation),
             Kind::Restrict | Kind::Withdraw => {
                 let is_restricted = operation.kind == Kind::Restrict;
                 dataset.access = if is_restricted { Access::Restricted } else { Access::Withdrawn };
@@ -93,6 +94,25 @@ impl Model {
             Kind::Ask => node.local.submissions.push(self.serial),
             _ => {}
         }
+    }
+
+    fn hand_over(&mut self, operation: Operation) {
+        let successor = self.successor(operation.node);
+        let original = &mut self.nodes[operation.node].catalogue.datasets[operation.dataset];
+        let mut copy = original.clone();
+        copy.origin.get_or_insert(operation.node);
+        original.access = Access::HandedOver;
+        for (file, left) in copy.files.iter_mut().zip(&mut original.files) {
+            file.past = left.editions.drain(..).collect();
+            file.is_chosen = true;
+            file.is_corrected = !file.editions.is_empty();
+            for edition in &file.editions {
+                self.editions[*edition].publisher = successor;
+            }
+        }
+        self.nodes[successor].catalogue.datasets[operation.dataset] = copy;
+        self.nodes[successor].local.may_need_review = true;
+        self.take_away(operation, &BTreeSet::new(), Reason::Closed);
     }
 
     fn apply_to_files(&mut self, operation: Operation) {
@@ -232,12 +252,16 @@ impl Model {
 
     fn apply_to_federation(&mut self, operation: Operation) {
         let is_single = self.nodes.len() == 1;
+        let is_kept = self.disposition() == "keep";
         let node = &mut self.nodes[operation.node];
         match operation.kind {
             Kind::Settle => self.spread(),
             Kind::Suspend => node.freeze(Standing::Suspended),
             Kind::Readmit => node.standing = Standing::Member,
-            Kind::Revoke => node.standing = Standing::Revoked,
+            Kind::Revoke => {
+                node.is_kept = is_kept && node.standing == Standing::Member;
+                node.standing = Standing::Revoked;
+            }
             Kind::Move => {
                 node.backup = None;
                 if !is_single {

@@ -67,6 +67,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Restrict | Kind::Withdraw => &[Kind::Reopen],
         Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
         Kind::UploadPage => &[Kind::Remove],
+        Kind::HandOver => &[Kind::EmptyTrash, Kind::Revoke],
         Kind::Run | Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing => {
             &[Kind::Run]
         }

@@ -43,6 +43,8 @@ pub enum Kind {
     Withdraw,
     /// Publish a restricted or withdrawn dataset again, with its files from the trash
     Reopen,
+    /// Hand a dataset over to the next node
+    HandOver,
     /// Empty the trash
     EmptyTrash,
     /// Upload an edition
@@ -152,6 +154,7 @@ impl Kind {
             | Self::Patch
             | Self::Restrict
             | Self::Withdraw
+            | Self::HandOver
             | Self::Reopen => 2,
             Self::Upload
             | Self::Nightly
@@ -170,7 +173,10 @@ impl Kind {
     /// on which records had arrived.
     pub const fn settles_first(self) -> bool {
         self.shifts_clock()
-            || matches!(self, Self::Restore | Self::Suspend | Self::Revoke | Self::Move)
+            || matches!(
+                self,
+                Self::Restore | Self::HandOver | Self::Suspend | Self::Revoke | Self::Move
+            )
     }
 
     /// Returns whether the operation starts its node's process.

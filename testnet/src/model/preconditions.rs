@@ -35,6 +35,7 @@ impl Model {
             Kind::DamageSource => is_idle && node.local.source == Some(Source::Intact),
             Kind::Ask => is_idle && node.local.submissions.len() < SUBMISSIONS_MAX,
             Kind::NextHour => self.is_calm(),
+            Kind::HandOver => self.is_calm() && self.allows_handover(operation),
             Kind::NextMonth | Kind::WrongMonth => self.is_calm() && !self.has_changed_month,
             Kind::WrongYear | Kind::BackUpAhead => self.is_calm() && is_usable,
             Kind::Restore | Kind::Suspend | Kind::Readmit | Kind::Revoke | Kind::Move => {
@@ -56,6 +57,18 @@ impl Model {
             Disk::Full => is_tried_without_space && node.process == Process::Confirmed,
             _ => node.process == Process::Confirmed || self.can_confirm(operation.node),
         }
+    }
+
+    fn allows_handover(&self, operation: Operation) -> bool {
+        let parties = [
+            (operation.node, Access::Public),
+            (self.successor(operation.node), Access::Unpublished),
+        ];
+        parties.into_iter().all(|(index, access)| {
+            let node = &self.nodes[index];
+            node.standing == Standing::Member
+                && node.catalogue.datasets[operation.dataset].access == access
+        })
     }
 
     /// Decides on restores and on changes of membership.
@@ -134,5 +147,6 @@ fn is_working(node: &Node) -> bool {
 }
 
 fn has_trash(dataset: &Dataset) -> bool {
-    dataset.is_closed() && dataset.files.iter().any(|file| !file.editions.is_empty())
+    dataset.access == Access::HandedOver
+        || (dataset.is_closed() && dataset.files.iter().any(|file| !file.editions.is_empty()))
 }

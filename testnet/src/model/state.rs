@@ -39,6 +39,8 @@ pub struct Node {
     /// Whether its job's file has redaction rules.
     pub redacts: bool,
     pub standing: Standing,
+    /// Whether it is revoked, and the council keeps its records.
+    pub is_kept: bool,
     pub process: Process,
     pub disk: Disk,
     pub store: Store,
@@ -80,6 +82,8 @@ pub struct Dataset {
     pub access: Access,
     /// The serial number in its title.
     pub title: usize,
+    /// The node that first published it, if it was handed over.
+    pub origin: Option<usize>,
     pub files: [File; FILES.len()],
 }
 
@@ -90,6 +94,8 @@ pub enum Access {
     Public,
     Restricted,
     Withdrawn,
+    /// It has moved to the next node, and its files to the trash.
+    HandedOver,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -232,6 +238,16 @@ impl Model {
         self.nodes.len() == 1 || self.nodes[node].standing == Standing::Moved
     }
 
+    /// Returns the node that takes over a node's datasets.
+    pub const fn successor(&self, node: usize) -> usize {
+        (node + 1) % self.nodes.len()
+    }
+
+    /// Returns what happens to the records of an agency that the latest operation has revoked.
+    pub const fn disposition(&self) -> &'static str {
+        ["keep", "hide", "purge"][self.serial % 3]
+    }
+
     /// Returns whether all nodes run and have disk space.
     pub fn is_calm(&self) -> bool {
         self.nodes.iter().all(|node| node.is_running() && node.disk == Disk::Ample)
@@ -268,7 +284,7 @@ impl Model {
             for publisher in 0..self.nodes.len() {
                 let mut agency = self.nodes[publisher].clone();
                 agency.current_at.insert(publisher);
-                if agency.standing == Standing::Member
+                if (agency.standing == Standing::Member || agency.is_kept)
                     && self.nodes[node].disk == Disk::Ample
                     && self.is_supplied(node, publisher, &agency.current_at)
                 {

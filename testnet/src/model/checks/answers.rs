@@ -14,13 +14,10 @@ use crate::model::violation::Invariant;
 impl Check<'_> {
     /// Checks that a search finds each agency's datasets, with their latest titles.
     pub(super) fn titles(self) -> anyhow::Result<()> {
-        let publishers = (0..self.model.nodes.len()).filter(|node| self.is_current(*node));
+        let publishers = (0..self.model.nodes.len()).filter(|node| self.has_records(*node));
         for publisher in publishers.filter(|_| self.has_space()) {
             let catalogue = &self.model.nodes[publisher].catalogue;
-            // A revoked agency's own node may hide its records.
-            if self.model.nodes[publisher].standing == Standing::Revoked {
-                continue;
-            }
+
             let listed = catalogue.datasets.iter().filter(|dataset| dataset.is_listed());
             let mut expected: BTreeSet<String> = listed.map(|data| title(data.title)).collect();
             if let Harvested::Listed(serial) = catalogue.harvested {

@@ -37,6 +37,27 @@ impl Check<'_> {
         Ok(())
     }
 
+    /// Checks that the old URL of a dataset that was handed over leads to its successor's files.
+    pub(super) fn redirects(self) -> anyhow::Result<()> {
+        for &(former, index) in self.system.datasets.keys().filter(|_| self.model.is_calm()) {
+            let dataset = |node: usize| &self.model.nodes[node].catalogue.datasets[index];
+            let mut publisher = former;
+            while dataset(publisher).access == Access::HandedOver && self.has_records(publisher) {
+                publisher = self.model.successor(publisher);
+            }
+            if publisher != former
+                && self.is_current(publisher)
+                && dataset(publisher).access == Access::Public
+            {
+                dataset(publisher)
+                    .files
+                    .iter()
+                    .try_for_each(|file| self.serves(former, index, file))?;
+            }
+        }
+        Ok(())
+    }
+
     /// Checks that a file's name gives its newest edition, and that each hash gives its edition.
     fn serves(self, publisher: usize, dataset: usize, file: &File) -> anyhow::Result<()> {
         let Some(newest) = file.editions.last() else { return Ok(()) };

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Check;
 use crate::model::edition::{EditionId, REDACTED, SEARCH_WORD, markers, markers_in_folder};
 use crate::model::operation::NODES;
-use crate::model::state::{Process, Reason, Standing, Store};
+use crate::model::state::{Access, Process, Reason, Standing, Store};
 use crate::model::system::items;
 use crate::model::violation::Invariant;
 
@@ -111,7 +111,9 @@ impl Check<'_> {
             } else {
                 agency.is_in_federation()
             };
-            *reason >= Reason::Removed && must_erase
+            // A successor has no power over the former publisher's trash.
+            let access = agency.catalogue.datasets[self.model.editions[*edition].dataset].access;
+            *reason >= Reason::Removed && must_erase && (is_own || access != Access::HandedOver)
         });
         if removed.is_empty() {
             return Ok(());

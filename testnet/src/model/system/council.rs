@@ -58,7 +58,7 @@ impl System {
                 self.decide(leaf, &json!({"kind": "admit", "agency": agency}), "member")
             }
             _ => {
-                let disposition = ["keep", "hide", "purge"][step.after.serial % 3];
+                let disposition = step.after.disposition();
                 let motion =
                     json!({"kind": "revoke", "agency": agency, "disposition": disposition});
                 self.decide(leaf, &motion, "revoked")

@@ -67,7 +67,7 @@ impl System {
             let more = format!(
                 "dct:conformsTo <{SPECIFICATION}> ; dct:accessRights <{ACCESS_RIGHTS}/{access}> ;"
             );
-            describe(node, DATASETS[index], dataset.title, &more)
+            describe(dataset.origin.unwrap_or(node), DATASETS[index], dataset.title, &more)
         };
         match step.operation.kind {
             Kind::Withdraw => self.take_away(step, "DELETE", &self.dataset_path(step), ""),
@@ -87,6 +87,24 @@ impl System {
         }
     }
 
+    pub(super) fn hand_over(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let former = step.operation.node;
+        let successor = step.before.successor(former);
+        let id = &self.datasets[&(former, step.operation.dataset)];
+        let run = |action: &str, node: usize, other: usize| {
+            let request = json!({"agency": self.agencies[other], "datasets": [id]});
+            let report =
+                self.apis[node].change("POST", &format!("/api/v1/handover/{action}"), &request)?;
+            ensure!(report["datasets"][0]["is_changed"] == true, "{action} gives {report}");
+            Ok(text(&report["datasets"][0]["id"]).to_owned())
+        };
+        let new_id = run("take", successor, former)?;
+        // It is refused until the copy has arrived.
+        self.wait(|| run("give", former, successor))?;
+        self.datasets.insert((successor, step.operation.dataset), new_id);
+        Ok(())
+    }
+
     pub(super) fn patch(&self, step: Step<'_>) -> anyhow::Result<()> {
         let change = json!({"title": [{"text": title(step.after.serial)}]});
         self.apis[step.operation.node].change("PATCH", &self.dataset_path(step), &change).map(drop)
@@ -95,8 +113,9 @@ impl System {
     /// Runs a script that knows nothing about access rights or specifications.
     pub(super) fn run_script(&self, step: Step<'_>) -> anyhow::Result<Outcome> {
         let target = step.operation;
+        let origin = step.before.nodes[target.node].catalogue.datasets[target.dataset].origin;
         let fields = json!({
-            "iri": format!("https://{}.example/{}", NODES[target.node], DATASETS[target.dataset]),
+            "iri": format!("https://{}.example/{}", NODES[origin.unwrap_or(target.node)], DATASETS[target.dataset]),
             "title": [{"text": title(step.after.serial), "language": "sv"}],
             "description": [{"text": "Ett prov.", "language": "sv"}],
         });
