@@ -10,7 +10,7 @@ use dela_testnet::cluster::Cluster;
 use dela_testnet::{national, sample};
 use serde_json::Value;
 
-use crate::governing::{dela, run_dela};
+use crate::governing::{dela, replicate, run_dela};
 
 /// A council of `seats`, and one more node that has applied.
 struct Hall {
@@ -193,10 +193,10 @@ fn keep_counts_the_files_that_end_and_keeps_what_is_published_during_the_vote() 
     hall.wait(2, |it| it.members.len() == 3);
     hall.cluster.wait_for(2, "readiness", |it| it.recovery.is_none()).unwrap();
     national::share(&member, "Före", b"\0fil").unwrap();
-    hall.cluster.wait_for_agreement(1).unwrap();
+    replicate(&mut hall.cluster);
     let motion = hall.run(0, "revoke D --records keep").unwrap();
     let later = national::share(&member, "Under", b"\0mer").unwrap();
-    hall.cluster.wait_for_agreement(2).unwrap();
+    replicate(&mut hall.cluster);
     hall.expect(1, &motion, "open");
     let (_, _, messages) = run_dela(&hall.cluster, 1, &["federation", "vote", &motion]);
     assert!(
@@ -251,7 +251,7 @@ fn the_copy_of_a_revoked_agency_counts_once_the_council_names_its_successor() {
     hall.wait(1, |it| it.members.len() == 2);
     hall.cluster.wait_for(1, "readiness", |it| it.recovery.is_none()).unwrap();
     national::share(&hall.cluster.members[1].client, "Badplatser", b"\0fil").unwrap();
-    hall.cluster.wait_for_agreement(1).unwrap();
+    replicate(&mut hall.cluster);
     let take = ["--json", "handover", "take", "--from", &hall.applicant, "--all", "--force"];
     let report: Value = serde_json::from_str(&dela(&hall.cluster, 0, &take)).unwrap();
     let id = report["datasets"][0]["id"].as_str().unwrap();

@@ -54,6 +54,20 @@ pub(crate) fn run_dela(
     (output.status.success(), text(&output.stdout), text(&output.stderr))
 }
 
+/// Waits until every node has all that the others have published. The root in a status can be older.
+pub(crate) fn replicate(cluster: &mut Cluster) {
+    let clients: Vec<Client> = cluster.members.iter().map(|it| it.client.clone()).collect();
+    for publisher in &clients {
+        let agency = publisher.status().unwrap().value.agency.to_string();
+        let head = |client: &Client| client.agency(&agency).ok()?.value.head;
+        let has_arrived = |_: &Status| {
+            clients.iter().all(|it| head(it).is_some_and(|it| Some(it) == head(publisher)))
+        };
+        cluster.wait_for(0, "replication", has_arrived).unwrap();
+    }
+    cluster.wait_for_agreement(0).unwrap();
+}
+
 /// Runs `dela`, which must succeed, and returns its stdout.
 pub(crate) fn dela(cluster: &Cluster, index: usize, arguments: &[&str]) -> String {
     let (is_done, printed, stderr_text) = run_dela(cluster, index, arguments);

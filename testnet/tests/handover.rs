@@ -10,7 +10,7 @@ use dela_testnet::national::{get, share};
 use dela_testnet::sample;
 use serde_json::Value;
 
-use crate::governing::{dela, run_dela};
+use crate::governing::{dela, replicate, run_dela};
 
 const FORMER: usize = 0;
 const SUCCESSOR: usize = 1;
@@ -33,7 +33,7 @@ impl Merger {
             &["agency", "--email", "data@exempelby.example", "--licence", "CC0-1.0"],
         );
         let dataset = share(&cluster.members[FORMER].client, "Badplatser", b"\0ett").unwrap();
-        cluster.wait_for_agreement(1).unwrap();
+        replicate(&mut cluster);
         let agencies =
             [0, 1].map(|it| cluster.members[it].client.status().unwrap().value.agency.to_string());
         Self { cluster, agencies, dataset }
@@ -73,12 +73,12 @@ fn urls_and_the_iri_move_only_with_a_consent_to_a_current_copy() {
     assert!(merger.read(SUCCESSOR, &format!("/dataset/{id}?lang=en")).contains("is a copy"));
 
     dela(&merger.cluster, FORMER, &["edit", &merger.dataset, "--title", "Bad"]);
-    merger.cluster.wait_for_agreement(2).unwrap();
+    replicate(&mut merger.cluster);
     assert!(merger.step(FORMER)["error"].to_string().contains("outdated"));
     assert_eq!(merger.step(SUCCESSOR)["is_changed"], true);
-    merger.cluster.wait_for_agreement(2).unwrap();
+    replicate(&mut merger.cluster);
     assert_eq!(merger.step(FORMER)["is_changed"], true);
-    merger.cluster.wait_for_agreement(1).unwrap();
+    replicate(&mut merger.cluster);
     assert_eq!(merger.exports(iri), [false, true]);
     let repeated = share(&merger.cluster.members[FORMER].client, "Badplatser", b"\0ett");
     assert!(format!("{:#}", repeated.unwrap_err()).contains("handed over"));
@@ -101,7 +101,7 @@ fn an_edited_copy_is_not_replaced_and_both_agencies_learn_of_personal_data_in_it
         &["edit", copy["id"].as_str().unwrap(), "--title", "Våra bad"],
     );
     dela(&merger.cluster, FORMER, &["edit", &merger.dataset, "--title", "Bad"]);
-    merger.cluster.wait_for_agreement(2).unwrap();
+    replicate(&mut merger.cluster);
     assert!(
         merger.step(SUCCESSOR)["error"].to_string().contains("both your copy and the original")
     );
@@ -130,7 +130,7 @@ fn a_copy_with_another_file_gets_no_consent() {
     std::fs::write(&file, "Annat").unwrap();
     dela(&merger.cluster, SUCCESSOR, &["put", "--dataset", id, file.to_str().unwrap()]);
     dela(&merger.cluster, SUCCESSOR, &["put", "--dataset", id, "--remove", "prov.bin"]);
-    merger.cluster.wait_for_agreement(2).unwrap();
+    replicate(&mut merger.cluster);
     assert!(merger.step(FORMER)["error"].to_string().contains("incomplete"));
 }
 
@@ -139,7 +139,7 @@ fn a_copy_of_a_withdrawn_dataset_is_a_problem_and_gets_no_visitors() {
     let mut merger = Merger::new();
     let copy = merger.step(SUCCESSOR);
     dela(&merger.cluster, FORMER, &["withdraw", &merger.dataset, "--reason", "Fel"]);
-    merger.cluster.wait_for_agreement(1).unwrap();
+    replicate(&mut merger.cluster);
     assert!(
         run_dela(&merger.cluster, SUCCESSOR, &["doctor", "--json"]).1.contains("handover-outdated")
     );
