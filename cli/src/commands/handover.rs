@@ -125,9 +125,14 @@ impl HandoverArgs {
         show(&report, &if selection.dry_run { format!("would be {verb}") } else { verb }, output)?;
         if !due.is_empty() {
             output.suggest(&if is_taking {
-                format!("{name} completes the handover with `dela handover give --to {}`", own.short())
+                format!(
+                    "{name} completes the handover with `dela handover give --to {}`",
+                    own.short()
+                )
             } else {
-                "if your agency closes, ask the council for `revoke --records keep`: resigning ends the redirects".to_owned()
+                "if your agency closes, ask the council for `revoke --records keep`: \
+                 resigning ends the redirects"
+                    .to_owned()
             });
         }
         Ok(())

@@ -250,30 +250,30 @@ impl Driver {
             }
             has_woken = false;
             let input = tokio::select! {
-                            biased; // Stopping comes first, then local work, then network events.
-                            () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
-                            Ok(()) = self.introductions.changed() => {
-                                self.introduce();
-                                // The replica sends a new application with its next outputs.
-                                Some(Input::Wake)
-                            }
-                            Some(command) = self.commands.recv() => {
-                                self.command(command)?;
-                                continue;
-                            }
-                            () = tokio::time::sleep_until(self.eraser.check_at) => {
-                                self.check_removals()?;
+                biased; // Stopping comes first, then local work, then network events.
+                () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
+                Ok(()) = self.introductions.changed() => {
+                    self.introduce();
+                    // The replica sends a new application with its next outputs.
+                    Some(Input::Wake)
+                }
+                Some(command) = self.commands.recv() => {
+                    self.command(command)?;
+                    continue;
+                }
+                () = tokio::time::sleep_until(self.eraser.check_at) => {
+                    self.check_removals()?;
                     self.check_agencies()?;
-            self.recover_without_erased_records()?;
-                                continue;
-                            }
-                            Some(verified) = self.verified.1.recv() => Some(verified),
-                            event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
-                                self.translate(event)
-                            }
-                            () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
-                            () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
-                        };
+                    self.recover_without_erased_records()?;
+                    continue;
+                }
+                Some(verified) = self.verified.1.recv() => Some(verified),
+                event = self.network.next_gated(|peer| self.replica.may_read(peer)) => {
+                    self.translate(event)
+                }
+                () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
+                () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
+            };
             if let Some(input) = input {
                 self.handle(input)?;
             }

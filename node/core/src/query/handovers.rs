@@ -1,4 +1,4 @@
-//! Finds out where a dataset has moved, and which of the entries with its IRI counts in sums and at portals.
+//! Finds out where a dataset has moved, and which of the entries with its IRI counts.
 //!
 //! Invariants: only the former publisher's consent leads from its entry to another. A successor's
 //! statement affects only its own entry, unless the council has named it.

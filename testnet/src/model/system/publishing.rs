@@ -114,8 +114,9 @@ impl System {
     pub(super) fn run_script(&self, step: Step<'_>) -> anyhow::Result<Outcome> {
         let target = step.operation;
         let origin = step.before.nodes[target.node].catalogue.datasets[target.dataset].origin;
+        let host = NODES[origin.unwrap_or(target.node)];
         let fields = json!({
-            "iri": format!("https://{}.example/{}", NODES[origin.unwrap_or(target.node)], DATASETS[target.dataset]),
+            "iri": format!("https://{host}.example/{}", DATASETS[target.dataset]),
             "title": [{"text": title(step.after.serial), "language": "sv"}],
             "description": [{"text": "Ett prov.", "language": "sv"}],
         });

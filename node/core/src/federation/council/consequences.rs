@@ -34,10 +34,16 @@ impl Council {
         let count =
             self.index.handovers(&self.index.own())?.iter().filter(|it| it.copy.is_none()).count();
         Ok((count > 0).then(|| Sentence {
-            swedish: format!("Överlämnade datamängder vars gamla adresser slutar fungera: {count}. De fortsätter \
-                 att fungera om rådet i stället avslutar medlemskapet och behåller det publicerade."),
-            english: format!("Handed-over datasets whose old URLs stop working: {count}. They keep working if \
-                 the council revokes the membership and keeps the records instead."),
+            swedish: format!(
+                "Överlämnade datamängder vars gamla adresser slutar fungera: {count}. De \
+                 fortsätter att fungera om rådet i stället avslutar medlemskapet och \
+                 behåller det publicerade."
+            ),
+            english: format!(
+                "Handed-over datasets whose old URLs stop working: {count}. They keep \
+                 working if the council revokes the membership and keeps the records \
+                 instead."
+            ),
         }))
     }
 
@@ -47,12 +53,18 @@ impl Council {
             files += self.index.public_files(&agency, &record?.entity())?.len();
         }
         Ok((files > 0).then(|| Sentence {
-            swedish: format!("Filer från {name} som inte längre går att hämta efter beslutet: {files}. Alla andra \
-                 noder raderar sina kopior, även om beskrivningarna behålls. För att bevara filerna \
-                 låter ni en efterträdare ta över datamängderna före beslutet."),
-            english: format!("Shared files of {name} that a revocation makes unavailable: {files}. All other nodes \
-                 delete their copies, even if the records are kept. To preserve the files, have a \
-                 successor take the datasets over before the decision (a handover)."),
+            swedish: format!(
+                "Filer från {name} som inte längre går att hämta efter beslutet: {files}. \
+                 Alla andra noder raderar sina kopior, även om beskrivningarna behålls. För \
+                 att bevara filerna låter ni en efterträdare ta över datamängderna före \
+                 beslutet."
+            ),
+            english: format!(
+                "Shared files of {name} that a revocation makes unavailable: {files}. All \
+                 other nodes delete their copies, even if the records are kept. To preserve \
+                 the files, have a successor take the datasets over before the decision (a \
+                 handover)."
+            ),
         }))
     }
 
@@ -68,17 +80,27 @@ impl Council {
             let is_readmission = federation.member(&agency)?.standing != Standing::Member
                 || federation.admitted_cards(agency).count() > 1;
             return is_readmission.then(|| Sentence {
-    swedish: format!("Beslutet antar {name} på nytt. Det häver en avstängning eller uteslutning, och \
-                     kvoten blir {quota} poster."),
-    english: format!("This admits {name} again. It lifts any suspension or revocation, and sets the \
-                     quota to {quota} records."),
-  });
+                swedish: format!(
+                    "Beslutet antar {name} på nytt. Det häver en avstängning eller uteslutning, \
+                     och kvoten blir {quota} poster."
+                ),
+                english: format!(
+                    "This admits {name} again. It lifts any suspension or revocation, and sets \
+                     the quota to {quota} records."
+                ),
+            });
         }
-        (is_new_card && federation.member(&agency)?.standing != Standing::Member).then(|| Sentence {
-            swedish: format!("Beslutet ändrar bara uppgifterna om {name}, som förblir avstängd eller utesluten. \
-                 Att anta organisationen igen är ett eget beslut."),
-            english: format!("This only changes the details of {name}, which stays suspended or revoked. To readmit \
-                 it, admit it by its name once this motion has passed."),
+        (is_new_card && federation.member(&agency)?.standing != Standing::Member).then(|| {
+            Sentence {
+                swedish: format!(
+                    "Beslutet ändrar bara uppgifterna om {name}, som förblir avstängd eller \
+                     utesluten. Att anta organisationen igen är ett eget beslut."
+                ),
+                english: format!(
+                    "This only changes the details of {name}, which stays suspended or revoked. \
+                     To readmit it, admit it by its name once this motion has passed."
+                ),
+            }
         })
     }
 

@@ -73,12 +73,13 @@ const ABSENT: Texts = Texts(
 const LEFT_OUT: Texts = Texts(
     "records-left-out",
     [
-        "Den här noden har senare poster än de som rådet har beslutat att behålla från",
-        "This node has later records than those that the council has decided to keep of",
+        "Den här noden har senare poster än de som rådet har beslutat att behålla. Det gäller",
+        "This node has later records than those that the council has decided to \
+         keep. They are from",
     ],
     [
-        "Be rådet att anta organisationen igen, och att avsluta medlemskapet när posterna har kommit \
-         fram. Om de inte ska behållas blockerar ni organisationen och häver sedan blockeringen.",
+        "Be rådet att anta organisationen igen, och att avsluta medlemskapet när posterna har nått \
+         rådet. Om de inte ska behållas blockerar ni organisationen och häver sedan blockeringen.",
         "Ask the council to readmit the agency, and to revoke it again once the records have \
          arrived. If they should not be kept, block the agency and then unblock it.",
     ],
@@ -199,7 +200,11 @@ pub(crate) fn unlisted_key(say: Localiser) -> Problem {
         "The member list has the agency's previous council key, so it can neither take a seat nor \
          resign.",
     );
-    let remedy = say.of("Skicka ert nya kort till någon i rådet, som antar det. Kortet skrivs ut av `dela federation card`.",
-"Send your new card to a council member, who admits it. `dela federation card` prints it.");
+    let remedy = say.of(
+        "Skicka ert nya kort till någon i rådet, som antar det. Kortet skrivs ut av \
+         `dela federation card`.",
+        "Send your new card to a council member, who admits it. `dela federation \
+         card` prints it.",
+    );
     Problem::new(KIND, "unlisted-key", cause, remedy)
 }

@@ -25,10 +25,10 @@ pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>
                 "Copies with content that its publisher no longer shares, and has not given to you",
             ),
             say.of(
-                "Fråga utgivaren eller rådet. Ta bort filen, dra tillbaka kopian eller kopiera på nytt. \
-                 Se även `dela handover take`.",
-                "Ask the publisher or the council. Remove the file, withdraw the copy, or copy it again. \
-                 See also `dela handover take`.",
+                "Fråga utgivaren eller rådet. Ta bort filen, dra tillbaka kopian eller \
+                 kopiera på nytt. Se även `dela handover take`.",
+                "Ask the publisher or the council. Remove the file, withdraw the copy, or \
+                 copy it again. See also `dela handover take`.",
             ),
         ),
         naming(

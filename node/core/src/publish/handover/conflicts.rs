@@ -51,7 +51,7 @@ impl Publisher {
         })
     }
 
-    /// Returns the titles of the entries that an import or a source has published again after their handover.
+    /// Returns the titles of the entries that were published again after their handover.
     pub(crate) fn republished_entries(&self) -> Result<Vec<String>, IndexError> {
         self.titles_where(|_, entry| {
             Ok(self.index.handed_over(&entry.named.agency, &entry.named.dataset)?.is_some())
@@ -74,7 +74,7 @@ impl Publisher {
         Ok(titles)
     }
 
-    /// Returns the names of the agencies whose copies have a file that this one has removed as personal data.
+    /// Names the agencies whose copies have a file that this one has removed as personal data.
     pub(crate) fn copiers_of_personal_data(&self) -> Result<Vec<String>, IndexError> {
         let own = self.index.own();
         let signed = self.index.reader().removals().of(&own);

@@ -37,7 +37,12 @@ pub(super) fn section(
     all.sort_by_key(|one| (one.refused.is_some(), &one.name));
     let columns =
         [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
-    let rows = html! { @for one in &all { (row(ui, report, one, duplicates.contains(&one.agency), may_move.then_some(all.len() == 1))) } };
+    let rows = html! {
+        @for one in &all {
+            @let is_duplicate = duplicates.contains(&one.agency);
+            (row(ui, report, one, is_duplicate, may_move.then_some(all.len() == 1)))
+        }
+    };
     let inside = html! {
         (scrolling_table(ui.frame, columns.map(Plain), &rows))
         @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants")) }
@@ -163,7 +168,8 @@ pub(in crate::admin) async fn review(
                         strong { (motion.name) }
                         @if let Some(one) = report.applications.iter().find(|it| Some(it.agency) == motion.agency) {
                             " " (one.organisation_number) " " (domain(ui, one))
-                            br; code.id { (one.agency) } @if duplicates.contains(&one.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
+                            br; code.id { (one.agency) }
+                            @if duplicates.contains(&one.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
                         }
                     } } }
                 }
@@ -176,7 +182,8 @@ pub(in crate::admin) async fn review(
                 } }
             }
             p.buttons {
-                @if !motions.is_empty() { button.button #confirm type="submit" { (ui.text(msg::DO)) } " " } a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
+                @if !motions.is_empty() { button.button #confirm type="submit" { (ui.text(msg::DO)) } " " }
+                a href=(ui.path(PATH)) { (ui.text(admin::CANCEL)) }
             }
         };
         let form = ui.form(&format!("{PATH}/admit-selected"), &[("reason", &new.reason)], &inside);
