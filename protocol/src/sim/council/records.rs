@@ -182,8 +182,10 @@ impl Simulation {
         let received = seats.filter_map(|(index, _)| records.received.get(&(index, *agency)));
         let Some(newest) = received.map(Head::rank).max() else { return Ok(()) };
         others().try_for_each(|(index, _)| {
+            // A seat can sign its vote twice, so nodes may differ on when the decision passed.
+            let is_reported = |held| self.node(index).is_left_out(held);
             let is_whole = pin.rank() >= newest
-                && self.held(index, agency).is_some_and(|it| it == pin || node.is_left_out(it));
+                && self.held(index, agency).is_some_and(|it| it == pin || is_reported(it));
             self.require(is_whole, "keep keeps every record", index)
         })
     }
