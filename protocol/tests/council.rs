@@ -81,7 +81,9 @@ fn counting_keys_without_a_seat_is_caught() {
 
 #[test]
 fn a_council_stays_right_under_old_and_concurrent_motions() {
-    for seed in (0..16).chain([1_184, 443_554_022, 591_064_090, 591_064_113, 591_064_162]) {
+    for seed in
+        (0..16).chain([1_184, 443_554_022, 591_064_090, 591_064_113, 591_064_162, 818_665_674])
+    {
         Simulation::lasting(seed, None).run().unwrap_or_else(|failure| panic!("{failure}"));
     }
 }

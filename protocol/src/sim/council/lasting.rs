@@ -198,6 +198,7 @@ impl Simulation {
             let has_seat = self.node(index).seat_of(&self.first, &key.public()).is_some();
             self.require(has_seat == recovers, "only a recovery replaces a key", index)?;
             self.ledger.replaced.insert(*key.public().as_bytes(), *lost.public().as_bytes());
+            self.ledger.recoveries.insert(*key.public().as_bytes(), (card.id(), self.now()));
             if let Some(person) = self.people.get_mut(index) {
                 person.recovered = recovers.then_some(key);
             }

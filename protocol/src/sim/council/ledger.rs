@@ -11,6 +11,7 @@ use crate::federation::decision::{Decision, Disposition, Motion, Vote};
 use crate::federation::succession::Closing;
 use crate::federation::{Act, Federation, Member, Standing};
 use crate::id::{AgencyId, CharterId, MotionId};
+use crate::time::Timestamp;
 
 /// A violated invariant, with a description.
 #[derive(Debug)]
@@ -30,11 +31,26 @@ pub(super) struct Ledger {
     pub(super) lasting: Option<Vec<AgencyId>>,
     /// The key that each recovered key replaces.
     pub(super) replaced: BTreeMap<[u8; 32], [u8; 32]>,
+    /// The agency and the time of the recovery behind each such key.
+    pub(super) recoveries: BTreeMap<[u8; 32], (AgencyId, Timestamp)>,
 }
 
 impl Ledger {
     pub(super) fn seat_key(&self, key: &[u8; 32]) -> [u8; 32] {
         *self.replaced.get(key).unwrap_or(key)
+    }
+
+    /// Returns the seats' keys that a key votes for. A recovery also replaces a key in a charter that
+    /// was written before it and passed after it.
+    fn seat_keys(&self, key: &[u8; 32], chain: &[&Charter]) -> Vec<[u8; 32]> {
+        let mut keys = vec![self.seat_key(key)];
+        if let Some((agency, recovered_at)) = self.recoveries.get(key) {
+            let earlier =
+                chain.iter().map(|it| it.statement()).filter(|it| it.issued_at < *recovered_at);
+            let seats = earlier.flat_map(|it| &it.seats).filter(|seat| seat.agency == *agency);
+            keys.extend(seats.map(|seat| *seat.key.as_bytes()));
+        }
+        keys
     }
 
     pub(super) fn supports(&self, motion: &Motion, key: &crate::key::PublicKey) -> bool {
@@ -193,7 +209,7 @@ pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
 
 impl<'a> NodeActs<'a> {
     pub(super) fn of(node: &'a Federation, ledger: &'a Ledger) -> Self {
-        let chain = node.charters().map(|(charter, _)| charter).collect();
+        let chain: Vec<&Charter> = node.charters().map(|(charter, _)| charter).collect();
         let (mut motions, mut supporters) = (Vec::new(), Supporters::new());
         for act in node.acts() {
             let (motion, by) = match &act {
@@ -201,7 +217,7 @@ impl<'a> NodeActs<'a> {
                 Act::Vote(vote) if vote.is_for() => (vote.motion(), *vote.voter().as_bytes()),
                 Act::Vote(_) | Act::Charter(_) => continue,
             };
-            supporters.entry(motion).or_default().insert(ledger.seat_key(&by));
+            supporters.entry(motion).or_default().extend(ledger.seat_keys(&by, &chain));
             if let Act::Motion(motion) = act {
                 motions.push(motion);
             }
@@ -241,7 +257,9 @@ impl<'a> NodeActs<'a> {
                 self.closings.iter().filter(|it| it.charter == new.id() && !it.kept.contains(&id));
             let by = Supporters::from([(
                 id,
-                omitting.map(|it| self.ledger.seat_key(it.signer.as_bytes())).collect(),
+                omitting
+                    .flat_map(|it| self.ledger.seat_keys(it.signer.as_bytes(), &self.chain))
+                    .collect(),
             )]);
             !passes(new)
                 && [old, new]
