@@ -7,6 +7,7 @@
 
 mod admissions;
 mod agencies;
+mod basis;
 mod campaigns;
 mod check;
 mod combined;
@@ -49,6 +50,7 @@ pub use agencies::{
     AgencyKeys, AgencyList, AgencyProfile, AgencySort, AgencyState, AgencySummary, AgencyThrottled,
     ForkSummary,
 };
+pub use basis::PublisherBasis;
 pub use campaigns::{CampaignList, CampaignParty, CampaignProgress, CampaignSummary, NewCampaign};
 pub use check::{CheckReport, Finding, Severity};
 pub use combined::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};

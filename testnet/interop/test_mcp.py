@@ -89,9 +89,9 @@ def dataset(with_client):
     return found["untrusted_data"]["datasets"][0]["id"]
 
 
-def test_there_are_eight_read_only_tools(with_client):
+def test_there_are_nine_read_only_tools(with_client):
     tools = with_client(lambda client: client.list_tools()).tools
-    assert [tool.annotations.read_only_hint for tool in tools] == [True] * 8
+    assert [tool.annotations.read_only_hint for tool in tools] == [True] * 9
 
 
 def test_the_overview_has_three_agencies(with_client):

@@ -186,7 +186,9 @@ def test_a_result_equals_duckdb(node, name, sql):
     assert theirs
     assert is_same(ours.get("rows"), theirs), ours
     if name == "journalist":
-        assert not ours["warnings"]
+        # The register lacks some of the ledger's suppliers.
+        expected = ["join-loses-rows"] if "JOIN suppliers" in sql else []
+        assert [warning["code"] for warning in ours["warnings"]] == expected
 
 
 def test_names_match_in_any_case_and_odd_cells_are_kept(node):
@@ -225,8 +227,8 @@ REFUSALS = {
     f"SELECT {'(' * 500}1{')' * 500}": "nested too deeply",
     f"SELECT '{'x' * 20_000}'": "16 KiB",
     "SELECT * FROM 'ledger.csv'": "there is no table “ledger.csv”",
-    "SELECT * FROM read_csv('ledger.csv')": "no table “read_csv”",
-    "SELECT count(*) FROM range(1000000000000)": "no table “range”",
+    "SELECT * FROM read_csv('ledger.csv')": "read_csv.* is not supported",
+    "SELECT count(*) FROM range(1000000000000)": "range.* is not supported",
     "SELECT kopare,\n  sum(belop) FROM ledger GROUP BY 1": "line 2, column 7: there is no column “belop”",
     "SELECT sum(kopare) FROM ledger": "sum\\(\\) cannot take.*text",
     "SELECT * FROM ledger\nGROUP kopare": "line 2, column 1",

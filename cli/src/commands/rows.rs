@@ -8,7 +8,7 @@ use core::str::FromStr;
 use std::path::PathBuf;
 
 use clap::Args;
-use dela_protocol::api::CombinedSources;
+use dela_protocol::api::{CombinedSources, PublisherBasis};
 use dela_protocol::id::FileId;
 use dela_tables::is_grouping_parameter;
 
@@ -111,6 +111,7 @@ struct CombinedArgs {
 #[serde(default)]
 struct Caveats {
     warnings: Vec<dela_tables::Warning>,
+    basis: Vec<PublisherBasis>,
     /// The rows that a comparison skipped.
     left_out: u64,
     /// The rows that were grouped.
@@ -142,6 +143,9 @@ impl Caveats {
         if self.left_out > 0 {
             let rows = count(self.left_out, "row is", "rows are");
             output.warning(&format!("{rows} left out, because the value cannot be compared"));
+        }
+        if self.matching_rows.is_some() {
+            print_basis(&self.basis, output);
         }
         if let (Some(sources), TableName::Combined(name)) = (&self.sources, table) {
             sources::print(sources, name, output);
@@ -356,6 +360,27 @@ impl RowsArgs {
             output.suggest(&format!(
                 "`--offset {last}{pin}` shows the next rows, and `--csv` prints all of them"
             ));
+        }
+    }
+}
+
+/// Prints the basis of a result: one line for all rows, and one for each publisher with doubts.
+pub(super) fn print_basis(basis: &[PublisherBasis], output: &mut Output) {
+    let Some(first) = basis.first() else { return };
+    let counts = |own: &PublisherBasis| {
+        let counts = own.counts().filter(|(name, rows)| *rows > 0 || *name == "used");
+        counts
+            .map(|(name, rows)| format!("{} {name}", count(rows, "row", "rows")))
+            .collect::<Vec<_>>()
+    };
+    let mut parts = counts(&PublisherBasis::total(basis));
+    if basis.iter().all(|own| own.days == first.days) {
+        parts.extend(first.days.iter().map(|days| days.replace('/', " to ")));
+    }
+    output.say(&clean(&format!("basis: {}", parts.join(", "))));
+    for own in basis.iter().filter(|own| own.doubtful() > 0) {
+        if let Some(name) = own.publisher.as_ref().or(own.table.as_ref()) {
+            output.say(&clean(&format!("{name}: {}", counts(own).join(", "))));
         }
     }
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
-use dela_protocol::api::{SqlQuery, SqlSource};
+use dela_protocol::api::{PublisherBasis, SqlQuery, SqlSource};
 
-use super::rows::{Format, is_specification, print_table, shown};
+use super::rows::{Format, is_specification, print_basis, print_table, shown};
 use crate::args::Global;
 use crate::client::Client;
 use crate::error::Error;
@@ -44,6 +44,12 @@ pub(crate) struct SqlArgs {
     /// Fail if the result has a warning, other than about licences
     #[arg(long)]
     strict: bool,
+}
+
+/// The basis in a result. Nodes up to 0.3.0 do not send it.
+#[derive(Debug, Default, serde::Deserialize)]
+struct ResultBasis {
+    basis: Vec<PublisherBasis>,
 }
 
 impl SqlArgs {
@@ -90,6 +96,7 @@ impl SqlArgs {
         for warning in &result.warnings {
             output.warning(&localised(&warning.message, output.language()));
         }
+        print_basis(&answer.extension::<ResultBasis>().basis, output);
         for SqlSource { name, title, rows, .. } in &result.sources {
             let all: BTreeSet<&String> =
                 rows.editions.iter().map(|it| &it.origin.publisher).collect();

@@ -49,6 +49,8 @@ pub mod inventory;
 pub mod language;
 pub mod links;
 pub mod municipalities;
+#[doc(hidden)]
+pub mod organisation;
 pub mod prose;
 pub mod quality;
 pub mod rdf;

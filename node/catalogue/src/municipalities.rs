@@ -76,6 +76,31 @@ pub fn counties() -> &'static [County] {
 /// stad`, `City of Malmö` or `Miljöförvaltningen, Göteborgs Stad`. Regions other than Gotland, and
 /// universities and companies that are named after a town, do not match.
 pub fn of_publisher(name: &str) -> Option<&'static Municipality> {
+    named_in(name).filter(|_| !is_separate_body(name))
+}
+
+/// Returns whether a name has the legal form of a company, a foundation or an association.
+pub(crate) fn is_separate_body(name: &str) -> bool {
+    const ENDINGS: [&str; 8] = [
+        "bolag",
+        "bolaget",
+        "stiftelse",
+        "stiftelsen",
+        "förbund",
+        "förbundet",
+        "förening",
+        "föreningen",
+    ];
+    let name = words(&format!("{name:.PUBLISHER_CHARS_MAX$}"));
+    name.split(' ').any(|word| {
+        ["ab", "hb", "kb", "ltd"].contains(&word) || ENDINGS.iter().any(|end| word.ends_with(end))
+    })
+}
+
+/// Finds the municipality whose organisation is a part of a name, as in the names of its
+/// departments and of some of its companies.
+#[doc(hidden)]
+pub fn named_in(name: &str) -> Option<&'static Municipality> {
     let name: String = name.chars().take(PUBLISHER_CHARS_MAX).collect();
     named(&words(&name)).or_else(|| {
         let parts = name.split([',', '/', '(', ':', '|', '–']).flat_map(|part| part.split(" - "));
@@ -141,7 +166,7 @@ pub fn decode_line(text: &str) -> Vec<(f64, f64)> {
 }
 
 /// Returns the words of a name in lower case, with one space between them.
-fn words(name: &str) -> String {
+pub(crate) fn words(name: &str) -> String {
     let name = name.nfc().collect::<String>().to_lowercase();
     let words = name.split(|letter: char| !letter.is_alphanumeric());
     words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
@@ -152,7 +177,7 @@ fn without_accents(name: &str) -> String {
 }
 
 /// Finds a municipality by its name, which may be in the genitive or lack its accents.
-fn named(name: &str) -> Option<&'static Municipality> {
+pub(crate) fn named(name: &str) -> Option<&'static Municipality> {
     let name = OTHER_NAMES.iter().find(|(other, _)| *other == name).map_or(name, |(_, own)| own);
     let names = [name, name.strip_suffix('s').unwrap_or(name)];
     // Habo and Håbo are different municipalities, so the exact spelling comes first.
@@ -251,6 +276,7 @@ mod tests {
             ("Uppsala universitet", None),
             ("Länsstyrelsen i Kalmar", None),
             ("Umeå Energi AB", None),
+            ("Göteborgs Stads Provbolag AB", None),
             ("Havsviks kommun", None),
             ("kommun", None),
             ("", None),

@@ -39,15 +39,15 @@ use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
 use crate::tasks::{Tasks, blocking};
 use crate::telemetry::combined::CombinedFigures;
 
+mod basis;
 mod choice;
+mod coverage;
+mod doubts;
 mod entry;
 mod folder;
 mod merged;
 mod parts;
-pub mod periods;
 mod plan;
-mod repeats;
-mod sums;
 mod table;
 mod upkeep;
 mod warnings;
@@ -72,6 +72,9 @@ const FETCHES_OF_AGENCY: usize = 2;
 
 /// The failed files that are tried again at the same time, so that they do not delay new ones.
 const RETRIES_AT_ONCE: usize = 3;
+
+/// The format of parts and merged tables. Stored files in another format are made again.
+const FORMAT: u32 = 2;
 
 /// The default limit on disk space, which fits the ledgers of all municipalities for a year.
 const ROOM_BYTES: u64 = 40 * 1024 * 1024 * 1024;

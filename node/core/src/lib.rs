@@ -2,6 +2,7 @@
 //!
 //! Imports between the subsystems run one way; ARCHITECTURE.md lists the order.
 
+pub mod basis;
 pub mod combined;
 pub mod config;
 pub mod control;

@@ -7,6 +7,7 @@
 //! - Text that a publisher wrote is returned only inside `untrusted_data` (`reply`).
 
 mod arguments;
+mod comparison;
 mod dataset;
 mod overview;
 mod reply;

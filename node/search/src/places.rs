@@ -72,7 +72,7 @@ fn county_key(words: &[String]) -> String {
 
 /// Returns the key of the place that an organisation or an area is named after.
 fn key_of_name(name: &str) -> Option<String> {
-    if let Some(real) = municipalities::of_publisher(name) {
+    if let Some(real) = municipalities::named_in(name) {
         return Some(key(&words(real.name)));
     }
     let all = words(name);

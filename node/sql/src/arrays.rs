@@ -29,6 +29,8 @@ type Fill<'a> = &'a dyn Fn(&mut dyn FnMut(Value<'_>)) -> Result<(), QueryError>;
 
 #[derive(Debug)]
 pub(crate) struct StoredColumn {
+    /// Its name in the query, which may differ from its own in letter case.
+    pub(crate) name: String,
     pub(crate) reader: ColumnReader,
     pub(crate) data_type: DataType,
     dictionary: OnceLock<ArrayRef>,
@@ -36,7 +38,8 @@ pub(crate) struct StoredColumn {
 }
 
 impl StoredColumn {
-    pub(crate) fn new(reader: ColumnReader) -> Self {
+    pub(crate) fn new(name: String, mut reader: ColumnReader) -> Result<Self> {
+        let zone = reader.settle_time_zone().map_err(external)?;
         let data_type = match reader.column.value_type {
             // The engine lets a sum of 64-bit integers wrap around.
             ValueType::Integer if reader.has_huge_integers() => DataType::Decimal128(19, 0),
@@ -47,12 +50,18 @@ impl StoredColumn {
             ValueType::Float => DataType::Float64,
             ValueType::Boolean => DataType::Boolean,
             ValueType::Day => DataType::Date32,
-            ValueType::Moment { is_utc } => {
-                DataType::Timestamp(TimeUnit::Microsecond, is_utc.then(|| "+00:00".into()))
+            ValueType::Moment { .. } => {
+                DataType::Timestamp(TimeUnit::Microsecond, zone.map(Into::into))
             }
             _ => DataType::Utf8View,
         };
-        Self { reader, data_type, dictionary: OnceLock::new(), rows_read: AtomicUsize::new(0) }
+        Ok(Self {
+            name,
+            reader,
+            data_type,
+            dictionary: OnceLock::new(),
+            rows_read: AtomicUsize::new(0),
+        })
     }
 
     /// Returns the values of these sorted rows.

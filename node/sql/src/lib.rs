@@ -3,9 +3,10 @@
 //! The caller is a sandboxed worker process, which limits memory and time. This crate uses one thread,
 //! and reads nothing but the tables that it is given.
 
-mod arithmetic;
 mod arrays;
+mod dialect;
 mod error;
+mod joins;
 mod parse;
 mod provider;
 #[cfg(test)]
@@ -19,14 +20,16 @@ use datafusion::arrow::util::display::{ArrayFormatter, FormatOptions};
 use datafusion::common::{Result, TableReference};
 use datafusion::execution::disk_manager::{DiskManagerBuilder, DiskManagerMode};
 use datafusion::execution::runtime_env::RuntimeEnvBuilder;
-use datafusion::execution::{SendableRecordBatchStream, SessionStateBuilder};
+use datafusion::execution::{SendableRecordBatchStream, SessionState, SessionStateBuilder};
+use datafusion::logical_expr::LogicalPlan;
 use datafusion::physical_plan::execute_stream;
-use datafusion::prelude::{SQLOptions, SessionConfig, SessionContext};
+use datafusion::prelude::{SessionConfig, SessionContext};
 use dela_tables::sql::{Report, ResultBuilder, SqlError};
 use dela_tables::{Kind, Table, TableFile};
 use futures::TryStreamExt as _;
 
 use crate::error::external;
+use crate::parse::Names;
 use crate::provider::StoredTable;
 
 /// Runs a query on named tables.
@@ -38,25 +41,43 @@ pub fn run(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report),
 }
 
 async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report)> {
-    let (statement, names) = parse::query(sql, tables)?;
+    let (names, by_case) = Names::readings(tables);
+    let Planned { state, plan, mut headings } = match (plan(sql, tables, &names).await, by_case) {
+        (Err(error), Some(names)) => plan(sql, tables, &names).await.or(Err(error))?,
+        (planned, _) => planned?,
+    };
+    let usage = usage::examine(&plan, &state)?;
+    for (heading, own) in headings.iter_mut().zip(usage.headings) {
+        *heading = heading.take().or(own);
+    }
+    let physical = state.query_planner().create_physical_plan(&plan, &state).await?;
+    let table = collect(execute_stream(physical, state.task_ctx())?, &headings).await?;
+    let mut report = usage.report;
+    let about_joins = joins::warnings(&plan, &usage.misspelt_keys, &usage.lookups, &state).await?;
+    report.warnings.extend(about_joins.into_iter().map(|warning| (None, warning)));
+    Ok((table, report))
+}
+
+/// A query that is ready to run.
+struct Planned {
+    state: SessionState,
+    plan: LogicalPlan,
+    headings: Vec<Option<String>>,
+}
+
+async fn plan(sql: &str, tables: &[(String, TableFile)], names: &Names) -> Result<Planned> {
+    let query = parse::query(sql, names)?;
     let context = context()?;
     for (index, (name, table)) in tables.iter().enumerate() {
         context.register_table(
-            TableReference::bare(&**name),
-            Arc::new(StoredTable::new(index, table)),
+            TableReference::bare(names.spelling(name)),
+            Arc::new(StoredTable::new(index, table, names)?),
         )?;
     }
     let state = context.state();
-    let plan = state.statement_to_plan(statement).await?;
-    let only_queries =
-        SQLOptions::new().with_allow_ddl(false).with_allow_dml(false).with_allow_statements(false);
-    only_queries.verify_plan(&plan).map_err(|_| error::not_a_query())?;
-    let plan = state.optimize(&plan)?;
-    let mut report = usage::report(&plan, &state)?;
-    let plan = state.query_planner().create_physical_plan(&plan, &state).await?;
-    let table = collect(execute_stream(Arc::clone(&plan), state.task_ctx())?, &names).await?;
-    report.warnings.extend(usage::repeating_join(&*plan, false).map(|it| (None, it)));
-    Ok((table, report))
+    let plan = dialect::plan(query.clone(), &state).await?;
+    let headings = parse::headings(&query.body, plan.schema().fields().len());
+    Ok(Planned { state, plan, headings })
 }
 
 fn context() -> Result<SessionContext> {
@@ -71,11 +92,10 @@ fn context() -> Result<SessionContext> {
     let no_disk = DiskManagerBuilder::default().with_mode(DiskManagerMode::Disabled);
     let runtime = RuntimeEnvBuilder::new().with_disk_manager_builder(no_disk).build_arc()?;
     let state = SessionStateBuilder::new().with_config(config).with_runtime_env(runtime);
-    let mut state =
-        state.with_expr_planners(vec![Arc::new(arithmetic::Arithmetic)]).with_default_features();
+    let mut state = state.with_default_features();
     // These generate any number of rows.
     *state.table_functions() = None;
-    Ok(SessionContext::new_with_state(state.build()))
+    Ok(SessionContext::new_with_state(dialect::install(state.build())?))
 }
 
 /// Collects a result. `names` replace the engine's names of its first columns.
@@ -104,6 +124,9 @@ async fn collect(
                 // An exponent without a sign would be read as a code, such as 1E5.
                 if column.data_type().is_floating() && !text.contains("e-") && !text.contains("e+")
                 {
+                    if text == "-0.0" {
+                        text.remove(0);
+                    }
                     text = text.strip_suffix(".0").unwrap_or(&text).replace('e', "e+");
                 }
                 result.add(index, &text).map_err(external)?;

@@ -1,14 +1,14 @@
 //! Parses a query as people write it.
 //!
 //! The engine would lower the case of unquoted names, but files have columns such as `Belopp` and `År`.
-//! A name therefore matches in any case here, unless another matches exactly.
+//! Each name therefore gets one spelling, in the query and in all its tables.
 
 use std::collections::{HashMap, HashSet};
 
 use datafusion::common::Result;
-use datafusion::sql::parser::Statement;
-use datafusion::sql::sqlparser::ast::{self, Expr, SelectItem, SetExpr};
-use datafusion::sql::sqlparser::dialect::GenericDialect;
+use datafusion::sql::sqlparser::ast::{Expr, Query, SelectItem, SetExpr, Statement};
+use datafusion::sql::sqlparser::dialect::{Dialect, GenericDialect, PostgreSqlDialect};
+use datafusion::sql::sqlparser::keywords::Keyword;
 use datafusion::sql::sqlparser::parser::{Parser, ParserError};
 use datafusion::sql::sqlparser::tokenizer::{Token, Tokenizer};
 use dela_tables::TableFile;
@@ -16,74 +16,96 @@ use dela_tables::sql::typed_columns;
 
 use crate::error::not_a_query;
 
-/// The functions of other engines that this one has as `date_part`.
-const DATE_PARTS: [&str; 6] = ["year", "quarter", "month", "week", "day", "hour"];
+/// The spellings of the names of tables and columns.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Names {
+    /// By the name in lower case.
+    spellings: HashMap<String, String>,
+    /// The names that keep their own spelling.
+    exact: HashSet<String>,
+}
 
-/// Returns the query, and the text of each of its first columns that is computed and has no name.
-pub(crate) fn query(
-    sql: &str,
-    tables: &[(String, TableFile)],
-) -> Result<(Statement, Vec<Option<String>>)> {
-    let columns =
-        tables.iter().flat_map(|(_, table)| typed_columns(table.fields())).map(|it| it.name);
-    let known: Vec<String> = tables.iter().map(|(name, _)| name.clone()).chain(columns).collect();
-    let exact: HashSet<&String> = known.iter().collect();
-    let mut spellings: HashMap<String, String> =
-        known.iter().rev().map(|it| (it.to_lowercase(), it.clone())).collect();
+impl Names {
+    /// Returns the ways to read names, the preferred one first. Letter case only tells apart the columns
+    /// of one table, unless a query is ambiguous without it.
+    pub(crate) fn readings(tables: &[(String, TableFile)]) -> (Self, Option<Self>) {
+        let columns = |table: &TableFile| {
+            typed_columns(table.fields()).into_iter().map(|column| column.name).collect()
+        };
+        let mut scopes: Vec<Vec<String>> = tables.iter().map(|(_, table)| columns(table)).collect();
+        scopes.push(tables.iter().map(|(name, _)| name.clone()).collect());
+        let mut names = Self::default();
+        for scope in &scopes {
+            let mut seen = HashMap::new();
+            for name in scope {
+                names.spellings.entry(name.to_lowercase()).or_insert_with(|| name.clone());
+                if let Some(other) = seen.insert(name.to_lowercase(), name) {
+                    names.exact.extend([name.clone(), other.clone()]);
+                }
+            }
+        }
+        let exact: HashSet<String> = scopes.into_iter().flatten().collect();
+        let by_case =
+            (exact.len() > names.spellings.len()).then(|| Self { exact, ..names.clone() });
+        (names, by_case)
+    }
+
+    pub(crate) fn spelling(&self, name: &str) -> String {
+        let common =
+            self.spellings.get(&name.to_lowercase()).filter(|_| !self.exact.contains(name));
+        common.map_or(name, String::as_str).to_owned()
+    }
+}
+
+/// Parses a query by PostgreSQL's grammar, or else by the engine's wider one.
+pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
     let mut tokens =
         Tokenizer::new(&GenericDialect, sql).tokenize_with_location().map_err(ParserError::from)?;
-    tokens.retain(|it| !matches!(it.token, Token::Whitespace(_)));
+    tokens.retain(|one| !matches!(one.token, Token::Whitespace(_)));
     let begins_query = |token: &Token| {
         ["select", "with", "from", "values", "("].contains(&&*token.to_string().to_lowercase())
     };
-    if !tokens.first().is_some_and(|it| begins_query(&it.token)) {
+    if !tokens.first().is_some_and(|first| begins_query(&first.token)) {
         return Err(not_a_query());
     }
+    let mut names = names.clone();
     for token in &mut tokens {
-        if let Token::Word(word) = &mut token.token
-            && !exact.contains(&word.value)
-        {
-            let spelling =
-                spellings.entry(word.value.to_lowercase()).or_insert_with(|| word.value.clone());
-            word.value.clone_from(spelling);
+        if let Token::Word(word) = &mut token.token {
+            names.spellings.entry(word.value.to_lowercase()).or_insert_with(|| word.value.clone());
+            word.value = names.spelling(&word.value);
+            if word.keyword == Keyword::MEMBER {
+                word.keyword = Keyword::NoKeyword;
+            }
         }
     }
-    let statements =
-        Parser::new(&GenericDialect).with_tokens_with_locations(tokens).parse_statements()?;
-    let Ok([ast::Statement::Query(mut query)]) = <[_; 1]>::try_from(statements) else {
-        return Err(not_a_query());
+    let parse = |dialect: &dyn Dialect| {
+        Parser::new(dialect).with_tokens_with_locations(tokens.clone()).parse_statements()
     };
-    let names = names(&query.body);
-    _ = ast::visit_expressions_mut(&mut query, |expression| {
-        name_date_part(expression);
-        core::ops::ControlFlow::<()>::Continue(())
-    });
-    Ok((Statement::Statement(Box::new(ast::Statement::Query(query))), names))
-}
-
-/// Rewrites `year(x)` as `date_part('year', x)`.
-fn name_date_part(expression: &mut Expr) {
-    if let Expr::Function(ast::Function { name, args: ast::FunctionArguments::List(list), .. }) =
-        expression
-        && let Some(part) =
-            DATE_PARTS.into_iter().find(|it| name.to_string().eq_ignore_ascii_case(it))
-    {
-        *name = vec![ast::Ident::new("date_part")].into();
-        let part = Expr::value(ast::Value::SingleQuotedString(part.to_owned()));
-        list.args.insert(0, ast::FunctionArg::Unnamed(part.into()));
+    match <[_; 1]>::try_from(parse(&PostgreSqlDialect {}).or_else(|_| parse(&GenericDialect))?) {
+        Ok([Statement::Query(query)]) => Ok(query),
+        _ => Err(not_a_query()),
     }
 }
 
-fn names(body: &SetExpr) -> Vec<Option<String>> {
-    let name = |item: &SelectItem| match item {
+/// Returns the heading of each of a result's `count` columns, if it has an alias or is computed.
+pub(crate) fn headings(body: &SetExpr, count: usize) -> Vec<Option<String>> {
+    let heading = |item: &SelectItem| match item {
         SelectItem::ExprWithAlias { alias, .. } => Some(Some(alias.value.clone())),
         SelectItem::UnnamedExpr(Expr::Identifier(_) | Expr::CompoundIdentifier(_)) => Some(None),
         SelectItem::UnnamedExpr(computed) => Some(Some(computed.to_string())),
         _ => None,
     };
     match body {
-        SetExpr::Select(select) => select.projection.iter().map_while(name).collect(),
-        SetExpr::SetOperation { left, .. } => names(left),
-        _ => Vec::new(),
+        SetExpr::Select(select) => {
+            // A wildcard stands for an unknown number of columns.
+            let last: Vec<_> = select.projection.iter().rev().map_while(heading).collect();
+            let mut all: Vec<_> = select.projection.iter().map_while(heading).collect();
+            all.resize(count.saturating_sub(last.len()), None);
+            all.extend(last.into_iter().rev());
+            all
+        }
+        SetExpr::SetOperation { left, .. } => headings(left, count),
+        SetExpr::Query(query) => headings(&query.body, count),
+        _ => vec![None; count],
     }
 }

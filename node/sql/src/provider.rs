@@ -1,13 +1,15 @@
 //! A stored table as a source of the engine, with projection and filter pushdown.
 //!
 //! A condition on one column is evaluated by the engine, once for each distinct value. The rows are then
-//! selected by their codes, and only those are read.
+//! selected by their codes, and only those are read. Other conditions read only their own columns.
 
+use core::any::Any;
 use core::fmt;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use datafusion::arrow::array::{RecordBatch, RecordBatchOptions};
+use datafusion::arrow::array::{ArrayRef, RecordBatch, RecordBatchOptions};
+use datafusion::arrow::buffer::BooleanBuffer;
 use datafusion::arrow::datatypes::{Field, Schema, SchemaRef};
 use datafusion::catalog::{Session, TableProvider};
 use datafusion::common::cast::as_boolean_array;
@@ -15,10 +17,11 @@ use datafusion::common::stats::Precision;
 use datafusion::common::tree_node::{TreeNode as _, TreeNodeRecursion};
 use datafusion::common::{DFSchema, Result, Statistics};
 use datafusion::datasource::source::{DataSource, DataSourceExec};
+use datafusion::datasource::source_as_provider;
 use datafusion::execution::{SendableRecordBatchStream, TaskContext};
-use datafusion::logical_expr::expr_rewriter::unnormalize_cols;
+use datafusion::logical_expr::expr_rewriter::{unnormalize_col, unnormalize_cols};
 use datafusion::logical_expr::utils::conjunction;
-use datafusion::logical_expr::{Expr, TableProviderFilterPushDown, TableType};
+use datafusion::logical_expr::{Expr, TableProviderFilterPushDown, TableScan, TableType};
 use datafusion::physical_expr::projection::ProjectionExprs;
 use datafusion::physical_expr::{EquivalenceProperties, PhysicalExpr};
 use datafusion::physical_plan::stream::RecordBatchStreamAdapter;
@@ -27,7 +30,8 @@ use dela_tables::sql::{ColumnReader, rows_from};
 use dela_tables::{RowSet, TableFile};
 
 use crate::arrays::StoredColumn;
-use crate::error::external;
+use crate::error::{external, not_a_query};
+use crate::parse::Names;
 
 /// The rows of a batch.
 const BATCH: u32 = 8 * 1024;
@@ -44,32 +48,43 @@ pub(crate) struct StoredTable {
 }
 
 impl StoredTable {
-    pub(crate) fn new(index: usize, table: &TableFile) -> Self {
-        let columns: Vec<_> =
-            ColumnReader::all(table).into_iter().map(StoredColumn::new).map(Arc::new).collect();
-        Self {
+    pub(crate) fn new(index: usize, table: &TableFile, names: &Names) -> Result<Self> {
+        let column = |reader: ColumnReader| {
+            StoredColumn::new(names.spelling(&reader.column.name), reader).map(Arc::new)
+        };
+        let columns =
+            ColumnReader::all(table).into_iter().map(column).collect::<Result<Vec<_>>>()?;
+        Ok(Self {
             index,
             table: table.clone(),
             schema: schema(&columns),
             columns,
             selections: Mutex::default(),
-        }
+        })
     }
 
-    /// Returns the only column of a filter, if the filter can be tested on its distinct values.
-    fn tested_column(&self, filter: &Expr) -> Option<&Arc<StoredColumn>> {
-        let [only] = <[_; 1]>::try_from(Vec::from_iter(filter.column_refs())).ok()?;
-        let column = self.columns.get(self.schema.index_of(&only.name).ok()?)?;
-        let is_nested = |it: &Expr| {
-            Ok(matches!(it, Expr::ScalarSubquery(_) | Expr::InSubquery(_) | Expr::Exists(_)))
-        };
-        // Stored amounts are quicker to compare than distinct values are to parse.
-        let has_amounts = column.data_type.is_numeric() && column.reader.dictionary_size().2;
-        (!has_amounts
-            && !filter.is_volatile()
-            && !filter.contains_outer()
-            && !filter.exists(is_nested).ok()?)
-        .then_some(column)
+    pub(crate) fn of_scan(scan: &TableScan) -> Result<Arc<Self>> {
+        let provider: Arc<dyn Any + Send + Sync> = source_as_provider(&scan.source)?;
+        provider.downcast().map_err(|_| not_a_query())
+    }
+
+    pub(crate) fn column(&self, name: &str) -> Option<&Arc<StoredColumn>> {
+        self.columns.get(self.schema.index_of(name).ok()?)
+    }
+
+    /// Returns the field that a column of the query is read from.
+    pub(crate) fn field(&self, name: &str) -> Option<&dela_tables::Field> {
+        self.table.fields().get(self.column(name)?.reader.column.index)
+    }
+
+    /// Returns the columns that a filter reads, in the order of the table.
+    pub(crate) fn columns_of(&self, filter: &Expr) -> Vec<Arc<StoredColumn>> {
+        let used = filter.column_refs();
+        self.columns
+            .iter()
+            .filter(|column| used.iter().any(|one| one.name == column.name))
+            .cloned()
+            .collect()
     }
 
     /// Returns the rows that pass the filters that were pushed down.
@@ -79,36 +94,97 @@ impl StoredTable {
         if let Some(rows) = selections.get(&filters) {
             return Ok(Arc::clone(rows));
         }
+        let mut by_columns = BTreeMap::<_, Vec<Expr>>::new();
+        for filter in &filters {
+            let columns = self.columns_of(filter);
+            let names: Vec<String> = columns.iter().map(|column| column.name.clone()).collect();
+            by_columns
+                .entry(tested_by_value(&columns).map(|_| names))
+                .or_default()
+                .push(filter.clone());
+        }
+        // The filters that must read rows come last.
         let mut rows = self.table.numbered_rows(core::iter::once(0..u32::MAX));
-        for column in &self.columns {
-            let own = filters.iter().filter(|it| {
-                it.column_refs().iter().any(|it| it.name == column.reader.column.name)
-            });
-            let Some(filter) = conjunction(own.cloned()) else { continue };
-            let (schema, mut codes) = (schema(core::slice::from_ref(column)), Vec::new());
-            let filter =
-                state.create_physical_expr(filter, &DFSchema::try_from(Arc::clone(&schema))?)?;
-            for first in (0..column.reader.dictionary_size().0).step_by(BATCH as usize) {
-                let batch = RecordBatch::try_new(
-                    Arc::clone(&schema),
-                    vec![column.values(first..first + BATCH)?],
-                )?;
-                let passes = filter.evaluate(&batch)?.into_array(batch.num_rows())?;
-                codes.extend(
-                    (first..)
-                        .zip(as_boolean_array(&passes)?)
-                        .filter_map(|(code, it)| it?.then_some(code)),
-                );
-            }
-            column.reader.keep(&mut rows, &codes).map_err(external)?;
+        for filter in by_columns.into_values().rev().filter_map(conjunction) {
+            rows = self.keep(state, &filter, rows)?;
         }
         Ok(Arc::clone(selections.entry(filters).or_insert(rows.into())))
+    }
+
+    /// Returns those of some rows that pass a filter.
+    pub(crate) fn keep(
+        &self,
+        state: &dyn Session,
+        filter: &Expr,
+        mut rows: RowSet,
+    ) -> Result<RowSet> {
+        let columns = self.columns_of(filter);
+        let test = Predicate::new(state, filter, &columns)?;
+        // A cast may fail on a value that only other rows have. Testing the rows then decides.
+        if let Some(column) = tested_by_value(&columns)
+            && let Ok(codes) = test.codes(column)
+        {
+            column.reader.keep(&mut rows, &codes).map_err(external)?;
+            return Ok(rows);
+        }
+        let mut kept = self.table.numbered_rows([]);
+        let mut batch = rows_from(&rows, 0, BATCH as usize);
+        while let Some(last) = batch.last() {
+            let arrays = columns.iter().map(|column| column.read(&batch)).collect::<Result<_>>()?;
+            test.passes(arrays)?.set_indices().for_each(|index| kept.insert(batch[index]));
+            batch = rows_from(&rows, last + 1, BATCH as usize);
+        }
+        Ok(kept)
+    }
+}
+
+/// Returns the only column of a filter, if it is best tested on its distinct values.
+fn tested_by_value(columns: &[Arc<StoredColumn>]) -> Option<&StoredColumn> {
+    let [column] = columns else { return None };
+    // Stored amounts are quicker to compare than distinct values are to parse.
+    (!(column.data_type.is_numeric() && column.reader.dictionary_size().2)).then_some(column)
+}
+
+/// A filter that is ready to test arrays of its columns.
+pub(crate) struct Predicate {
+    schema: SchemaRef,
+    filter: Arc<dyn PhysicalExpr>,
+}
+
+impl Predicate {
+    pub(crate) fn new(
+        state: &dyn Session,
+        filter: &Expr,
+        columns: &[Arc<StoredColumn>],
+    ) -> Result<Self> {
+        let schema = schema(columns);
+        let filter = state.create_physical_expr(
+            unnormalize_col(filter.clone()),
+            &DFSchema::try_from(Arc::clone(&schema))?,
+        )?;
+        Ok(Self { schema, filter })
+    }
+
+    pub(crate) fn passes(&self, arrays: Vec<ArrayRef>) -> Result<BooleanBuffer> {
+        let batch = RecordBatch::try_new(Arc::clone(&self.schema), arrays)?;
+        let passes = self.filter.evaluate(&batch)?.into_array(batch.num_rows())?;
+        let values = as_boolean_array(&passes)?.values();
+        Ok(passes.nulls().map_or_else(|| values.clone(), |nulls| values & nulls.inner()))
+    }
+
+    /// Returns the codes of the values that pass.
+    pub(crate) fn codes(&self, column: &StoredColumn) -> Result<Vec<u32>> {
+        let mut codes = Vec::new();
+        for first in (0..column.reader.dictionary_size().0).step_by(BATCH as usize) {
+            let passes = self.passes(vec![column.values(first..first + BATCH)?])?;
+            codes.extend(passes.set_indices_u32().map(|index| first + index));
+        }
+        Ok(codes)
     }
 }
 
 fn schema(columns: &[Arc<StoredColumn>]) -> SchemaRef {
-    let fields =
-        columns.iter().map(|it| Field::new(&it.reader.column.name, it.data_type.clone(), true));
+    let fields = columns.iter().map(|it| Field::new(&it.name, it.data_type.clone(), true));
     Arc::new(Schema::new(fields.collect::<Vec<_>>()))
 }
 
@@ -127,10 +203,16 @@ impl TableProvider for StoredTable {
         filters: &[&Expr],
     ) -> Result<Vec<TableProviderFilterPushDown>> {
         use TableProviderFilterPushDown::{Exact, Unsupported};
-        Ok(filters
-            .iter()
-            .map(|filter| self.tested_column(filter).map_or(Unsupported, |_| Exact))
-            .collect())
+        let is_nested = |part: &Expr| {
+            Ok(matches!(part, Expr::ScalarSubquery(_) | Expr::InSubquery(_) | Expr::Exists(_)))
+        };
+        let support = |filter: &&Expr| {
+            let is_own = filter.any_column_refs()
+                && !filter.contains_outer()
+                && !filter.exists(is_nested)?;
+            Ok(if is_own && !filter.is_volatile() { Exact } else { Unsupported })
+        };
+        filters.iter().map(support).collect()
     }
 
     async fn scan(

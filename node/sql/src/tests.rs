@@ -64,11 +64,21 @@ fn warnings(_: &Table, report: &Report) -> Vec<String> {
     named.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-fn requests(_: &Table, report: &Report) -> Vec<String> {
-    let shown = report.requests.iter().map(|(index, parameters)| {
-        let pairs: Vec<_> =
-            parameters.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        format!("{}?{}", TABLES[*index].0, pairs.join("&").replace(dela_tables::BETWEEN, ","))
+fn tallies(_: &Table, report: &Report) -> Vec<String> {
+    let shown = report.tallies.iter().map(|(_, tally)| {
+        let days = Some(tally.scope.days("Datum")).filter(dela_tables::basis::DaySet::is_bounded);
+        let groups = tally
+            .groups
+            .iter()
+            .map(|group| group.period.map_or(&*group.column, |period| period.word()));
+        let file = &tally.files[0];
+        format!(
+            "{}+{} [{}] [{}]",
+            file.selected,
+            file.unjudged.rows,
+            days.unwrap_or_default(),
+            groups.collect::<Vec<_>>().join(" ")
+        )
     });
     shown.collect()
 }
@@ -210,6 +220,8 @@ fn a_stock_must_not_be_summed_over_periods() {
         &[
             ("SELECT sum(folkmängd) FROM population", PERIODS),
             ("SELECT sum(folkmängd) FROM population GROUP BY kommun", PERIODS),
+            ("SELECT sum(folkmängd) FROM population GROUP BY ROLLUP (år)", PERIODS),
+            ("SELECT sum(folkmängd) FROM population GROUP BY div(år, 10)", PERIODS),
             ("SELECT sum(folkmängd) FROM population GROUP BY år", ""),
             ("SELECT sum(folkmängd) FROM population WHERE år = 2025", ""),
             ("SELECT sum(folkmängd) OVER (PARTITION BY år) FROM population", ""),
@@ -238,8 +250,20 @@ fn a_sum_over_a_join_that_repeats_rows_has_a_warning() {
     check(
         warnings,
         &[
-            ("SELECT sum(antal) FROM ledger JOIN population USING (kommun)", "join-repeats-rows"),
-            ("SELECT sum(antal) FROM ledger JOIN population USING (kommun) WHERE år = 2025", ""),
+            // The population table lacks Ceby.
+            (
+                "SELECT sum(antal) FROM ledger JOIN population USING (kommun)",
+                "join-loses-rows join-repeats-rows",
+            ),
+            (
+                "SELECT sum(antal) FROM ledger JOIN population USING (kommun) WHERE år = 2025",
+                "join-loses-rows",
+            ),
+            ("SELECT sum(antal) FROM ledger LEFT JOIN population USING (kommun) GROUP BY år", ""),
+            (
+                "SELECT sum(antal / folkmängd) FROM ledger LEFT JOIN population USING (kommun) GROUP BY år",
+                "join-loses-rows",
+            ),
             ("SELECT sum(a.antal) FROM ledger a JOIN ledger b USING (datum)", ""),
             ("SELECT sum(antal) FROM ledger FULL JOIN visits ON kommun = bad", ""),
             ("SELECT max(antal) FROM ledger JOIN population USING (kommun)", ""),
@@ -248,30 +272,142 @@ fn a_sum_over_a_join_that_repeats_rows_has_a_warning() {
     );
 }
 
-/// The node derives the warnings about a combined table's sources from these requests.
+/// The node derives the basis of a result from these.
 #[test]
-fn an_aggregate_is_reported_as_a_request_for_at_least_its_rows() {
-    for (filter, parameter) in [
-        ("kommun = 'Aby'", "&Kommun__exact=Aby"),
-        ("kommun <> 'Aby'", "&Kommun__differs=Aby"),
-        ("kommun IN ('A', 'B', 'C', 'D')", "&Kommun__in=A,B,C,D"),
-        ("kommun NOT IN ('A', 'B', 'C', 'D')", ""),
-        ("kommun > 'Aby'", ""),
-        ("datum > '2025-01-31'", "&Datum__gte=2025-01-31"),
-        ("datum <= '2025-01-31'", "&Datum__lte=2025-01-31"),
-        ("datum < '2025-01-31'", "&Datum__lt=2025-01-31"),
-    ] {
-        let sql = format!("SELECT sum(antal) FROM ledger WHERE {filter}");
-        check(requests, &[(&sql, &format!("ledger?Antal__sum={parameter}"))]);
-    }
+fn an_aggregate_is_tallied_with_its_rows_days_and_groups() {
     check(
-        requests,
+        tallies,
         &[
-            ("SELECT count(*) FROM ledger GROUP BY kommun", "ledger?Kommun__groupby=&__count="),
+            ("SELECT sum(antal) FROM ledger WHERE kommun = 'Aby' OR antal = 4", "3+0 [] []"),
+            ("SELECT sum(antal) FROM ledger WHERE belopp > 1", "1+1 [] []"),
+            ("SELECT sum(antal) FROM ledger WHERE belopp > 1 AND kommun < 'C'", "1+0 [] []"),
+            (
+                "SELECT count(*) FROM ledger WHERE to_char(datum, 'YYYY-Q') = '2025-2'",
+                "2+0 [2025-04 – 2025-06] []",
+            ),
+            ("SELECT count(*) FROM ledger GROUP BY year(datum), month(datum)", "4+0 [] [month]"),
             (
                 "SELECT sum(antal) FROM ledger JOIN visits ON kommun = bad GROUP BY bad",
-                "ledger?Kommun__groupby=&Antal__sum= visits?Bad__groupby=&__count=",
+                "4+0 [] [Kommun] 4+0 [] [Bad]",
             ),
         ],
     );
+}
+
+#[test]
+fn a_join_is_judged_by_the_rows_that_each_group_adds() {
+    let matched = "(SELECT * FROM ledger WHERE kommun <> 'Ceby')";
+    for (select, rest, expected) in [
+        ("sum(antal)", "WHERE antal = 4", "join-repeats-rows"),
+        ("sum(antal / folkmängd)", "", "join-repeats-rows"),
+        ("sum(folkmängd)", "WHERE år = 2025", "join-repeats-rows"),
+        ("count(*)", "", "join-repeats-rows"),
+        ("count(*)", "WHERE år = 2025", ""),
+        ("sum(antal)", "GROUP BY år", ""),
+        ("sum(antal)", "WHERE år > year(datum)", ""),
+        ("sum(CASE WHEN år = 2025 THEN antal ELSE 0 END)", "", ""),
+    ] {
+        check(
+            warnings,
+            &[(
+                &format!("SELECT {select} FROM {matched} JOIN population USING (kommun) {rest}"),
+                expected,
+            )],
+        );
+    }
+}
+
+fn on_files(sql: &str, files: &[&str]) -> (Table, Report) {
+    let tables: Vec<_> = ('t'..)
+        .zip(files)
+        .map(|(name, text)| (name.to_string(), stored(text, Summing::Always)))
+        .collect();
+    run(sql, &tables).unwrap_or_else(|error| panic!("{sql}: {error}"))
+}
+
+#[test]
+fn a_join_that_loses_a_code_through_its_leading_zero_has_a_warning() {
+    let files =
+        ["Kommunkod;Antal\n0903;1\n0903;2\n9901;4\n", "Kommunkod;Folk\n903;5\n9901;6\nokänd;7\n"];
+    let (_, lost) = on_files("SELECT sum(antal) FROM t JOIN u USING (kommunkod)", &files);
+    assert!(lost.warnings[0].1.message.english.contains("misses 2 rows"), "{lost:?}");
+    let (table, sound) = on_files(
+        "SELECT sum(antal) FROM t JOIN u ON t.kommunkod = lpad(u.kommunkod, 4, '0')",
+        &files,
+    );
+    assert_eq!((rows(&table, &sound), sound.warnings), (vec!["7".to_owned()], Vec::new()));
+}
+
+#[test]
+fn a_name_that_two_tables_spell_differently_is_resolved_in_its_scope() {
+    for (sql, expected) in [
+        ("SELECT sum(a) FROM t WHERE EXISTS (SELECT 1 FROM u WHERE firma = t.firma)", "sum(a) 2"),
+        ("SELECT u.firma FROM t JOIN u USING (firma)", "Firma B"),
+        ("SELECT a FROM t JOIN u ON firma = Firma", "a 2"),
+        ("FROM u", "Firma B|5 C|6"),
+    ] {
+        let (table, report) = on_files(sql, &["firma;a\nA;1\nB;2\n", "Firma;b\nB;5\nC;6\n"]);
+        assert_eq!(
+            format!("{} {}", table.columns()[0].key(), rows(&table, &report).join(" ")),
+            expected
+        );
+    }
+}
+
+#[test]
+fn a_timestamp_keeps_the_day_that_it_is_written_with() {
+    let sql = "SELECT year(tid), tid::date, to_char(tid, 'HH24') FROM t \
+        WHERE tid >= DATE '2025-01-01' AND year(tid) = 2025 LIMIT 1";
+    for summer in ["+02:00", "+01:00", "-05:00"] {
+        let file =
+            format!("Tid;Antal\n2025-01-01T00:30:00+01:00;1\n2025-07-01T00:30:00{summer};2\n");
+        let (table, report) = on_files(sql, &[&file]);
+        assert_eq!(rows(&table, &report), ["2025|2025-01-01|00"], "{summer}");
+    }
+}
+
+/// PostgreSQL lacks these, so `test_dialect.py` cannot compare them.
+#[test]
+fn the_common_functions_of_other_engines_are_accepted() {
+    check(
+        rows,
+        &[
+            (
+                "SELECT strftime(datum, '%Y-%m'), strftime('%d', datum), last_day(datum + 1) FROM ledger LIMIT 1",
+                "2025-01|31|2025-02-28",
+            ),
+            (
+                "SELECT date_diff('month', DATE '2024-12-31', DATE '2025-02-01'), year('2025M10')",
+                "2|2025",
+            ),
+            ("SELECT count(*) FROM population WHERE folkmängd LIKE '2%'", "2"),
+            ("SELECT round(201 / 200, 2), 1 / 0", "1.01|"),
+        ],
+    );
+}
+
+#[test]
+fn a_join_is_checked_for_each_term_and_for_rows_without_a_match() {
+    let files = [
+        "Ort;Belopp\nAby;10\nAby;21\nBeby;40\n",
+        "Ort;År;Kurs\nAby;2024;5\nAby;2025;6\nBeby Kommun;2025;7\n",
+    ];
+    for (select, rest, expected) in [
+        ("sum(belopp * kurs)", "WHERE belopp < 30", "join-repeats-rows"),
+        ("sum(belopp * kurs)", "WHERE belopp < 30 AND år = 2025", ""),
+        ("sum(kurs - belopp)", "WHERE belopp < 30 AND år = 2025", "join-repeats-rows"),
+        ("sum(belopp) / avg(kurs)", "WHERE belopp < 30 AND år = 2025", ""),
+        ("sum(belopp)", "WHERE år = 2025", "join-loses-rows"),
+        ("sum(belopp)", "WHERE belopp < 30 AND år > 2025", "join-loses-rows"),
+        ("sum(belopp)", "WHERE belopp < 30 AND kurs = 7", ""),
+    ] {
+        let sql = format!("SELECT {select} FROM t JOIN u USING (ort) {rest}");
+        let (_, report) = on_files(&sql, &files);
+        let codes = report.warnings.iter().map(|(_, warning)| &*warning.code);
+        assert_eq!(
+            codes.filter(|code| code.starts_with("join")).collect::<String>(),
+            expected,
+            "{sql}"
+        );
+    }
 }

@@ -1,323 +1,427 @@
-//! Finds out which stored columns a query groups and aggregates, so that it gets the warnings of an
-//! ordinary request.
+//! Finds out which stored columns a query filters, groups and aggregates, so that it gets the basis and
+//! the warnings of an ordinary request.
 //!
-//! Invariant: the warnings are about all rows that a scan reads, even if a join or a later condition
-//! drops some. They may be needless, but are not missing for that reason.
+//! Invariant: they are about all rows that a scan reads, even if a join or a later condition drops
+//! some. A warning may be needless, but is not missing for that reason.
 
-use core::any::Any;
-use datafusion::logical_expr::utils::grouping_set_to_exprlist;
-use datafusion::physical_plan::joins::HashJoinExec;
-use std::collections::BTreeSet;
-use std::sync::Arc;
+mod lineage;
+mod scan;
+
+use std::collections::{BTreeMap, HashSet};
 
 use datafusion::catalog::Session;
+use datafusion::common::Result;
 use datafusion::common::tree_node::{TreeNode as _, TreeNodeRecursion};
-use datafusion::common::{Column, Result};
-use datafusion::datasource::source_as_provider;
-use datafusion::logical_expr::{Expr, JoinType, LogicalPlan, Operator, TableScan};
-use datafusion::physical_plan::ExecutionPlan;
-use datafusion::physical_plan::aggregates::AggregateExec;
+use datafusion::logical_expr::utils::grouping_set_to_exprlist;
+use datafusion::logical_expr::{Expr, Join, JoinType, LogicalPlan};
+use dela_tables::basis::Needs;
+use dela_tables::schema::Summing;
+use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::sql::{Report, SqlError, cautions};
 use dela_tables::{
-    Aggregate, BETWEEN, Function, GroupBy, Kind, Request, RowSet, Sentence, ValueType, Warning,
-    WarningCode,
+    Aggregate, Field, Function, GroupBy, Kind, Request, Sentence, Warning, WarningCode,
 };
 
+pub(crate) use self::lineage::value_columns;
+use self::lineage::{Output, Source, Sources};
+use self::scan::Scanned;
 use crate::error::external;
-use crate::provider::StoredTable;
+use crate::joins::{self, JoinKey, Lookup};
 
 /// The most pairs of rows in a join without an equality. More would only run into the time limit.
 const PAIRS_MAX: usize = 1_000_000_000;
 
-/// The stored columns that a value is computed from, each after the index of its scan.
-type Sources = BTreeSet<(usize, String)>;
+/// The most values of a column that are searched for other spellings of a code. Codes sort by their
+/// value, so the short ones come first.
+const CODES_MAX: usize = 10_000;
 
-/// The columns of a step of the plan, and the least number of its rows as far as that is known.
-#[derive(Default)]
-struct Output {
-    columns: Vec<(Column, Sources)>,
-    rows: usize,
-}
-
-struct Scanned {
-    stored: Arc<StoredTable>,
-    rows: Arc<RowSet>,
-    /// The filters that an ordinary request can state.
-    filters: Vec<(String, String)>,
+/// How a query uses its tables.
+pub(crate) struct Usage {
+    pub(crate) report: Report,
+    /// For each column of the result that is a stored one, its name as its own table spells it.
+    pub(crate) headings: Vec<Option<String>>,
+    /// The keys of joins whose columns write the same codes differently.
+    pub(crate) misspelt_keys: Vec<JoinKey>,
+    /// The joins that may lack a match for some of the rows that are added.
+    pub(crate) lookups: Vec<Lookup>,
 }
 
 struct Walk<'a> {
     state: &'a dyn Session,
     scans: Vec<Scanned>,
-    /// The columns that tables are joined by.
-    joined: Sources,
-    report: Report,
+    /// The pairs of columns that tables are joined by.
+    joined: Vec<[Sources; 2]>,
+    /// The scans whose numbers a sum needs.
+    computed: HashSet<usize>,
+    /// The joins that can drop rows, each with the columns of its keys on both sides.
+    keyed_joins: Vec<(Join, [Sources; 2])>,
+    misspelt_keys: Vec<JoinKey>,
 }
 
 /// Examines an optimised plan. Refuses a join of every row with every other, if they are many.
-pub(crate) fn report(plan: &LogicalPlan, state: &dyn Session) -> Result<Report> {
-    let mut walk =
-        Walk { state, scans: Vec::new(), joined: Sources::new(), report: Report::default() };
-    walk.step(plan)?;
-    Ok(walk.report)
-}
-
-impl Output {
-    fn of(&self, column: &Column) -> impl Iterator<Item = (usize, String)> {
-        let is_it = |it: &Column| {
-            it.name == column.name && (column.relation.is_none() || it.relation == column.relation)
-        };
-        self.columns.iter().filter(move |it| is_it(&it.0)).flat_map(|it| it.1.clone())
-    }
-
-    fn used_by<'e>(&self, expressions: impl IntoIterator<Item = &'e Expr>) -> Sources {
-        expressions.into_iter().flat_map(Expr::column_refs).flat_map(|it| self.of(it)).collect()
-    }
-
-    /// Like [`Self::used_by`], without conditions and divisors, which are not what a sum adds.
-    fn value(&self, expression: &Expr) -> Sources {
-        let mut sources = Sources::new();
-        let visited = expression.apply(|part| {
-            match part {
-                Expr::Column(column) => sources.extend(self.of(column)),
-                Expr::Case(case) => sources.extend(
-                    case.when_then_expr
-                        .iter()
-                        .map(|it| &it.1)
-                        .chain(&case.else_expr)
-                        .flat_map(|it| self.value(it)),
-                ),
-                Expr::BinaryExpr(it) if it.op == Operator::Divide => {
-                    sources.extend(self.value(&it.left));
-                }
-                Expr::BinaryExpr(it) if it.op.negate().is_some() => {}
-                Expr::AggregateFunction(it) if it.func.name() == "count" => {}
-                Expr::AggregateFunction(it) => {
-                    sources.extend(it.params.args.iter().flat_map(|it| self.value(it)));
-                }
-                Expr::WindowFunction(it) => {
-                    sources.extend(it.params.args.iter().flat_map(|it| self.value(it)));
-                }
-                _ => return Ok(TreeNodeRecursion::Continue),
+pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> {
+    let mut walk = Walk {
+        state,
+        scans: Vec::new(),
+        joined: Vec::new(),
+        computed: HashSet::new(),
+        keyed_joins: Vec::new(),
+        misspelt_keys: Vec::new(),
+    };
+    let output = walk.step(plan)?;
+    let mut report = Report::default();
+    let narrowed: Vec<_> =
+        walk.scans.iter().map(|scan| scan.narrowed(state)).collect::<Result<_>>()?;
+    for scanned in walk.scans.iter().chain(narrowed.iter().flatten()) {
+        let table = &scanned.stored.table;
+        let listing =
+            (scanned.requests.is_empty() && scanned.conditional.is_empty()).then(Request::default);
+        for request in scanned.requests.iter().chain(&listing) {
+            let tally = scanned.tally(request, state)?;
+            let mut warnings = scanned.about_odd_cells(&tally)?;
+            let mut computed = request.clone();
+            computed.aggregates.retain(|one| one.function != Function::Count);
+            if !computed.aggregates.is_empty() {
+                warnings.extend(cautions(table, &computed, &scanned.rows).map_err(external)?);
             }
-            Ok(TreeNodeRecursion::Jump)
-        });
-        visited.map(|_| sources).unwrap_or_default()
+            report
+                .warnings
+                .extend(warnings.into_iter().map(|warning| (Some(scanned.stored.index), warning)));
+            if listing.is_none() || table.field(PUBLISHER).is_some() {
+                report.tallies.push((scanned.stored.index, tally));
+            }
+        }
     }
+    let headings = output.columns.iter().map(|(column, sources)| {
+        let own = sources.iter().find(|source| source.name == column.name)?;
+        Some(walk.scans[own.scan].stored.column(&own.name)?.reader.column.name.clone())
+    });
+    Ok(Usage {
+        report,
+        headings: headings.collect(),
+        lookups: walk.lookups()?,
+        misspelt_keys: walk.misspelt_keys,
+    })
 }
 
 impl Walk<'_> {
+    fn field(&self, source: &Source) -> Option<&Field> {
+        self.scans[source.scan].stored.field(&source.name)
+    }
+
     fn step(&mut self, plan: &LogicalPlan) -> Result<Output> {
         plan.apply_subqueries(|inner| match inner {
-            LogicalPlan::Subquery(it) => {
-                self.step(&it.subquery).map(|_| TreeNodeRecursion::Continue)
+            LogicalPlan::Subquery(inner) => {
+                self.step(&inner.subquery).map(|_| TreeNodeRecursion::Continue)
             }
             _ => Ok(TreeNodeRecursion::Continue),
         })?;
-        let (first, mut input, names) =
-            (self.scans.len(), Output { rows: 1, ..Output::default() }, plan.schema().columns());
+        let first = self.scans.len();
+        let names = plan.schema().columns();
+        let mut input = Output { rows: 1, ..Output::default() };
         for child in plan.inputs() {
-            let Output { columns, rows } = self.step(child)?;
+            let Output { columns, rows, is_scan } = self.step(child)?;
+            input.is_scan = is_scan;
             input.columns.extend(columns);
             input.rows = input.rows.saturating_mul(rows);
         }
-        let (mut sources, mut rows) =
-            (names.iter().map(|it| input.of(it).collect()).collect::<Vec<Sources>>(), 1);
+        let mut sources: Vec<Sources> = names.iter().map(|name| input.of(name)).collect();
+        let mut rows = 1;
         match plan {
             LogicalPlan::TableScan(scan) => {
-                rows = self.scan(scan)?;
-                sources = names.iter().map(|it| [(first, it.name.clone())].into()).collect();
+                let scanned = Scanned::new(scan, self.state)?;
+                rows = scanned.rows.count().min(scan.fetch.unwrap_or(usize::MAX));
+                sources = names
+                    .iter()
+                    .map(|column| {
+                        [Source { scan: first, name: column.name.clone(), period: None }].into()
+                    })
+                    .collect();
+                self.scans.push(scanned);
             }
-            LogicalPlan::Projection(it) => {
-                (sources, rows) = (it.expr.iter().map(|it| input.value(it)).collect(), input.rows);
+            LogicalPlan::Projection(projection) => {
+                self.test_cases(&input, &projection.expr)?;
+                sources = projection.expr.iter().map(|value| self.carried(&input, value)).collect();
+                rows = input.rows;
             }
             LogicalPlan::SubqueryAlias(_) | LogicalPlan::Union(_) => {
-                let at = |index| {
-                    input
-                        .columns
-                        .iter()
-                        .skip(index)
-                        .step_by(names.len())
-                        .flat_map(|it| it.1.clone())
-                        .collect()
-                };
-                sources = (0..names.len()).map(at).collect();
+                let at = |index| input.columns.iter().skip(index).step_by(names.len());
+                sources = (0..names.len())
+                    .map(|index| at(index).flat_map(|(_, own)| own.clone()).collect())
+                    .collect();
                 rows = if plan.inputs().len() == 1 { input.rows } else { 1 };
             }
-            LogicalPlan::Aggregate(it) => {
-                self.aggregate(first, &input, &it.group_expr, &it.aggr_expr)?;
-                let groups = grouping_set_to_exprlist(&it.group_expr)?
-                    .into_iter()
-                    .map(|it| input.value(it))
-                    .chain(core::iter::repeat(Sources::new()));
-                sources = groups
-                    .take(names.len() - it.aggr_expr.len())
-                    .chain(it.aggr_expr.iter().map(|it| input.value(it)))
-                    .collect();
-            }
-            LogicalPlan::Window(it) => self.aggregate(first, &input, &[], &it.window_expr)?,
-            LogicalPlan::Join(it) if it.on.is_empty() && it.join_type == JoinType::Inner => {
-                if input.rows > PAIRS_MAX {
-                    return Err(external(too_many_pairs()));
+            LogicalPlan::Aggregate(step) => {
+                self.aggregate(first, &input, &step.group_expr, &step.aggr_expr);
+                let strict = lineage::strict_groups(&step.group_expr)?;
+                if strict.len() < step.group_expr.len() {
+                    self.aggregate(first, &input, &strict, &step.aggr_expr);
                 }
-                rows = if it.filter.is_none() { input.rows } else { 1 };
+                sources = grouping_set_to_exprlist(&step.group_expr)?
+                    .into_iter()
+                    .map(|key| self.carried(&input, key))
+                    .collect();
+                sources.resize(names.len() - step.aggr_expr.len(), Sources::new());
+                sources.extend(step.aggr_expr.iter().map(|call| input.value(call)));
             }
-            LogicalPlan::Join(it) => self
-                .joined
-                .extend(input.used_by(it.on.iter().flat_map(|(left, right)| [left, right]))),
+            LogicalPlan::Window(step) => self.aggregate(first, &input, &[], &step.window_expr),
+            LogicalPlan::Filter(step) => self.test(&input, &step.predicate)?,
+            LogicalPlan::Join(join) => rows = self.join(&input, join)?,
             _ => {}
         }
-        Ok(Output { columns: names.into_iter().zip(sources).collect(), rows })
+        let is_scan = lineage::is_scan(plan, &input);
+        Ok(Output { is_scan, columns: names.into_iter().zip(sources).collect(), rows })
     }
 
-    /// Notes a scan, and returns the number of its rows.
-    fn scan(&mut self, scan: &TableScan) -> Result<usize> {
-        let provider: Arc<dyn Any + Send + Sync> = source_as_provider(&scan.source)?;
-        let stored = provider.downcast::<StoredTable>().map_err(|_| crate::error::not_a_query())?;
-        let (rows, read) =
-            (stored.select(self.state, &scan.filters)?, scan.projected_schema.columns());
-        let used = read
-            .iter()
-            .chain(scan.filters.iter().flat_map(Expr::column_refs))
-            .filter_map(|it| stored.table.field(&it.name));
-        for field in used.filter(|it| it.odd_cells() > 0 && it.value_type() != ValueType::Text) {
-            self.report
-                .warnings
-                .push((Some(stored.index), odd_cells(field.key(), field.odd_cells())));
+    /// Returns the sources of a value, and the dates that its conditions depend on.
+    fn carried(&self, input: &Output, value: &Expr) -> Sources {
+        let is_date = |source: &Source| {
+            self.field(source).is_some_and(|field| field.column().kind() == Kind::Date)
+        };
+        input.used_by([value]).into_iter().filter(is_date).chain(input.value(value)).collect()
+    }
+
+    /// Notes the columns of a condition that is not a part of a scan.
+    fn test(&mut self, input: &Output, condition: &Expr) -> Result<()> {
+        for source in input.used_by([condition]) {
+            let Some(field) = self.field(&source) else { continue };
+            // Elsewhere, an empty key usually means that the row has no counterpart.
+            let needs = if field.is_time() {
+                scan::needs(condition, |tested| {
+                    input.used_by([tested]).iter().any(|other| self.is_same_field(other, &source))
+                })?
+            } else {
+                Needs::Column
+            };
+            let key = field.key().to_owned();
+            self.scans[source.scan].tested.entry(key).or_insert(needs);
         }
-        let (count, filters) = (rows.count(), scan.filters.iter().filter_map(parameter).collect());
-        self.scans.push(Scanned { stored, rows, filters });
-        Ok(count.min(scan.fetch.unwrap_or(usize::MAX)))
+        Ok(())
+    }
+
+    /// Notes the conditions of each `CASE` in some values.
+    fn test_cases(&mut self, input: &Output, values: &[Expr]) -> Result<()> {
+        for value in values {
+            value.apply(|part| {
+                if let Expr::Case(case) = part {
+                    for condition in
+                        case.when_then_expr.iter().map(|(when, _)| when).chain(&case.expr)
+                    {
+                        self.test(input, condition)?;
+                    }
+                }
+                Ok(TreeNodeRecursion::Continue)
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Notes a join, and returns the least number of its rows.
+    fn join(&mut self, input: &Output, join: &Join) -> Result<usize> {
+        for condition in join.on.iter().flat_map(|(left, right)| [left, right]).chain(&join.filter)
+        {
+            self.test(input, condition)?;
+        }
+        for (left, right) in &join.on {
+            let sides = [left, right].map(|key| input.used_by([key]));
+            if joins::may_be_misspelt(&self.codes(&sides[0])?, &self.codes(&sides[1])?) {
+                self.misspelt_keys
+                    .push([(join.left.clone(), left.clone()), (join.right.clone(), right.clone())]);
+            }
+            self.joined.push(sides);
+        }
+        if matches!(join.join_type, JoinType::Inner | JoinType::Left | JoinType::Right)
+            && !join.on.is_empty()
+        {
+            let keys = |side: usize| {
+                input.used_by(join.on.iter().map(|(left, right)| [left, right][side]))
+            };
+            self.keyed_joins.push((join.clone(), [keys(0), keys(1)]));
+        }
+        let is_product = join.on.is_empty() && join.join_type == JoinType::Inner;
+        if is_product && input.rows > PAIRS_MAX {
+            return Err(external(too_many_pairs()));
+        }
+        Ok(if is_product && join.filter.is_none() { input.rows } else { 1 })
+    }
+
+    /// Returns the joins whose keys do not plainly all have a match.
+    fn lookups(&self) -> Result<Vec<Lookup>> {
+        // The rows that matter are those that are summed, or else the many that are counted.
+        let weight = |key: &Source| {
+            let scan = &self.scans[key.scan];
+            let has = |function| {
+                scan.requests
+                    .iter()
+                    .chain(scan.conditional.iter().map(|(_, request)| request))
+                    .flat_map(|request| &request.aggregates)
+                    .any(|call| call.function == function)
+            };
+            let is_summed = has(Function::Sum);
+            (is_summed || has(Function::Count) || has(Function::Avg))
+                .then(|| (is_summed, scan.stored.table.rows()))
+        };
+        let mut lookups = Vec::new();
+        for (join, keys) in &self.keyed_joins {
+            let weights = keys.each_ref().map(|keys| keys.iter().filter_map(weight).max());
+            let side = usize::from(weights[1] > weights[0]);
+            let keeps_all = join.join_type == [JoinType::Left, JoinType::Right][side]
+                && keys[1 - side].iter().all(|key| !self.computed.contains(&key.scan));
+            if keeps_all || weights[side].is_none() {
+                continue;
+            }
+            let known: HashSet<String> = self.codes(&keys[1 - side])?.into_iter().collect();
+            let is_narrowed = [&join.right, &join.left][side]
+                .exists(|step| Ok(matches!(step, LogicalPlan::Join(_) | LogicalPlan::Filter(_))))?
+                || keys[1 - side].iter().any(|key| self.scans[key.scan].has_one_year());
+            if is_narrowed
+                || join.on.len() > 1
+                || self
+                    .codes(&keys[side])?
+                    .iter()
+                    .any(|code| code.is_empty() || !known.contains(code))
+            {
+                lookups.push(Lookup { join: join.clone(), side });
+            }
+        }
+        Ok(lookups)
+    }
+
+    fn codes(&self, sources: &Sources) -> Result<Vec<String>> {
+        let mut codes = Vec::new();
+        for (source, field) in
+            sources.iter().filter_map(|source| Some((source, self.field(source)?)))
+        {
+            codes.extend(
+                self.scans[source.scan]
+                    .stored
+                    .table
+                    .values(field.key(), CODES_MAX)
+                    .map_err(external)?,
+            );
+        }
+        Ok(codes)
     }
 
     /// Notes the aggregates of a step above the scans from `first` on.
-    fn aggregate(
-        &mut self,
-        first: usize,
-        input: &Output,
-        groups: &[Expr],
-        calls: &[Expr],
-    ) -> Result<()> {
-        for (index, Scanned { stored, rows, filters }) in self.scans.iter().enumerate().skip(first)
-        {
-            let own = |sources: Sources| {
-                sources
-                    .into_iter()
-                    .filter(move |it| it.0 == index)
-                    .filter_map(|it| stored.table.field(&it.1))
+    fn aggregate(&mut self, first: usize, input: &Output, groups: &[Expr], calls: &[Expr]) {
+        for call in calls.iter().map(|call| call.clone().unalias_nested().data) {
+            let Some(function) = function(&call) else { continue };
+            let values = match &call {
+                Expr::AggregateFunction(call) => {
+                    call.params.args.iter().flat_map(|value| input.value(value)).collect()
+                }
+                window => input.value(window),
             };
-            for call in calls.iter().map(|it| it.clone().unalias_nested().data) {
-                let Some(function) = function(&call) else { continue };
-                let (values, mut request) = (input.value(&call), Request::default());
-                // A condition within the call, or the partition of a window, also keeps rows apart.
-                let apart = &(&input.used_by([&call]) - &values) | &input.used_by(groups);
-                request.groups = own(apart).map(|it| GroupBy::new(it.key(), None)).collect();
-                let numbers = own(values.clone()).filter(|it| it.column().kind() == Kind::Number);
-                request.aggregates = numbers.map(|it| Aggregate::new(it.key(), function)).collect();
-                if !request.aggregates.is_empty() {
-                    let found = cautions(&stored.table, &request, rows).map_err(external)?;
-                    self.report
-                        .warnings
-                        .extend(found.into_iter().map(|it| (Some(stored.index), it)));
-                } else if matches!(function, Function::Count | Function::Sum) {
-                    request.aggregates.push(Aggregate::new("", Function::Count));
+            // A condition within the call, or the partition of a window, also keeps rows apart.
+            let mut apart = input.used_by([&call]);
+            let is_number = |source: &&Source| {
+                self.field(source).is_some_and(|field| field.column().kind() == Kind::Number)
+            };
+            let needed: Vec<usize> =
+                apart.iter().filter(is_number).map(|source| source.scan).collect();
+            self.computed.extend(needed.into_iter().filter(|_| function == Function::Sum));
+            apart.retain(|source| values.iter().all(|value| !self.is_same_field(value, source)));
+            let period = self.period_of(input, &call);
+            apart.retain(|source| {
+                period.as_ref().is_none_or(|(dates, _)| !self.is_same_field(dates, source))
+            });
+            apart.extend(input.used_by(groups));
+            apart.extend(self.joined_to(&apart));
+            // An index or a rate that multiplies an amount is not itself added up.
+            let is_amount = |field: &Field| field.column().meaning().summing == Summing::Always;
+            let is_scaled = lineage::is_product(&call)
+                && values.iter().filter_map(|source| self.field(source)).any(is_amount);
+            let applied = |field: &Field| {
+                if is_scaled && !is_amount(field) { Function::Min } else { function }
+            };
+            for index in first..self.scans.len() {
+                let own = values
+                    .iter()
+                    .filter(|source| source.scan == index)
+                    .filter_map(|source| self.field(source));
+                let own = own.filter(|field| match function {
+                    Function::Count => true,
+                    Function::Min | Function::Max => {
+                        matches!(field.column().kind(), Kind::Number | Kind::Date)
+                    }
+                    _ => field.column().kind() == Kind::Number,
+                });
+                let mut aggregates: Vec<_> =
+                    own.map(|field| Aggregate::new(field.key(), applied(field))).collect();
+                if aggregates.is_empty() && matches!(function, Function::Count | Function::Sum) {
+                    aggregates.push(Aggregate::new("", Function::Count));
                 }
-                // A group from another table of a join stands for the columns that they are joined by.
-                let mut names: Vec<String> =
-                    request.groups.iter().map(|it| format!("{}__groupby", it.column)).collect();
-                if input.used_by(groups).iter().any(|it| it.0 != index) {
-                    names.extend(
-                        own(self.joined.clone()).map(|it| format!("{}__groupby", it.key())),
-                    );
-                }
-                let names = names.into_iter().chain(request.aggregates.iter().map(Aggregate::key));
-                self.report.requests.push((
-                    stored.index,
-                    names.map(|it| (it, String::new())).chain(filters.clone()).collect(),
-                ));
+                let mut request = Request::default();
+                request.groups = self.groups(index, &apart);
+                request.aggregates = aggregates;
+                let condition = period.as_ref().filter(|(dates, _)| dates.scan == index);
+                self.scans[index].add(request, condition.map(|(_, condition)| *condition));
             }
         }
-        Ok(())
+    }
+
+    /// Returns the `FILTER` of an aggregate and its column, if it only tests a stored date.
+    fn period_of<'e>(&self, input: &Output, call: &'e Expr) -> Option<(Source, &'e Expr)> {
+        let Expr::AggregateFunction(call) = call else { return None };
+        let condition = call.params.filter.as_deref()?;
+        let [column] = Vec::from_iter(condition.column_refs()).try_into().ok()?;
+        let [dates]: [Source; 1] = Vec::from_iter(input.of(column)).try_into().ok()?;
+        let is_stored = input.is_scan && dates.name == column.name && self.field(&dates)?.is_time();
+        let has_subquery =
+            condition.exists(|part| Ok(matches!(part, Expr::ScalarSubquery(_)))).ok()?;
+        (is_stored && !has_subquery).then_some((dates, condition))
+    }
+
+    fn is_same_field(&self, one: &Source, other: &Source) -> bool {
+        one.scan == other.scan
+            && self.field(one).map(Field::key) == self.field(other).map(Field::key)
+    }
+
+    /// Returns the keys that a group from the other table of a join stands for. A period stands only for
+    /// the one that it equals.
+    fn joined_to(&self, groups: &Sources) -> Sources {
+        let is_time = |source: &Source| self.field(source).is_some_and(Field::is_time);
+        let stands_for = |group: &Source, key: &Source| {
+            group.scan == key.scan && (group.name == key.name || !is_time(group) && !is_time(key))
+        };
+        let pairs = self.joined.iter().flat_map(|[left, right]| [(left, right), (right, left)]);
+        let grouped = pairs.filter(|(own, _)| {
+            own.iter().any(|key| groups.iter().any(|group| stands_for(group, key)))
+        });
+        grouped.flat_map(|(_, other)| other.clone()).collect()
+    }
+
+    /// Returns the groups of one scan. Of several periods of one column, the shortest counts.
+    fn groups(&self, index: usize, sources: &Sources) -> Vec<GroupBy> {
+        let stored = &self.scans[index].stored;
+        let mut periods = BTreeMap::new();
+        for source in sources.iter().filter(|source| source.scan == index) {
+            let column =
+                stored.column(&source.name).filter(|column| !column.reader.column.is_companion);
+            let Some(field) = column.and(self.field(source)) else { continue };
+            let period = source.period.filter(|_| field.column().kind() == Kind::Date);
+            let shortest = periods.entry(field.key()).or_insert(period);
+            *shortest = period.max(*shortest);
+        }
+        periods.into_iter().map(|(key, period)| GroupBy::new(key, period)).collect()
     }
 }
 
 /// Returns the ordinary aggregate that has the same pitfalls as a call.
-fn function(call: &Expr) -> Option<Function> {
-    let name = match call {
-        Expr::AggregateFunction(it) => it.func.name(),
-        Expr::WindowFunction(it) => it.fun.name(),
-        _ => return None,
-    };
-    Function::named(if name == "median" { "avg" } else { name })
-}
-
-/// Returns a condition as the parameter of an ordinary request, if it is that simple.
-fn parameter(filter: &Expr) -> Option<(String, String)> {
-    let literal = |it: &Expr| {
-        it.as_literal()
-            .filter(|it| !it.is_null() && !it.data_type().is_numeric())
-            .map(ToString::to_string)
-    };
-    let (column, word, value) = match filter {
-        Expr::Not(column) => (column, "exact", "false".to_owned()),
-        Expr::InList(it) if !it.negated => {
-            let values = it.list.iter().map(literal).collect::<Option<Vec<_>>>()?;
-            (&it.expr, "in", values.join(&BETWEEN.to_string()))
-        }
-        Expr::BinaryExpr(it) => {
-            // Texts have another order in SQL.
-            let is_date = it.right.as_literal()?.data_type().is_temporal();
-            let word = match it.op {
-                Operator::Eq => "exact",
-                Operator::NotEq => "differs",
-                Operator::Gt | Operator::GtEq if is_date => "gte",
-                Operator::LtEq if is_date => "lte",
-                Operator::Lt if is_date => "lt",
-                _ => return None,
-            };
-            (&it.left, word, literal(&it.right)?)
-        }
-        _ => return None,
-    };
-    Some((format!("{}__{word}", column.try_as_col()?.name), value))
-}
-
-/// Returns a warning if a finished plan has summed a join that has more rows than either of its sides.
-pub(crate) fn repeating_join(plan: &dyn ExecutionPlan, is_summed: bool) -> Option<Warning> {
-    let count = |name| Some(plan.metrics()?.sum_by_name(name)?.as_usize());
-    let sides = count("input_rows").zip(count("build_input_rows")).filter(|_| is_summed);
-    if let Some((one, other)) = sides
-        && plan.metrics()?.output_rows()? > one.max(other) + unmatched(plan, one.min(other))
-    {
-        return Some(warning(
-            WarningCode::JoinRepeatsRows,
-            "En JOIN ger fler rader än någon av tabellerna har, så belopp kan räknas flera gånger. Saknas ett villkor, som året?",
-            "A join gives more rows than either table has, so amounts may count several times. Is a condition missing, such as the year?",
-        ));
-    }
-    let sums = plan
-        .downcast_ref::<AggregateExec>()
-        .is_some_and(|it| it.aggr_expr().iter().any(|it| it.fun().name() == "sum"));
-    plan.children().into_iter().find_map(|it| repeating_join(&**it, is_summed || sums))
-}
-
-/// Returns how many rows of its smaller side an outer join may add without repeating any.
-fn unmatched(plan: &dyn ExecutionPlan, smaller: usize) -> usize {
-    if plan.downcast_ref::<HashJoinExec>().is_some_and(|it| it.join_type().is_outer()) {
-        smaller
-    } else {
-        0
+pub(crate) fn function(call: &Expr) -> Option<Function> {
+    match call {
+        Expr::AggregateFunction(call) => Some(match call.func.name() {
+            "median" | "percentile_cont" | "stddev" | "var" => Function::Avg,
+            name => Function::named(name).unwrap_or(Function::Min),
+        }),
+        Expr::WindowFunction(call) => Function::named(call.fun.name()),
+        _ => None,
     }
 }
 
-fn warning(code: WarningCode, swedish: &str, english: &str) -> Warning {
-    Warning::from_code(code, Sentence { swedish: swedish.to_owned(), english: english.to_owned() })
-}
-
-fn odd_cells(name: &str, count: usize) -> Warning {
-    warning(WarningCode::OddCellsNull,
-        &format!("Celler i ”{name}” som har en annan typ är NULL ({count} i hela tabellen). Texten finns i ”{name}__text”."),
-        &format!("Cells of another type in “{name}” are NULL ({count} in the whole table). “{name}__text” has their text.")).about(name)
+pub(crate) fn warning(code: WarningCode, swedish: String, english: String) -> Warning {
+    Warning::from_code(code, Sentence { swedish, english })
 }
 
 fn too_many_pairs() -> SqlError {

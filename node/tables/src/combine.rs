@@ -41,7 +41,10 @@ use crate::text::sentence::{Refusal, say};
 
 pub use digest::rows_digest;
 #[doc(hidden)]
-pub use {profile::Profile, repeats::EqualRows};
+pub use {
+    profile::{MonthProfile, Profile},
+    repeats::EqualRows,
+};
 
 /// One file's share of a combined table.
 #[derive(Debug, Clone)]
@@ -81,6 +84,9 @@ pub struct Combined {
     /// For each part, how many of its rows are equal to another.
     #[doc(hidden)]
     pub equal_rows: Vec<EqualRows>,
+    /// The length of the list of equal rows, which only [`combine_with_copies`] writes.
+    #[doc(hidden)]
+    pub copies_bytes: u64,
 }
 
 /// Writes the rows of all parts, in their order, as one stored table.
@@ -95,7 +101,7 @@ pub fn combine(
     combine_on_disk(definition, title, parts, Cursor::new(Vec::new()), out)
 }
 
-/// Like [`combine`], with a temporary file, which takes up to 16 bytes for each row.
+/// Like [`combine`], with a temporary file, which takes up to 20 bytes for each row.
 #[doc(hidden)]
 pub fn combine_on_disk(
     definition: &Definition,
@@ -104,13 +110,27 @@ pub fn combine_on_disk(
     scratch: impl Read + Write + Seek + 'static,
     out: &mut impl Write,
 ) -> Result<Combined, QueryError> {
-    write(
-        definition,
-        title,
-        parts,
-        &Scratch::new(scratch),
-        &mut BufWriter::with_capacity(256 * 1024, out),
-    )
+    let scratch = Scratch::new(scratch);
+    let table = write(definition, title, parts, &scratch, &mut BufWriter::new(out))?;
+    let (equal_rows, _) = repeats::find(parts, &scratch, &mut std::io::sink())?;
+    Ok(Combined { equal_rows, ..table })
+}
+
+/// Like [`combine_on_disk`], and appends the list of equal rows for [`TableFile::with_copies`].
+#[doc(hidden)]
+pub fn combine_with_copies(
+    definition: &Definition,
+    title: &str,
+    parts: &[Part],
+    scratch: impl Read + Write + Seek + 'static,
+    out: &mut impl Write,
+) -> Result<Combined, QueryError> {
+    let scratch = Scratch::new(scratch);
+    let mut out = BufWriter::with_capacity(256 * 1024, out);
+    let table = write(definition, title, parts, &scratch, &mut out)?;
+    let (equal_rows, copies_bytes) = repeats::find(parts, &scratch, &mut out)?;
+    out.flush()?;
+    Ok(Combined { equal_rows, copies_bytes, ..table })
 }
 
 /// Does the work of [`combine`]. It is not generic, so it is optimised with this crate.
@@ -156,9 +176,9 @@ fn write(
     let mut outline = outline(title, &blank);
     outline.rows = merger.rows();
     outline.is_cut = parts.iter().any(|part| !part.table.outline().is_whole());
-    let equal_rows = repeats::count(parts, scratch)?;
+
     merger.finish(&outline)?;
-    Ok(Combined { rows: outline.rows as u64, duplicates, equal_rows })
+    Ok(Combined { rows: outline.rows as u64, duplicates, ..Combined::default() })
 }
 
 /// Returns which parts fit within the limits of a combined table together. The parts that take the

@@ -121,3 +121,13 @@ pub use {
     chart::UNNAMED_MEASURE, privacy::PrivacyCheck, read::collect, read::input::Input,
     read::read_input, store::format::encoder::Encoder,
 };
+
+/// The counts and the periods from which the node derives the basis of a result.
+#[doc(hidden)]
+pub mod basis {
+    pub use crate::query::coverage::{covered, longest_step};
+    pub use crate::query::tally::{
+        Condition, FileTally, Needs, Portion, Repeat, RowTest, Scope, Tally,
+    };
+    pub use crate::text::days::{DayRange, DaySet};
+}

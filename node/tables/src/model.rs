@@ -15,5 +15,6 @@ pub(crate) mod grid;
 pub(crate) mod infer;
 pub mod reserved_columns;
 pub(crate) mod role;
+pub(crate) mod subtotals;
 pub(crate) mod table;
 pub(crate) mod value;

@@ -12,6 +12,7 @@
 pub(crate) mod batch;
 mod columns;
 pub(crate) mod compare;
+pub(crate) mod coverage;
 mod cursor;
 mod doubts;
 mod expression;
@@ -22,6 +23,7 @@ mod request;
 pub mod searchable;
 mod sort;
 mod subset;
+pub(crate) mod tally;
 
 pub use batch::Batch;
 pub(crate) use compare::has_amounts_as_text;

@@ -6,17 +6,24 @@ mod text;
 
 use core::ops::Range;
 
+use chrono::{DateTime, Offset as _};
+use chrono_tz::Europe::Stockholm;
 use serde::{Deserialize, Serialize};
 
 use crate::model::table::Table;
 use crate::model::value::Value;
 use crate::query::batch::renumber;
-use crate::query::{Request, RowSet, group};
+use crate::query::tally::Tally;
+use crate::query::{Request, RowSet, coverage, group};
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
+use crate::text::date::{self, DAY};
+use crate::text::days::{DayRange, DaySet};
+pub use crate::text::order::collation_key;
 use crate::text::sentence::{Refusal, say, trim};
 use crate::text::warning::Warning;
+use crate::write::typed::{LOCAL, ZONED};
 pub use crate::write::typed::{TypedColumn, typed_columns};
 pub use result::ResultBuilder;
 pub use text::{identifier, statement};
@@ -30,8 +37,10 @@ pub type Engine = fn(&str, &[(String, TableFile)]) -> Result<(Table, Report), Sq
 pub struct Report {
     /// Each warning, with the index of its table if it is about one.
     pub warnings: Vec<(Option<usize>, Warning)>,
-    /// Each aggregation of a table, as its index and the parameters of a request for at least its rows.
+    /// Always empty. [`Self::tallies`] replaces it.
     pub requests: Vec<(usize, Vec<(String, String)>)>,
+    /// Each use of a table, after its index.
+    pub tallies: Vec<(usize, Tally)>,
 }
 
 /// Why a query has no result.
@@ -72,6 +81,12 @@ impl From<Refusal> for SqlError {
 /// Returns a query in the normalisation form of cells.
 pub fn normalised(sql: &str) -> String {
     crate::model::grid::normalise(sql).into_owned()
+}
+
+/// Returns the period of a cell, and the seconds of its time of day as it is written.
+pub fn period_of(text: &str, month_first: bool) -> Option<(DayRange, i64)> {
+    let seconds = date::span(text, month_first).map_or(0, |span| span.start.rem_euclid(DAY));
+    Some((DayRange::parse(text, month_first)?, seconds))
 }
 
 /// Returns up to `count` rows of a set, from `first` on.
@@ -132,6 +147,48 @@ impl ColumnReader {
             )
         })
         .unwrap_or_default()
+    }
+
+    /// Returns the time zone that a column's timestamps are written in, judged by a sample. If they have
+    /// no common zone, it reads them as local times from now on. Either way, each keeps its day.
+    pub fn settle_time_zone(&mut self) -> Result<Option<String>, QueryError> {
+        const SAMPLE: usize = 512;
+        if self.column.value_type != ZONED {
+            return Ok(None);
+        }
+        let spans = self.with(|cells| {
+            let codes: Vec<u32> = (0..cells.column.ranked)
+                .step_by(cells.column.ranked as usize / SAMPLE + 1)
+                .collect();
+            cells.map(&codes, |_, text| date::span(text, cells.column.writing.month_first))
+        })?;
+        let spans: Vec<_> = spans.into_iter().flatten().collect();
+        let is_swedish = |span: &date::Span| {
+            DateTime::from_timestamp(span.start - span.offset, 0).is_some_and(|instant| {
+                i64::from(instant.with_timezone(&Stockholm).offset().fix().local_minus_utc())
+                    == span.offset
+            })
+        };
+        let offset = spans.first().map_or(0, |span| span.offset);
+        Ok(if spans.iter().all(is_swedish) {
+            Some(Stockholm.name().to_owned())
+        } else if spans.iter().all(|span| span.offset == offset) {
+            let minutes = offset.abs() / 60;
+            Some(format!(
+                "{}{:02}:{:02}",
+                if offset < 0 { '-' } else { '+' },
+                minutes / 60,
+                minutes % 60
+            ))
+        } else {
+            self.column.value_type = LOCAL;
+            None
+        })
+    }
+
+    /// Returns the whole months of the periods with these codes.
+    pub fn months(&self, codes: &[u32]) -> Result<DaySet, QueryError> {
+        self.with(|cells| coverage::months_of(cells, &Bits::of(cells.len() as usize, codes)))
     }
 
     /// Returns whether a sum of its integers could come near the limit of 64 bits.

@@ -7,6 +7,7 @@
 
 pub(crate) mod bits;
 mod contents;
+pub(crate) mod copies;
 mod error;
 pub(crate) mod field;
 pub(crate) mod format;
@@ -73,18 +74,38 @@ pub struct TableFile {
     layout: Arc<Layout>,
     storage: Arc<dyn Storage>,
     range: Range<u64>,
+    /// Where the storage lists the equal rows of a combined table.
+    copies: Range<u64>,
 }
 
 impl TableFile {
     /// Opens the table that takes this range of the storage. Only its head is read.
     pub fn open(storage: Arc<dyn Storage>, range: Range<u64>) -> io::Result<Self> {
-        Ok(Self { layout: Arc::new(Layout::read(&*storage, range.clone())?), storage, range })
+        Ok(Self {
+            layout: Arc::new(Layout::read(&*storage, range.clone())?),
+            storage,
+            range,
+            copies: 0..0,
+        })
     }
 
     /// Returns the arguments that it was opened with.
     #[doc(hidden)]
     pub fn place(&self) -> (&dyn Storage, Range<u64>) {
         (&*self.storage, self.range.clone())
+    }
+
+    /// Sets the place of the list of equal rows, which follows a combined table in its storage.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_copies(self, copies: Range<u64>) -> Self {
+        Self { copies, ..self }
+    }
+
+    /// Returns the argument of [`Self::with_copies`].
+    #[doc(hidden)]
+    pub fn copies_place(&self) -> Range<u64> {
+        self.copies.clone()
     }
 
     /// Stores a table in memory.
@@ -180,6 +201,14 @@ impl TableFile {
     /// In a combined table, returns the row after the last of each file.
     pub(crate) fn part_ends(&self) -> &[u32] {
         &self.layout.part_ends
+    }
+
+    /// Returns the rows of each file that has any. A table that is not combined has one file.
+    #[doc(hidden)]
+    pub fn part_ranges(&self) -> Vec<Range<u32>> {
+        let whole = [u32::try_from(self.rows()).unwrap_or(u32::MAX)];
+        let ends = if self.part_ends().is_empty() { &whole } else { self.part_ends() };
+        [&0].into_iter().chain(ends).zip(ends).map(|(start, end)| *start..*end).collect()
     }
 
     pub(crate) fn scan(&self) -> Scan<'_> {

@@ -2,6 +2,7 @@
 
 pub(crate) mod bytes;
 pub(crate) mod date;
+pub(crate) mod days;
 pub(crate) mod kind;
 pub(crate) mod number;
 pub(crate) mod order;

@@ -384,10 +384,9 @@ async fn a_sum_over_overlapping_files_has_a_warning() {
     ] {
         let answer = ledgers.get(&format!("rows?{query}")).await;
         let codes: Vec<&str> = answer.header("x-table-warnings").split(", ").collect();
-        assert!(
-            codes.contains(&"duplicates") && codes.contains(&"overlapping-periods"),
-            "{codes:?}"
-        );
+        for code in ["duplicates", "overlapping-periods"] {
+            assert_eq!(codes.contains(&code), !query.contains("Norrby"), "{query}: {codes:?}");
+        }
         assert_eq!(codes.contains(&"may-count-twice"), counts_twice, "{query}");
     }
 }

@@ -16,7 +16,7 @@ use tower::ServiceExt as _;
 use super::fixture::{Node, TOKEN, node, node_at};
 use super::{Answer, get, send, write};
 
-const TOOLS: [&str; 8] = [
+const TOOLS: [&str; 9] = [
     "get_overview",
     "search_datasets",
     "get_dataset",
@@ -24,6 +24,7 @@ const TOOLS: [&str; 8] = [
     "search_specifications",
     "get_specification",
     "query_combined_table",
+    "compare_publishers",
     "query_sql",
 ];
 

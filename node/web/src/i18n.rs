@@ -3,6 +3,7 @@
 pub(super) mod about;
 pub(super) mod admin;
 pub(super) mod audit;
+pub(super) mod basis;
 pub(super) mod council;
 pub(super) mod dataset;
 pub(super) mod errors;

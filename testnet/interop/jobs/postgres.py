@@ -42,6 +42,7 @@ class Postgres:
         url = self.url.replace("postgres@", "dela@")
         self.settings = f'[jobs.databases.gis]\nurl = "{url}"\npassword_file = "../secret"\n'
 
-    def sql(self, *commands: str) -> None:
-        options = ["-XvON_ERROR_STOP=1", *(f"-c{it}" for it in commands)]
-        require(run(self.programs / "psql", self.url, *options, PGCLIENTENCODING="UTF8"))
+    def sql(self, *commands: str) -> str:
+        options = ["-XqAtvON_ERROR_STOP=1", *(f"-c{it}" for it in commands)]
+        output = run(self.programs / "psql", self.url, *options, PGCLIENTENCODING="UTF8")
+        return require(output).stdout

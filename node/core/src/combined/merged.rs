@@ -11,16 +11,17 @@ use std::sync::{Arc, OnceLock};
 
 use blake3::Hash;
 use dela_files::{CheckedFile, ChecksumWriter};
-use dela_tables::TableFile;
+use dela_tables::basis::Tally;
 use dela_tables::combine::{self, EqualRows, Source};
+use dela_tables::{Request, TableFile};
 use serde::{Deserialize, Serialize};
 
 use super::choice::{Choice, Included};
 use super::folder::{Folder, MERGED, SealedFile};
 use super::plan::Plan;
-use super::repeats::Repeats;
+
 use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
-use super::{CombineError, Services, hash_of, warnings};
+use super::{CombineError, Services, coverage, doubts, hash_of};
 use crate::query::specifications::Specification;
 use crate::sandbox::trailer;
 
@@ -39,6 +40,8 @@ struct Trailer {
     parts: Vec<[u8; 32]>,
     /// The duplicate keys and equal rows in each chosen table, or `None` if the table did not fit.
     duplicates: Vec<Option<(u64, EqualRows)>>,
+    /// The length of the list of equal rows, which lies between the table and the trailer.
+    copies_bytes: u64,
 }
 
 /// An open merged table.
@@ -46,6 +49,8 @@ struct Trailer {
 pub(super) struct Merged {
     pub(super) file: SealedFile,
     table: TableFile,
+    /// The tally of all its rows.
+    tally: Tally,
     duplicates: Vec<Option<(u64, EqualRows)>>,
 }
 
@@ -62,7 +67,7 @@ fn rows_hash<'a>(specification: &Specification, all: impl Iterator<Item = &'a In
 /// Returns the key that the merged table of a choice is stored under.
 pub(super) fn key(choice: &Choice) -> Hash {
     let rows = rows_hash(&choice.specification, choice.included.iter());
-    hash_of(&(dela_os::VERSION, &choice.specification.title, rows.as_bytes()))
+    hash_of(&(dela_os::VERSION, super::FORMAT, &choice.specification.title, rows.as_bytes()))
 }
 
 /// Returns whether a stored table has only rows that are in the plan.
@@ -80,11 +85,14 @@ impl Merged {
         Self::of(SealedFile::verify(path)?).ok()
     }
 
-    fn of(file: SealedFile) -> io::Result<Self> {
+    fn of(file: SealedFile) -> Result<Self, CombineError> {
         let opened = CheckedFile::open(file.path())?;
-        let (Trailer { duplicates, .. }, end) = trailer::read(&opened, TRAILER_BYTES_MAX)?;
-        let table = TableFile::open(Arc::new(opened), 0..end)?;
-        Ok(Self { file, table, duplicates })
+        let (Trailer { duplicates, copies_bytes, .. }, end) =
+            trailer::read(&opened, TRAILER_BYTES_MAX)?;
+        let table_end = end.saturating_sub(copies_bytes);
+        let table = TableFile::open(Arc::new(opened), 0..table_end)?.with_copies(table_end..end);
+        let (_, tally) = table.tally(&Request::default())?;
+        Ok(Self { file, table, tally, duplicates })
     }
 
     /// Merges the chosen tables that fit the limits of a stored table.
@@ -102,9 +110,10 @@ impl Merged {
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
         let scratch = tempfile::tempfile_in(draft.path().with_file_name(""))?;
-        let combined = combine::combine_on_disk(definition, title, &parts, scratch, &mut out)?;
+        let combined = combine::combine_with_copies(definition, title, &parts, scratch, &mut out)?;
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let trailer = Trailer {
+            copies_bytes: combined.copies_bytes,
             parts: choice.included.iter().map(|included| included.file.key.into()).collect(),
             duplicates: fits
                 .iter()
@@ -113,7 +122,7 @@ impl Merged {
         };
         trailer::write(&trailer, out)?;
         services.merges.fetch_add(1, Ordering::Relaxed);
-        Ok(Self::of(folder.seal(&draft, &key(choice), MERGED)?)?)
+        Self::of(folder.seal(&draft, &key(choice), MERGED)?)
     }
 
     /// Returns the table with its sources. `choice` must have the table's key.
@@ -144,12 +153,8 @@ impl Merged {
         let mut version = rows_hash(&specification, included.iter()).to_string();
         version.truncate(VERSION_DIGITS);
         let sources: Vec<_> = included.into_iter().map(|one| one.source).collect();
-        let repeats = Repeats::of(&sources);
-        let mut warnings = warnings::about(&sources, &repeats, &missing, &differing);
-        if let Some(message) = &gap_message {
-            warnings::add_to_partial(&mut warnings, message);
-        }
-        CombinedTable {
+        let mut table = CombinedTable {
+            coverage: coverage::of_publishers(&sources),
             specification,
             table: self.table.clone(),
             version,
@@ -158,11 +163,15 @@ impl Merged {
             gaps,
             gap_message,
             skipped,
-            warnings,
-            repeats,
+            differing,
+            warnings: Vec::new(),
+            doubts: Vec::new(),
             file: self.file.clone(),
             sources_json: OnceLock::new(),
-        }
+        };
+        table.doubts = doubts::find(&table.filled());
+        table.warnings = table.basis(self.tally.clone()).warnings;
+        table
     }
 }
 

@@ -374,7 +374,7 @@ fn planned_file(
         issued_at: edition.issued_at,
         content,
         loses_events: schemas.iter().any(|schema| definition.loses_events_of(schema)),
-        key: super::hash_of(&(inputs, &instructions)),
+        key: super::hash_of(&(super::FORMAT, inputs, &instructions)),
         instructions,
     }
 }

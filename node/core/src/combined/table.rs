@@ -3,23 +3,26 @@
 //! Invariant: nothing in it depends on the node or on the time, apart from the files and records
 //! that the node could not get.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use dela_catalogue::municipalities::{self, Municipality};
+use dela_catalogue::organisation::Organisation;
 use dela_files::Draft;
 use dela_protocol::api::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
+use dela_tables::basis::DayRange;
 use dela_tables::combine::{EqualRows, Profile};
 use dela_tables::specification::Report;
-use dela_tables::{PARTIAL_TABLE, Request, Sentence, TableFile, Warning};
+use dela_tables::{PARTIAL_TABLE, Sentence, TableFile, Warning};
 
+use super::doubts::Doubt;
 use super::folder::SealedFile;
-use super::repeats::Repeats;
-use super::warnings::sentence;
+use crate::basis::Coverage;
+use crate::basis::messages::sentence;
 use crate::query::gaps::Gap;
 use crate::query::specifications::{Participant, Specification};
 
@@ -43,9 +46,13 @@ pub struct CombinedTable {
     pub gap_message: Option<Sentence>,
     /// The files and tables that are left out without loss.
     pub skipped: Vec<SkippedFile>,
-    /// The warnings about the whole table. [`Self::warnings_for`] adds those about a query.
+    /// The warnings about the whole table. A query gets those that concern its rows.
     pub warnings: Vec<Warning>,
-    pub(super) repeats: Repeats,
+    /// The days of each publisher.
+    pub(crate) coverage: BTreeMap<String, Coverage>,
+    pub(super) doubts: Vec<Doubt>,
+    /// The skipped files whose cells differ from those of the file that is taken in their place.
+    pub(super) differing: Vec<SkippedFile>,
     pub(super) file: SealedFile,
     pub(super) sources_json: OnceLock<String>,
 }
@@ -211,7 +218,12 @@ pub fn origin(participant: &Participant) -> DataOrigin {
 }
 
 impl IncludedFile {
-    pub(super) fn publisher(&self) -> &str {
+    /// Returns the first and the last day of its rows.
+    pub(super) fn days(&self) -> Option<DayRange> {
+        Some(self.profile.dated.first()?.days.hull(self.profile.dated.last()?.days))
+    }
+
+    pub(crate) fn publisher(&self) -> &str {
         &self.participant.publisher
     }
 
@@ -267,24 +279,25 @@ impl CombinedTable {
     /// Returns the municipalities that have no table in this one. Returns `None` unless at least
     /// half of the participating publishers are municipalities.
     pub fn absent_municipalities(&self) -> Option<Vec<&'static Municipality>> {
-        let included = self.sources.iter().map(|source| source.participant.publisher.as_str());
-        let included: BTreeSet<&str> = included.collect();
+        let included = self.organisations();
         let mut all = included.clone();
-        all.extend(self.missing.iter().map(|missing| missing.participant.publisher.as_str()));
-        let municipal = all.iter().filter(|name| municipalities::of_publisher(name).is_some());
+        all.extend(
+            self.missing.iter().map(|missing| {
+                (&*missing.participant.publisher, &missing.participant.organisation)
+            }),
+        );
+        let municipal = all.values().filter_map(|publisher| publisher.municipal_code());
         if all.is_empty() || municipal.count() * 2 < all.len() {
             return None;
         }
-        let present = included.into_iter().filter_map(municipalities::of_publisher);
-        let present: BTreeSet<&str> = present.map(|municipality| municipality.code).collect();
-        Some(municipalities::all().iter().filter(|it| !present.contains(it.code)).collect())
+        let present: BTreeSet<&str> =
+            included.into_values().filter_map(Organisation::municipal_code).collect();
+        Some(municipalities::all().iter().filter(|known| !present.contains(known.code)).collect())
     }
 
-    /// Returns the warnings about the table, after those about the aggregates of a request. Reads
-    /// the disk.
-    pub fn warnings_for(&self, request: &Request) -> Vec<Warning> {
-        let about_sums = super::sums::warnings(self, request);
-        about_sums.into_iter().chain(self.warnings.iter().cloned()).collect()
+    /// Returns the publishers of the included tables, by their names.
+    pub fn organisations(&self) -> BTreeMap<&str, &Organisation> {
+        self.sources.iter().map(|file| (file.publisher(), &file.participant.organisation)).collect()
     }
 
     /// Returns the fields that name the sources in every result.

@@ -1,173 +1,125 @@
-//! The warnings about a combined table: missing rows, rows that may be there twice, units and licences.
+//! The texts of the warnings about a combined table's rows, missing files and licences.
 //!
 //! Invariant: there is at most one warning of each kind, and it names only a few publishers.
 
 use std::collections::BTreeSet;
 
-use dela_tables::specification::mentioned_units;
-use dela_tables::{Sentence, Warning, WarningCode};
+use dela_tables::basis::Scope;
+use dela_tables::{Warning, WarningCode};
 
-use super::repeats::Repeats;
-use super::table::{Absence, IncludedFile, MissingData, SkippedFile};
+use super::table::{Absence, CombinedTable, SkippedFile};
+use crate::basis::messages::{append, naming, sentence};
+use crate::query::specifications::Participant;
 
-/// How many publishers, files or licences a warning names.
-const NAMED_MAX: usize = 5;
+/// The warnings about some rows, in Swedish and English. `{}` stands for their publishers.
+pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 10] = [
+    (
+        WarningCode::OverlappingPeriods,
+        "Flera filer från {} har liknande rader för samma månader, så rader kan finnas med två gånger.",
+        "Several files from {} have similar rows for the same months, so rows may be included twice.",
+    ),
+    (
+        WarningCode::RepeatedRows,
+        "Samma rader förekommer flera gånger hos {}, och alla är med.",
+        "The same rows occur more than once at {}, and all are included.",
+    ),
+    (
+        WarningCode::SharedRows,
+        "Samma rader verkar finnas hos flera utgivare, och alla är med: {}.",
+        "Several publishers appear to have the same rows, and all are included: {}.",
+    ),
+    (
+        WarningCode::Duplicates,
+        "Rader från {} har samma nyckel som en tidigare rad. Se kolumnen duplicate.",
+        "Rows from {} have the same key as an earlier row. The column duplicate marks them.",
+    ),
+    (
+        WarningCode::SummaryTable,
+        "En tabell från {} verkar vara en sammanställning av andra rader, och båda är med.",
+        "A table from {} appears to be a summary of other rows, and both are included.",
+    ),
+    (
+        WarningCode::OtherUnit,
+        "Tal från {} har en annan enhet och ingår inte i summor.",
+        "Numbers from {} have another unit, and are left out of sums.",
+    ),
+    (
+        WarningCode::UnitDoubtful,
+        "En fil eller beskrivning från {} nämner en annan enhet. Beloppen är inte omräknade.",
+        "A file or description from {} mentions another unit. The amounts are not converted.",
+    ),
+    (
+        WarningCode::UnusualAmounts,
+        "Belopp från {} är mycket större eller mindre än andra, och kan ha en annan enhet.",
+        "Amounts from {} are far larger or smaller than others, and may have another unit.",
+    ),
+    (
+        WarningCode::OppositeSigns,
+        "De flesta belopp i en fil från {} har omvänt tecken mot andra filers. De är inte ändrade.",
+        "Most amounts in a file from {} have the opposite sign to other files. They are not changed.",
+    ),
+    (
+        WarningCode::FileWarnings,
+        "Filer från {} har egna varningar, som visas under deltagare.",
+        "Files from {} have warnings of their own, which the coverage lists.",
+    ),
+];
 
-/// The longest name in a warning. Any member can choose its names.
-const NAME_CHARS_MAX: usize = 100;
+/// The warnings that make a sum too high.
+pub(super) const COUNTING_TWICE: [WarningCode; 5] = [
+    WarningCode::OverlappingPeriods,
+    WarningCode::RepeatedRows,
+    WarningCode::SharedRows,
+    WarningCode::Duplicates,
+    WarningCode::SummaryTable,
+];
 
-pub(super) fn sentence(swedish: impl Into<String>, english: impl Into<String>) -> Sentence {
-    Sentence { swedish: swedish.into(), english: english.into() }
-}
-
-/// Returns a warning about some names, if there are any. `{}` in the texts stands for them.
-pub(super) fn naming<S: AsRef<str>>(
-    code: WarningCode,
-    names: impl IntoIterator<Item = S>,
-    (swedish, english): (&str, &str),
-) -> Option<Warning> {
-    let short = |name: S| name.as_ref().chars().take(NAME_CHARS_MAX).collect::<String>();
-    let names: BTreeSet<String> = names.into_iter().map(short).collect();
-    let first = names.iter().take(NAMED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
-    let (in_swedish, in_english) = match names.len().saturating_sub(NAMED_MAX) {
-        _ if names.is_empty() => return None,
-        0 => (first.clone(), first),
-        more => (format!("{first} och {more} till"), format!("{first} and {more} more")),
-    };
-    let message = sentence(swedish.replace("{}", &in_swedish), english.replace("{}", &in_english));
-    Some(Warning::from_code(code, message))
-}
-
-/// Returns the warnings about a table.
-pub(super) fn about(
-    included: &[IncludedFile],
-    repeats: &Repeats,
-    missing: &[MissingData],
-    differing: &[SkippedFile],
-) -> Vec<Warning> {
-    let differing =
-        differing.iter().map(|file| format!("{} ({})", file.file, file.participant.publisher));
-    let mut warnings = about_absence(missing);
-    warnings.extend([
-        naming(WarningCode::OverlappingPeriods, &repeats.overlapping, (
-            "Flera filer från {} täcker samma dagar, så rader kan finnas med två gånger.",
-            "Several files from {} cover the same days, so rows may be included twice.",
-        )),
-        naming(WarningCode::RepeatedRows, &repeats.repeating, (
-            "Samma rader förekommer flera gånger hos {}, och alla är med.",
-            "The same rows occur more than once at {}, and all are included.",
-        )),
-        naming(WarningCode::SharedRows, &repeats.sharing, (
-            "Samma rader verkar finnas hos flera utgivare, och alla är med: {}.",
-            "Several publishers appear to have the same rows, and all are included: {}.",
-        )),
-        naming(WarningCode::Duplicates, &repeats.duplicated, (
-            "Rader från {} har samma nyckel som en tidigare rad. Se kolumnen duplicate.",
-            "Rows from {} have the same key as an earlier row. The column duplicate marks them.",
-        )),
-        naming(WarningCode::RepresentationsDiffer, differing, (
-            "{} är utelämnad som ett annat format av en fil, men innehållet skiljer sig.",
-            "{} is left out as another format of an included file, but their cells differ.",
-        )),
-    ].into_iter().flatten());
-    warnings.extend(about_units(included).into_iter().flatten());
-    warnings.extend(about_files(included));
-    warnings.extend(about_licences(included));
-    warnings
-}
-
-/// Adds a sentence to the warning that the table is partial, which is created if there is none.
-pub(super) fn add_to_partial(warnings: &mut Vec<Warning>, more: &Sentence) {
-    let place = warnings.iter().position(|warning| warning.is(WarningCode::Partial));
-    let first = place.map_or_else(
-        || sentence("Tabellen är ofullständig.", "The table is partial."),
-        |place| warnings.remove(place).message,
-    );
+pub(super) fn may_count_twice() -> Warning {
     let message = sentence(
-        format!("{} {}", first.swedish, more.swedish),
-        format!("{} {}", first.english, more.english),
+        "Resultatet omfattar rader som kan finnas med två gånger, så summor och antal kan vara \
+         för höga. Gruppera efter source_file eller duplicate för att kontrollera det.",
+        "The result covers rows that may be included twice, so sums and counts may be too \
+         high. Group by source_file or duplicate to check.",
     );
-    warnings.insert(0, Warning::from_code(WarningCode::Partial, message));
+    Warning::from_code(WarningCode::MayCountTwice, message)
 }
 
-/// Returns the warnings about amounts that have another unit, or may have one.
-fn about_units(included: &[IncludedFile]) -> [Option<Warning>; 3] {
-    /// Öre are a hundred times kronor, so this leaves a margin.
-    const RATIO_MAX: f64 = 50.0;
-    let publishers = |test: &dyn Fn(&IncludedFile) -> bool| -> Vec<&str> {
-        included.iter().filter(|file| test(file)).map(IncludedFile::publisher).collect()
-    };
-    let warns =
-        |file: &IncludedFile, code| file.report.warnings.iter().any(|warning| warning.is(code));
-    let is_contradicted = |file: &IncludedFile| {
-        file.profile.assumed_unit.as_ref().is_some_and(|assumed| {
-            mentioned_units(&file.file).union(&file.participant.units).any(|unit| unit != assumed)
-        })
-    };
-    let median = |file: &IncludedFile| file.profile.median.filter(|_| file.has_transactions());
-    let mut medians: Vec<f64> = included.iter().filter_map(median).collect();
-    medians.sort_by(f64::total_cmp);
-    // Of two files that differ, either may be the wrong one.
-    let usual =
-        &medians[medians.len().saturating_sub(1) / 2..medians.len().min(medians.len() / 2 + 1)];
-    let is_far = |own: f64| usual.iter().any(|other| (own / other).max(other / own) > RATIO_MAX);
-    let is_unusual = |file: &IncludedFile| {
-        file.profile.assumed_unit.is_some() && median(file).is_some_and(is_far)
-    };
-    [
-        naming(
-            WarningCode::OtherUnit,
-            publishers(&|file| warns(file, WarningCode::OtherUnit)),
-            (
-                "Tal från {} har en annan enhet och ingår inte i summor.",
-                "Numbers from {} have another unit, and are left out of sums.",
-            ),
-        ),
-        naming(
-            WarningCode::UnitDoubtful,
-            publishers(&|file| warns(file, WarningCode::UnitDoubtful) || is_contradicted(file)),
-            (
-                "En fil eller beskrivning från {} nämner en annan enhet. Beloppen är inte omräknade.",
-                "A file or description from {} mentions another unit. The amounts are not converted.",
-            ),
-        ),
-        naming(
-            WarningCode::UnusualAmounts,
-            publishers(&is_unusual),
-            (
-                "Belopp från {} är mycket större eller mindre än andra, och kan ha en annan enhet.",
-                "Amounts from {} are far larger or smaller than others, and may have another unit.",
-            ),
-        ),
-    ]
-}
-
-fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
-    let publishers = |is_partial: bool| {
-        let some = missing.iter().filter(move |absent| absent.reason.makes_partial() == is_partial);
-        some.filter(|absent| absent.reason != Absence::LinkedOnly)
+/// Returns the warnings about missing files. A partial table is partial for every query.
+pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning> {
+    let publishers = |test: fn(Absence) -> bool| {
+        table
+            .missing
+            .iter()
+            .filter(move |absent| test(absent.reason))
             .map(|absent| &absent.participant.publisher)
     };
-    let partial = naming(
+    let selected = |test| publishers(test).filter(|name| scope.admits(name));
+    let mut partial = naming(
         WarningCode::Partial,
-        publishers(true),
+        publishers(Absence::makes_partial),
         (
             "Tabellen är ofullständig: rader från {} saknas.",
             "The table is partial: rows from {} are missing.",
         ),
     );
+    if let Some(gaps) = &table.gap_message {
+        let message = sentence("Tabellen är ofullständig.", "The table is partial.");
+        append(
+            &mut partial.get_or_insert(Warning::from_code(WarningCode::Partial, message)).message,
+            gaps,
+        );
+    }
     let not_shared = naming(
         WarningCode::NotShared,
-        publishers(false),
+        selected(|reason| matches!(reason, Absence::NoFile | Absence::NotPublic)),
         (
             "Datamängder från {} har ingen öppen tabell och är därför inte med.",
             "Datasets from {} share no public table, so they are not included.",
         ),
     );
-    let linked = missing.iter().filter(|absent| absent.reason == Absence::LinkedOnly);
     let linked = naming(
         WarningCode::LinkedOnly,
-        linked.map(|absent| &absent.participant.publisher),
+        selected(|reason| reason == Absence::LinkedOnly),
         (
             "Vissa tabeller från {} är bara länkade, så rader kan saknas.",
             "Some tables from {} are only linked, so rows may be missing.",
@@ -176,23 +128,23 @@ fn about_absence(missing: &[MissingData]) -> Vec<Warning> {
     partial.into_iter().chain(not_shared).chain(linked).collect()
 }
 
-/// Returns a warning if a file's own warnings can affect results, such as a guessed header.
-fn about_files(included: &[IncludedFile]) -> Option<Warning> {
-    const HARMLESS: [WarningCode; 3] =
-        [WarningCode::DuplicateKey, WarningCode::PatternsNotApplied, WarningCode::TimesLeftOut];
-    let is_serious = |warning: &Warning| !warning.is_any_of(&HARMLESS);
-    let doubtful = included.iter().filter(|source| source.report.warnings.iter().any(is_serious));
-    let texts = (
-        "Filer från {} har egna varningar, som visas under deltagare.",
-        "Files from {} have warnings of their own, which the coverage lists.",
-    );
-    naming(WarningCode::FileWarnings, doubtful.map(|source| &source.participant.publisher), texts)
+/// Returns a warning if a dataset whose rows are met has other cells in another format.
+pub(super) fn about_formats(differing: &[SkippedFile], met: &[&Participant]) -> Option<Warning> {
+    let own =
+        differing.iter().filter(|file| met.iter().any(|one| one.named == file.participant.named));
+    naming(
+        WarningCode::RepresentationsDiffer,
+        own.map(|file| format!("{} ({})", file.file, file.participant.publisher)),
+        (
+            "{} är utelämnad som ett annat format av en fil, men innehållet skiljer sig.",
+            "{} is left out as another format of an included file, but their cells differ.",
+        ),
+    )
 }
 
-fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
-    let participants = || included.iter().map(|one| &one.participant);
+pub(super) fn about_licences(met: &[&Participant]) -> Vec<Warning> {
     let licences: BTreeSet<&String> =
-        participants().flat_map(|participant| &participant.licences).collect();
+        met.iter().flat_map(|participant| &participant.licences).collect();
     let several = naming(
         WarningCode::SeveralLicences,
         licences.iter().filter(|_| licences.len() > 1),
@@ -201,7 +153,8 @@ fn about_licences(included: &[IncludedFile]) -> Vec<Warning> {
             "The rows have different licences: {}. Each row has the licence of its dataset.",
         ),
     );
-    let unlicensed = participants()
+    let unlicensed = met
+        .iter()
         .filter(|participant| participant.licences.is_empty())
         .map(|participant| &participant.publisher);
     let none = naming(

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
 use dela_catalogue::export::renaming::Renaming;
+use dela_catalogue::organisation::Organisation;
 use dela_os::clock::now;
 use dela_protocol::CodecError;
 use dela_protocol::agency::profile_iri;
@@ -98,6 +99,13 @@ impl Index {
     pub(super) fn agency_name(&self, agency: &AgencyId) -> Result<String, IndexError> {
         self.catalogue(agency)?;
         Ok(self.profile(agency)?.name)
+    }
+
+    /// Identifies an agency by its profile.
+    pub(crate) fn organisation(&self, agency: &AgencyId) -> Result<Organisation, IndexError> {
+        let profile = self.profile(agency)?;
+        let number = self.profile_number(agency)?;
+        Ok(Organisation::identify(&profile.name, number.as_deref(), profile.agent_type.as_deref()))
     }
 
     /// Returns the ten digits of the organisation number in an agency's profile.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::municipalities;
+use dela_catalogue::organisation::Organisation;
 use dela_os::clock::now;
 use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
 use dela_protocol::campaign::CampaignBody;
@@ -101,12 +102,12 @@ impl Index {
 
     /// Returns the running campaigns that concern this node's agency.
     pub fn campaigns_for_own(&self) -> Result<Vec<CampaignSummary>, IndexError> {
-        let name = self.profile(&self.own())?.name;
+        let own = self.organisation(&self.own())?;
         let today = Day::of(now()).to_string();
         Ok(self
             .campaigns()?
             .into_iter()
-            .filter(|campaign| campaign.deadline >= today && concerns(campaign, &name))
+            .filter(|campaign| campaign.deadline >= today && concerns(campaign, &own))
             .collect())
     }
 
@@ -150,25 +151,30 @@ impl Index {
             joined.extend(self.joined_party(participant, specification, &members)?);
         }
         // An organisation's own dataset comes before another's claim to publish for it.
-        joined.sort_by_key(|party| (party.via.is_some(), party.since.clone()));
+        joined.sort_by_key(|(party, _)| (party.via.is_some(), party.since.clone()));
 
         // Each organisation is listed once: as joined, else as missing, else as outside.
         let mut listed = BTreeSet::new();
-        let mut list_once = |party: &CampaignParty| {
-            concerns(&campaign, &party.name) && listed.insert(key(party).to_owned())
+        let mut list_once = |(party, organisation): (CampaignParty, Organisation)| {
+            (concerns(&campaign, &organisation) && listed.insert(organisation.key)).then_some(party)
         };
-        joined.retain(&mut list_once);
+        let mut joined: Vec<_> = joined.into_iter().filter_map(&mut list_once).collect();
         joined.sort_by_cached_key(|party| (Reverse(party.since.clone()), party.name.clone()));
 
         let mut progress = CampaignProgress::default();
         progress.joined = joined;
-        progress.missing =
-            members.iter().map(|member| party(&member.name)).filter(list_once).collect();
+        for member in &members {
+            let organisation = self.organisation(&member.id)?;
+            progress.missing.extend(list_once((
+                party(&member.name, organisation.municipal_code()),
+                organisation,
+            )));
+        }
         if campaign.municipalities {
             progress.outside = municipalities::all()
                 .iter()
                 .filter(|municipality| !listed.contains(municipality.code))
-                .map(|municipality| party(municipality.name))
+                .map(|municipality| party(municipality.name, Some(municipality.code)))
                 .collect();
         }
         progress.campaign = campaign;
@@ -181,11 +187,12 @@ impl Index {
         participant: &Participant,
         specification: EntityId,
         members: &[Member],
-    ) -> Result<Option<CampaignParty>, IndexError> {
+    ) -> Result<Option<(CampaignParty, Organisation)>, IndexError> {
         let Some(record) = self.parts.reader.newest(&participant.named.dataset)? else {
             return Ok(None);
         };
-        let is_hosted = is_hosted(participant, members);
+        let signer = self.organisation(&participant.named.agency)?;
+        let is_hosted = is_hosted(participant, &signer, members);
         let mut since = Month::of(record.issued_at().min(now()));
         if !is_hosted {
             // An edit replaces the record, so the signed summaries may show an earlier month.
@@ -197,39 +204,37 @@ impl Index {
                 since = since.min(month);
             }
         }
-        let mut joined =
-            party(if is_hosted { &participant.publisher } else { &participant.agency_name });
+        let name = if is_hosted { &participant.publisher } else { &participant.agency_name };
+        let organisation = match members.iter().find(|member| member.name == *name) {
+            _ if !is_hosted => signer,
+            Some(member) => self.organisation(&member.id)?,
+            None => participant.organisation.clone(),
+        };
+        let mut joined = party(name, organisation.municipal_code());
         joined.since = Some(since.to_string());
         joined.dataset = Some(record.entity().to_string());
         joined.via = is_hosted.then(|| participant.agency_name.clone());
-        Ok(Some(joined))
+        Ok(Some((joined, organisation)))
     }
 }
 
-/// Returns whether a member publishes this dataset for a municipality or for another member.
-fn is_hosted(participant: &Participant, members: &[Member]) -> bool {
-    let Participant { publisher, agency_name, .. } = participant;
-    if publisher == agency_name {
-        return false;
-    }
-    let is_known = municipalities::is_named_as_one(publisher)
+/// Returns whether a member publishes this dataset for another organisation. A publisher about which
+/// nothing is known is taken to be a part of the member.
+fn is_hosted(participant: &Participant, signer: &Organisation, members: &[Member]) -> bool {
+    let Participant { publisher, agency_name, organisation, .. } = participant;
+    let is_known = organisation.area.is_some()
+        || organisation.is_other_body && signer.area.is_some()
         || members.iter().any(|member| member.name == *publisher);
-    is_known && key(&party(publisher)) != key(&party(agency_name))
+    is_known && publisher != agency_name && organisation.key != signer.key
 }
 
-fn concerns(campaign: &CampaignSummary, name: &str) -> bool {
-    !campaign.municipalities || municipalities::is_named_as_one(name)
+fn concerns(campaign: &CampaignSummary, organisation: &Organisation) -> bool {
+    !campaign.municipalities || organisation.is_municipality()
 }
 
-fn party(name: &str) -> CampaignParty {
+fn party(name: &str, municipal_code: Option<&str>) -> CampaignParty {
     let mut party = CampaignParty::default();
     party.name = printable(name, 200);
-    party.municipality =
-        municipalities::of_publisher(name).map(|municipality| municipality.code.to_owned());
+    party.municipality = municipal_code.map(str::to_owned);
     party
-}
-
-/// Identifies an organisation, so that a municipality and its departments count once.
-fn key(party: &CampaignParty) -> &str {
-    party.municipality.as_ref().unwrap_or(&party.name)
 }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_catalogue::language::Language;
-use dela_catalogue::{municipalities, vocabulary};
+use dela_catalogue::vocabulary;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{NoteSummary, SubjectKind};
 use dela_protocol::id::AgencyId;
@@ -84,7 +84,7 @@ impl Index {
 
     fn peer_group(&self, agency: &AgencyId) -> Result<Option<PeerGroup>, IndexError> {
         let profile = self.profile(agency)?;
-        Ok(if municipalities::is_named_as_one(&profile.name) {
+        Ok(if self.organisation(agency)?.is_municipality() {
             Some(PeerGroup::Municipalities)
         } else {
             profile.agent_type.map(PeerGroup::OfType)

@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use dela_catalogue::organisation::Organisation;
 use dela_catalogue::vocabulary;
 use dela_protocol::api::SpecificationSummary;
 use dela_protocol::dcat::{Resource, Text, term};
@@ -120,6 +121,8 @@ pub struct Participant {
     pub publisher: String,
     /// The IRI of its publisher.
     pub publisher_iri: Option<String>,
+    /// The identity of its publisher.
+    pub organisation: Organisation,
     /// Its titles.
     pub title: Vec<Text>,
     /// The keys of its licences, such as `CC0-1.0`.
@@ -250,6 +253,7 @@ impl Index {
             let named = DatasetKey { agency, dataset };
             participants.push(participant(named, agency_name, Resource::of(&description)));
         }
+        unify_names(&mut participants);
         participants.sort_by(|a, b| (&a.publisher, a.named).cmp(&(&b.publisher, b.named)));
         Ok(participants)
     }
@@ -322,6 +326,9 @@ fn participant(named: DatasetKey, agency_name: String, resource: Resource) -> Pa
     let (publisher, publisher_iri) = name.unwrap_or_else(|| {
         (agency_name.clone(), resource.publisher.iter().find_map(|agent| agent.iri.clone()))
     });
+    let agent = resource.publisher.iter().find(|agent| agent.iri == publisher_iri);
+    let kind = agent.and_then(|agent| agent.agent_type.first()).map(String::as_str);
+    let organisation = Organisation::identify(&publisher, publisher_iri.as_deref(), kind);
     let texts = resource.title.iter().chain(&resource.description);
     let units =
         texts.flat_map(|it| dela_tables::specification::mentioned_units(&it.text)).collect();
@@ -334,11 +341,26 @@ fn participant(named: DatasetKey, agency_name: String, resource: Resource) -> Pa
         named,
         agency_name,
         publisher,
+        organisation,
         publisher_iri,
         title: resource.title,
         licences,
         units,
         links,
+    }
+}
+
+/// Gives an organisation one name in all datasets that one agency signs for it, so that its rows are
+/// one group. A department keeps its name, and no agency can rename another's publisher.
+fn unify_names(participants: &mut [Participant]) {
+    participants
+        .sort_by_cached_key(|one| (one.publisher != one.agency_name, one.publisher.clone()));
+    let mut names = std::collections::BTreeMap::new();
+    for one in participants.iter_mut().filter(|one| !one.organisation.is_department) {
+        let name = names
+            .entry((one.named.agency, one.organisation.key.clone()))
+            .or_insert_with(|| one.publisher.clone());
+        one.publisher.clone_from(name);
     }
 }
 

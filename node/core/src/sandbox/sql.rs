@@ -54,8 +54,8 @@ pub enum SqlFailure {
 #[derive(Debug, Serialize, Deserialize)]
 struct Task {
     sql: String,
-    /// The name of each table, and its place in its file.
-    tables: Vec<(String, Range<u64>)>,
+    /// The name of each table, and the places of its rows and its list of equal rows in its file.
+    tables: Vec<(String, Range<u64>, Range<u64>)>,
     memory_bytes: u64,
     processor_seconds: u64,
 }
@@ -78,8 +78,8 @@ fn serve(engine: Engine) -> io::Result<()> {
     let Task { sql, tables, memory_bytes, processor_seconds } =
         serde_json::from_reader(io::stdin().lock())?;
     confine(Limits { memory_bytes, processor_seconds })?;
-    let open = |((name, range), file)| {
-        Ok((name, TableFile::open(Arc::<CheckedFile>::clone(file), range)?))
+    let open = |((name, range, copies), file)| {
+        Ok((name, TableFile::open(Arc::<CheckedFile>::clone(file), range)?.with_copies(copies)))
     };
     let result =
         engine(&sql, &tables.into_iter().zip(&files).map(open).collect::<io::Result<Vec<_>>>()?);
@@ -121,7 +121,10 @@ impl Sandbox {
                 .stdout(Stdio::piped())
                 .stderr(Stdio::piped())
                 .spawn()?;
-        let places = tables.iter().map(|(name, table)| (name.clone(), table.place().1)).collect();
+        let places = tables
+            .iter()
+            .map(|(name, table)| (name.clone(), table.place().1, table.copies_place()))
+            .collect();
         let task = Task { sql: sql.to_owned(), tables: places, memory_bytes, processor_seconds };
         let (stdout, mut output) = (child.stdout.take(), Vec::new());
         let exchange = async {

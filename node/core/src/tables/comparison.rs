@@ -1,29 +1,77 @@
 //! Compares the publishers of a combined table: in total, per inhabitant, by share or by change.
 //!
-//! Invariant: a figure that lacks its population, or the same months of the earlier period, is absent
+//! Invariant: a figure that lacks its population, or the same days of the year before, is absent
 //! rather than estimated.
 
+mod change;
+mod inhabitants;
+
+use dela_tables::basis::DaySet;
+use dela_tables::schema::Summing;
+use dela_tables::specification::PopulationTable;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
-    Aggregate, Comparison, Field, Filter, Function, GroupBy, QueryError, Request, Warning,
-    plain_cell,
+    Aggregate, Field, Function, GroupBy, QueryError, Refusal, Request, TableFile, Warning,
+    WarningCode, plain_cell,
 };
 
 use super::population::Population;
+use crate::basis::Basis;
+use crate::basis::messages::{naming, sentence};
 use crate::combined::CombinedTable;
-use crate::combined::periods::{Periods, Span, month_text};
 
 /// What a measure is related to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Basis {
+pub enum ComparedAs {
     /// Nothing.
     Total,
     /// The publisher's inhabitants.
     PerInhabitant,
     /// The sum of all publishers, in per cent.
     Share,
-    /// The same months of the year before, in per cent.
+    /// The same days of the year before, in per cent.
     Change,
+}
+
+impl ComparedAs {
+    /// Each choice, after its name in requests.
+    pub const NAMED: [(&str, Self); 4] = [
+        ("total", Self::Total),
+        ("per-inhabitant", Self::PerInhabitant),
+        ("share", Self::Share),
+        ("change", Self::Change),
+    ];
+
+    /// Returns whether it means anything for a function. A mean has no share, for example.
+    const fn suits(self, function: Function) -> bool {
+        match self {
+            Self::Total | Self::Change => true,
+            Self::PerInhabitant => {
+                matches!(function, Function::Sum | Function::Count | Function::Distinct)
+            }
+            Self::Share => matches!(function, Function::Sum | Function::Count),
+        }
+    }
+}
+
+/// How publishers are to be compared.
+#[derive(Debug, Clone)]
+pub struct Method {
+    /// What the measure is related to.
+    pub compared_as: ComparedAs,
+    /// The publisher whose size the others must have.
+    pub similar_to: Option<String>,
+    /// The choice of the population table, its column and its rows.
+    pub chosen: PopulationTable,
+    /// That table, if it is needed and available.
+    pub population: Option<TableFile>,
+}
+
+impl Method {
+    /// Returns whether it needs the numbers of inhabitants.
+    pub fn needs_population(&self) -> bool {
+        self.compared_as == ComparedAs::PerInhabitant || self.similar_to.is_some()
+    }
 }
 
 /// The figure of one publisher.
@@ -33,7 +81,9 @@ pub struct Figure {
     pub publisher: String,
     /// The cell of the measure.
     pub cell: String,
-    /// The measure in relation to its basis.
+    /// The measure as a number.
+    pub total: Option<f64>,
+    /// The measure as it is compared.
     pub value: Option<f64>,
     /// The number of its matching rows.
     pub rows: u64,
@@ -46,26 +96,25 @@ pub struct Figures {
     pub all: Vec<Figure>,
     /// The column of the measure.
     pub field: Option<Field>,
-    /// The rows that a filter could not compare.
-    pub left_out: usize,
-    /// The warnings about all rows that the figures rest on.
-    pub warnings: Vec<Warning>,
-    /// The months of each publisher.
-    pub periods: Periods,
-    /// For a change: the earlier period and the later one.
-    pub compared: Option<[Span; 2]>,
+    /// The rows and days that the figures rest on, with all warnings.
+    pub basis: Basis,
+    /// The inhabitants, if the method needs them.
+    pub population: Population,
+    /// For a change: the earlier days and the later ones.
+    pub compared: Option<[DaySet; 2]>,
 }
 
-impl Basis {
-    /// Returns whether it means anything for a function. A mean has no share, for example.
-    pub const fn suits(self, function: Function) -> bool {
-        match self {
-            Self::Total | Self::Change => true,
-            Self::PerInhabitant => {
-                matches!(function, Function::Sum | Function::Count | Function::Distinct)
-            }
-            Self::Share => matches!(function, Function::Sum | Function::Count),
-        }
+fn refused(swedish: &str, english: &str) -> QueryError {
+    QueryError::Refused(Refusal { message: sentence(swedish, english), hint: None })
+}
+
+/// Returns the sum of the main amount if the rows have periods, and otherwise the number of rows.
+pub fn default_measure(source: &CombinedTable) -> Aggregate {
+    let is_dated = source.coverage.values().any(|own| !own.days.is_empty());
+    let mut terms = source.specification.definition.columns.iter();
+    match terms.find(|term| is_dated && term.meaning.summing == Summing::Always) {
+        Some(term) => Aggregate::new(&*term.name, Function::Sum),
+        None => Aggregate::new("", Function::Count),
     }
 }
 
@@ -75,108 +124,103 @@ impl Figures {
         source: &CombinedTable,
         request: &Request,
         measure: &Aggregate,
-        basis: Basis,
-        population: &Population,
+        method: &Method,
     ) -> Result<Self, QueryError> {
-        if basis == Basis::Change
-            && let Some(figures) = Self::change(source, request, measure)?
-        {
-            return Ok(figures);
+        if !method.compared_as.suits(measure.function) {
+            return Err(refused(
+                "Det här måttet kan inte visas så. Välj en summa eller ett antal.",
+                "This measure cannot be shown that way. Choose a sum or a count.",
+            ));
         }
-        let mut figures = Self::totals(source, request.clone(), measure)?;
-        let sum: f64 = figures.all.iter().filter_map(|it| it.value).sum();
-        for figure in &mut figures.all {
-            figure.value = figure.value.and_then(|value| match basis {
-                Basis::Total => Some(value),
-                Basis::PerInhabitant => {
-                    Some(value / population.inhabitants.get(&figure.publisher)?)
-                }
-                Basis::Share => Some(100.0 * value / sum).filter(|it| it.is_finite()),
-                Basis::Change => None,
-            });
+        let mut request = request.clone();
+        request.groups = vec![GroupBy::new(PUBLISHER, None)];
+        request.aggregates = vec![measure.clone(), Aggregate::new("", Function::Count)];
+        request.query.after = 0;
+        request.query.limit = usize::MAX;
+        request.query.sort = None;
+        request.query.columns.clear();
+        let mut figures = Self::totals(source, &request)?;
+        match method.compared_as {
+            ComparedAs::Change => figures = figures.into_change(source, &request)?,
+            ComparedAs::Share => figures.divide_by_sum(),
+            ComparedAs::Total | ComparedAs::PerInhabitant => {}
+        }
+        if method.needs_population() {
+            figures = figures.with_population(source, request, method)?;
+        }
+        if let Some(name) = &method.similar_to {
+            let similar = figures.population.similar_to(name);
+            let is_kept = |publisher: &str| publisher == name || similar.contains(publisher);
+            figures.all.retain(|figure| is_kept(&figure.publisher));
+            figures.basis.publishers.retain(|own| own.publisher.as_deref().is_some_and(is_kept));
         }
         Ok(figures)
     }
 
-    fn totals(
-        source: &CombinedTable,
-        mut request: Request,
-        measure: &Aggregate,
-    ) -> Result<Self, QueryError> {
-        let count = Aggregate::new("", Function::Count);
-        request.groups = vec![GroupBy::new(PUBLISHER, None)];
-        request.aggregates = vec![measure.clone(), count.clone()];
-        (request.query.after, request.query.limit, request.query.sort) = (0, usize::MAX, None);
-        let (mut cursor, mut all) = (source.table.run(&request)?, Vec::new());
+    /// Puts the largest figure first.
+    pub fn sort_by_size(&mut self) {
+        let size = |figure: &Figure| figure.value.unwrap_or(f64::NEG_INFINITY);
+        self.all.sort_by(|one, other| size(other).total_cmp(&size(one)));
+    }
+
+    /// Runs a request for the publisher, the measure and the number of rows.
+    fn totals(source: &CombinedTable, request: &Request) -> Result<Self, QueryError> {
+        let (mut cursor, tally) = source.table.run_tallied(request)?;
+        let mut all = Vec::new();
         while let Some(batch) = cursor.next_batch()? {
-            let [Some(names), Some(values), Some(rows)] =
-                [PUBLISHER, &measure.key(), &count.key()].map(|key| batch.table().column(key))
-            else {
+            let ([names, values, rows] | [names, values @ rows]) = batch.table().columns() else {
                 break;
             };
-            all.extend((0..batch.table().rows()).map(|row| Figure {
-                publisher: names.value(row).to_owned(),
-                cell: values.value(row).to_owned(),
-                value:
-                    plain_cell(values, values.value(row)).trim_end_matches(['%', ' ']).parse().ok(),
-                rows: rows.value(row).parse().unwrap_or_default(),
+            all.extend((0..batch.table().rows()).map(|row| {
+                let total =
+                    plain_cell(values, values.value(row)).trim_end_matches(['%', ' ']).parse().ok();
+                Figure {
+                    publisher: names.value(row).to_owned(),
+                    cell: values.value(row).to_owned(),
+                    total,
+                    value: total,
+                    rows: rows.value(row).parse().unwrap_or_default(),
+                }
             }));
         }
+        let mut basis = source.basis(tally);
+        basis.warnings.splice(..0, cursor.warnings().iter().cloned());
         Ok(Self {
             all,
-            field: cursor.fields().iter().find(|it| it.aggregate() == Some(measure)).cloned(),
-            left_out: cursor.left_out(),
-            warnings: [cursor.warnings(), &source.warnings_for(&request)].concat(),
-            periods: Periods::of(source, &request),
+            field: cursor.fields().get(1).cloned(),
+            basis,
+            population: Population::default(),
             compared: None,
         })
     }
 
-    /// Compares the selected months with those a year earlier. Of more than twelve, it takes those of the
-    /// last calendar year. Returns `None` if no row has a date.
-    fn change(
-        source: &CombinedTable,
-        request: &Request,
-        measure: &Aggregate,
-    ) -> Result<Option<Self>, QueryError> {
-        let extent = Periods::of(source, request).extent().filter(|it| it.1 >= 24);
-        let Some(((time, _), (first, last))) =
-            source.specification.definition.event_columns().zip(extent)
-        else {
-            return Ok(None);
-        };
-        let first = if last - first < 12 { first } else { last - last % 12 };
-        let compared = [(first - 12, last - 12), (first, last)];
-        let [earlier, later] = compared.map(|(first, last)| {
-            let mut request = request.clone();
-            request
-                .query
-                .filters
-                .retain(|it| source.table.field(&it.column).map(Field::key) != Some(time));
-            for (comparison, month) in [(Comparison::Greater, first), (Comparison::Less, last)] {
-                request.query.filters.push(Filter {
-                    column: time.to_owned(),
-                    comparison,
-                    value: month_text(month),
-                });
+    fn warn(&mut self, warnings: impl IntoIterator<Item = Warning>) {
+        for warning in warnings {
+            if !self.basis.warnings.contains(&warning) {
+                self.basis.warnings.push(warning);
             }
-            Self::totals(source, request, measure)
-        });
-        let (mut earlier, mut later) = (earlier?, later?);
-        for figure in &mut later.all {
-            let before = earlier
-                .all
-                .iter()
-                .find(|it| it.publisher == figure.publisher)
-                .and_then(|it| it.value);
-            let before = before.filter(|it| {
-                *it > 0.0 && later.periods.repeats(&earlier.periods, 12, &figure.publisher)
-            });
-            figure.value =
-                figure.value.zip(before).map(|(now, before)| 100.0 * (now - before) / before);
         }
-        earlier.warnings.retain(|it| !later.warnings.contains(it));
-        later.warnings.append(&mut earlier.warnings);
-        Ok(Some(Self { compared: Some(compared), ..later }))
+    }
+
+    fn divide_by_sum(&mut self) {
+        let sum: f64 = self.all.iter().filter_map(|figure| figure.total).sum();
+        let opposite =
+            self.all.iter().filter(|figure| figure.total.is_some_and(|total| total * sum < 0.0));
+        let warning = naming(
+            WarningCode::OppositeSigns,
+            opposite.map(|figure| &figure.publisher),
+            (
+                "Summan för {} har omvänt tecken, så andelar kan inte beräknas.",
+                "The sum for {} has the opposite sign, so there are no shares.",
+            ),
+        );
+        for figure in &mut self.all {
+            figure.value = figure
+                .total
+                .map(|total| 100.0 * total / sum)
+                .filter(|share| share.is_finite() && warning.is_none());
+        }
+        let absent = self.basis.absent.take();
+        self.warn(warning.into_iter().chain(absent));
     }
 }

@@ -4,12 +4,14 @@ use super::sql::SqlOrigin;
 use core::ops::Deref;
 use std::sync::Arc;
 
+use dela_tables::basis::Tally;
 use dela_tables::{
     Aggregate, Cursor, Function, QueryError, Request, TableFile, Warning, WarningCode,
 };
 use serde_json::json;
 
 use super::TableError;
+use crate::basis::Basis;
 use crate::combined::{Absence, CombinedTable};
 use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::gaps::GapReason;
@@ -41,14 +43,14 @@ pub struct OpenTable {
 pub struct Rows {
     /// The rows or groups, with the warnings about the table and the aggregates.
     pub cursor: Cursor,
-    /// The warnings about the sources of a combined table, such as missing publishers.
-    pub source_warnings: Vec<Warning>,
+    /// The rows that it rests on, with the warnings about them and their sources.
+    pub basis: Basis,
 }
 
 impl Rows {
     /// Returns all warnings about the result.
     pub fn warnings(&self) -> Vec<Warning> {
-        [&self.source_warnings, self.cursor.warnings()].concat()
+        [&self.basis.warnings, self.cursor.warnings()].concat()
     }
 }
 
@@ -119,39 +121,44 @@ impl OpenTable {
 
     /// Filters, sorts, groups and aggregates the rows. It reads the disk.
     pub fn query(&self, request: &Request) -> Result<Rows, QueryError> {
-        Ok(Rows { cursor: self.file.run(request)?, source_warnings: self.source_warnings(request) })
+        if !self.is_tallied(request) {
+            return Ok(Rows { cursor: self.file.run(request)?, basis: self.basis(request)? });
+        }
+        let (cursor, tally) = self.file.run_tallied(request)?;
+        Ok(Rows { cursor, basis: self.basis_of(tally)? })
     }
 
-    /// Returns [`Rows::source_warnings`] without running the query. It reads the disk.
-    pub fn source_warnings(&self, request: &Request) -> Vec<Warning> {
+    fn is_tallied(&self, request: &Request) -> bool {
+        matches!(self.origin, Origin::Combined(_)) || !request.aggregates.is_empty()
+    }
+
+    /// Returns [`Rows::basis`] without grouping the rows. It reads the disk.
+    pub fn basis(&self, request: &Request) -> Result<Basis, QueryError> {
         match &self.origin {
-            Origin::Edition(..) => Vec::new(),
-            Origin::Combined(combined) => combined.warnings_for(request),
-            Origin::Sql(sql) => sql.warnings.clone(),
+            Origin::Sql(sql) => Ok(sql.basis.clone()),
+            _ if self.is_tallied(request) => self.basis_of(self.file.tally(request)?.1),
+            _ => Ok(Basis::default()),
+        }
+    }
+
+    pub(super) fn basis_of(&self, tally: Tally) -> Result<Basis, QueryError> {
+        match &self.origin {
+            Origin::Edition(..) => Basis::of_file(&self.file, &tally),
+            Origin::Combined(combined) => Ok(combined.basis(tally)),
+            Origin::Sql(sql) => Ok(sql.basis.clone()),
         }
     }
 
     /// Returns the error for a strict request, if its result or a sum of its rows has a warning. It
     /// reads the disk.
     pub fn doubt(&self, request: &Request) -> Result<Option<TableError>, QueryError> {
-        /// `may-count-twice` stands for the first four, if they concern the selected rows.
-        const HARMLESS: [WarningCode; 6] = [
-            WarningCode::Duplicates,
-            WarningCode::OverlappingPeriods,
-            WarningCode::RepeatedRows,
-            WarningCode::SharedRows,
-            WarningCode::SeveralLicences,
-            WarningCode::NoLicence,
-        ];
-        let mut counted = request.clone();
-        counted.aggregates.push(Aggregate::new("", Function::Count));
-        let all = [&self.source_warnings(&counted), self.file.run(request)?.warnings()].concat();
-        // The rows of an SQL query cannot be traced to their sources.
-        let harmless = &HARMLESS[if matches!(self.origin, Origin::Sql(_)) { 4 } else { 0 }..];
-        let doubts = all.iter().filter(|it| !it.is_any_of(harmless));
-        let doubts: Vec<_> =
-            doubts.map(|it| format!("{} ({})", it.message.english, it.code)).collect();
-        Ok((!doubts.is_empty()).then(|| TableError::Doubtful(doubts.join(" "))))
+        let mut rows = self.query(request)?;
+        if request.aggregates.is_empty() && matches!(self.origin, Origin::Combined(_)) {
+            let mut counted = request.clone();
+            counted.aggregates.push(Aggregate::new("", Function::Count));
+            rows.basis = self.basis(&counted)?;
+        }
+        Ok(TableError::of_doubts(&rows.warnings()))
     }
 
     /// Returns whether the table is known to lack rows of its sources.
@@ -193,6 +200,18 @@ impl OpenTable {
             }
         };
         if self.is_partial() { format!("{stem}-partial") } else { stem }
+    }
+}
+
+impl TableError {
+    /// Returns the error for a strict request whose result has these warnings, if any is a doubt.
+    pub fn of_doubts(warnings: &[Warning]) -> Option<Self> {
+        const HARMLESS: [WarningCode; 2] = [WarningCode::SeveralLicences, WarningCode::NoLicence];
+        let doubts = warnings.iter().filter(|warning| !warning.is_any_of(&HARMLESS));
+        let doubts: Vec<_> = doubts
+            .map(|warning| format!("{} ({})", warning.message.english, warning.code))
+            .collect();
+        (!doubts.is_empty()).then(|| Self::Doubtful(doubts.join(" ")))
     }
 }
 

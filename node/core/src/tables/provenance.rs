@@ -4,12 +4,13 @@
 
 use super::sql::SqlOrigin;
 use dela_catalogue::language::{Language, Words, words};
-use dela_protocol::api::CombinedEdition;
+use dela_protocol::api::{CombinedEdition, PublisherBasis};
 use dela_protocol::dcat::Text;
-use dela_tables::{Request, Sentence, Warning};
+use dela_tables::Sentence;
 use serde_json::json;
 
 use super::{OpenTable, Origin, Tables};
+use crate::basis::Basis;
 use crate::combined::CombinedTable;
 use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::{DatasetName, Index, IndexError};
@@ -32,8 +33,8 @@ pub struct Provenance {
     lists: Vec<(&'static str, String)>,
     /// The same lists with one line for each item, for people.
     lines: Vec<(Words, Sentence)>,
-    /// The warnings of the origin, which a cursor does not have.
-    pub warnings: Vec<Warning>,
+    /// The basis of the rows, with the warnings that a cursor does not have.
+    pub basis: Basis,
 }
 
 impl Tables {
@@ -42,16 +43,16 @@ impl Tables {
     pub fn provenance<'a>(
         &self,
         table: &OpenTable,
-        request: &Request,
+        basis: Basis,
         parameters: impl Iterator<Item = (&'a str, &'a str)>,
     ) -> Result<Provenance, IndexError> {
-        let warnings = table.source_warnings(request);
-        let mut source = Provenance { warnings, ..Provenance::default() };
+        let mut source = Provenance { basis, ..Provenance::default() };
         match table.origin() {
             Origin::Edition(shared, at) => source.facts = of_edition(&self.index, shared, *at)?,
             Origin::Combined(combined) => source.add_combined(combined),
             Origin::Sql(sql) => source.add_sql(sql, table.is_partial()),
         }
+        source.add_basis();
         let parameters = parameters.map(|(name, value)| match value {
             "" => name.to_owned(),
             _ => format!("{name}={value}"),
@@ -77,7 +78,6 @@ impl Provenance {
             ("partial", view.partial.to_string()),
             ("editions", json!(view.editions).to_string()),
             ("missing", json!(view.missing).to_string()),
-            ("source_warnings", json!(self.warnings).to_string()),
         ];
         for missing in &combined.missing {
             let (participant, reason) = (&missing.participant, missing.reason.message());
@@ -94,11 +94,8 @@ impl Provenance {
     fn add_sql(&mut self, SqlOrigin { query, sources, .. }: &SqlOrigin, is_partial: bool) {
         self.facts =
             vec![("sql", words("En besökares fråga", "A visitor's query"), query.sql.clone())];
-        self.lists = vec![
-            ("partial", is_partial.to_string()),
-            ("sources", json!(sources).to_string()),
-            ("source_warnings", json!(self.warnings).to_string()),
-        ];
+        self.lists =
+            vec![("partial", is_partial.to_string()), ("sources", json!(sources).to_string())];
         for source in sources {
             let line = format!("{}: {}", source.name, source.title);
             self.lines.push((
@@ -106,6 +103,31 @@ impl Provenance {
                 Sentence { swedish: line.clone(), english: line },
             ));
             self.add_editions(source.rows.editions.clone());
+        }
+    }
+
+    fn add_basis(&mut self) {
+        let Basis { publishers, warnings, .. } = &self.basis;
+        if publishers.is_empty() && self.lists.is_empty() {
+            return;
+        }
+        self.lists.push(("source_warnings", json!(warnings).to_string()));
+        self.lists.push(("basis", json!(publishers).to_string()));
+        for own in publishers {
+            let PublisherBasis { used, unread, unjudged, repeated, .. } = own;
+            let names = own.table.iter().chain(&own.publisher).chain(&own.days);
+            let line =
+                |counts| names.clone().cloned().chain([counts]).collect::<Vec<_>>().join("; ");
+            let repeats =
+                |word| repeated.map(|rows| format!(", {rows} {word}")).unwrap_or_default();
+            let swedish =
+                format!("{used} rader använda, {unread} utan värde, {unjudged} ej bedömda");
+            let english = format!("{used} rows used, {unread} unread, {unjudged} unjudged");
+            let counts = Sentence {
+                swedish: line(swedish + &repeats("upprepade")),
+                english: line(english + &repeats("repeated")),
+            };
+            self.lines.push((words("Underlag", "Basis"), counts));
         }
     }
 
@@ -126,7 +148,7 @@ impl Provenance {
 
     /// Returns the facts by their labels, for people.
     pub fn labelled(&self, language: Language) -> Vec<(&str, &str)> {
-        let warnings = self.warnings.iter().map(|it| (&WARNING, text(&it.message, language)));
+        let warnings = self.basis.warnings.iter().map(|it| (&WARNING, text(&it.message, language)));
         let facts = self.facts.iter().map(|(_, label, value)| (label, value.as_str()));
         let lines = self.lines.iter().map(|(label, line)| (label, text(line, language)));
         let all = warnings.chain(facts).chain(lines);

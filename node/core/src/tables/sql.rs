@@ -2,16 +2,15 @@
 //!
 //! Invariant: a query reads only tables that were opened as for any other request.
 
-use std::collections::BTreeSet;
-
 use dela_os::subprocess::{Limits, descriptors};
 use dela_protocol::api::{CombinedEdition, DataOrigin, SqlQuery, SqlSource};
 use dela_protocol::dcat::Text;
 use dela_tables::sql::{Report, SqlError};
-use dela_tables::{Request, TableFile, Warning};
+use dela_tables::{QueryError, TableFile};
 use serde::{Deserialize, Serialize};
 
 use super::{OpenTable, Origin, Tables};
+use crate::basis::Basis;
 use crate::query::{DatasetName, IndexError};
 use crate::sandbox::SqlFailure;
 
@@ -24,9 +23,6 @@ const NAME_BYTES_MAX: usize = 64;
 
 /// A query gets one more second for this many rows of its largest table.
 const ROWS_PER_SECOND: u64 = 5_000_000;
-
-/// The most aggregations whose filters the node runs. A query with more gets the warnings of whole tables.
-const REQUESTS_MAX: usize = 4;
 
 /// The `[sql]` settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +55,7 @@ pub struct SqlOrigin {
     pub query: SqlQuery,
     /// Its tables.
     pub sources: Vec<SqlSource>,
-    pub(super) warnings: Vec<Warning>,
+    pub(super) basis: Basis,
     pub(super) table_versions: Vec<String>,
 }
 
@@ -144,6 +140,48 @@ impl SqlSettings {
     }
 }
 
+/// Returns the basis of a query's result, with all its warnings. It reads the disk.
+pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, QueryError> {
+    let about = |table| {
+        report
+            .warnings
+            .iter()
+            .filter(move |(own, _)| *own == table)
+            .map(|(_, warning)| warning.clone())
+    };
+    let mut all = Basis { warnings: about(None).collect(), ..Basis::default() };
+    for (index, (name, table)) in tables.iter().enumerate() {
+        let mut warnings: Vec<_> = about(Some(index)).collect();
+        let mut uses = Vec::new();
+        for (_, tally) in report.tallies.iter().filter(|(own, _)| *own == index) {
+            let basis = table.basis_of(tally.clone())?;
+            warnings.extend(basis.warnings);
+            if !uses.contains(&basis.publishers) {
+                uses.push(basis.publishers);
+            }
+        }
+        for (number, publishers) in (1..).zip(uses) {
+            for mut publisher in publishers {
+                publisher.table =
+                    Some(if number == 1 { name.clone() } else { format!("{name} ({number})") });
+                all.publishers.push(publisher);
+            }
+        }
+        warnings.extend_from_slice(table.outline().warnings());
+        for mut warning in warnings {
+            if tables.len() > 1 {
+                for text in [&mut warning.message.swedish, &mut warning.message.english] {
+                    *text = format!("{name}: {text}");
+                }
+            }
+            if !all.warnings.contains(&warning) {
+                all.warnings.push(warning);
+            }
+        }
+    }
+    Ok(all)
+}
+
 impl Tables {
     /// Runs a query in a worker. [`Self::sql_result`] completes its result.
     pub async fn run_sql(
@@ -161,46 +199,20 @@ impl Tables {
         self.files.publisher.readers().sql(sql, files.collect(), limits).await
     }
 
-    /// Adds the sources and the warnings to a result. It reads the disk.
+    /// Adds the sources and the basis to a result. It reads the disk.
     pub fn sql_result(
         &self,
         query: SqlQuery,
         tables: &[(String, OpenTable)],
-        (file, report): (TableFile, Report),
+        file: TableFile,
+        basis: Basis,
     ) -> Result<OpenTable, IndexError> {
-        let about =
-            |table| report.warnings.iter().filter(move |it| it.0 == table).map(|it| it.1.clone());
-        let (requests, mut warnings) =
-            (report.requests.iter().collect::<BTreeSet<_>>(), about(None).collect::<Vec<_>>());
-        for (index, (name, table)) in tables.iter().enumerate() {
-            let own = requests.iter().filter(|it| it.0 == index).filter_map(|(_, parameters)| {
-                let kept = parameters
-                    .iter()
-                    .filter(|(_, value)| value.is_empty() || requests.len() <= REQUESTS_MAX);
-                table.request(kept.map(|(name, value)| (&**name, &**value))).ok()
-            });
-            let of_sources =
-                own.chain([Request::default()]).flat_map(|request| table.source_warnings(&request));
-            for mut warning in
-                about(Some(index)).chain(of_sources).chain(table.outline().warnings().to_vec())
-            {
-                for text in [&mut warning.message.swedish, &mut warning.message.english]
-                    .into_iter()
-                    .filter(|_| tables.len() > 1)
-                {
-                    *text = format!("{name}: {text}");
-                }
-                if !warnings.contains(&warning) {
-                    warnings.push(warning);
-                }
-            }
-        }
         let sources = tables
             .iter()
             .map(|(name, table)| self.source(name, table))
             .collect::<Result<_, _>>()?;
         let table_versions = tables.iter().map(|(_, table)| table.version()).collect();
-        Ok(OpenTable::of_sql(SqlOrigin { query, sources, warnings, table_versions }, file))
+        Ok(OpenTable::of_sql(SqlOrigin { query, sources, basis, table_versions }, file))
     }
 
     /// Describes the origin of a table that has this name in a query. It reads the disk.

@@ -3,6 +3,7 @@
 //! Invariant: a response body has no URL of this node, so that every node with the same editions
 //! returns the same bytes.
 
+mod comparison;
 mod coverage;
 
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use crate::request::openapi::SpecificationPath;
 use crate::request::table::{TableRequest, VERSION};
 use crate::response::openapi::{CsvTable, GeoJsonTable, MatchingRows, ParquetTable};
 use crate::tables::combined_path;
+use crate::tables::comparison::COMPARED_AS;
 use crate::url;
 
 /// The parameter that requests an error instead of a partial result.
@@ -51,10 +53,11 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(combined_csv))
         .routes(routes!(combined_geojson))
         .routes(routes!(coverage::coverage))
+        .routes(routes!(comparison::comparison))
 }
 
 /// Removes the conditions from a query, and rejects the parameters that choose a file.
-fn take_conditions(question: &mut TableRequest, options: RowOptions) -> ApiResult<Conditions> {
+fn take_conditions(question: &mut TableRequest, is_strict: bool) -> ApiResult<Conditions> {
     let edition = question.take("_edition").filter(|edition| !edition.is_empty());
     if question.file.is_some() || question.table > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
@@ -62,7 +65,7 @@ fn take_conditions(question: &mut TableRequest, options: RowOptions) -> ApiResul
         return Err(ApiError::bad_request(detail, hint));
     }
     question.options(|given| {
-        let is_complete = given.flag(COMPLETE)? || options.is_strict;
+        let is_complete = given.flag(COMPLETE)? || is_strict;
         Ok(Conditions { is_complete, version: given.one(VERSION)? })
     })
 }
@@ -123,7 +126,11 @@ pub(crate) async fn combined_rows(
     parts: Parts,
 ) -> ApiResult<Response> {
     let (options, mut question) = RowOptions::read(&parts.uri)?;
-    let conditions = take_conditions(&mut question, options)?;
+    if question.non_empty_pairs().any(|(name, _)| name == COMPARED_AS) {
+        let hint = "replace /rows with /comparison in the URL, and name the aggregate in _measure";
+        return Err(ApiError::bad_request("_as applies only to a comparison", hint));
+    }
+    let conditions = take_conditions(&mut question, options.is_strict)?;
     let combined = app.combined(&id).await?;
     conditions.check(&combined)?;
     let found = Arc::clone(&combined).into();

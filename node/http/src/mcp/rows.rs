@@ -5,6 +5,7 @@
 
 use dela_core::tables::{OpenTable, Rows};
 use dela_core::usage::UsageKind;
+use dela_protocol::api::PublisherBasis;
 use dela_tables::limits::FILTERS_MAX;
 use dela_tables::{BETWEEN, Function, Period, Request, TableFile, WarningCode};
 use rmcp::model::Tool;
@@ -12,7 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::arguments::{index_schema, object_schema, string_schema};
-use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
 use super::server::{Server, read_only_tool};
 use super::source::{self, merge};
 use super::table::{self, COLUMNS_MAX, Location};
@@ -177,7 +178,7 @@ pub(super) struct TableQuery {
     sort: Option<Order>,
     columns: Vec<String>,
     limit: Option<usize>,
-    offset: usize,
+    pub(super) offset: usize,
 }
 
 #[derive(Debug, Deserialize)]
@@ -399,9 +400,19 @@ impl ResultPage {
     }
 }
 
+/// Lists the basis of a result. The list may be shortened, so the doubtful publishers come first.
+pub(super) fn basis_of(mut publishers: Vec<PublisherBasis>) -> Value {
+    const BYTES_MAX: usize = 4 * 1024;
+    publishers.sort_by_key(|own| core::cmp::Reverse(own.doubtful()));
+    json!(
+        (!publishers.is_empty())
+            .then(|| excerpt(publishers.iter().map(|own| json!(own)), BYTES_MAX))
+    )
+}
+
 /// Runs a request.
 pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage> {
-    let Rows { mut cursor, source_warnings, .. } = file.query(request)?;
+    let Rows { mut cursor, basis, .. } = file.query(request)?;
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();
@@ -409,7 +420,7 @@ pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage>
     let rows = rows.unwrap_or_default();
     let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
     // Warnings about the aggregates come first, because the list may be shortened.
-    let warnings = [cursor.result_warnings(), &source_warnings, file.outline().warnings()].concat();
+    let warnings = [cursor.result_warnings(), &basis.warnings, file.outline().warnings()].concat();
     let data = json!({
         "columns": fields.iter().take(COLUMNS_MAX).map(table::heading).collect::<Vec<_>>(),
         "rows": rows,
@@ -417,6 +428,7 @@ pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage>
         "rows_left_out": (left_out > 0).then_some(left_out),
         "schema_status": file.outline().status(),
         "warnings": table::warnings(&warnings),
+        "basis": basis_of(basis.publishers),
     });
     Ok(ResultPage {
         data,

@@ -45,7 +45,7 @@ pub(super) fn search_tool() -> Tool {
 }
 
 /// Returns the schema of the arguments that name a specification, and of `more`.
-fn schema(more: Value) -> Value {
+pub(super) fn schema(more: Value) -> Value {
     let name = json!({ "specification": string_schema(
         "The id from search_specifications, its IRI or its page's URL.",
     ) });
@@ -129,6 +129,7 @@ pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Repl
     let found = find(server, &arguments.specification).await?;
     let (file, offset) = (found.table.clone(), arguments.column_offset);
     let described = blocking_query(move || table::describe(&file, 0, offset)).await?;
+    let population = &server.app.population_of(&found).dataset;
     let absent = found
         .absent_municipalities()
         .map(|all| excerpt(all.iter().map(|it| it.name), SOURCES_BYTES_MAX));
@@ -138,6 +139,7 @@ pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Repl
         "table": described.facts,
         "warnings": table::warnings(&found.warnings),
         "absent_municipalities": absent,
+        "population_dataset": Some(population).filter(|name| !name.is_empty()),
     });
     let reply = Reply::new(found.table.rows(), data)
         .note_if(!found.warnings.is_empty(), rows::NOTE_WARNINGS);
@@ -159,7 +161,7 @@ pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<
     Ok(annotate(page.into_reply(&query, &merge(source(server, &found), urls), pin), &found))
 }
 
-async fn find(server: &Server, name: &str) -> ApiResult<Arc<CombinedTable>> {
+pub(super) async fn find(server: &Server, name: &str) -> ApiResult<Arc<CombinedTable>> {
     let in_url = name.trim().split_once("/specification/").and_then(|(_, rest)| {
         let id = rest.split(['/', '?', '#']).next()?;
         id.parse::<dela_protocol::id::EntityId>().is_ok().then_some(id)
@@ -178,7 +180,7 @@ fn identity(server: &Server, specification: &Specification) -> Value {
 }
 
 /// Returns the facts for citing a result, and its missing sources.
-fn source(server: &Server, found: &CombinedTable) -> Value {
+pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
     let editions = found.sources.iter().map(|source| {
         let participant = &source.participant;
         json!({
@@ -211,7 +213,7 @@ fn source(server: &Server, found: &CombinedTable) -> Value {
 }
 
 /// Adds the notes on the table's coverage.
-fn annotate(reply: Reply, found: &CombinedTable) -> Reply {
+pub(super) fn annotate(reply: Reply, found: &CombinedTable) -> Reply {
     let lacks_licence = found.sources.iter().any(|it| it.participant.licences.is_empty());
     reply
         .note_if(

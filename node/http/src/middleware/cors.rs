@@ -69,7 +69,7 @@ pub(crate) async fn allow_public_reads(request: Request, next: Next) -> Response
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
         let exposed = "x-request-id, x-total-count, x-table-warnings, retry-after, etag, link, \
                        accept-ranges, content-range, content-disposition, x-file-pending, \
-                       x-table-partial, x-table-version, x-table-missing, x-table-licences, \
+                       x-table-basis, x-table-partial, x-table-version, x-table-missing, x-table-licences, \
                        x-records-missing, x-table-file, x-table-edition, x-last-event-id";
         headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(exposed));
     }

@@ -220,8 +220,7 @@ fn number_format(field: &Field) -> Option<String> {
         ValueType::Decimal { scale, .. } => format!("#,##0.{}{percent}", "0".repeat(scale.into())),
         ValueType::Float if field.is_percent() => format!("General{percent}"),
         ValueType::Day => "yyyy-mm-dd".to_owned(),
-        ValueType::Moment { is_utc: false } => "yyyy-mm-dd hh:mm:ss".to_owned(),
-        ValueType::Moment { is_utc: true } => "yyyy-mm-dd hh:mm:ss\" UTC\"".to_owned(),
+        ValueType::Moment { .. } => "yyyy-mm-dd hh:mm:ss".to_owned(),
         _ => return None,
     })
 }
@@ -254,7 +253,7 @@ impl<'a> Cell<'a> {
                 Self::Text(plain_cell(field.column(), text))
             }
         };
-        match field.value(text) {
+        match field.local_value(text) {
             Value::Integer(number) => exact(number.into()),
             Value::Decimal(unscaled) => exact(unscaled),
             Value::Float(number) => Self::Number(number),

@@ -6,6 +6,7 @@ use std::io::Write;
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use dela_core::tables::{OpenTable, Origin};
+use dela_protocol::api::PublisherBasis;
 use dela_protocol::id::FileId;
 use dela_tables::Warning;
 
@@ -23,6 +24,9 @@ pub(crate) const TOTAL: HeaderName = HeaderName::from_static("x-total-count");
 
 /// The codes of the warnings about a table, for formats that have no place for them.
 pub const WARNINGS: HeaderName = HeaderName::from_static("x-table-warnings");
+
+/// The numbers of rows in the basis of a result, for all publishers together.
+pub(crate) const BASIS: HeaderName = HeaderName::from_static("x-table-basis");
 
 /// The percent-encoded name of the file that the rows are from.
 const FILE: HeaderName = HeaderName::from_static("x-table-file");
@@ -103,6 +107,15 @@ pub(crate) fn pinned_query(table: &OpenTable, query: &str, paging: &[&str]) -> S
     let kept =
         form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| !is_replaced(name.trim()));
     form_urlencoded::Serializer::new(String::new()).extend_pairs(kept).extend_pairs(&pins).finish()
+}
+
+/// Returns the value of [`BASIS`], as a dictionary of RFC 9651.
+pub(crate) fn basis_counts(publishers: &[PublisherBasis]) -> Option<HeaderValue> {
+    let counts = PublisherBasis::total(publishers)
+        .counts()
+        .map(|(name, rows)| format!("{name}={rows}"))
+        .collect::<Vec<_>>();
+    HeaderValue::from_str(&counts.join(", ")).ok().filter(|_| !publishers.is_empty())
 }
 
 pub(crate) fn warning_codes(warnings: &[Warning]) -> Option<HeaderValue> {

@@ -1,7 +1,7 @@
 //! Opens the tables of an SQL query and runs it, within the limits of the request's client.
 
 use dela_core::sandbox::SqlFailure;
-use dela_core::tables::{Conditions, OpenTable};
+use dela_core::tables::{Conditions, OpenTable, sql};
 use dela_protocol::api::{SqlQuery, SqlTable};
 use dela_tables::sql::SqlError;
 
@@ -69,12 +69,17 @@ impl App {
         tables: Vec<(String, OpenTable)>,
     ) -> ApiResult<Result<OpenTable, SqlError>> {
         let _permit = acquire_permit(|all| &all.sql).await?;
-        let (result, service) =
+        let (file, report) =
             match Box::pin(self.tables.run_sql(self.sql, &query.sql, &tables)).await {
                 Err(SqlFailure::Refused(error)) => return Ok(Err(error)),
-                result => (result?, self.tables.clone()),
+                result => result?,
             };
-        blocking_query(move || service.sql_result(query, &tables, result).map(Ok)).await
+        let service = self.tables.clone();
+        blocking_query(move || -> ApiResult<_> {
+            let basis = sql::basis(&tables, &report)?;
+            Ok(Ok(service.sql_result(query, &tables, file, basis)?))
+        })
+        .await
     }
 
     /// Returns the result of a query.

@@ -5,16 +5,20 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::digest::{digest_of, row_hashes, terms};
+use crate::query::coverage::{longest_step, periods};
 use crate::specification::{Conformed, Definition};
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
-use crate::text::date;
+use crate::text::days::{DayRange, month_of};
 
 /// The most months that are listed: fifty years.
 const MONTHS_MAX: usize = 600;
 
 /// The size of [`Profile::sample`].
 const SAMPLE: usize = 64;
+
+/// The size of [`MonthProfile::sample`].
+const MONTH_SAMPLE: usize = 8;
 
 /// The fewest amounts whose median says something about their unit.
 const AMOUNTS_MIN: usize = 10;
@@ -35,6 +39,56 @@ pub struct Profile {
     pub constants: Vec<String>,
     /// The unit that amounts of money are taken to have, if their column states none.
     pub assumed_unit: Option<String>,
+    /// The rows that have a period, by month and in order. Too many months become one entry.
+    pub dated: Vec<MonthProfile>,
+    /// The most days from one date to the next within a month.
+    pub longest_step: i64,
+    /// The sum of the main amount.
+    pub sum: f64,
+    /// Whether most amounts are negative.
+    pub is_negative: bool,
+}
+
+/// The rows of one month, or of one longer period.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MonthProfile {
+    /// Their first and last day.
+    pub days: DayRange,
+    /// Their number.
+    pub rows: u64,
+    sum: f64,
+    /// The least hashes of their dates and amounts, in order.
+    sample: Vec<u32>,
+}
+
+impl MonthProfile {
+    fn add(&mut self, days: DayRange, amount: f64, hash: u32) {
+        self.days = self.days.hull(days);
+        self.rows += 1;
+        self.sum += amount;
+        if let Err(place @ ..MONTH_SAMPLE) = self.sample.binary_search(&hash) {
+            self.sample.insert(place, hash);
+            self.sample.truncate(MONTH_SAMPLE);
+        }
+    }
+
+    /// Returns whether another table may have a version or a summary of the same rows. The files of
+    /// two departments, or a late invoice in the next file, have only the month in common.
+    pub fn resembles(&self, other: &Self) -> bool {
+        let agreeing = self
+            .sample
+            .iter()
+            .take(MONTH_SAMPLE)
+            .filter(|hash| other.sample.contains(hash))
+            .count();
+        let has_same_rows = 4 * agreeing >= self.sample.len().min(other.sample.len());
+        let has_same_shape =
+            self.days == other.days && (self.rows == other.rows || self.days.length() > 31);
+        let has_same_sum =
+            self.rows != other.rows && (self.sum - other.sum).abs() < 1e-6 * self.sum.abs();
+        has_same_rows || has_same_shape || has_same_sum
+    }
 }
 
 impl Profile {
@@ -75,7 +129,40 @@ impl Profile {
                 profile.sample.truncate(SAMPLE);
             }
         }
+        let amounts = definition.amount_column().and_then(|name| scan.named(name).ok());
+        if let Some(amounts) = amounts {
+            let numbers: Vec<f64> = by_row(amounts, count, number).flatten().collect();
+            profile.sum = numbers.iter().sum();
+            profile.is_negative =
+                2 * numbers.iter().filter(|number| **number < 0.0).count() > numbers.len();
+        }
+        if let Some(times) = definition.time_column().and_then(|name| scan.named(name).ok()) {
+            profile.add_periods(times, amounts.unwrap_or(times), count);
+        }
         scan.finish(Ok(profile))
+    }
+
+    fn add_periods(&mut self, times: Cells<'_>, amounts: Cells<'_>, count: usize) {
+        let distinct: Vec<DayRange> = periods(times).into_iter().flatten().collect();
+        let by_month =
+            || distinct.chunk_by(|one, next| month_of(one.first) == month_of(next.first));
+        // A month with a few late invoices has long steps that say nothing about the others.
+        let most_days = by_month().map(count_days).fold(0, usize::max);
+        let full = by_month().filter(|month| 2 * count_days(month) > most_days);
+        self.longest_step = full.map(longest_step).fold(0, i64::max);
+        let is_listed = by_month().count() <= MONTHS_MAX;
+        let dated = by_row(times, count, |text| {
+            DayRange::parse(text, false).map(|days| (month_of(days.first), days))
+        });
+        let hashes = row_hashes(count, [times, amounts].into_iter());
+        let mut months = BTreeMap::new();
+        for ((period, amount), hash) in dated.zip(by_row(amounts, count, number)).zip(hashes) {
+            let Some((month, days)) = period else { continue };
+            let empty = MonthProfile { days, rows: 0, sum: 0.0, sample: Vec::new() };
+            let own = months.entry(is_listed.then_some(month)).or_insert(empty);
+            own.add(days, amount.unwrap_or_default(), (hash >> 32) as u32);
+        }
+        self.dated = months.into_values().collect();
     }
 
     /// Returns whether another table has exactly the same rows in each of this one's months.
@@ -85,10 +172,17 @@ impl Profile {
     }
 }
 
+fn count_days(month: &[DayRange]) -> usize {
+    month.chunk_by(DayRange::eq).count()
+}
+
 fn month(text: &str) -> Option<u32> {
-    let (year, month, _) =
-        date::year_month_day(date::span(text, false)?.start.div_euclid(date::DAY));
-    u32::try_from(year * 12 + month - 1).ok()
+    month_of(DayRange::parse(text, false)?.first).try_into().ok()
+}
+
+/// Reads a number that is small enough for any sum to be finite.
+fn number(text: &str) -> Option<f64> {
+    text.parse().ok().filter(|number: &f64| number.abs() < 1e100)
 }
 
 /// Reads each valid value once, and returns the result for each row.

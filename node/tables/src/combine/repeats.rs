@@ -1,14 +1,15 @@
-//! Counts the rows that are equal to another in all of the specification's columns.
+//! Finds the rows that are equal to another in all of the specification's columns.
 //!
 //! Rows are compared by a 64-bit hash of their cells. A collision can only cause a needless warning.
 
 use core::hash::BuildHasher as _;
 use foldhash::quality::RandomState;
 use serde::{Deserialize, Serialize};
-use std::io;
+use std::io::{self, Write};
 
 use super::Part;
 use super::digest::{hash_rows, terms};
+use crate::store::copies;
 use crate::store::spool::{Scratch, Spool};
 
 /// About this many rows are compared in memory at a time.
@@ -26,33 +27,45 @@ pub struct EqualRows {
     pub elsewhere: u64,
 }
 
-/// Returns the counts for each part.
-pub(super) fn count(parts: &[Part], scratch: &Scratch) -> io::Result<Vec<EqualRows>> {
+/// The halves of a row's hash, its part, its number, and how often its part has it.
+type Entry = [u32; 5];
+
+/// Writes the sets of equal rows. Returns the counts for each part, and the number of bytes.
+///
+/// The equal rows within a part are one set, and their first row stands for them among the parts.
+pub(super) fn find(
+    parts: &[Part],
+    scratch: &Scratch,
+    out: &mut dyn Write,
+) -> io::Result<(Vec<EqualRows>, u64)> {
     let rows: usize = parts.iter().map(|part| part.table.rows()).sum();
     let mut buckets: Vec<_> = (0..=rows / BUCKET_ROWS).map(|_| Spool::new(scratch)).collect();
     let state = RandomState::default();
+    let mut numbers = 0_u32..;
+    let mut bytes = 0;
     for (part, index) in parts.iter().zip(0..) {
         let scan = part.table.scan();
-        let mut hashes =
-            hash_rows(part.table.rows(), terms(&scan), |_, _, text| state.hash_one(text));
+        let hashes = hash_rows(part.table.rows(), terms(&scan), |_, _, text| state.hash_one(text));
         scan.into_fault().map_or(Ok(()), Err)?;
         // Equal rows become one entry, so that no bucket is much larger than the others.
-        hashes.sort_unstable();
-        for equal in hashes.chunk_by(u64::eq) {
-            let hash = equal.first().copied().unwrap_or_default();
+        let mut hashed: Vec<(u64, u32)> = hashes.into_iter().zip(&mut numbers).collect();
+        hashed.sort_unstable();
+        for equal in hashed.chunk_by(|one, next| one.0 == next.0) {
+            let (hash, row) = equal.first().copied().unwrap_or_default();
             let bucket = (((hash >> 32) * buckets.len() as u64) >> 32) as usize;
-            let entry = [
-                (hash >> 32) as u32,
-                (hash & 0xffff_ffff) as u32,
-                index,
-                u32::try_from(equal.len()).unwrap_or(u32::MAX),
-            ];
-            buckets.get_mut(bucket).map_or(Ok(()), |it| it.extend(entry))?;
+            let count = u32::try_from(equal.len()).unwrap_or(u32::MAX);
+            let entry: Entry =
+                [(hash >> 32) as u32, (hash & 0xffff_ffff) as u32, index, row, count];
+            buckets.get_mut(bucket).map_or(Ok(()), |spool| spool.extend(entry))?;
+            if count > 1 {
+                bytes += copies::write(equal.iter().map(|(_, row)| *row), out)?;
+            }
         }
     }
-    let hash = |[high, low, ..]: &[u32; 4]| u64::from(*high) << 32 | u64::from(*low);
+    let hash = |[high, low, ..]: &Entry| u64::from(*high) << 32 | u64::from(*low);
     let publisher =
-        |[.., part, _]: &[u32; 4]| parts.get(*part as usize).map(|it| &it.source.publisher);
+        |[_, _, part, ..]: &Entry| parts.get(*part as usize).map(|part| &part.source.publisher);
+    let row = |[.., row, _]: &Entry| *row;
     let mut counts = vec![EqualRows::default(); parts.len()];
     for bucket in buckets {
         let mut entries = bucket.into_vec()?;
@@ -61,9 +74,12 @@ pub(super) fn count(parts: &[Part], scratch: &Scratch) -> io::Result<Vec<EqualRo
         for all in
             entries.chunk_by_mut(|a, b| hash(a) == hash(b)).filter(|all| !matches!(all, [[.., 1]]))
         {
-            all.sort_by_key(publisher);
+            all.sort_by_key(|entry| (publisher(entry), row(entry)));
+            if all.len() > 1 {
+                bytes += copies::write(all.iter().map(row), out)?;
+            }
             for own in all.chunk_by(|a, b| publisher(a) == publisher(b)) {
-                for [.., part, copies] in own {
+                for [_, _, part, _, copies] in own {
                     let Some(count) = counts.get_mut(*part as usize) else { continue };
                     let rows = |holds: bool| if holds { u64::from(*copies) } else { 0 };
                     count.in_file += rows(*copies > 1);
@@ -73,5 +89,5 @@ pub(super) fn count(parts: &[Part], scratch: &Scratch) -> io::Result<Vec<EqualRo
             }
         }
     }
-    Ok(counts)
+    Ok((counts, bytes))
 }

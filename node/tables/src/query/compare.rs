@@ -15,6 +15,7 @@ use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::text::date::{self, DAY, Span};
+use crate::text::days::DayRange;
 use crate::text::kind::{Kind, Writing};
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
 use crate::text::{number, order};
@@ -121,7 +122,7 @@ fn reject_ambiguous<'a>(
 }
 
 /// Returns whether an operand can be read as a value of a column's type.
-pub(super) fn has_type_of(column: &Column, operand: &str) -> bool {
+pub(crate) fn has_type_of(column: &Column, operand: &str) -> bool {
     let parses = |decimal_comma| {
         column.parse(operand, Writing { decimal_comma, ..column.writing }).is_some()
     };
@@ -141,10 +142,10 @@ fn side<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
 /// Parses the operand for a date column as a day, week, month, quarter or year.
 pub(crate) fn period(column: &Column, operand: &str) -> Option<Span> {
     let operand = (column.kind == Kind::Date).then(|| operand.trim())?;
-    if operand.len() == 4 && operand.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Span::of_months(operand.parse().ok()?, 1, 12);
-    }
-    date::span(operand, column.writing.month_first).filter(|span| span.length >= DAY)
+    let month_first = column.writing.month_first;
+    let is_timestamp = date::span(operand, month_first).is_some_and(|span| span.length < DAY);
+    let days = DayRange::parse(operand, month_first).filter(|_| !is_timestamp)?;
+    Some(Span { start: days.first * DAY, length: days.length() * DAY, offset: 0 })
 }
 
 /// Marks the dates that lie within `bounds`, which are derived from `period`.

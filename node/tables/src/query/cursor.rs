@@ -10,7 +10,7 @@ use super::sort::{Order, SortColumn, WINDOW};
 use crate::limits::{BATCH_BYTES, BATCH_CELLS, CELL_BYTES_MAX};
 use crate::model::table::Table;
 use crate::query::group::{self, Grouped};
-use crate::query::{Query, Request, is_grouping_parameter};
+use crate::query::{Query, Request};
 use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::format::Damaged;
@@ -78,20 +78,20 @@ impl TableFile {
     /// Filters and groups the rows. The cursor then reads those of the result.
     pub fn run(&self, request: &Request) -> Result<Cursor, QueryError> {
         let scan = self.scan();
-        let cursor = Cursor::select(self, &scan, request);
+        let rows = scan.selected(request);
+        let cursor = rows.and_then(|rows| Cursor::select(self, &scan, request, rows));
         scan.finish(cursor)
     }
 }
 
 impl Cursor {
-    fn select(file: &TableFile, scan: &Scan<'_>, request: &Request) -> Result<Self, Unanswerable> {
-        let (mut before, mut after) = (request.query.clone(), Query::default());
-        if request.is_grouped() {
-            (after.filters, before.filters) = before.filters.into_iter().partition(|filter| {
-                is_grouping_parameter(&filter.column) && file.field(&filter.column).is_none()
-            });
-        }
-        let rows = scan.matching(&before)?;
+    pub(super) fn select(
+        file: &TableFile,
+        scan: &Scan<'_>,
+        request: &Request,
+        rows: Bits,
+    ) -> Result<Self, Unanswerable> {
+        let (before, after) = request.split_filters(file.outline());
         let (matching_rows, left_out) = (rows.count(), scan.count_left_out(&before)?);
         let mut warnings = file.outline().warnings.clone();
         let table_warnings = warnings.len();

@@ -2,7 +2,7 @@
 //!
 //! Invariant: a value that a cell has never gets a warning.
 
-use super::{BETWEEN, Comparison, Filter, Query, compare};
+use super::{Comparison, Filter, Query, compare};
 use crate::store::Unanswerable;
 use crate::store::scan::{Cells, Scan};
 use crate::text::sentence::{excerpt, sentence};
@@ -36,14 +36,12 @@ fn unmatched(filter: &Filter, cells: Cells<'_>) -> Result<Option<Warning>, Unans
         order if order.is_order() => Exact,
         _ => return Ok(None),
     };
-    let is_list = matches!(filter.comparison, In | NotIn);
-    let separator = if filter.value.contains(BETWEEN) { BETWEEN } else { ',' };
-    let values = filter.value.split(|found| is_list && found == separator).map(str::trim);
+
     let is_doubtful = |value: &&str| {
         let is_of_another_type = comparison == Exact && !compare::has_type_of(cells.column, value);
         !value.is_empty() && (is_of_another_type || looks_like_syntax(value))
     };
-    for value in values.filter(is_doubtful).take(LOOKUPS_MAX) {
+    for value in filter.operands().filter(is_doubtful).take(LOOKUPS_MAX) {
         let lookup = Filter { column: filter.column.clone(), comparison, value: value.to_owned() };
         if lookup.wanted(cells, 0)?.is_empty() {
             let column = excerpt(cells.column.key());

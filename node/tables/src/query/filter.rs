@@ -6,7 +6,7 @@
 use memchr::memmem::Finder;
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::{BETWEEN, Comparison, Filter, Query, compare, expression, too_many};
+use super::{BETWEEN, Comparison, Filter, Query, Request, compare, expression, too_many};
 use crate::limits::{EXPRESSION_BYTES_MAX, EXPRESSION_WORK_MAX, FILTERS_MAX, SEARCH_WORDS_MAX};
 use crate::model::reserved_columns;
 use crate::store::Unanswerable;
@@ -20,6 +20,13 @@ impl Scan<'_> {
     /// Returns the rows that match a query.
     pub(crate) fn matching(&self, query: &Query) -> Result<Bits, Unanswerable> {
         self.filter(query, Bits::all(self.rows), false)
+    }
+
+    /// Returns the rows that a request lists or groups.
+    pub(super) fn selected(&self, request: &Request) -> Result<Bits, Unanswerable> {
+        let within = request.within.as_ref().map(|(_, rows)| rows.0.clone());
+        let (query, _) = request.split_filters(self.table);
+        self.filter(&query, within.unwrap_or_else(|| Bits::all(self.rows)), false)
     }
 
     /// Counts the rows that fail a query only because an order comparison meets an odd cell.
@@ -38,7 +45,7 @@ impl Scan<'_> {
     }
 
     /// Keeps the rows that match a query. With `passes_odd`, odd cells pass order comparisons.
-    fn filter(
+    pub(super) fn filter(
         &self,
         query: &Query,
         mut rows: Bits,
@@ -125,6 +132,13 @@ fn each_lowercase(cells: Cells<'_>, mut visit: impl FnMut(u32, &str)) {
 }
 
 impl Filter {
+    /// Returns its values. Only a list has several.
+    pub(crate) fn operands(&self) -> impl Iterator<Item = &str> {
+        let is_list = matches!(self.comparison, Comparison::In | Comparison::NotIn);
+        let separator = if self.value.contains(BETWEEN) { BETWEEN } else { ',' };
+        self.value.split(move |found| is_list && found == separator).map(str::trim)
+    }
+
     /// Returns the codes that satisfy the filter. See [`expression::mark`] for the limit.
     pub(super) fn wanted(
         &self,

@@ -4,7 +4,9 @@
 //!
 //! Invariant: a parameter that is the name of a column is a filter, whatever it ends with.
 
-use super::Query;
+use serde::{Deserialize, Serialize};
+
+use super::{Query, RowSet};
 use crate::model::aggregate::{Aggregate, Function};
 use crate::model::table::Table;
 use crate::store::Unanswerable;
@@ -25,10 +27,13 @@ pub struct Request {
     /// The warnings about parameters that have no effect, for the result to repeat.
     #[doc(hidden)]
     pub warnings: Vec<Warning>,
+    /// Limits it to some rows, which were chosen by their cells in the named column.
+    #[doc(hidden)]
+    pub within: Option<(String, RowSet)>,
 }
 
 /// A column that rows are grouped by.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct GroupBy {
     /// The key of the column.
@@ -38,7 +43,7 @@ pub struct GroupBy {
 }
 
 /// A period of the calendar.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Period {
     /// Written `2025`.
@@ -61,6 +66,17 @@ impl GroupBy {
 impl Period {
     /// All periods, the longest first.
     pub const ALL: [Self; 4] = [Self::Year, Self::Quarter, Self::Month, Self::Day];
+
+    /// Returns its length in months, unless it is shorter than one.
+    #[doc(hidden)]
+    pub const fn months(self) -> Option<i64> {
+        match self {
+            Self::Year => Some(12),
+            Self::Quarter => Some(3),
+            Self::Month => Some(1),
+            Self::Day => None,
+        }
+    }
 
     /// Returns its name in `column__groupby=month`.
     pub const fn word(self) -> &'static str {
@@ -95,6 +111,18 @@ impl Request {
     /// Returns whether the result has groups instead of the table's rows.
     pub const fn is_grouped(&self) -> bool {
         !self.groups.is_empty() || !self.aggregates.is_empty()
+    }
+
+    /// Returns the query of the table's rows, and the filters on its aggregates.
+    pub(crate) fn split_filters(&self, table: &Table) -> (Query, Query) {
+        let mut before = self.query.clone();
+        let mut after = Query::default();
+        if self.is_grouped() {
+            (after.filters, before.filters) = before.filters.into_iter().partition(|filter| {
+                is_grouping_parameter(&filter.column) && table.column(&filter.column).is_none()
+            });
+        }
+        (before, after)
     }
 
     pub(crate) fn parse<'a>(

@@ -36,6 +36,18 @@ impl RowSet {
         self.0.union(&other.0);
     }
 
+    /// Adds a row.
+    #[doc(hidden)]
+    pub fn insert(&mut self, row: u32) {
+        self.0.insert(row);
+    }
+
+    /// Removes the rows of another set of the same table.
+    #[doc(hidden)]
+    pub fn subtract(&mut self, other: &Self) {
+        self.0.subtract(&other.0);
+    }
+
     /// Keeps the rows that another set of the same table has too.
     pub fn intersect(&mut self, other: &Self) {
         self.0.intersect(&other.0);

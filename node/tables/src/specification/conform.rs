@@ -19,6 +19,7 @@ use crate::model::table::Table;
 use crate::schema::{ColumnRole, Meaning, Status, Summing};
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
+use crate::text::days::DayRange;
 use crate::text::kind::{Kind, is_missing};
 use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
@@ -175,14 +176,8 @@ impl Definition {
     fn period(&self, built: &[Column]) -> Option<(String, String)> {
         let (date, _) = self.event_columns()?;
         let column = built.iter().find(|it| it.key == date)?;
-        let span = |code| crate::text::date::span(column.values.text(code), false);
-        let day = |seconds: i64| {
-            let (year, month, day) =
-                crate::text::date::year_month_day(seconds.div_euclid(crate::text::date::DAY));
-            format!("{year:04}-{month:02}-{day:02}")
-        };
-        let (first, last) = (span(0)?, span(column.ranked.checked_sub(1)?)?);
-        Some((day(first.start), day(last.start + last.length - 1)))
+        let days = |code| DayRange::parse(column.values.text(code), false);
+        Some(days(0)?.hull(days(column.ranked.checked_sub(1)?)?).iso_days().into())
     }
 
     /// Returns a warning if rows repeat a key. An empty or placeholder key is not compared.
@@ -392,7 +387,7 @@ fn add_replaced(pairs: &mut [Written], names: (&str, &str), built: &[Column]) {
 }
 
 /// Reads each distinct cell once, and returns the result for each row.
-fn by_row<T: Copy>(
+pub(super) fn by_row<T: Copy>(
     cells: Cells<'_>,
     rows: usize,
     read: impl Fn(&str) -> Option<T>,

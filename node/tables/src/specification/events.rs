@@ -19,15 +19,53 @@ impl Definition {
     /// Returns the columns with the date and the main amount, if the rows are dated amounts.
     #[doc(hidden)]
     pub fn event_columns(&self) -> Option<(&str, &str)> {
+        let dates = self.columns.iter().filter(|it| it.kind == Kind::Date && names_event(&it.name));
+        let date = dates.min_by_key(|term| (term.meaning.role.is_none(), !term.is_required))?;
+        Some((&date.name, self.amount_column()?))
+    }
+
+    /// Returns the column with the main amount.
+    #[doc(hidden)]
+    pub fn amount_column(&self) -> Option<&str> {
         let is_amount = |term: &&Term| {
             term.meaning.summing != Summing::Never
                 || term.kind == Kind::Number
                     && self.position.is_none()
                     && blank(term).is_named_amount()
         };
-        let dates = self.columns.iter().filter(|it| it.kind == Kind::Date && names_event(&it.name));
-        let date = dates.min_by_key(|term| (term.meaning.role.is_none(), !term.is_required))?;
-        Some((&date.name, &self.columns.iter().find(is_amount)?.name))
+        Some(&self.columns.iter().find(is_amount)?.name)
+    }
+
+    /// Returns the column with the period of each row: its date, its month or its year.
+    #[doc(hidden)]
+    pub fn time_column(&self) -> Option<&str> {
+        let is_period = |term: &&Term| {
+            let column = blank(term);
+            let is_time =
+                term.meaning.role == Some(ColumnRole::Time) || column.is_called("år ar year");
+            // The number of a month is no period without its year.
+            let is_ordinal = term.kind == Kind::Number
+                && column.mentions("månad manad month kvartal quarter vecka week");
+            is_time && !is_ordinal && names_event(&term.name)
+        };
+        // In a list of places, a date describes the place and not the coverage of the list.
+        let stated = || self.columns.iter().find(is_period).filter(|_| self.position.is_none());
+        self.event_columns().map(|(date, _)| date).or_else(|| Some(&stated()?.name))
+    }
+
+    /// Returns the column with the code of each row's own municipality.
+    #[doc(hidden)]
+    pub fn municipality_column(&self) -> Option<&str> {
+        const NAMES: [&str; 6] = [
+            "kommunid",
+            "kommunkod",
+            "kommunnummer",
+            "municipalityid",
+            "municipalitycode",
+            "municipalcode",
+        ];
+        let mut names = self.columns.iter().map(|term| &*term.name);
+        names.find(|name| NAMES.contains(&&*coordinates::words(name).concat()))
     }
 
     /// Returns whether a table has dated amounts like the specification's, but too few of its columns.

@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Term;
-use super::conform::Source;
+use super::conform::{Source, by_row};
 use super::spellings::clean;
 use crate::model::role::{Likeness, likeness};
+use crate::model::subtotals;
 use crate::model::table::fold_name;
 use crate::store::TableFile;
 use crate::store::scan::{Cells, Scan};
@@ -40,7 +41,7 @@ struct Signs {
     /// The publisher's schema states it, or it is the last row and has a bare label.
     is_certain: bool,
     label: Option<Label>,
-    /// Its number is the sum of all the others.
+    /// Its number is the sum of all the others, or of a run of them.
     is_sum: bool,
     /// How many of the usually filled columns it leaves empty.
     blanks: usize,
@@ -64,17 +65,21 @@ pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]
         let likely = field.facts.likely_totals.iter().filter(is_foreign);
         add_labelled(cells, (&stated, likely.copied()), scan.rows, &mut found);
     }
-    let (mut filled, mut codes) = (0, Vec::new());
-    let labels = present().filter(|(source, _)| !source.is_measure() && !found.is_empty());
-    for (_, cells) in labels.collect::<Vec<_>>() {
-        cells.codes(0..scan.rows, &mut codes);
-        let is_blank = |code: u32| code >= cells.column.odd_codes().end;
-        if 2 * codes.iter().filter(|code| is_blank(**code)).count() < scan.rows {
-            filled += 1;
-            for (row, signs) in &mut found {
-                signs.blanks += usize::from(codes.get(*row).copied().is_some_and(is_blank));
+    let labels = present().filter(|(source, _)| !source.is_measure()).map(|(_, cells)| cells);
+    let (filled, blanks) = count_blanks(labels, scan.rows);
+    let is_sparse = |count: &u16| *count > 1 && 2 * usize::from(*count) >= filled;
+    if blanks.iter().any(is_sparse) {
+        for (_, cells) in present().filter(|(source, _)| source.is_measure()) {
+            let amounts =
+                by_row(cells, scan.rows, |text| cells.column.parse(text, cells.column.writing));
+
+            for row in subtotals::find(amounts.into_iter().zip(blanks.iter().map(is_sparse))) {
+                found.entry(row).or_default().is_sum = true;
             }
         }
+    }
+    for (row, signs) in &mut found {
+        signs.blanks = blanks.get(*row).copied().unwrap_or_default().into();
     }
     let is_total = |signs: &Signs| {
         let has_half = 2 * signs.blanks + usize::from(signs.label.is_some()) >= filled;
@@ -84,6 +89,24 @@ pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]
         signs.is_certain || is_sparse || (signs.label.is_some() && signs.is_sum)
     };
     found.into_iter().filter(|(_, signs)| is_total(signs)).map(|(row, _)| row).collect()
+}
+
+/// Returns the number of columns that are usually filled, and how many of them each row lacks.
+fn count_blanks<'s>(columns: impl Iterator<Item = Cells<'s>>, rows: usize) -> (usize, Vec<u16>) {
+    let mut filled = 0;
+    let mut blanks = vec![0_u16; rows];
+    let mut codes = Vec::new();
+    for cells in columns {
+        let first_blank = cells.column.odd_codes().end;
+        cells.codes(0..if first_blank < cells.len() { rows } else { 0 }, &mut codes);
+        if 2 * codes.iter().filter(|code| **code >= first_blank).count() < rows {
+            filled += 1;
+            for (count, code) in blanks.iter_mut().zip(&codes) {
+                *count = count.saturating_add((*code >= first_blank).into());
+            }
+        }
+    }
+    (filled, blanks)
 }
 
 /// Returns whether a term has a value among its allowed values or its own totals.

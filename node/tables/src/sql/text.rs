@@ -5,13 +5,15 @@
 use crate::model::aggregate::{Aggregate, Function};
 use crate::model::reserved_columns;
 use crate::model::value::ValueType;
-use crate::query::compare::period;
-use crate::query::{BETWEEN, Comparison, Filter, GroupBy, Period, Request};
+use crate::query::compare::{has_type_of, period};
+use crate::query::{Comparison, Filter, Period, Request};
 use crate::store::TableFile;
 use crate::store::field::Field;
-use crate::text::date::{DAY, year_month_day};
+use crate::text::date::DAY;
+use crate::text::days::day_text;
 use crate::text::kind::Kind;
 use crate::text::number;
+use crate::write::typed::typed_columns;
 
 /// Returns a name in double quotes.
 pub fn identifier(name: &str) -> String {
@@ -22,26 +24,32 @@ fn string(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
+/// The order of texts and codes in an ordinary request.
+const COLLATION: &str = "COLLATE \"sv-u-kn\"";
+
+/// Precedes a query that looks for text in numbers or dates.
+const NOTE_ON_TEXT: &str =
+    "-- SQL searches numbers as 1234.5 and dates as 2025-01-31, not as the file writes them.\n";
+
 /// Returns the query that gives the first rows of a request, from a table with this name.
 pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
-    let (query, column) =
-        (&request.query, |name: &str| identifier(table.field(name).map_or(name, Field::key)));
-    let groups: Vec<String> =
-        request.groups.iter().map(|it| group(table, &column(&it.column), it)).collect();
-    let computed = |it: &Aggregate| match it.function {
-        _ if it.column.is_empty() => "count(*)".to_owned(),
-        Function::Distinct => format!("count(DISTINCT {})", column(&it.column)),
-        function => format!("{}({})", function.word(), column(&it.column)),
-    };
+    let query = &request.query;
+    let groups: Vec<_> = request
+        .groups
+        .iter()
+        .filter_map(|group| Some((table.field(&group.column)?, group.period)))
+        .collect();
+    let labels: Vec<String> = groups.iter().map(|(field, period)| label(field, *period)).collect();
     let alias =
         |value: &str, name: String| if value == name { name } else { format!("{value} AS {name}") };
-    let mut selected: Vec<String> = groups
+    let mut selected: Vec<String> = labels
         .iter()
-        .zip(&request.groups)
-        .map(|(value, it)| alias(value, column(&it.column)))
+        .zip(&groups)
+        .map(|(value, (field, _))| alias(value, identifier(field.key())))
         .collect();
-    selected
-        .extend(request.aggregates.iter().map(|it| alias(&computed(it), identifier(&it.key()))));
+    selected.extend(
+        request.aggregates.iter().map(|one| alias(&computed(table, one), identifier(&one.key()))),
+    );
     if selected.is_empty() && !query.columns.is_empty() {
         let chosen = table.outline().select_columns(&query.columns).unwrap_or_default();
         selected.extend(
@@ -49,52 +57,116 @@ pub fn statement(table: &TableFile, name: &str, request: &Request) -> String {
         );
     }
     selected.extend(selected.is_empty().then(|| "*".to_owned()));
-    let (mut before, mut after) = (search(table, &query.search), Vec::new());
+    let mut before = search(table, &query.search);
+    let mut after = Vec::new();
     for filter in &query.filters {
-        match request.aggregates.iter().find(|it| it.key() == filter.column) {
-            Some(it) => {
-                let source = table
-                    .field(&it.column)
-                    .filter(|_| matches!(it.function, Function::Min | Function::Max));
-                after.push(condition(&computed(it), source, filter));
-            }
-            None => {
-                before.push(condition(
-                    &column(&filter.column),
-                    table.field(&filter.column),
-                    filter,
-                ));
-            }
+        if let Some(one) = request.aggregates.iter().find(|one| one.key() == filter.column) {
+            let source = table
+                .field(&one.column)
+                .filter(|_| matches!(one.function, Function::Min | Function::Max));
+            after.push(condition(&computed(table, one), source, filter));
+        } else {
+            let field = table.field(&filter.column);
+            before.push(condition(
+                &identifier(field.map_or(&filter.column, Field::key)),
+                field,
+                filter,
+            ));
         }
     }
-    let order = match &query.sort {
-        Some((name, descends)) => {
-            format!("{}{}", column(name), if *descends { " DESC" } else { "" })
-        }
-        None => (1..=groups.len()).map(|number| number.to_string()).collect::<Vec<_>>().join(", "),
-    };
     let clauses = [
         ("SELECT", selected.join(", ")),
         ("FROM", name.to_owned()),
         ("WHERE", before.join("\n  AND ")),
-        ("GROUP BY", groups.join(", ")),
+        ("GROUP BY", labels.join(", ")),
         ("HAVING", after.join("\n  AND ")),
-        ("ORDER BY", order),
+        ("ORDER BY", order(table, request)),
         ("LIMIT", "1000".to_owned()),
     ];
     let clauses = clauses.iter().filter(|(_, text)| !text.is_empty());
-    clauses.map(|(keyword, text)| format!("{keyword} {text}")).collect::<Vec<_>>().join("\n")
+    let text =
+        clauses.map(|(keyword, text)| format!("{keyword} {text}")).collect::<Vec<_>>().join("\n");
+    let searches_values = query.search.contains(|found: char| found.is_ascii_digit())
+        || before.concat().contains(" AS VARCHAR)");
+    if searches_values { format!("{NOTE_ON_TEXT}{text}") } else { text }
 }
 
-fn group(table: &TableFile, column: &str, group: &GroupBy) -> String {
-    let is_text = table.field(&group.column).is_some_and(|it| it.value_type() == ValueType::Text);
-    match group.period {
-        Some(Period::Year) if is_text => format!("left({column}, 4)"),
-        Some(Period::Year) => format!("year({column})"),
-        Some(Period::Quarter) => format!("concat(year({column}), '-Q', quarter({column}))"),
-        Some(Period::Month) if !is_text => format!("to_char({column}, '%Y-%m')"),
-        Some(Period::Day) => format!("CAST({column} AS DATE)"),
-        _ => column.to_owned(),
+/// Returns the order of a request: its own, and then that of its groups.
+fn order(table: &TableFile, request: &Request) -> String {
+    let key = |name: &str| {
+        let Some(field) = table.field(name) else { return identifier(name) };
+        let mut periods = request.groups.iter().filter(|group| group.period.is_some());
+        let is_period =
+            periods.any(|group| table.field(&group.column).map(Field::key) == Some(field.key()));
+        let column = identifier(field.key());
+        if is_period { column } else { ordered(&column, field) }
+    };
+    let sort = request
+        .query
+        .sort
+        .iter()
+        .map(|(name, descends)| key(name) + if *descends { " DESC" } else { "" });
+    sort.chain(request.groups.iter().map(|group| key(&group.column))).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns whether a column has months or other periods, which are text in SQL.
+fn has_periods(field: &Field) -> bool {
+    field.column.kind == Kind::Date && field.value_type() == ValueType::Text
+}
+
+/// Returns the column with a field's odd cells, if it has one.
+fn companion(field: &Field) -> Option<String> {
+    typed_columns(core::slice::from_ref(field)).get(1).map(|column| identifier(&column.name))
+}
+
+/// Returns an expression as a date. `function` places a period.
+fn dated(of: &str, field: &Field, function: &str) -> String {
+    match (has_periods(field), field.column.writing.month_first) {
+        (false, _) => of.to_owned(),
+        (true, false) => format!("{function}({of})"),
+        (true, true) => format!("{function}({of}, true)"),
+    }
+}
+
+/// Returns an expression in the order of its column.
+fn ordered(of: &str, field: &Field) -> String {
+    match field.column.kind {
+        Kind::Text | Kind::Code => format!("{of} {COLLATION}"),
+        _ => dated(of, field, "period_start"),
+    }
+}
+
+/// Returns the expression that names a row's group. An odd cell is a group of its own.
+fn label(field: &Field, period: Option<Period>) -> String {
+    let column = identifier(field.key());
+    let day = dated(&column, field, "period_day");
+    let value = match period {
+        Some(Period::Year) => format!("year({day})"),
+        Some(Period::Quarter) => format!("to_char({day}, 'YYYY-\"Q\"Q')"),
+        Some(Period::Month) => format!("to_char({day}, 'YYYY-MM')"),
+        Some(Period::Day) => format!("CAST({day} AS DATE)"),
+        None => column.clone(),
+    };
+    let in_place = (period.is_some() && field.odd_cells() > 0).then_some(column);
+    match companion(field).or(in_place) {
+        Some(odd) => format!("coalesce(CAST({value} AS TEXT), {odd})"),
+        None => value,
+    }
+}
+
+fn computed(table: &TableFile, aggregate: &Aggregate) -> String {
+    let Some(field) = table.field(&aggregate.column).filter(|_| !aggregate.column.is_empty())
+    else {
+        return "count(*)".to_owned();
+    };
+    let column = identifier(field.key());
+    let key = ordered(&column, field);
+    match aggregate.function {
+        Function::Count => format!("count({})", label(field, None)),
+        Function::Distinct => format!("count(DISTINCT {})", label(field, None)),
+        Function::Min if has_periods(field) => format!("first_value({column} ORDER BY {key})"),
+        Function::Max if has_periods(field) => format!("first_value({column} ORDER BY {key} DESC)"),
+        function => format!("{}({key})", function.word()),
     }
 }
 
@@ -125,12 +197,15 @@ fn condition(of: &str, field: Option<&Field>, filter: &Filter) -> String {
     };
     let with = |operator: &str| compare(of, field, operator, &filter.value);
     let any = || {
-        let values = filter.value.split(if filter.value.contains(BETWEEN) { BETWEEN } else { ',' });
+        let values = filter.operands();
         format!(
             "({})",
             values.map(|value| compare(of, field, "=", value)).collect::<Vec<_>>().join(" OR ")
         )
     };
+    let cell = field
+        .filter(|field| of == identifier(field.key()))
+        .map_or_else(|| of.to_owned(), |field| label(field, None));
     match filter.comparison {
         Comparison::Exact => with("="),
         Comparison::Differs => format!("({}) IS NOT TRUE", with("=")),
@@ -144,22 +219,21 @@ fn condition(of: &str, field: Option<&Field>, filter: &Filter) -> String {
         Comparison::Less => with("<="),
         Comparison::StrictlyGreater => with(">"),
         Comparison::StrictlyLess => with("<"),
-        Comparison::IsNull => format!("{of} IS NULL"),
-        Comparison::IsNotNull => format!("{of} IS NOT NULL"),
+        Comparison::IsNull => format!("{cell} IS NULL"),
+        Comparison::IsNotNull => format!("{cell} IS NOT NULL"),
         Comparison::Matches => format!("regexp_like({text}, {})", string(&filter.value)),
     }
 }
 
 fn compare(of: &str, field: Option<&Field>, operator: &str, value: &str) -> String {
     let (value, column) = (value.trim(), field.map(Field::column));
-    if let Some(span) = column.and_then(|it| period(it, value)) {
-        if field.is_some_and(|it| it.value_type() == ValueType::Text) {
-            return format!("left({of}, {}) {operator} {}", value.chars().count(), string(value));
-        }
-        let [first, end] = [span.start, span.start + span.length].map(|seconds| {
-            let (year, month, day) = year_month_day(seconds.div_euclid(DAY));
-            format!("DATE '{year:04}-{month:02}-{day:02}'")
-        });
+    if let Some(field) = field
+        && let Some(span) = period(&field.column, value)
+    {
+        let of =
+            dated(of, field, if span.length > 7 * DAY { "period_day" } else { "period_start" });
+        let [first, end] = [span.start, span.start + span.length]
+            .map(|seconds| format!("DATE '{}'", day_text(seconds.div_euclid(DAY))));
         return match operator {
             "=" => format!("{of} >= {first} AND {of} < {end}"),
             ">" => format!("{of} >= {end}"),
@@ -167,6 +241,12 @@ fn compare(of: &str, field: Option<&Field>, operator: &str, value: &str) -> Stri
             _ => format!("{of} {operator} {first}"),
         };
     }
+    if let Some(odd) = field.filter(|field| !has_type_of(&field.column, value)).and_then(companion)
+    {
+        return format!("{odd} {operator} {}", string(value));
+    }
+    let of =
+        field.filter(|_| operator != "=").map_or_else(|| of.to_owned(), |field| ordered(of, field));
     let literal = match column {
         Some(it) if it.kind == Kind::Boolean => {
             it.parse(value, it.writing).map(|rank| (rank > 0.0).to_string())

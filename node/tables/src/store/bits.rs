@@ -66,6 +66,21 @@ impl Bits {
         self.words.iter_mut().zip(&other.words).for_each(|(word, other)| *word &= other);
     }
 
+    /// Removes the members of a set of the same length.
+    pub(crate) fn subtract(&mut self, other: &Self) {
+        self.words.iter_mut().zip(&other.words).for_each(|(word, other)| *word &= !other);
+    }
+
+    /// Counts the members in a range.
+    pub(crate) fn count_in(&self, range: &Range<u32>) -> u64 {
+        let start = range.start as usize;
+        let end = range.end as usize;
+        let words = self.words.iter().enumerate().take(end.div_ceil(64)).skip(start / 64);
+        let mask =
+            |index: usize| below(end - index * 64) & !below(start.saturating_sub(index * 64));
+        words.map(|(index, word)| u64::from((word & mask(index)).count_ones())).sum()
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.words.iter().map(|word| word.count_ones() as usize).sum()
     }

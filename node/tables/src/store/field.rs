@@ -15,7 +15,7 @@ use crate::model::value::{Amount, Value, ValueType};
 use crate::schema::ColumnRole;
 use crate::store::format::is_default;
 use crate::text::kind::Kind;
-use crate::text::order;
+use crate::text::{date, order};
 
 /// The places in a long dictionary where totals are searched for.
 pub(crate) const TOTAL_WORDS: [&str; 7] =
@@ -85,6 +85,12 @@ impl Field {
         self.facts.role
     }
 
+    /// Returns whether its values are dates, years or other periods.
+    #[doc(hidden)]
+    pub const fn is_time(&self) -> bool {
+        self.facts.is_time
+    }
+
     /// Returns how many distinct cells it has.
     pub const fn distinct(&self) -> usize {
         self.facts.distinct as usize
@@ -118,6 +124,17 @@ impl Field {
     /// Returns the value of one of its cells. `12 %` has the value 12.
     pub fn value<'a>(&self, cell: &'a str) -> Value<'a> {
         self.column.typed(cell, self.facts.value_type)
+    }
+
+    /// Like [`Self::value`], but a timestamp has the day and the time that it is written with.
+    #[doc(hidden)]
+    pub fn local_value<'a>(&self, cell: &'a str) -> Value<'a> {
+        let offset =
+            || date::span(cell, self.column.writing.month_first).map_or(0, |span| span.offset);
+        match self.value(cell) {
+            Value::Moment(micros) => Value::Moment(micros + 1_000_000 * offset()),
+            other => other,
+        }
     }
 
     pub(crate) const fn new(column: Column, facts: Facts) -> Self {

@@ -37,6 +37,28 @@ pub(crate) fn compare(a: &str, b: &str) -> Ordering {
     }
 }
 
+/// Returns a text whose code points sort as [`compare`] sorts the argument. It has no control
+/// characters. Unless `is_natural`, digits sort one by one.
+pub fn collation_key(text: &str, is_natural: bool) -> String {
+    let printable = |weight: u32| char::from_u32(weight.saturating_add(32)).unwrap_or(char::MAX);
+    let mut key = String::new();
+    let mut rest = trim(text);
+    while let Some(first) = rest.chars().next() {
+        if is_natural && first.is_ascii_digit() {
+            let digits;
+            (digits, rest) = split_digits(rest);
+            key.extend(
+                [weight('0'), u32::try_from(digits.len()).unwrap_or(u32::MAX)].map(printable),
+            );
+            key.push_str(digits);
+        } else {
+            key.push(printable(weight(first)));
+            rest = rest.get(first.len_utf8()..).unwrap_or_default();
+        }
+    }
+    key
+}
+
 /// Removes the common prefix of two texts, except for its final digits, which are compared as a
 /// number. Most values of a column share a prefix.
 fn after_shared<'a>(a: &'a str, b: &'a str) -> (&'a str, &'a str) {

@@ -1,6 +1,6 @@
 //! Writes batches of rows as Parquet, with the `parquet` crate's column writers.
 //!
-//! Invariants: a column has the type that [`typed_columns`] gives it, and missing values are null. No
+//! Invariants: a column has the type that [`parquet_columns`] gives it, and missing values are null. No
 //! odd cell is lost: it is null in its column, and its text is in a companion column. The same rows
 //! and metadata always give the same bytes.
 
@@ -21,7 +21,7 @@ use ::parquet::schema::types::{ColumnDescPtr, Type};
 use serde_json::json;
 
 use super::export::text_bytes;
-use super::typed::{TypedColumn, typed_columns};
+use super::typed::{TypedColumn, parquet_columns};
 use crate::limits::EXPORT_ROW_GROUP_BYTES;
 use crate::model::value::{Value, ValueType};
 use crate::query::Batch;
@@ -74,7 +74,7 @@ impl<W: Write + Send> ParquetWriter<W> {
         geo: Option<GeoColumn>,
         metadata: &[(&str, String)],
     ) -> io::Result<Self> {
-        let leaves = typed_columns(fields);
+        let leaves = parquet_columns(fields);
         let types = leaves.iter().map(|leaf| leaf.parquet_type().map(Arc::new));
         let types = types.chain(geo.iter().map(GeoColumn::parquet_type));
         let schema = Type::group_type_builder("schema").with_fields(types.collect::<Result<_>>()?);

@@ -35,6 +35,9 @@ pub fn decimal_to_float(field: &Field, unscaled: i128) -> f64 {
 /// The end of the name of the column with another column's odd cells.
 const COMPANION: &str = "__text";
 
+pub(crate) const LOCAL: ValueType = ValueType::Moment { is_utc: false };
+pub(crate) const ZONED: ValueType = ValueType::Moment { is_utc: true };
+
 /// A column in Parquet or SQL.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -52,6 +55,12 @@ pub struct TypedColumn {
 impl TypedColumn {
     /// Returns the value that a cell of its field has in this column.
     pub(crate) fn value<'c>(&self, field: &Field, cell: &'c str) -> Value<'c> {
+        if self.value_type == LOCAL && field.value_type() == ZONED {
+            return match field.local_value(cell) {
+                Value::Odd(_) => Value::Missing,
+                value => value,
+            };
+        }
         match field.value(cell) {
             Value::Odd(text) if self.value_type == ValueType::Text => Value::Text(text),
             Value::Odd(_) => Value::Missing,
@@ -95,6 +104,20 @@ pub fn typed_columns(fields: &[Field]) -> Vec<TypedColumn> {
             value_type,
             is_companion: true,
         }));
+    }
+    columns
+}
+
+/// Returns the columns of a Parquet file. It stores instants without their time zone, so each such
+/// column is repeated at the end with the times as they are written.
+pub(crate) fn parquet_columns(fields: &[Field]) -> Vec<TypedColumn> {
+    let mut columns = typed_columns(fields);
+    for zoned in columns.clone().into_iter().filter(|column| column.value_type == ZONED) {
+        let mut name = format!("{}__local", zoned.name);
+        while columns.iter().any(|column| column.name == name) {
+            name.push('_');
+        }
+        columns.push(TypedColumn { name, value_type: LOCAL, ..zoned });
     }
     columns
 }

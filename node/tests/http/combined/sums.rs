@@ -5,6 +5,9 @@ use oorandom::Rand32;
 use serde_json::json;
 
 use super::{CC0, IRI, JOINS, Ledgers, each, empty_node, get, ok, write};
+use crate::http::mcp::call;
+
+mod selections;
 
 const HEADER: &str = "id;datum;leverantör;belopp";
 
@@ -152,14 +155,11 @@ async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
     }
     for (query, expected) in [
         ("", "may-count-twice shared-rows"),
-        ("source_publisher=Aby", "shared-rows"),
+        ("source_publisher=Aby", ""),
         ("source_publisher__groupby", "may-count-twice unequal-periods shared-rows"),
         ("source_publisher__groupby&datum__less=2025-06", "may-count-twice shared-rows"),
         ("source_publisher__groupby&datum__groupby=month", "may-count-twice shared-rows"),
-        (
-            "source_publisher__groupby&source_publisher__differs=Region",
-            "unequal-periods shared-rows",
-        ),
+        ("source_publisher__groupby&source_publisher__differs=Region", "unequal-periods"),
     ] {
         assert_eq!(ledgers.codes(query).await.join(" "), expected, "{query}");
     }
@@ -169,4 +169,36 @@ async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
     assert_eq!(ok(&get(&ledgers.node, &alone).await)["rows"][0]["belopp__sum"], total(&whole));
     let strict = get(&ledgers.node, &format!("{alone}&_strict=true")).await;
     assert!(strict.status == 409 && strict.text().contains("sum-unconfirmed"));
+}
+
+#[tokio::test]
+async fn a_selected_period_that_a_publisher_or_a_file_lacks_has_a_warning() {
+    let ledgers = Ledgers::in_kronor().await;
+    let mut random = Rand32::new(2);
+    let invoices = year(&mut random);
+    let with_hole = [&invoices[..80], &invoices[100..180]].concat();
+    let last_year = csv(HEADER, &year(&mut random), 1).replace(";2025-", ";2024-");
+    for (name, text) in [("Aby", csv(HEADER, &with_hole, 1)), ("Beby", last_year)] {
+        ledgers.join(name, "").await;
+        ledgers.put(name, "a.csv", text).await;
+    }
+    for (query, expected) in [
+        ("datum=2025-Q1", "unequal-periods"),
+        ("datum=2025-Q1&source_publisher__groupby", ""),
+        ("datum=2025-Q1&source_publisher__startswith=A", ""),
+        ("datum=2025&source_publisher=Aby", "missing-months partial-period"),
+    ] {
+        assert_eq!(ledgers.codes(query).await.join(" "), expected, "{query}");
+    }
+    let filters = json!([{ "column": "datum", "value": "2025-Q1" }]);
+    let arguments = json!({ "specification": ledgers.id, "as": "share", "filters": filters });
+    let shares = &call(&ledgers.node, "compare_publishers", arguments).await["untrusted_data"];
+    assert_eq!(shares["figures"][0]["value"], 100.0);
+    assert_eq!(each(&shares["warnings"], "code"), ["unequal-periods"]);
+
+    let alone = format!("/api/v1/datasets/{}/rows?__count&datum=2025", ledgers.dataset("Aby"));
+    assert_eq!(
+        get(&ledgers.node, &alone).await.header("x-table-warnings"),
+        "missing-months, partial-period"
+    );
 }

@@ -297,14 +297,7 @@ pub(crate) const NO_INHABITANTS: Words = words("folkmängd saknas", "no populati
 pub(crate) const NO_EARLIER: Words =
     words("jämförbart tal för året före saknas", "no comparable figure for the year before");
 pub(crate) const COMPARED_WITH: Words = words("jämfört med", "compared with");
-pub(crate) const NO_POPULATION: Words = words(
-    "Ingen befolkningstabell är vald, eller så går den inte att hämta just nu.",
-    "No population table is chosen, or it cannot be fetched at the moment.",
-);
-pub(crate) const UNSUITED: Words = words(
-    "Det här måttet kan inte visas så. Välj en summa eller ett antal.",
-    "This measure cannot be shown that way. Choose a sum or a count.",
-);
+
 pub(crate) const DOWNLOADS_TOTALS: Words = words(
     "Talen är avrundade. ”Citera” har dem som CSV, och ”Ladda ner” har totalerna.",
     "The figures are rounded. “Quote” has them as CSV, and “Download” has the totals.",

@@ -4,6 +4,7 @@
 //! Invariant: the downloads and the code examples give the result that the page shows, whole.
 
 pub(crate) mod actions;
+pub(crate) mod basis;
 pub(crate) mod cells;
 pub(crate) mod column_chooser;
 pub(crate) mod combined;
@@ -202,6 +203,7 @@ pub(crate) fn result(
             (cells::table(frame, sheet, listing))
             (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
         }
+        (basis::show(frame, &listing.basis))
     }
 }
 

@@ -4,7 +4,7 @@
 //! never replaces the other.
 
 use dela_catalogue::compose::{self, Publisher};
-use dela_catalogue::municipalities;
+use dela_catalogue::organisation::Organisation;
 use dela_catalogue::vocabulary::{PUBLISHER_TYPES, publisher_type_iri};
 use dela_protocol::api::{NewDataset, NewDatasetDetails};
 use dela_protocol::dcat::Text;
@@ -51,8 +51,8 @@ pub(crate) fn compose(
 /// Returns the IRI of the publisher's type: the given one, or that of a known municipality.
 fn publisher_type(code: Option<&str>, name: &str) -> Result<Option<String>, PublishError> {
     let Some(code) = code else {
-        let municipality = municipalities::of_publisher(name);
-        return Ok(municipality.and_then(|_| publisher_type_iri("LocalAuthority")));
+        let named = Organisation::identify(name, None, None);
+        return Ok(named.municipal_code().and_then(|_| publisher_type_iri("LocalAuthority")));
     };
     let codes: Vec<&str> = PUBLISHER_TYPES.iter().map(|one| one.code).collect();
     match codes.iter().find(|known| known.eq_ignore_ascii_case(code.trim())) {

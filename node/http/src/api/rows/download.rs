@@ -77,7 +77,7 @@ impl Download {
         let this = Arc::clone(&self);
         let (small, summary) = blocking_query(move || {
             let cursor = this.table.run(&this.request)?;
-            let summary = Summary::of(&cursor, &this.source.warnings);
+            let summary = Summary::of(&cursor, &this.source.basis);
             Ok::<_, ApiError>((this.write_if_small(cursor)?, summary))
         })
         .await?;

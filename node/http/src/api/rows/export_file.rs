@@ -33,7 +33,7 @@ pub(super) async fn text(
     let queried = Arc::clone(&download);
     let cursor = blocking_query(move || queried.table.run(&queried.request)).await?;
     let cells = cursor.remaining().saturating_mul(cursor.fields().len());
-    let summary = Summary::of(&cursor, &download.source.warnings);
+    let summary = Summary::of(&cursor, &download.source.basis);
     drop(cursor);
     let Some(exports) = exports_of(&download).await?.filter(|_| cells <= TEXT_CELLS_MAX) else {
         return Ok(None);
@@ -68,10 +68,7 @@ pub(super) async fn parquet(
     let file = find_or_write(&download, exports, key).await?;
     let mut response = ranged(file, &format!("\"{key}\""), parts.headers)?;
     download.describe(&mut response);
-    Ok((
-        response,
-        Summary::new(table.rows(), None, &[&download.source.warnings[..], warnings].concat()),
-    ))
+    Ok((response, Summary::new(table.rows(), None, warnings, &download.source.basis)))
 }
 
 async fn find_or_write(

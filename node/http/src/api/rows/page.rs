@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 
 use dela_core::tables::{OpenTable, Origin, Rows};
-use dela_protocol::api::{CombinedSources, SqlSource};
+use dela_protocol::api::{CombinedSources, PublisherBasis, SqlSource};
 use dela_protocol::id::FileId;
 use dela_tables::schema::Status;
 use dela_tables::{Batch, Field, Kind, Request, Sentence, Value, write_json, write_json_value};
@@ -35,6 +35,10 @@ struct ResultHead<'a> {
     /// The number of rows in all groups, if the result is grouped.
     #[serde(skip_serializing_if = "Option::is_none")]
     matching_rows: Option<usize>,
+    /// The rows and days that the result rests on, for each publisher. It is absent if no row was
+    /// met, and in a plain list of one file's rows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    basis: Option<Vec<PublisherBasis>>,
 }
 
 /// A column of a result.
@@ -188,6 +192,7 @@ pub(super) fn body(
         warnings: warnings.collect(),
         left_out: cursor.left_out(),
         matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
+        basis: Some(rows.basis.publishers).filter(|basis| !basis.is_empty()),
     })?;
     let as_lists = matches!(table.origin(), Origin::Sql(_)).then(|| cursor.fields().to_vec());
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;

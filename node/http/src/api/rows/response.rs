@@ -9,6 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
+use dela_core::basis::Basis;
 use dela_core::tables::{OpenTable, Origin};
 use dela_tables::{Cursor, Request, TableFile, Warning};
 
@@ -20,13 +21,13 @@ use crate::error::{ApiError, ApiResult, Kind};
 use crate::middleware::compression::Compressible;
 use crate::public_url::PublicAddress;
 use crate::request::table::{EDITION, TableRequest};
-use crate::request::{accepted_language, blocking, blocking_query};
+use crate::request::{accepted_language, blocking_query};
 use crate::response::conditional::{Version, check_file_conditions};
 use crate::response::openapi::BYTES;
 use crate::response::set_header;
 use crate::tables::combined_path;
 use crate::tables::response::{
-    TOTAL, WARNINGS, edition_headers, pinned_query, rows_max, warning_codes,
+    BASIS, TOTAL, WARNINGS, basis_counts, edition_headers, pinned_query, rows_max, warning_codes,
 };
 
 /// The longest `Link` to a query that was posted. Reverse proxies allow 4 KiB for all headers.
@@ -69,9 +70,9 @@ pub(crate) async fn respond(
             let is_whole = request.warnings.is_empty()
                 && question.non_empty_pairs().all(|(name, _)| name == EDITION);
             let language = accepted_language(&parts.headers).unwrap_or(Language::English);
-            let download = blocking(move || {
+            let download = blocking_query(move || {
                 let parameters = question.non_empty_pairs().filter(|(name, _)| *name != EDITION);
-                let source = app.tables.provenance(&table, &request, parameters)?;
+                let source = app.tables.provenance(&table, table.basis(&request)?, parameters)?;
                 Ok::<_, ApiError>(Download { app, table, request, format, source, language })
             });
             respond_with_download(Arc::new(download.await?), is_whole, paging, parts).await?
@@ -96,7 +97,7 @@ async fn respond_with_page(
     let tag = entity_tag(&table, &parts, "")?;
     let page = blocking_query(move || {
         let rows = table.query(&request)?;
-        let summary = Summary::of(&rows.cursor, &rows.source_warnings);
+        let summary = Summary::of(&rows.cursor, &rows.basis);
         let next = summary.next_after.map(|after| match table.origin() {
             Origin::Edition(..) => paging.url(after),
             // Such a body is the same on every node, so it has no absolute URL.
@@ -215,18 +216,25 @@ pub(super) struct Summary {
     total: usize,
     next_after: Option<usize>,
     warning_codes: Option<HeaderValue>,
+    basis: Option<HeaderValue>,
 }
 
 impl Summary {
-    pub(super) fn new(total: usize, next_after: Option<usize>, warnings: &[Warning]) -> Self {
-        Self { total, next_after, warning_codes: warning_codes(warnings) }
+    pub(super) fn new(
+        total: usize,
+        next_after: Option<usize>,
+        warnings: &[Warning],
+        basis: &Basis,
+    ) -> Self {
+        let warning_codes = warning_codes(&[warnings, &basis.warnings].concat());
+        Self { total, next_after, warning_codes, basis: basis_counts(&basis.publishers) }
     }
 
-    /// Summarises a result, with the further warnings of its origin.
-    pub(super) fn of(cursor: &Cursor, warnings: &[Warning]) -> Self {
+    /// Summarises a result, with its basis.
+    pub(super) fn of(cursor: &Cursor, basis: &Basis) -> Self {
         // A page without rows would link to itself.
         let next_after = cursor.next_after().filter(|_| cursor.remaining() > 0);
-        Self::new(cursor.total(), next_after, &[warnings, cursor.warnings()].concat())
+        Self::new(cursor.total(), next_after, cursor.warnings(), basis)
     }
 
     fn add_to(self, mut response: Response, paging: &Paging) -> Response {
@@ -236,6 +244,7 @@ impl Summary {
         let headers = response.headers_mut();
         headers.insert(TOTAL, self.total.into());
         headers.extend(self.warning_codes.map(|codes| (WARNINGS, codes)));
+        headers.extend(self.basis.map(|counts| (BASIS, counts)));
         headers.extend(link.map(|link| (LINK, link)));
         response
     }

@@ -20,7 +20,8 @@ use crate::query::batch::renumber;
 use crate::schema::ColumnRole;
 use crate::store::Unanswerable;
 use crate::store::field::Field;
-use crate::text::date::{self, DAY};
+use crate::text::date;
+use crate::text::days::DayRange;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, sentence, trim};
 
@@ -172,10 +173,9 @@ fn identify<'a>(
 /// As in filters, a timestamp belongs to the day that it is written with, and a week to the period
 /// of its Thursday.
 fn period_of(text: &str, month_first: bool, period: Period) -> Option<(i64, i64, i64)> {
-    let span = date::span(text, month_first)?;
-    let days = span.length / DAY;
-    let middle = if days == 7 { 3 } else { 0 };
-    let (year, month, day) = date::year_month_day(span.start.div_euclid(DAY) + middle);
+    let range = DayRange::parse(text, month_first)?;
+    let days = range.length();
+    let (year, month, day) = date::year_month_day(range.anchor());
     match period {
         Period::Year => (days <= 366).then_some((year, 0, 0)),
         Period::Quarter => (days <= 92).then_some((year, (month + 2) / 3, 0)),

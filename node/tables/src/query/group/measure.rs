@@ -4,13 +4,14 @@
 //! that a URL cannot state, such as the steps of an axis, and their results are numbers, not text.
 
 use core::cell::OnceCell;
+use core::ops::Range;
 
 use super::Input;
 use super::aggregate::Accumulator;
 use super::numbering::{Key, Numbering};
 use crate::model::aggregate::Function;
 use crate::store::bits::Bits;
-use crate::store::scan::Cells;
+use crate::store::scan::{BLOCK, Cells};
 
 /// A column of numbers, prepared for several requests. Without a column, each row counts as one.
 pub(crate) struct Measure<'s> {
@@ -101,6 +102,21 @@ impl<'s> Measure<'s> {
             group.median = medians.next().flatten();
         }
         Some(groups)
+    }
+
+    /// Returns the sum of some rows in each of consecutive ranges.
+    pub(crate) fn sums_in(&self, rows: &Bits, ranges: &[Range<u32>]) -> Vec<f64> {
+        let Some(mut sums) = self.start_sum() else { return Vec::new() };
+        rows.each_block(BLOCK, |block, positions| {
+            let range_of = |position: &u32| {
+                let row = block.start + *position as usize;
+                let before = ranges.partition_point(|range| range.end as usize <= row);
+                u32::try_from(before).unwrap_or(u32::MAX)
+            };
+            let ids: Vec<u32> = positions.iter().map(range_of).collect();
+            sums.add(block, positions, &ids, ranges.len());
+        });
+        sums.sums()
     }
 
     /// Returns the sum for each value of a column, or `None` if the rows have too many values.

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use dela_catalogue::municipalities;
+use dela_catalogue::municipalities::{self, Municipality};
 use maud::{Markup, html};
 
 use super::MapState;
@@ -68,12 +68,18 @@ pub(super) struct Regions {
 impl MapData {
     /// Colours the municipalities that the labels of a ranking name.
     pub(crate) fn of_regions(ranking: Ranking, state: &MapState) -> Option<Self> {
+        Self::of_located(ranking, state, municipalities::of_label)
+    }
+
+    /// Colours the municipality that `locate` finds for each label.
+    pub(crate) fn of_located(
+        ranking: Ranking,
+        state: &MapState,
+        locate: impl Fn(&str) -> Option<&'static Municipality>,
+    ) -> Option<Self> {
         let mut by_code: BTreeMap<_, Vec<&Bar>> = BTreeMap::new();
         for bar in ranking.bars.iter().filter(|it| it.value.is_some()) {
-            by_code
-                .entry(municipalities::of_label(&bar.label).map(|it| it.code))
-                .or_default()
-                .push(bar);
+            by_code.entry(locate(&bar.label).map(|it| it.code)).or_default().push(bar);
         }
         let (mut placed, mut unplaced) = (BTreeMap::new(), Vec::new());
         for (code, bars) in by_code {

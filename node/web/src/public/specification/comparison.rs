@@ -18,10 +18,11 @@ use dela_http::request::blocking_query;
 use std::collections::BTreeSet;
 
 use dela_core::combined::CombinedTable;
-use dela_core::combined::periods;
-use dela_core::tables::comparison::{Basis, Figure, Figures};
-use dela_core::tables::population::Population;
-use dela_tables::schema::{ColumnRole, Summing};
+use dela_core::tables::comparison::{ComparedAs, Figure, Figures, default_measure};
+use dela_http::tables::comparison::MEASURE;
+use dela_tables::basis::DayRange;
+
+use dela_tables::schema::ColumnRole;
 use dela_tables::specification::columns::{DUPLICATE, PUBLISHER};
 use dela_tables::{
     Aggregate, Field, Function, GroupBy, Kind, QueryError, Refusal, Role, WarningCode,
@@ -42,9 +43,6 @@ use crate::public::table::downloads::Downloads;
 use crate::public::table::sheet::{TableView, is_sort};
 use crate::public::table::{self, cut, filters, grouping, keep_refusal, number};
 
-/// The parameter with the key of the aggregate, such as `amount__sum`.
-const MEASURE: &str = "_measure";
-
 /// The number of bars on a page, which keeps it below 100 kB.
 const BARS: usize = 100;
 
@@ -60,7 +58,7 @@ pub(crate) struct Comparison {
     /// `None` if the URL names a measure that the table does not have.
     measure: Option<Aggregate>,
     relation: Relation,
-    figures: Option<Result<(Figures, Population), Refusal>>,
+    figures: Option<Result<Figures, Refusal>>,
     pub(crate) picture: Picture,
     /// The warnings that travel with the figure when it is quoted.
     pub(crate) cautions: Vec<String>,
@@ -101,10 +99,7 @@ fn chosen_measure(sheet: &TableView, source: &CombinedTable) -> Option<Aggregate
     if let Some(key) = sheet.chart.wish().measure {
         return measures(sheet, usize::MAX).into_iter().find(|measure| measure.key() == key);
     }
-    let has_events = source.sources.iter().any(|file| file.report.period.is_some());
-    let summed =
-        amounts(sheet).find(|it| has_events && it.column().meaning().summing == Summing::Always);
-    Some(summed.map_or_else(row_count, |field| Aggregate::new(field.key(), Function::Sum)))
+    Some(default_measure(source))
 }
 
 fn is_by_name(sheet: &TableView) -> bool {
@@ -140,9 +135,9 @@ impl Comparison {
         source: &'a CombinedTable,
         sheet: &'a TableView,
     ) -> Option<View<'a>> {
-        let (measure, (figures, population)) =
-            self.measure.as_ref().zip(self.figures.as_ref()?.as_ref().ok())?;
-        Some(View { frame, source, sheet, measure, figures, relation: &self.relation, population })
+        let measure = self.measure.as_ref()?;
+        let figures = self.figures.as_ref()?.as_ref().ok()?;
+        Some(View { frame, source, sheet, measure, figures, relation: &self.relation })
     }
 
     /// Reads the disk, and removes the sheet's parameters that do not apply to a comparison.
@@ -176,25 +171,15 @@ fn figures(
     source: &CombinedTable,
     measure: &Aggregate,
     relation: &Relation,
-) -> Result<(Figures, Population), QueryError> {
-    if !relation.basis.suits(measure.function) {
-        return Err(relation::refusal(msg::UNSUITED));
-    }
-    let request = sheet.request()?;
-    let population = relation.population(source, &request)?;
-    let mut figures = Figures::new(source, &request, measure, relation.basis, &population)?;
-    if let Some(name) = &relation.similar_to {
-        let similar = population.similar_to(name);
-        figures.all.retain(|it| it.publisher == *name || similar.contains(&*it.publisher));
-    }
+) -> Result<Figures, QueryError> {
+    let mut figures = Figures::new(source, &sheet.request()?, measure, &relation.method)?;
     if !is_by_name(sheet) {
-        let size = |it: &Figure| it.value.unwrap_or(f64::NEG_INFINITY);
-        figures.all.sort_by(|one, other| size(other).total_cmp(&size(one)));
+        figures.sort_by_size();
     }
-    figures.warnings = page_warnings(figures.warnings);
+    figures.basis.warnings = page_warnings(figures.basis.warnings);
     // This page shows each period beside its bar.
-    figures.warnings.retain(|warning| !warning.is(WarningCode::UnequalPeriods));
-    Ok((figures, population))
+    figures.basis.warnings.retain(|warning| !warning.is(WarningCode::UnequalPeriods));
+    Ok(figures)
 }
 
 /// Returns the page of a comparison.
@@ -257,7 +242,6 @@ struct View<'a> {
     measure: &'a Aggregate,
     figures: &'a Figures,
     relation: &'a Relation,
-    population: &'a Population,
 }
 
 impl View<'_> {
@@ -281,10 +265,12 @@ impl View<'_> {
             let is_search = !sheet.given("_search").is_empty();
             return html! {
                 h2.count { (frame.text(if is_search { files::NO_ROWS_FOUND } else { files::NO_ROWS })) }
-                (table::left_out(frame, figures.left_out))
+                (reading::warnings(frame, &figures.basis.warnings))
+                (table::basis::show(frame, &figures.basis.publishers))
             };
         }
-        let (title, is_plain) = (self.title(), self.relation.basis == Basis::Total);
+        let (title, is_plain) =
+            (self.title(), self.relation.method.compared_as == ComparedAs::Total);
         let total = figures.all.len();
         let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
@@ -295,42 +281,46 @@ impl View<'_> {
                 h2 { (title) }
                 p.quiet.rests { (self.details()) " " (frame.text(msg::CHOOSE_BAR)) }
             }
-            (self.relation.source(frame, self.population))
+            (self.relation.source(frame, &figures.population))
             (self.period_warning())
-            (reading::warnings(frame, &figures.warnings))
+            (reading::warnings(frame, &figures.basis.warnings))
             (self.without_duplicates())
-            (filters::exclude_totals(frame, sheet, &figures.warnings))
-            (table::left_out(frame, figures.left_out))
+            (filters::exclude_totals(frame, sheet, &figures.basis.warnings))
             @if is_map { (picture.show(frame, sheet)) } @else { (self.bars(&title, after..end)) }
             @if !is_map && total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
             @if self.measure.function == Function::Avg { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
             @if total > 2 { (self.order_link()) }
-            @if self.relation.similar_to.is_none() { (self.unmatched()) }
+            @if self.relation.method.similar_to.is_none() { (self.unmatched()) }
+            (table::basis::show(frame, &figures.basis.publishers))
             (self.sql_link())
-            @if !is_plain || self.relation.similar_to.is_some() { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
+            @if !is_plain || self.relation.method.similar_to.is_some() { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
         }
     }
 
     /// Warns that the publishers cover different periods, and links to the one that they share.
     fn period_warning(&self) -> Markup {
         let Self { frame, sheet, figures, .. } = *self;
-        let link = |(column, (first, last)): (&str, periods::Span)| {
+        let link = |(column, days): (&str, DayRange)| {
             let (from, to) = (format!("{column}__greater"), format!("{column}__less"));
-            let months = [first, last].map(periods::month_text);
+            let has_years = sheet
+                .table
+                .field(column)
+                .is_some_and(|field| field.column().kind() == Kind::Number);
+            let ends = days.ends().map(|end| if has_years { format!("{end:.4}") } else { end });
             let added =
-                [from.as_str(), to.as_str()].into_iter().zip(months.iter().map(String::as_str));
+                [from.as_str(), to.as_str()].into_iter().zip(ends.iter().map(String::as_str));
             let link = sheet.link(frame, |name, _| name != from && name != to, added);
             html! {
                 a href=(format!("{link}#result")) rel="nofollow" {
-                    (frame.text(msg::COMMON_PERIOD)) " (" (periods::span_text((first, last))) ")"
+                    (frame.text(msg::COMMON_PERIOD)) " (" (days) ")"
                 }
             }
         };
         html! {
-            @if figures.periods.differ() {
+            @if figures.basis.periods.differ() {
                 p.warning.doubts #periods role="note" {
                     span aria-hidden="true" { "⚠ " } (frame.text(msg::PERIODS_DIFFER)) " "
-                    (self.source.specification.definition.event_columns().map(|it| it.0).zip(figures.periods.common()).map(link).unwrap_or_default())
+                    (self.source.specification.definition.time_column().zip(figures.basis.periods.common()).map(link).unwrap_or_default())
                 }
             }
         }
@@ -340,7 +330,7 @@ impl View<'_> {
     fn without_duplicates(&self) -> Markup {
         let Self { frame, source, sheet, figures, .. } = *self;
         let is_useful =
-            figures.warnings.iter().any(|warning| warning.is(WarningCode::MayCountTwice))
+            figures.basis.warnings.iter().any(|warning| warning.is(WarningCode::MayCountTwice))
                 && source.sources.iter().any(|file| file.duplicates > 0)
                 && sheet.given(DUPLICATE).is_empty();
         html! {
@@ -358,7 +348,7 @@ impl View<'_> {
         let (least, greatest) = (values().fold(0.0, f64::min), values().fold(0.0, f64::max));
         let part = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
         let (path, has_periods) =
-            (Tab::Rows.path(&self.source.specification), figures.periods.differ());
+            (Tab::Rows.path(&self.source.specification), figures.basis.periods.differ());
         let link = |bar: &Figure| {
             let is_kept = |name: &str, _: &str| sheet.selects_rows(name) && name != PUBLISHER;
             let link = sheet.link_to(&path, frame, is_kept, [(PUBLISHER, bar.publisher.as_str())]);
@@ -368,7 +358,7 @@ impl View<'_> {
             table.comparison #rows aria-label=(title) {
                 thead.hidden { tr {
                     th scope="col" { (sheet.label(PUBLISHER)) }
-                    th scope="col" { @if self.relation.basis == Basis::Total { (self.measured()) } @else { (title) } }
+                    th scope="col" { @if self.relation.method.compared_as == ComparedAs::Total { (self.measured()) } @else { (title) } }
                 } }
                 tbody { @for bar in figures.all.get(shown).unwrap_or_default() { tr {
                     th scope="row" {
@@ -386,8 +376,8 @@ impl View<'_> {
     fn notes(&self, bar: &Figure, has_periods: bool) -> Vec<String> {
         let Self { frame, source, figures, .. } = *self;
         let mut notes = Vec::from_iter(self.has_column().then(|| rows(frame, bar.rows)));
-        if self.relation.needs_population() {
-            notes.push(match self.population.inhabitants.get(&bar.publisher) {
+        if self.relation.method.needs_population() {
+            notes.push(match figures.population.inhabitants.get(&bar.publisher) {
                 Some(count) => format!(
                     "{} {}",
                     amount(frame.language, *count, 0),
@@ -396,11 +386,11 @@ impl View<'_> {
                 None => frame.text(msg::NO_INHABITANTS).to_owned(),
             });
         }
-        if self.relation.basis == Basis::Change && bar.value.is_none() {
+        if self.relation.method.compared_as == ComparedAs::Change && bar.value.is_none() {
             notes.push(frame.text(msg::NO_EARLIER).to_owned());
         }
         if has_periods {
-            let period = figures.periods.text(&bar.publisher);
+            let period = figures.basis.periods.of(&bar.publisher).map(ToString::to_string);
             notes.push(period.unwrap_or_else(|| frame.text(msg::NO_PERIOD).to_owned()));
         }
         let lost = source.missing.iter().filter(|it| it.reason.makes_partial());
@@ -424,12 +414,14 @@ impl View<'_> {
     }
 
     fn text(&self, bar: &Figure) -> String {
-        let (language, basis) = (self.frame.language, self.relation.basis);
+        let (language, basis) = (self.frame.language, self.relation.method.compared_as);
         let text = bar.value.and_then(|value| match basis {
-            Basis::Total => aggregate_text(self.sheet, self.figures.field.as_ref()?, &bar.cell),
-            Basis::PerInhabitant => Some(rounded(language, &value.to_string())),
-            Basis::Share | Basis::Change => {
-                let sign = if basis == Basis::Change && value > 0.0 { "+" } else { "" };
+            ComparedAs::Total => {
+                aggregate_text(self.sheet, self.figures.field.as_ref()?, &bar.cell)
+            }
+            ComparedAs::PerInhabitant => Some(rounded(language, &value.to_string())),
+            ComparedAs::Share | ComparedAs::Change => {
+                let sign = if basis == ComparedAs::Change && value > 0.0 { "+" } else { "" };
                 Some(format!("{sign}{}\u{a0}%", amount(language, value, 1)))
             }
         });

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use dela_catalogue::language::Words;
-use dela_catalogue::municipalities;
+
 use dela_core::combined::{CombinedTable, IncludedFile};
 use dela_http::url;
 use dela_tables::specification::{Deviation, columns};
@@ -44,8 +44,8 @@ pub(super) fn hidden_columns(table: &TableFile) -> Result<BTreeSet<String>, Quer
 
 /// Returns whether all publishers in a table are municipalities.
 pub(crate) fn is_municipal(source: &CombinedTable) -> bool {
-    let is_one = municipalities::is_named_as_one;
-    !source.sources.is_empty() && source.sources.iter().all(|it| is_one(&it.participant.publisher))
+    !source.sources.is_empty()
+        && source.sources.iter().all(|file| file.participant.organisation.is_municipality())
 }
 
 /// Returns the title of a column that the combined table adds.

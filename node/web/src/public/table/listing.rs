@@ -2,6 +2,8 @@
 //!
 //! Invariant: its size does not depend on the table. Long cells are shortened as they are read.
 
+use dela_core::tables::Rows;
+use dela_protocol::api::PublisherBasis;
 use dela_tables::{Field, QueryError, Request, Table, Warning};
 
 use super::COLUMNS_SHOWN;
@@ -54,6 +56,7 @@ pub(crate) struct Listing {
     pub(crate) left_out: usize,
     /// The warnings about the aggregates, and about a combined table.
     pub(crate) warnings: Vec<Warning>,
+    pub(super) basis: Vec<PublisherBasis>,
     /// The chart of all groups.
     pub(crate) chart: Option<GroupChart>,
 }
@@ -85,12 +88,12 @@ impl Listing {
         }
         let combined = sheet.combined().filter(|_| !request.is_grouped());
         let added = combined.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
-        let mut cursor = match table.run(&first) {
+        let Rows { mut cursor, basis, .. } = match table.query(&first) {
             // One page of groups may be within the limits, without a chart.
             Err(QueryError::Refused(_)) if core::mem::take(&mut needs_all) => {
-                table.run(&request)?
+                table.query(&request)?
             }
-            cursor => cursor?,
+            rows => rows?,
         };
         let shown = cursor.fields().len().saturating_sub(added).min(COLUMNS_SHOWN);
         let mut listing = Self {
@@ -103,14 +106,15 @@ impl Listing {
             matching_rows: cursor.matching_rows(),
             left_out: cursor.left_out(),
             warnings: cursor.result_warnings().to_vec(),
+            basis: basis.publishers,
             chart: None,
             request,
         };
-        let of_sources = table.source_warnings(&listing.request);
+
         listing.warnings.extend(if sheet.combined().is_some() {
-            combined::page_warnings(of_sources)
+            combined::page_warnings(basis.warnings)
         } else {
-            of_sources
+            basis.warnings
         });
         if needs_all {
             if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {

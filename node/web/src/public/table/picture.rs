@@ -6,7 +6,7 @@ use dela_tables::schema::{ChartChoice, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
     Aggregate, Chart, Field, Function, GroupBy, Period, Query, QueryError, Request, Role,
-    TableFile, Warning, WarningCode, Wish,
+    TableFile, Warning, Wish,
 };
 
 use super::keep_refusal;
@@ -133,12 +133,9 @@ impl Picture {
         request.aggregates = vec![Aggregate::new(amount, Function::Sum)];
         if let Ok(sums) = keep_refusal(Listing::of(sheet, request))? {
             self.add_groups(sheet, &sums);
-            // The lines show the period that each publisher covers.
-            self.warnings = sums
-                .warnings
-                .into_iter()
-                .filter(|it| !it.is(WarningCode::UnequalPeriods) && sums.chart.is_some())
-                .collect();
+            if sums.chart.is_some() {
+                self.warnings = sums.warnings;
+            }
         }
         Ok(())
     }

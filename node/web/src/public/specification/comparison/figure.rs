@@ -1,24 +1,26 @@
 //! A comparison as a figure that can be shown as a map, embedded and downloaded.
 
-use dela_core::combined::periods::span_text;
-use dela_core::tables::comparison::Basis;
+use std::collections::BTreeMap;
+
+use dela_catalogue::municipalities;
+use dela_core::tables::comparison::ComparedAs;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{Function, QueryError};
 
-use crate::components::map::{MapData, MapState, are_municipalities};
+use crate::components::map::{MapData, MapState};
 use crate::components::ranking::{Bar, Ranking};
 use crate::components::visualisation::caption::selection;
 use crate::components::visualisation::{Figure, View};
 use crate::i18n::{picture::RESTS_ON, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
+use crate::public::table::cut;
 use crate::public::table::picker::Picker;
 use crate::public::table::picture::Picture;
-use crate::public::table::{cut, left_out_text};
 
 impl super::View<'_> {
     pub(super) fn title(&self) -> String {
-        if self.relation.basis == Basis::Total {
+        if self.relation.method.compared_as == ComparedAs::Total {
             format!(
                 "{} {} {}",
                 self.measured(),
@@ -26,7 +28,7 @@ impl super::View<'_> {
                 self.sheet.label(PUBLISHER).to_lowercase()
             )
         } else {
-            format!("{}: {}", self.measured(), self.frame.text(self.relation.name).to_lowercase())
+            format!("{}: {}", self.measured(), self.frame.text(self.relation.name()).to_lowercase())
         }
     }
 
@@ -38,15 +40,17 @@ impl super::View<'_> {
             frame.text(RESTS_ON),
             rows(frame, figures.all.iter().map(|it| it.rows).sum())
         )];
-        parts.extend(match figures.compared.map(|it| it.map(span_text)) {
+        parts.extend(match &figures.compared {
             Some([earlier, later]) => {
                 Some(format!("{later} {} {earlier}.", frame.text(msg::COMPARED_WITH)))
             }
-            None => {
-                figures.periods.shared_text().map(|it| format!("{} {it}.", frame.text(msg::PERIOD)))
-            }
+            None => figures
+                .basis
+                .periods
+                .shared()
+                .map(|it| format!("{} {it}.", frame.text(msg::PERIOD))),
         });
-        let is_total = self.relation.basis == Basis::Total
+        let is_total = self.relation.method.compared_as == ComparedAs::Total
             && matches!(self.measure.function, Function::Sum | Function::Count);
         parts.extend(is_total.then(|| frame.text(msg::NOT_ADJUSTED).to_owned()));
         parts.join(" ")
@@ -54,14 +58,15 @@ impl super::View<'_> {
 
     pub(super) fn cautions(&self) -> Vec<String> {
         let Self { frame, figures, .. } = *self;
-        let periods = figures.periods.differ().then(|| frame.text(msg::PERIODS_DIFFER).to_owned());
-        let warnings = figures.warnings.iter().map(|it| reading::message(frame, &it.message));
-        periods.into_iter().chain(warnings).chain(left_out_text(frame, figures.left_out)).collect()
+        let periods =
+            figures.basis.periods.differ().then(|| frame.text(msg::PERIODS_DIFFER).to_owned());
+        let warnings = figures.basis.warnings.iter().map(|it| reading::message(frame, &it.message));
+        periods.into_iter().chain(warnings).collect()
     }
 
     pub(super) fn picture(&self, state: MapState) -> Result<Picture, QueryError> {
         let Self { frame, sheet, figures, .. } = *self;
-        let has_periods = figures.periods.differ();
+        let has_periods = figures.basis.periods.differ();
         let bars = figures.all.iter().map(|it| Bar {
             label: cut(&it.publisher),
             value: it.value,
@@ -71,7 +76,7 @@ impl super::View<'_> {
         let filters =
             selection(frame.language, &[], Some(&sheet.labelled_query(&sheet.request()?)));
         let details =
-            [filters, Some(self.details()), self.relation.source_text(frame, self.population)];
+            [filters, Some(self.details()), self.relation.source_text(frame, &figures.population)];
         let ranking = Ranking {
             title: self.title(),
             details: details.into_iter().flatten().collect::<Vec<_>>().join(" "),
@@ -80,11 +85,17 @@ impl super::View<'_> {
         };
         let mut picture = Picture::empty(state);
         picture.picker = Picker::new(sheet, [PUBLISHER].into_iter(), None)?;
-        if are_municipalities("kommun", ranking.bars.iter().map(|it| &*it.label)) {
+        let organisations = self.source.organisations().into_iter();
+        let codes: BTreeMap<_, _> = organisations
+            .filter_map(|(name, own)| Some((cut(name), own.municipal_code()?)))
+            .collect();
+        let locate = |label: &str| municipalities::of_label(codes.get(label)?);
+        let placed = ranking.bars.iter().filter(|bar| codes.contains_key(&bar.label)).count();
+        if placed > 1 && 2 * placed >= ranking.bars.len() {
             picture.views = vec![View::Chart, View::Map];
         }
         let map = (sheet.chart.view() == Some(View::Map))
-            .then(|| MapData::of_regions(ranking.clone(), &picture.state));
+            .then(|| MapData::of_located(ranking.clone(), &picture.state, locate));
         picture.figures.extend(
             map.flatten()
                 .map(|it| Figure::Map(it.into()))

@@ -2,17 +2,13 @@
 
 use dela_catalogue::language::Words;
 use dela_core::combined::CombinedTable;
-use dela_core::combined::periods::Periods;
-use dela_core::tables::OpenTable;
-use dela_core::tables::comparison::Basis;
+use dela_core::tables::comparison::{ComparedAs, Method};
 use dela_core::tables::population::Population;
 use dela_http::app::App;
 use dela_http::error::ApiError;
-use dela_http::request::table::TableRequest;
-use dela_http::request::{blocking, word};
+use dela_http::tables::comparison::{COMPARED_AS, SIMILAR_TO};
 use dela_protocol::api::SqlSource;
-use dela_tables::specification::PopulationTable;
-use dela_tables::{QueryError, Refusal, Request, Sentence};
+
 use maud::{Markup, html};
 
 use super::publishers;
@@ -22,30 +18,19 @@ use crate::public::dataset::reading;
 use crate::public::table::sheet::TableView;
 use crate::public::table::{cut, grouping};
 
-const BASIS: &str = "_as";
-const SIMILAR: &str = "_similar_to";
-
-const BASES: [(&str, (Basis, Words)); 4] = [
-    ("total", (Basis::Total, msg::TOTAL)),
-    ("per-inhabitant", (Basis::PerInhabitant, msg::PER_INHABITANT)),
-    ("share", (Basis::Share, msg::SHARE)),
-    ("change", (Basis::Change, msg::CHANGE)),
-];
-
-/// A reader's choice, with the population table if it needs one.
+/// A reader's choice, with the origin of the population table if it needs one.
 pub(crate) struct Relation {
-    pub(super) basis: Basis,
-    pub(super) name: Words,
-    pub(super) similar_to: Option<String>,
-    chosen: PopulationTable,
-    table: Option<(SqlSource, OpenTable)>,
+    pub(super) method: Method,
+    origin: Option<SqlSource>,
 }
 
-pub(super) fn refusal(Words { swedish, english }: Words) -> QueryError {
-    QueryError::Refused(Refusal {
-        message: Sentence { swedish: swedish.to_owned(), english: english.to_owned() },
-        hint: None,
-    })
+const fn name(compared_as: ComparedAs) -> Words {
+    match compared_as {
+        ComparedAs::Total => msg::TOTAL,
+        ComparedAs::PerInhabitant => msg::PER_INHABITANT,
+        ComparedAs::Share => msg::SHARE,
+        ComparedAs::Change => msg::CHANGE,
+    }
 }
 
 impl Relation {
@@ -55,72 +40,43 @@ impl Relation {
         source: &CombinedTable,
         sheet: &mut TableView,
     ) -> Result<Self, ApiError> {
-        let [basis, similar_to] =
-            [BASIS, SIMILAR].map(|name| sheet.chart.take_also(name, &mut sheet.question));
-        let (basis, name) = word(BASIS, basis.as_deref().unwrap_or("total"), &BASES)?;
-        let chosen = if app.population.dataset.is_empty() {
-            &source.specification.definition.population
-        } else {
-            &app.population
-        };
-        let mut relation = Self { basis, name, similar_to, chosen: chosen.clone(), table: None };
-        let file = TableRequest {
-            file: Some(chosen.file.clone()).filter(|it| !it.is_empty()),
-            ..TableRequest::default()
-        };
-        if relation.needs_population()
-            && let Ok(dataset) = chosen.dataset.parse()
-            && let Ok((_, table)) = app.find_table(dataset, &file).await
-        {
-            let tables = app.tables.clone();
-            relation.table = Some(
-                blocking(move || tables.source("", &table).map(|source| (source, table))).await?,
-            );
-        }
-        Ok(relation)
+        let [compared_as, similar_to] =
+            [COMPARED_AS, SIMILAR_TO].map(|name| sheet.chart.take_also(name, &mut sheet.question));
+        let (method, origin) =
+            app.comparison_method(source, compared_as.as_deref(), similar_to).await?;
+        Ok(Self { method, origin })
     }
 
-    pub(super) fn needs_population(&self) -> bool {
-        self.basis == Basis::PerInhabitant || self.similar_to.is_some()
-    }
-
-    /// Reads the population in the last year of the selected rows, if it is needed.
-    pub(super) fn population(
-        &self,
-        source: &CombinedTable,
-        request: &Request,
-    ) -> Result<Population, QueryError> {
-        let Some((_, table)) = &self.table else {
-            return if self.needs_population() {
-                Err(refusal(msg::NO_POPULATION))
-            } else {
-                Ok(Population::default())
-            };
-        };
-        let year = Periods::of(source, request).extent().map_or(u32::MAX, |(_, last)| last / 12);
-        Population::read(table, &self.chosen, &publishers(source), year)
+    pub(super) const fn name(&self) -> Words {
+        name(self.method.compared_as)
     }
 
     /// Shows its fields of the form.
     pub(super) fn fields(&self, frame: &Frame, source: &CombinedTable) -> Markup {
-        let has_population = !self.chosen.dataset.is_empty();
+        let has_population = !self.method.chosen.dataset.is_empty();
         let is_offered = |basis| match basis {
-            Basis::PerInhabitant => has_population,
-            Basis::Change => source.specification.definition.event_columns().is_some(),
-            Basis::Total | Basis::Share => true,
+            ComparedAs::PerInhabitant => has_population,
+            ComparedAs::Change => source.specification.definition.time_column().is_some(),
+            ComparedAs::Total | ComparedAs::Share => true,
         };
-        let option = |(value, (_, name)): &(&str, (Basis, Words))| {
-            ((*value).to_owned(), frame.text(*name).to_owned())
+        let option = |(value, choice): (&str, ComparedAs)| {
+            (value.to_owned(), frame.text(name(choice)).to_owned())
         };
-        let bases: Vec<_> = BASES.iter().filter(|it| is_offered(it.1.0)).map(option).collect();
+        let offered: Vec<_> = ComparedAs::NAMED
+            .into_iter()
+            .filter(|(_, choice)| is_offered(*choice))
+            .map(option)
+            .collect();
+        let chosen =
+            ComparedAs::NAMED.into_iter().find(|(_, choice)| *choice == self.method.compared_as);
         html! {
-            (grouping::select(frame, (BASIS, msg::BASIS), &bases, BASES.iter().find(|it| it.1.0 == self.basis).map(option).as_ref()))
+            (grouping::select(frame, (COMPARED_AS, msg::BASIS), &offered, chosen.map(option).as_ref()))
             @if has_population { div {
                 label for="similar" { (frame.text(msg::SIMILAR_SIZE)) }
-                select #similar name=(SIMILAR) {
+                select #similar name=(SIMILAR_TO) {
                     option value="" { (frame.text(msg::ANY_SIZE)) }
                     @for name in publishers(source).into_iter().take(super::UNMATCHED_MAX) {
-                        option selected[self.similar_to.as_deref() == Some(name)] { (name) }
+                        option selected[self.method.similar_to.as_deref() == Some(name)] { (name) }
                     }
                 }
             } }
@@ -129,7 +85,7 @@ impl Relation {
 
     /// Returns [`Self::source`] as text, for a figure that is shown on its own.
     pub(super) fn source_text(&self, frame: &Frame, population: &Population) -> Option<String> {
-        let (source, table) = self.table.as_ref()?;
+        let (source, table) = self.origin.as_ref().zip(self.method.population.as_ref())?;
         let year = population
             .year
             .map_or_else(|| frame.text(msg::NO_YEAR).to_owned(), |it| it.to_string());
@@ -140,7 +96,8 @@ impl Relation {
             cut(&source.rows.editions.first()?.origin.publisher)
         )];
         parts.extend(
-            self.similar_to
+            self.method
+                .similar_to
                 .iter()
                 .map(|it| format!("{} {}.", frame.text(msg::SIMILAR_SIZE), cut(it))),
         );
@@ -153,13 +110,13 @@ impl Relation {
     /// Names the population table and its year, and the rule for similar sizes.
     pub(super) fn source(&self, frame: &Frame, population: &Population) -> Markup {
         html! {
-            @if let Some((source, table)) = &self.table { @for file in &source.rows.editions {
+            @if let Some((source, table)) = self.origin.as_ref().zip(self.method.population.as_ref()) { @for file in &source.rows.editions {
                 p.quiet.rests #population {
                     (frame.text(msg::POPULATION)) " "
                     a href=(frame.path(&format!("/dataset/{}", file.origin.dataset))) { (cut(&source.title)) }
                     " (" (cut(&file.origin.publisher)) "), " (cut(&population.column)) ", "
                     @if let Some(year) = population.year { (year) } @else { (frame.text(msg::NO_YEAR)) } ". "
-                    @if let Some(name) = &self.similar_to {
+                    @if let Some(name) = &self.method.similar_to {
                         (frame.text(msg::SIMILAR_SIZE)) " " (cut(name)) ": "
                         (frame.text(if population.inhabitants.contains_key(name) { msg::SIMILAR_RULE } else { msg::NO_INHABITANTS }))
                     }

@@ -1,0 +1,138 @@
+//! The basis of a result: the rows and the days that it rests on, for each publisher.
+//!
+//! The table engine counts the rows in a [`Tally`]. The warnings about a result follow from those
+//! counts, so they concern only the rows that its query met.
+
+pub(crate) mod messages;
+mod periods;
+
+use std::collections::BTreeMap;
+
+use dela_protocol::api::PublisherBasis;
+use dela_tables::basis::{DaySet, FileTally, Portion, Tally};
+use dela_tables::{Field, Kind, Period, QueryError, TableFile, Warning, WarningCode};
+
+use self::messages::{Doubted, counted, naming};
+pub use self::periods::Periods;
+pub(crate) use self::periods::{Coverage, Dating};
+
+/// What a result rests on.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Basis {
+    /// The publishers whose rows the query met. It is empty for a plain list of one file's rows.
+    pub publishers: Vec<PublisherBasis>,
+    /// The days that they cover.
+    pub periods: Periods,
+    /// The doubts about those rows and days.
+    pub warnings: Vec<Warning>,
+    /// The warning about publishers that have only other days. It concerns sums of all publishers.
+    pub(crate) absent: Option<Warning>,
+}
+
+impl Basis {
+    /// Describes a query of one file's table. It reads the disk.
+    pub(crate) fn of_file(table: &TableFile, tally: &Tally) -> Result<Self, QueryError> {
+        let grouped = tally.groups.iter().filter_map(|group| table.field(&group.column));
+        let filtered =
+            table.fields().iter().filter(|field| tally.scope.days(field.key()).is_bounded());
+        let Some(time) =
+            grouped.chain(filtered).chain(table.fields()).find(|field| field.is_time())
+        else {
+            return Ok(Self::new(table, tally, &[""], None));
+        };
+        let mut tally = tally.clone();
+        let mut dates = time.key();
+        let mut extent = table.covered_days(dates)?;
+        // Dates beside a column of their years show how much of each year there is.
+        let is_date = |field: &&Field| field.column().kind() == Kind::Date;
+        if !is_date(&time)
+            && let Some(finer) = table.fields().iter().find(is_date)
+            && let Some(days) = table.covered_days(finer.key())?
+            && Some(days.widened(12)) == extent
+        {
+            dates = finer.key();
+            extent = Some(days);
+            for group in tally.groups.iter_mut().filter(|group| group.column == time.key()) {
+                group.period = Some(Period::Year);
+            }
+        }
+        let days = DaySet::from_iter(extent).without(&table.missing_months(dates)?);
+        let coverage =
+            BTreeMap::from([(String::new(), Coverage { with_rows: days.clone(), days })]);
+        let dating = Dating { column: time.key(), coverage: &coverage, is_by_publisher: true };
+        Ok(Self::new(table, &tally, &[""], Some(dating)))
+    }
+
+    /// Adds up a tally by publisher. `publishers` has the name for each file, which is empty unless
+    /// the table is combined.
+    pub(crate) fn new(
+        table: &TableFile,
+        tally: &Tally,
+        publishers: &[&str],
+        dating: Option<Dating<'_>>,
+    ) -> Self {
+        let mut met: BTreeMap<&str, Vec<&FileTally>> = BTreeMap::new();
+        for (publisher, file) in publishers.iter().zip(&tally.files) {
+            if file.selected > 0 || file.unjudged.rows > 0 {
+                met.entry(publisher).or_default().push(file);
+            }
+        }
+        let mut basis = Self::default();
+        basis.warnings.extend(about_unjudged(table, tally, publishers));
+        if let Some(dating) = dating {
+            let selected =
+                met.iter().filter(|(_, files)| files.iter().any(|file| file.selected > 0));
+            basis.periods = dating.periods(tally, selected.map(|(publisher, _)| *publisher));
+            basis.warnings.extend(dating.warnings(tally, &basis.periods));
+            basis.absent = dating.absence(tally, publishers);
+            basis.warnings.extend(
+                basis.absent.clone().filter(|_| tally.has_totals && !dating.is_by_publisher),
+            );
+        }
+        for (publisher, files) in met {
+            basis.publishers.push(add_up(publisher, &files, basis.periods.of(publisher)));
+        }
+        basis
+    }
+}
+
+fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> PublisherBasis {
+    let unjudged: Portion = files.iter().map(|file| file.unjudged).sum();
+    let repeated: Portion = files.iter().flat_map(|file| file.repeats.values().copied()).sum();
+    let mut own = PublisherBasis::default();
+    own.publisher = (!publisher.is_empty()).then(|| publisher.to_owned());
+    own.used = files.iter().map(|file| file.selected.saturating_sub(file.unread)).sum();
+    own.unread = files.iter().map(|file| file.unread).sum();
+    own.unjudged = unjudged.rows;
+    own.unjudged_sum = messages::known_sum(unjudged);
+    own.repeated = own.publisher.as_ref().map(|_| repeated.rows);
+    own.repeated_sum = messages::known_sum(repeated);
+    own.days = days.map(intervals).unwrap_or_default();
+    own
+}
+
+/// Writes days as the API does.
+pub fn intervals(days: &DaySet) -> Vec<String> {
+    days.ranges().map(|range| range.iso_days().join("/")).collect()
+}
+
+fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
+    let portions = publishers.iter().copied().zip(tally.files.iter().map(|file| file.unjudged));
+    let doubted: Vec<Doubted<'_>> = portions.filter(|(_, portion)| portion.rows > 0).collect();
+    let mut warning = naming(
+        WarningCode::RowsUnjudged,
+        &tally.unjudged_columns,
+        (
+            "Vissa rader saknar ett läsbart värde för {}, så det går inte att avgöra vart de hör.",
+            "Some rows have no readable value for {}, so it is not known where they belong.",
+        ),
+    )?;
+    let named = doubted.iter().map(|(publisher, _)| publisher).filter(|name| !name.is_empty());
+    if let Some(origin) =
+        naming(WarningCode::RowsUnjudged, named, ("De kommer från {}.", "They are from {}."))
+    {
+        messages::append(&mut warning.message, &origin.message);
+    }
+    Some(counted(warning, &doubted, table, tally).about(tally.unjudged_columns.first()?))
+}

@@ -1,0 +1,135 @@
+//! The basis of a query of a combined table, with the doubts that concern its rows.
+
+use std::collections::BTreeMap;
+
+use dela_tables::basis::{FileTally, Portion, Repeat, Tally};
+use dela_tables::specification::columns::{AGENCY, AGENCY_ID, DATASET, FILE, PUBLISHER};
+use dela_tables::{Warning, WarningCode};
+
+use super::table::{CombinedTable, IncludedFile};
+use super::warnings::{self, ABOUT_ROWS, COUNTING_TWICE};
+use crate::basis::messages::{Doubted, counted, naming};
+use crate::basis::{Basis, Dating};
+
+impl CombinedTable {
+    /// Returns the included tables that have rows, in the order of a tally.
+    pub(crate) fn filled(&self) -> Vec<&IncludedFile> {
+        self.sources.iter().filter(|file| file.report.rows > 0).collect()
+    }
+
+    /// Describes the rows that a query has met.
+    pub(crate) fn basis(&self, mut tally: Tally) -> Basis {
+        let files = self.filled();
+        tally.files.resize(files.len(), FileTally::default());
+        forget_chance_repeats(&files, &mut tally);
+        let publishers: Vec<&str> = files.iter().map(|file| file.publisher()).collect();
+        let time = self.specification.definition.time_column();
+        let is_by_publisher = tally
+            .groups
+            .iter()
+            .any(|group| Some(&*group.column) != time && self.names_publishers(&group.column));
+        let dating =
+            time.map(|column| Dating { column, coverage: &self.coverage, is_by_publisher });
+        let mut basis = Basis::new(&self.table, &tally, &publishers, dating);
+        let about_rows = self.about_rows(&files, &tally);
+        if (tally.has_totals || tally.has_averages)
+            && about_rows.iter().any(|warning| warning.is_any_of(&COUNTING_TWICE))
+        {
+            basis.warnings.insert(0, warnings::may_count_twice());
+        }
+        basis.warnings.extend(warnings::about_absence(self, &tally.scope));
+        basis.warnings.extend(about_rows);
+        let met = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
+        let met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
+        basis.warnings.extend(warnings::about_formats(&self.differing, &met));
+        basis.warnings.extend(warnings::about_licences(&met));
+        basis
+    }
+
+    /// Returns whether grouping by a column compares publishers, as one with the buyer's name does.
+    fn names_publishers(&self, key: &str) -> bool {
+        let is_one_value = self.table.field(key).is_some_and(|field| field.distinct() < 2);
+        let constant = self
+            .sources
+            .iter()
+            .filter(|file| file.profile.constants.iter().any(|name| name == key));
+        !is_one_value
+            && ([PUBLISHER, AGENCY, AGENCY_ID, DATASET, FILE].contains(&key)
+                || 2 * constant.count() >= self.sources.len())
+    }
+
+    /// Returns the warnings about selected rows that repeat others, or that are in doubtful files.
+    fn about_rows(&self, files: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
+        let mut found: BTreeMap<WarningCode, BTreeMap<usize, Portion>> = BTreeMap::new();
+        for (index, counts) in tally.files.iter().enumerate() {
+            let copied = counts.is_copied.then_some((Repeat::Elsewhere, Portion::default()));
+            for (kind, portion) in counts.repeats.clone().into_iter().chain(copied) {
+                let code = match kind {
+                    Repeat::Key => WarningCode::Duplicates,
+                    Repeat::Elsewhere => WarningCode::SharedRows,
+                    _ => WarningCode::RepeatedRows,
+                };
+                let own = found.entry(code).or_default().entry(index).or_default();
+                *own = [*own, portion].into_iter().sum();
+            }
+        }
+        let days =
+            tally.scope.days(self.specification.definition.time_column().unwrap_or_default());
+        let is_selected = |index: &usize| tally.files[*index].selected > 0;
+        for doubt in self.doubts.iter().filter(|doubt| is_selected(&doubt.file)) {
+            let other = doubt.beside.iter().copied().find(is_selected);
+            let days = doubt.days.intersection(&days);
+            if days.is_empty() || other.is_none() && !doubt.beside.is_empty() {
+                continue;
+            }
+            let mut portion = Portion::default();
+            portion.rows = tally.files[doubt.file].selected;
+            if doubt.days.is_bounded() {
+                let months = files[doubt.file]
+                    .profile
+                    .dated
+                    .iter()
+                    .filter(|month| doubt.days.contains(month.days.first));
+                portion.rows =
+                    portion.rows.min(months.map(|month| month.rows).fold(0, u64::saturating_add));
+            }
+            let own = found.entry(doubt.code).or_default();
+            own.entry(doubt.file)
+                .and_modify(|known| {
+                    if known.rows == 0 {
+                        *known = portion;
+                    }
+                })
+                .or_insert(portion);
+            own.entry(other.unwrap_or(doubt.file)).or_default();
+        }
+        let warnings = ABOUT_ROWS.into_iter().filter_map(|(code, swedish, english)| {
+            let own = found.remove(&code)?.into_iter();
+            let doubted: Vec<Doubted<'_>> =
+                own.map(|(index, portion)| (files[index].publisher(), portion)).collect();
+            let warning = naming(code, doubted.iter().map(|(name, _)| name), (swedish, english))?;
+            Some(counted(warning, &doubted, &self.table, tally))
+        });
+        warnings.collect()
+    }
+}
+
+/// Removes the repeats among rows that have too few columns to be told apart.
+fn forget_chance_repeats(files: &[&IncludedFile], tally: &mut Tally) {
+    let is_most = |file: &IncludedFile, rows: u64| rows > 2 && rows > file.report.rows / 2;
+    let is_shared = files.iter().any(|file| {
+        let rows = file.equal_rows.elsewhere;
+        is_most(file, rows) || file.has_transactions() && rows > 0
+    });
+    for (file, counts) in files.iter().zip(&mut tally.files) {
+        // A column that is left out, such as a line number, may distinguish a file's own rows.
+        let is_whole = file.report.mapping.unmatched.is_empty();
+        if !(file.has_transactions() && (is_whole || is_most(file, file.equal_rows.in_file))) {
+            counts.repeats.remove(&Repeat::InFile);
+        }
+        if !is_shared {
+            counts.repeats.remove(&Repeat::Elsewhere);
+            counts.is_copied = false;
+        }
+    }
+}

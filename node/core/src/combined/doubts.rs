@@ -1,0 +1,177 @@
+//! Finds the files whose rows are doubtful beside the other files of a combined table.
+//!
+//! Invariant: this only leads to warnings. Anyone can copy a file, so a doubt never removes a row.
+
+use std::collections::{BTreeMap, HashMap};
+
+use dela_tables::WarningCode;
+use dela_tables::basis::{DayRange, DaySet};
+use dela_tables::combine::MonthProfile;
+use dela_tables::specification::mentioned_units;
+
+use super::table::IncludedFile;
+
+/// Two tables are alike if this many dates and amounts in their samples agree: about a quarter.
+const AGREEING_MIN: usize = 16;
+
+/// The most tables that one is compared with for each month.
+const COMPARED_MAX: usize = 32;
+
+/// Öre are a hundred times kronor, so this leaves a margin.
+const RATIO_MAX: f64 = 50.0;
+
+/// The warnings about a file that do not affect results, or that the basis reports by row.
+const HARMLESS: [WarningCode; 5] = [
+    WarningCode::AmbiguousDate,
+    WarningCode::AmbiguousNumber,
+    WarningCode::DuplicateKey,
+    WarningCode::PatternsNotApplied,
+    WarningCode::TimesLeftOut,
+];
+
+/// A doubt about one file. Files are numbered among those that have rows, as in a tally.
+#[derive(Debug)]
+pub(super) struct Doubt {
+    pub(super) code: WarningCode,
+    pub(super) file: usize,
+    /// If there are any, the doubt applies only together with rows of one of these files.
+    pub(super) beside: Vec<usize>,
+    /// The days that it applies to.
+    pub(super) days: DaySet,
+}
+
+impl Doubt {
+    fn new(code: WarningCode, file: usize, beside: Vec<usize>) -> Self {
+        Self { code, file, beside, days: DayRange::ALL.into() }
+    }
+}
+
+pub(super) fn find(files: &[&IncludedFile]) -> Vec<Doubt> {
+    let mut doubts = about_meaning(files);
+    doubts.extend(alike(files));
+    let numbered: Vec<_> = files.iter().copied().enumerate().collect();
+    for own in numbered.chunk_by(|(_, one), (_, next)| one.publisher() == next.publisher()) {
+        doubts.extend(overlapping(own));
+        doubts.extend(summaries(own));
+    }
+    doubts
+}
+
+/// Finds the files that may be misread, or whose amounts may mean something else than the others'.
+fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
+    let median = |file: &IncludedFile| file.profile.median.filter(|_| file.has_transactions());
+    let mut medians: Vec<f64> = files.iter().copied().filter_map(median).collect();
+    medians.sort_by(f64::total_cmp);
+    // Of two files that differ, either may be the wrong one.
+    let usual =
+        &medians[medians.len().saturating_sub(1) / 2..medians.len().min(medians.len() / 2 + 1)];
+    let is_far = |own: f64| usual.iter().any(|other| (own / other).max(other / own) > RATIO_MAX);
+    let negative = files.iter().filter(|file| file.profile.is_negative).count();
+    let is_usually_negative = 2 * negative > files.len();
+    let mut doubts = Vec::new();
+    for (index, file) in files.iter().enumerate() {
+        let profile = &file.profile;
+        let warns = |code| file.report.warnings.iter().any(|warning| warning.is(code));
+        let is_contradicted = profile.assumed_unit.as_ref().is_some_and(|assumed| {
+            mentioned_units(&file.file).union(&file.participant.units).any(|unit| unit != assumed)
+        });
+        let has_sign = file.report.rows > 2 && profile.sum.is_normal();
+        let checks = [
+            (WarningCode::OtherUnit, warns(WarningCode::OtherUnit)),
+            (WarningCode::UnitDoubtful, warns(WarningCode::UnitDoubtful) || is_contradicted),
+            (
+                WarningCode::UnusualAmounts,
+                profile.assumed_unit.is_some() && median(file).is_some_and(is_far),
+            ),
+            (WarningCode::OppositeSigns, has_sign && profile.is_negative != is_usually_negative),
+            (
+                WarningCode::FileWarnings,
+                file.report.warnings.iter().any(|warning| !warning.is_any_of(&HARMLESS)),
+            ),
+        ];
+        let failed = checks.into_iter().filter(|(_, applies)| *applies);
+        doubts.extend(failed.map(|(code, _)| Doubt::new(code, index, Vec::new())));
+    }
+    doubts
+}
+
+/// Finds the tables that are like another publisher's, even if their other columns are changed.
+fn alike(files: &[&IncludedFile]) -> Vec<Doubt> {
+    let mut firsts = HashMap::new();
+    let mut doubts = Vec::new();
+    for (index, file) in files.iter().enumerate() {
+        let mut agreeing = BTreeMap::<&str, Vec<usize>>::new();
+        for hash in &file.profile.sample {
+            let first = *firsts.entry(hash).or_insert(index);
+            agreeing.entry(files[first].publisher()).or_default().push(first);
+        }
+        agreeing.retain(|other, found| *other != file.publisher() && found.len() >= AGREEING_MIN);
+        doubts.extend(
+            agreeing.into_values().map(|found| Doubt::new(WarningCode::SharedRows, index, found)),
+        );
+    }
+    doubts
+}
+
+/// Finds the months that a publisher appears to have in two files.
+fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
+    let mut earlier = BTreeMap::<DayRange, Vec<(usize, &MonthProfile)>>::new();
+    let mut pairs = BTreeMap::<(usize, usize), Vec<DayRange>>::new();
+    for &(index, file) in files {
+        for month in &file.profile.dated {
+            let days = month.days.widened(1);
+            let others = earlier.entry(days).or_default();
+            let similar =
+                others.iter().rev().take(COMPARED_MAX).find(|(_, other)| month.resembles(other));
+            if let Some((other, _)) = similar {
+                pairs.entry((index, *other)).or_default().push(days);
+            }
+            others.push((index, month));
+        }
+    }
+    let doubts = pairs.into_iter().map(|((file, other), days)| Doubt {
+        days: DaySet::from_iter(days),
+        ..Doubt::new(WarningCode::OverlappingPeriods, file, vec![other])
+    });
+    doubts.collect()
+}
+
+/// Finds the tables that summarise a publisher's others: they have the same sum in fewer rows, or
+/// are undated sheets beside dated ones.
+fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
+    let doubts = files.iter().filter(|(_, file)| file.profile.sum.is_normal()).filter_map(
+        |&(index, file)| {
+            let years = file.days().map(|days| days.widened(12));
+            let is_near = |other: &IncludedFile| {
+                years.zip(other.days()).is_none_or(|(years, days)| years.overlap(days).is_some())
+            };
+            let others: Vec<_> = files
+                .iter()
+                .copied()
+                .filter(|(at, other)| *at != index && is_near(other))
+                .collect();
+            let sheets: Vec<_> =
+                others.iter().copied().filter(|(_, other)| other.edition == file.edition).collect();
+            let is_undated_sheet =
+                years.is_none() && sheets.iter().any(|(_, other)| other.days().is_some());
+            let mut candidates = others.chunks(1).chain([&*sheets, &*others]);
+            let details = candidates
+                .find(|details| adds_up(file, details))
+                .or(is_undated_sheet.then_some(&*sheets))?;
+            Some(Doubt::new(
+                WarningCode::SummaryTable,
+                index,
+                details.iter().map(|(at, _)| *at).collect(),
+            ))
+        },
+    );
+    doubts.collect()
+}
+
+fn adds_up(summary: &IncludedFile, details: &[(usize, &IncludedFile)]) -> bool {
+    let rows: u64 = details.iter().map(|(_, file)| file.report.rows).sum();
+    let sum: f64 = details.iter().map(|(_, file)| file.profile.sum).sum();
+    // Each row of a summary may be rounded to whole units.
+    let rounding = f64::from(u32::try_from(summary.report.rows).unwrap_or(u32::MAX)).sqrt();
+    summary.report.rows < rows && (summary.profile.sum - sum).abs() <= rounding.min(sum.abs() / 1e4)
+}

@@ -1,0 +1,99 @@
+//! Compares each publisher's selected days with the same days a year earlier.
+
+use std::collections::BTreeMap;
+
+use dela_tables::basis::{DayRange, DaySet};
+use dela_tables::{Field, QueryError, Request, WarningCode};
+
+use super::{ComparedAs, Figure, Figures};
+use crate::basis::{Periods, intervals};
+use crate::combined::CombinedTable;
+
+/// The warnings about the days of a query, which a change chooses by itself.
+const ABOUT_DAYS: [WarningCode; 2] = [WarningCode::UnequalPeriods, WarningCode::MissingMonths];
+
+impl Figures {
+    /// Turns totals into changes. Of more than a year, it takes the last calendar year.
+    pub(super) fn into_change(
+        mut self,
+        source: &CombinedTable,
+        request: &Request,
+    ) -> Result<Self, QueryError> {
+        let extent = self.basis.periods.all().extent();
+        let Some((time, extent)) = source.specification.definition.time_column().zip(extent) else {
+            self.all.iter_mut().for_each(|figure| figure.value = None);
+            return Ok(self);
+        };
+        let last_year = DayRange::new(extent.last, extent.last).widened(12);
+        let window = DaySet::from(if extent.length() <= 366 { extent } else { last_year });
+        let window = window.intersection(&self.basis.periods.all());
+        let mut later_days = BTreeMap::new();
+        let mut earlier_days = BTreeMap::new();
+        for (publisher, own) in &source.coverage {
+            let days = own.days.intersection(&window);
+            let both = days.intersection(&own.days.shifted(1));
+            if both.widened(1) == days.widened(1) {
+                earlier_days.insert(publisher.clone(), both.shifted(-1));
+                later_days.insert(publisher.clone(), both);
+            } else {
+                later_days.insert(publisher.clone(), days);
+            }
+        }
+        let within = |days: &BTreeMap<String, DaySet>| {
+            let of_files: Vec<_> = source
+                .filled()
+                .iter()
+                .map(|file| days.get(file.publisher()).cloned().unwrap_or_default())
+                .collect();
+            let mut request = request.clone();
+            request
+                .query
+                .filters
+                .retain(|filter| source.table.field(&filter.column).map(Field::key) != Some(time));
+            request.within = Some((time.to_owned(), source.table.rows_in_days(time, &of_files)?));
+            Self::totals(source, &request)
+        };
+        let earlier = within(&earlier_days)?;
+        let mut later = within(&later_days)?;
+        later.add_zeros(&earlier, request);
+        for figure in &mut later.all {
+            let before = earlier.all.iter().find(|other| other.publisher == figure.publisher);
+            let before = before.and_then(|other| other.total).filter(|total| *total > 0.0);
+            figure.value =
+                figure.total.zip(before).map(|(now, before)| 100.0 * (now - before) / before);
+        }
+        for own in &mut later.basis.publishers {
+            let days = own.publisher.as_ref().and_then(|name| later_days.get(name));
+            own.days = days.map(intervals).unwrap_or_default();
+        }
+        later_days.retain(|name, days| {
+            !days.is_empty() && later.all.iter().any(|figure| figure.publisher == *name)
+        });
+        later.basis.periods = Periods(later_days);
+        later.warn(earlier.basis.warnings);
+        later.basis.warnings.retain(|warning| !warning.is_any_of(&ABOUT_DAYS));
+        later.warn(later.basis.periods.inequality());
+        let days = later.basis.periods.all();
+        later.compared = Some([days.shifted(-1), days]);
+        Ok(later)
+    }
+
+    /// Adds the publishers whose files cover both years, but that have only earlier rows.
+    fn add_zeros(&mut self, earlier: &Self, request: &Request) {
+        let is_total = request
+            .aggregates
+            .first()
+            .is_some_and(|measure| ComparedAs::PerInhabitant.suits(measure.function));
+        for Figure { publisher, .. } in earlier.all.iter().filter(|_| is_total) {
+            if self.all.iter().all(|figure| figure.publisher != *publisher) {
+                self.all.push(Figure {
+                    publisher: publisher.clone(),
+                    cell: "0".to_owned(),
+                    total: Some(0.0),
+                    value: None,
+                    rows: 0,
+                });
+            }
+        }
+    }
+}

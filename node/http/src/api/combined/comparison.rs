@@ -1,0 +1,69 @@
+//! The API endpoint that compares the publishers of a combined table.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::http::{HeaderMap, Uri};
+use dela_core::tables::TableError;
+
+use super::{ConditionParameters, describe, take_conditions};
+use crate::app::App;
+use crate::error::ApiResult;
+use crate::public_url::PublicAddress;
+use crate::request::Segment;
+use crate::request::openapi::SpecificationPath;
+use crate::request::table::TableRequest;
+use crate::tables::comparison::PublisherComparison;
+
+#[derive(utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[expect(dead_code, reason = "the fields exist only for the OpenAPI document")]
+struct ComparisonParameters {
+    /// total (the default), per-inhabitant, share or change
+    #[param(rename = "_as", required = false)]
+    compared_as: String,
+    /// The aggregate, such as `belopp__sum` or `__count` (default: the sum of the main amount)
+    #[param(rename = "_measure", required = false)]
+    measure: String,
+    /// Keep only this publisher and the ten closest in population
+    #[param(rename = "_similar_to", required = false)]
+    similar_to: String,
+    /// Return an error instead of a result that has a warning, other than about licences
+    #[param(rename = "_strict", required = false)]
+    strict: bool,
+    /// Filters, each as a parameter of its own, such as `datum=2025`
+    #[param(style = Form, explode, required = false)]
+    filters: std::collections::BTreeMap<String, String>,
+}
+
+/// Compare the publishers of a combined table
+///
+/// Returns one figure for each publisher: a total, that total per inhabitant, its share, or its change
+/// from the same days a year earlier. It takes the filters of `rows`.
+#[utoipa::path(
+    get,
+    path = "/api/v1/specifications/{id}/comparison",
+    operation_id = "compare_publishers",
+    tag = "specifications",
+    params(SpecificationPath, ComparisonParameters, ConditionParameters),
+    responses((status = 200, description = "The figures, with their basis", body = PublisherComparison))
+)]
+pub(super) async fn comparison(
+    app: App,
+    Segment(id): Segment,
+    here: PublicAddress,
+    uri: Uri,
+) -> ApiResult<(HeaderMap, Json<PublisherComparison>)> {
+    let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
+    let is_strict = question.options(|given| given.flag("_strict"))?;
+    let conditions = take_conditions(&mut question, is_strict)?;
+    let combined = app.combined(&id).await?;
+    conditions.check(&combined)?;
+    let result = Box::pin(app.compare_publishers(Arc::clone(&combined), question)).await?;
+    if let Some(doubt) = TableError::of_doubts(&result.warnings).filter(|_| is_strict) {
+        return Err(doubt.into());
+    }
+    let mut headers = HeaderMap::new();
+    describe(&combined, &here, &mut headers);
+    Ok((headers, Json(result)))
+}

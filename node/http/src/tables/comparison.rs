@@ -1,0 +1,174 @@
+//! Runs a comparison of publishers, for the web UI, the API and MCP.
+
+use std::sync::Arc;
+
+use dela_core::basis::intervals;
+use dela_core::combined::CombinedTable;
+use dela_core::tables::comparison::{ComparedAs, Figures, Method, default_measure};
+use dela_protocol::api::{PublisherBasis, SqlSource};
+use dela_tables::specification::PopulationTable;
+use dela_tables::{TableFile, Warning};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::app::App;
+use crate::error::{ApiError, ApiResult};
+use crate::request::table::TableRequest;
+use crate::request::{blocking, blocking_query, word};
+
+/// The parameter that says what the measure is related to.
+pub const COMPARED_AS: &str = "_as";
+
+/// The parameter that selects publishers of a similar size.
+pub const SIMILAR_TO: &str = "_similar_to";
+
+/// The parameter with the key of the aggregate, such as `amount__sum`.
+pub const MEASURE: &str = "_measure";
+
+/// One figure for each publisher of a combined table.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PublisherComparison {
+    /// The aggregate that is compared, such as `belopp__sum`.
+    pub(crate) measure: String,
+    /// The figures, the largest first.
+    pub(crate) figures: Vec<PublisherFigure>,
+    /// For a change, the earlier days as ISO 8601 intervals. `basis` has the later ones.
+    pub(crate) earlier_days: Option<Vec<String>>,
+    /// The origin of the numbers of inhabitants.
+    pub(crate) population: Option<PopulationOrigin>,
+    /// The rows and days that the figures rest on.
+    pub(crate) basis: Vec<PublisherBasis>,
+    /// The warnings, each with `code` and `message`.
+    #[schema(value_type = Vec<Object>)]
+    pub(crate) warnings: Vec<Warning>,
+    /// Whether the table lacks rows that are publicly shared.
+    partial: bool,
+    /// The version of the table.
+    version: String,
+}
+
+/// The figure of one publisher.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PublisherFigure {
+    /// Its name.
+    publisher: String,
+    /// The code of its municipality or county.
+    code: Option<String>,
+    /// The figure, or null if it cannot be computed. A share and a change are in per cent.
+    value: Option<f64>,
+    /// The measure itself.
+    total: Option<f64>,
+    /// The number of inhabitants, if it was needed and found.
+    inhabitants: Option<f64>,
+}
+
+/// The table, the column and the year of the numbers of inhabitants.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PopulationOrigin {
+    /// The table.
+    source: SqlSource,
+    /// The name of the column.
+    column: String,
+    /// The year, if the table states it.
+    year: Option<i64>,
+}
+
+#[doc(hidden)]
+impl App {
+    /// Returns the operator's choice of a population table, or else that of the specification.
+    pub fn population_of<'a>(&'a self, source: &'a CombinedTable) -> &'a PopulationTable {
+        if self.population.dataset.is_empty() {
+            &source.specification.definition.population
+        } else {
+            &self.population
+        }
+    }
+
+    /// Reads the method of a comparison. If it needs the population table, this opens it and also
+    /// returns its origin. Without that table, the comparison itself is refused.
+    pub async fn comparison_method(
+        &self,
+        source: &CombinedTable,
+        compared_as: Option<&str>,
+        similar_to: Option<String>,
+    ) -> ApiResult<(Method, Option<SqlSource>)> {
+        let compared_as = word(COMPARED_AS, compared_as.unwrap_or("total"), &ComparedAs::NAMED)?;
+        let chosen = self.population_of(source).clone();
+        let file = TableRequest {
+            file: Some(chosen.file.clone()).filter(|name| !name.is_empty()),
+            ..TableRequest::default()
+        };
+        let mut method = Method { compared_as, similar_to, chosen, population: None };
+        if method.needs_population()
+            && let Ok(dataset) = method.chosen.dataset.parse()
+            && let Ok((_, table)) = Box::pin(self.find_table(dataset, &file)).await
+        {
+            method.population = Some(TableFile::clone(&table));
+            let tables = self.tables.clone();
+            return Ok((method, Some(blocking(move || tables.source("", &table)).await?)));
+        }
+        Ok((method, None))
+    }
+
+    /// Runs the comparison that some URL parameters describe.
+    pub(crate) async fn compare_publishers(
+        &self,
+        source: Arc<CombinedTable>,
+        mut question: TableRequest,
+    ) -> ApiResult<PublisherComparison> {
+        let [compared_as, similar_to, measure] = question.options(|given| {
+            Ok([given.one(COMPARED_AS)?, given.one(SIMILAR_TO)?, given.one(MEASURE)?])
+        })?;
+        let hint = "name one aggregate, as in _measure=belopp__sum or _measure=__count";
+        let mut request = question.request(&source.table)?;
+        if request.is_grouped() {
+            return Err(ApiError::bad_request("a comparison takes no groups or aggregates", hint));
+        }
+        request.warnings = question.ignored();
+        let measure = match measure {
+            None => default_measure(&source),
+            Some(key) => {
+                let parsed = source
+                    .table
+                    .request([(&*key, "")])
+                    .ok()
+                    .and_then(|mut own| own.aggregates.pop());
+                parsed
+                    .ok_or_else(|| ApiError::bad_request("the measure is not an aggregate", hint))?
+            }
+        };
+        let (method, origin) =
+            self.comparison_method(&source, compared_as.as_deref(), similar_to).await?;
+        blocking_query(move || -> ApiResult<_> {
+            let mut figures = Figures::new(&source, &request, &measure, &method)?;
+            figures.sort_by_size();
+            let Figures { all, mut basis, population, compared, .. } = figures;
+            basis.warnings.extend(
+                method.population.iter().flat_map(|table| table.outline().warnings()).cloned(),
+            );
+            let organisations = source.organisations();
+            let figures = all.into_iter().map(|figure| PublisherFigure {
+                code: organisations.get(&*figure.publisher).and_then(|own| own.area.clone()?.code),
+                inhabitants: population.inhabitants.get(&figure.publisher).copied(),
+                publisher: figure.publisher,
+                value: figure.value,
+                total: figure.total,
+            });
+            Ok(PublisherComparison {
+                measure: measure.key(),
+                figures: figures.collect(),
+                earlier_days: compared.map(|[earlier, _]| intervals(&earlier)),
+                population: origin.map(|source| PopulationOrigin {
+                    source,
+                    column: population.column,
+                    year: population.year,
+                }),
+                basis: basis.publishers,
+                warnings: basis.warnings,
+                partial: source.is_partial(),
+                version: source.version.clone(),
+            })
+        })
+        .await
+    }
+}

@@ -1,0 +1,173 @@
+//! Functions that are defined in SQL, by the types of their arguments. `macros.txt` lists them.
+
+use core::hash::{Hash, Hasher};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use datafusion::arrow::datatypes::{DataType, Field, FieldRef, Schema};
+use datafusion::common::tree_node::{Transformed, TreeNode as _};
+use datafusion::common::{DFSchema, Result, ScalarValue, internal_err};
+use datafusion::execution::{FunctionRegistry as _, SessionState};
+use datafusion::logical_expr::{
+    ColumnarValue, Expr, ExprSchemable as _, ReturnFieldArgs, ScalarFunctionArgs, ScalarUDF,
+    ScalarUDFImpl, Signature, Volatility, ident, lit,
+};
+
+use crate::error::{external, wrong_types};
+
+/// The macros by their names.
+pub(super) type Macros = BTreeMap<&'static str, Arc<ScalarUDF>>;
+
+/// The patterns of the arguments, and the expression.
+type Definition = (&'static str, &'static str);
+
+#[derive(Debug)]
+pub(super) struct Macro {
+    name: &'static str,
+    definitions: Vec<Definition>,
+    signature: Signature,
+    /// The engine without macros.
+    engine: Arc<SessionState>,
+}
+
+pub(super) fn all(engine: &Arc<SessionState>) -> Macros {
+    let mut by_name = BTreeMap::<_, Vec<Definition>>::new();
+    for line in
+        include_str!("macros.txt").lines().filter(|line| line.starts_with(char::is_alphabetic))
+    {
+        let (names, rest) = line.split_once('(').expect("a macro has patterns");
+        let definition = rest.split_once(") = ").expect("a macro has an expression");
+        names.split(' ').for_each(|name| by_name.entry(name).or_default().push(definition));
+    }
+    let macros = by_name.into_iter().map(|(name, definitions)| {
+        let signature = Signature::variadic_any(Volatility::Immutable);
+        (name, Arc::new(Macro { name, definitions, signature, engine: Arc::clone(engine) }.into()))
+    });
+    macros.collect()
+}
+
+/// An argument of a call.
+struct Argument {
+    value: Expr,
+    data_type: DataType,
+}
+
+impl Argument {
+    fn fits(&self, pattern: &str) -> bool {
+        let own = &self.data_type;
+        let literal = self.value.as_literal();
+        let text = literal.and_then(ScalarValue::try_as_str).flatten();
+        match pattern {
+            "any" => true,
+            "boolean" => *own == DataType::Boolean,
+            "number" => own.is_numeric(),
+            "integer" => own.is_integer(),
+            "float" => own.is_floating(),
+            "decimal" => own.is_decimal(),
+            "text" => own.is_string(),
+            "date" => matches!(own, DataType::Date32 | DataType::Date64),
+            "time" => matches!(own, DataType::Time32(_) | DataType::Time64(_)),
+            "timestamp" => matches!(own, DataType::Timestamp(..)),
+            "interval" => matches!(own, DataType::Interval(_)),
+            "duration" => matches!(own, DataType::Duration(_)),
+            // The others are literals.
+            "scale" => matches!(literal, Some(ScalarValue::Int64(Some(0..=15)))),
+            "days" => {
+                matches!(literal, Some(ScalarValue::IntervalMonthDayNano(Some(span))) if span.nanoseconds == 0)
+            }
+            "strftime" => text.is_some_and(|text| text.contains('%')),
+            unit => text.is_some_and(|text| {
+                text.to_lowercase().trim_end_matches('s') == unit.trim_matches('\'')
+            }),
+        }
+    }
+}
+
+/// Returns a schema with the columns `a`, `b`, `c` and so on.
+fn lettered<'a>(types: impl Iterator<Item = &'a DataType>) -> Result<DFSchema> {
+    let fields = ('a'..).zip(types).map(|(name, own)| Field::new(name, own.clone(), true));
+    Schema::new(fields.collect::<Vec<_>>()).try_into()
+}
+
+impl Macro {
+    /// Returns the expression that a call stands for.
+    pub(super) fn expand(&self, values: Vec<Expr>, schema: &DFSchema) -> Result<Expr> {
+        let typed = values
+            .into_iter()
+            .map(|value| Ok(Argument { data_type: value.get_type(schema)?, value }));
+        let arguments = typed.collect::<Result<Vec<_>>>()?;
+        let fits = |(patterns, _): &&Definition| {
+            let mut pairs = patterns.split(", ").zip(&arguments);
+            patterns.split(", ").count() == arguments.len()
+                && pairs.all(|(choices, argument)| {
+                    choices.split('|').any(|pattern| argument.fits(pattern))
+                })
+        };
+        let types = arguments.iter().map(|argument| &argument.data_type);
+        let Some((_, expression)) = self.definitions.iter().find(fits) else {
+            let types = types.map(DataType::to_string).collect::<Vec<_>>().join(", ");
+            let own =
+                self.engine.udf(self.name).map_err(|_| external(wrong_types(self.name, &types)))?;
+            return Ok(own.call(arguments.into_iter().map(|argument| argument.value).collect()));
+        };
+        // Only the pattern `scale` is followed by `{b}`, so this inserts nothing but digits.
+        let scale =
+            arguments.get(1).and_then(|second| second.value.as_literal()).map(ToString::to_string);
+        let letters = lettered(types)?;
+        let body = self.engine.create_logical_expr(
+            &expression.replace("{b}", &scale.unwrap_or_default()),
+            &letters,
+        )?;
+        let body = body.transform_up(|part| {
+            Ok(match part {
+                Expr::Column(letter) => {
+                    Transformed::yes(arguments[letters.index_of_column(&letter)?].value.clone())
+                }
+                Expr::Alias(alias) => Transformed::yes(*alias.expr),
+                other => Transformed::no(other),
+            })
+        });
+        Ok(body?.data)
+    }
+}
+
+impl PartialEq for Macro {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+impl Eq for Macro {}
+
+impl Hash for Macro {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.name.hash(state);
+    }
+}
+
+impl ScalarUDFImpl for Macro {
+    fn name(&self) -> &str {
+        self.name
+    }
+
+    fn signature(&self) -> &Signature {
+        &self.signature
+    }
+
+    fn return_type(&self, _: &[DataType]) -> Result<DataType> {
+        internal_err!("the type of {} depends on its literal arguments", self.name)
+    }
+
+    fn return_field_from_args(&self, call: ReturnFieldArgs<'_>) -> Result<FieldRef> {
+        let schema = lettered(call.arg_fields.iter().map(|field| field.data_type()))?;
+        let values = ('a'..)
+            .zip(call.scalar_arguments)
+            .map(|(name, literal)| literal.cloned().map_or_else(|| ident(name), lit));
+        let data_type = self.expand(values.collect(), &schema)?.get_type(&schema)?;
+        Ok(Field::new(self.name, data_type, true).into())
+    }
+
+    fn invoke_with_args(&self, _: ScalarFunctionArgs) -> Result<ColumnarValue> {
+        internal_err!("{} cannot be used in this place", self.name)
+    }
+}

@@ -1,0 +1,107 @@
+//! Counts the rows that a join drops, because the other table lacks their key altogether.
+//!
+//! A row whose counterpart only fails a filter is dropped on purpose, unless that filter picks
+//! the year of a table that has several.
+
+use std::sync::Arc;
+
+use datafusion::common::tree_node::{Transformed, TreeNode as _};
+use datafusion::common::{Result, ScalarValue};
+use datafusion::execution::SessionState;
+use datafusion::functions_aggregate::expr_fn::{min, sum};
+use datafusion::logical_expr::{Expr, Join, JoinType, LogicalPlan, ident};
+use dela_tables::{Field, Warning, WarningCode};
+
+use super::{ROWS, counted, run};
+use crate::provider::StoredTable;
+use crate::usage::warning;
+
+/// The most rows of each table in a register that is itself a join.
+const JOINED_ROWS_MAX: usize = 20_000;
+
+/// A join that looks up the rows that a query adds.
+pub(crate) struct Lookup {
+    pub(crate) join: Join,
+    /// The side with those rows: 0 for the left, and 1 for the right.
+    pub(crate) side: usize,
+}
+
+/// Returns whether a filter selects among the periods of a table that repeats its rows for each.
+pub(crate) fn picks_year(table: &StoredTable, filter: &Expr) -> bool {
+    const PERIODS_MAX: usize = 120;
+
+    let has_periods =
+        |field: &Field| field.is_time() && field.distinct() < PERIODS_MAX.min(table.table.rows());
+    filter.column_refs().iter().all(|column| table.field(&column.name).is_some_and(has_periods))
+}
+
+/// Returns whether a plan is a list to look things up in. A top list is a selection, and a join
+/// of large tables would take too long without its filters.
+fn is_register(plan: &LogicalPlan) -> Result<bool> {
+    let has_join = plan.exists(|step| Ok(matches!(step, LogicalPlan::Join(_))))?;
+    let is_other = plan.exists(|step| {
+        Ok(match step {
+            LogicalPlan::Limit(_) => true,
+            LogicalPlan::Sort(sort) => sort.fetch.is_some(),
+            LogicalPlan::TableScan(scan) => {
+                has_join && StoredTable::of_scan(scan)?.table.rows() > JOINED_ROWS_MAX
+            }
+            _ => false,
+        })
+    });
+    Ok(!is_other?)
+}
+
+fn unfiltered(plan: &LogicalPlan) -> Result<LogicalPlan> {
+    let plan = plan.clone().transform_up(|step| {
+        Ok(match step {
+            LogicalPlan::TableScan(mut scan) => {
+                let stored = StoredTable::of_scan(&scan)?;
+                scan.filters.retain(|filter| picks_year(&stored, filter));
+                Transformed::yes(LogicalPlan::TableScan(scan))
+            }
+            // A subquery usually finds the latest year.
+            LogicalPlan::Filter(filter)
+                if !filter
+                    .predicate
+                    .exists(|part| Ok(matches!(part, Expr::ScalarSubquery(_))))? =>
+            {
+                Transformed::yes(Arc::unwrap_or_clone(filter.input))
+            }
+            other => Transformed::no(other),
+        })
+    });
+    Ok(plan?.data)
+}
+
+pub(super) async fn check(
+    Lookup { join, side }: &Lookup,
+    state: &SessionState,
+) -> Result<Option<Warning>> {
+    let inputs = [&join.left, &join.right];
+    let keys = |side: usize| join.on.iter().map(move |(left, right)| [left, right][side].clone());
+    let other = inputs[1 - side];
+    if !is_register(other)? {
+        return Ok(None);
+    }
+    let matches =
+        keys(1 - side).enumerate().map(|(index, key)| ident(format!("__key{index}")).eq(key));
+    let lost = counted(Arc::clone(inputs[*side]).into(), keys(*side))?
+        .join_on(unfiltered(other)?, JoinType::LeftAnti, matches)?
+        .aggregate(Vec::<Expr>::new(), [sum(ident(ROWS)), min(ident("__key0"))])?;
+    let Some(totals) = run(lost, state).await?.pop() else { return Ok(None) };
+    let cell = |index| ScalarValue::try_from_array(totals.column(index), 0);
+    let ScalarValue::Int64(Some(rows)) = cell(0)? else { return Ok(None) };
+    let example = cell(1)?.to_string();
+    Ok(Some(warning(
+        WarningCode::JoinLosesRows,
+        format!(
+            "En JOIN hittar ingen motsvarighet för {rows} av raderna, till exempel ”{example:.40}”. De \
+             saknas i tal som behöver den andra tabellen. Gör ett avsiktligt urval med IN (SELECT …)."
+        ),
+        format!(
+            "A join finds no match for {rows} of the rows, such as “{example:.40}”. They are missing from \
+             figures that need the other table. To select on purpose, use IN (SELECT …)."
+        ),
+    )))
+}

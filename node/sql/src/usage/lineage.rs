@@ -1,0 +1,183 @@
+//! Traces the values of a plan to the stored columns that they are computed from.
+
+use std::collections::BTreeSet;
+
+use datafusion::arrow::datatypes::DataType;
+use datafusion::common::tree_node::{TreeNode as _, TreeNodeRecursion};
+use datafusion::common::{Column, Result};
+use datafusion::logical_expr::{BinaryExpr, Expr, LogicalPlan, Operator};
+use dela_tables::Period;
+
+/// The functions whose arguments name the period of their result.
+const NAMING_PERIODS: [&str; 3] = ["date_part", "date_trunc", "format_time"];
+
+/// A stored column that a value depends on.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Source {
+    /// The index of its scan.
+    pub(super) scan: usize,
+    pub(super) name: String,
+    /// If it has dates: the period within which the value no longer tells them apart.
+    pub(super) period: Option<Period>,
+}
+
+pub(super) type Sources = BTreeSet<Source>;
+
+/// The columns of a step of the plan, and the least number of its rows as far as that is known.
+#[derive(Default)]
+pub(super) struct Output {
+    pub(super) columns: Vec<(Column, Sources)>,
+    pub(super) rows: usize,
+    /// Whether each column with a stored name has its stored values.
+    pub(super) is_scan: bool,
+}
+
+pub(super) fn is_scan(plan: &LogicalPlan, input: &Output) -> bool {
+    match plan {
+        LogicalPlan::TableScan(_) => true,
+        LogicalPlan::SubqueryAlias(_) => input.is_scan,
+        // The optimiser computes the common parts of aggregates here, under new names.
+        LogicalPlan::Projection(step) => {
+            input.is_scan
+                && step.expr.iter().all(|value| {
+                    value.try_as_col().is_some() || value.qualified_name().1.starts_with("__")
+                })
+        }
+        _ => false,
+    }
+}
+
+/// Returns the groups that keep their values apart in every row of a result. `ROLLUP` also adds
+/// them up, and a division joins them, as it does the years of a decade.
+pub(super) fn strict_groups(groups: &[Expr]) -> Result<Vec<Expr>> {
+    let joins_values = |part: &Expr| {
+        Ok(matches!(
+            part,
+            Expr::GroupingSet(_) | Expr::BinaryExpr(BinaryExpr { op: Operator::Divide, .. })
+        ))
+    };
+    let mut strict = Vec::new();
+    for group in groups {
+        strict.extend((!group.exists(joins_values)?).then(|| group.clone()));
+    }
+    Ok(strict)
+}
+
+/// Returns whether an aggregate or another wrapper has a product as its only value.
+pub(super) fn is_product(expression: &Expr) -> bool {
+    match (expression, &*value_parts(expression)) {
+        (Expr::BinaryExpr(binary), _) if binary.op == Operator::Multiply => true,
+        (_, [only]) => is_product(only),
+        _ => false,
+    }
+}
+
+fn parts(expression: &Expr) -> Vec<&Expr> {
+    let mut parts = Vec::new();
+    let visited = expression.apply_children(|part| {
+        parts.push(part);
+        Ok(TreeNodeRecursion::Continue)
+    });
+    visited.map_or(Vec::new(), |_| parts)
+}
+
+/// Returns the parts of an expression without conditions and divisors, which a sum does not add.
+fn value_parts(expression: &Expr) -> Vec<&Expr> {
+    match expression {
+        Expr::Case(case) => case
+            .when_then_expr
+            .iter()
+            .map(|(_, value)| value)
+            .chain(&case.else_expr)
+            .map(Box::as_ref)
+            .collect(),
+        Expr::BinaryExpr(binary) if binary.op == Operator::Divide => vec![&binary.left],
+        Expr::BinaryExpr(binary) if binary.op.negate().is_some() => Vec::new(),
+        Expr::AggregateFunction(call) if call.func.name() == "count" => Vec::new(),
+        Expr::AggregateFunction(call) => call.params.args.iter().collect(),
+        Expr::WindowFunction(call) => call.params.args.iter().collect(),
+        other => parts(other),
+    }
+}
+
+/// Returns the columns whose values a sum of an expression adds.
+pub(crate) fn value_columns(expression: &Expr) -> Vec<Column> {
+    match expression {
+        Expr::Column(column) => vec![column.clone()],
+        other => value_parts(other).into_iter().flat_map(value_columns).collect(),
+    }
+}
+
+/// Returns the period to which an expression reduces a date. One that is not known counts as a year.
+fn period_of(expression: &Expr) -> Option<Period> {
+    match expression {
+        Expr::Cast(cast) if *cast.field.data_type() == DataType::Date32 => Some(Period::Day),
+        Expr::BinaryExpr(binary)
+            if matches!(
+                binary.op,
+                Operator::Gt | Operator::GtEq | Operator::Lt | Operator::LtEq
+            ) =>
+        {
+            Some(Period::Year)
+        }
+        Expr::ScalarFunction(call)
+            if !["period_day", "period_start", "to_local_time"].contains(&call.name()) =>
+        {
+            let literals: String =
+                call.args.iter().filter_map(Expr::as_literal).map(ToString::to_string).collect();
+            let has =
+                |parts: &[&str]| parts.iter().any(|part| literals.to_lowercase().contains(part));
+            Some(if has(&["day", "dd", "%d", "do", "dy", "w", "hour", "hh", "minute"]) {
+                Period::Day
+            } else if has(&["mon", "mm", "%m", "7"]) {
+                Period::Month
+            } else if has(&["q"]) {
+                Period::Quarter
+            } else {
+                Period::Year
+            })
+        }
+        _ => None,
+    }
+}
+
+impl Output {
+    pub(super) fn of(&self, column: &Column) -> Sources {
+        let is_it = |own: &Column| {
+            own.name == column.name
+                && (column.relation.is_none() || own.relation == column.relation)
+        };
+        self.columns
+            .iter()
+            .filter(|(own, _)| is_it(own))
+            .flat_map(|(_, sources)| sources.clone())
+            .collect()
+    }
+
+    pub(super) fn used_by<'e>(&self, expressions: impl IntoIterator<Item = &'e Expr>) -> Sources {
+        expressions.into_iter().flat_map(|expression| self.trace(expression, parts)).collect()
+    }
+
+    /// Like [`Self::used_by`], without conditions and divisors.
+    pub(super) fn value(&self, expression: &Expr) -> Sources {
+        self.trace(expression, value_parts)
+    }
+
+    fn trace(&self, expression: &Expr, parts: fn(&Expr) -> Vec<&Expr>) -> Sources {
+        if let Expr::Column(column) = expression {
+            return self.of(column);
+        }
+        let own = period_of(expression);
+        let names_period = match expression {
+            Expr::ScalarFunction(call) => NAMING_PERIODS.contains(&call.name()),
+            _ => false,
+        };
+        let sources = parts(expression).into_iter().flat_map(|part| self.trace(part, parts));
+        let reduced = sources.map(|source| match source.period {
+            None | Some(Period::Day) => Source { period: own.or(source.period), ..source },
+            Some(_) if names_period => Source { period: own.min(source.period), ..source },
+            Some(_) => source,
+        });
+        reduced.collect()
+    }
+}

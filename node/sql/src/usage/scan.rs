@@ -1,0 +1,226 @@
+//! Describes the filters of a scan to the table engine, which then tallies its rows.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use datafusion::arrow::array::{ArrayRef, Date32Array, Int64Array};
+use datafusion::arrow::compute::cast;
+use datafusion::catalog::Session;
+use datafusion::common::Result;
+use datafusion::common::tree_node::TreeNode as _;
+use datafusion::logical_expr::utils::split_binary;
+use datafusion::logical_expr::{Expr, Operator, TableScan};
+use dela_tables::basis::{Condition, DayRange, DaySet, Needs, Scope, Tally};
+use dela_tables::specification::columns::PUBLISHER;
+use dela_tables::{QueryError, Request, RowSet, Warning, WarningCode};
+
+use super::warning;
+use crate::arrays::StoredColumn;
+use crate::error::{explain, external};
+use crate::joins::picks_year;
+use crate::provider::{Predicate, StoredTable};
+
+/// The most days that a filter is tried on: about 270 years.
+const DAYS_TRIED_MAX: i64 = 100_000;
+
+/// One reading of a stored table.
+#[derive(Clone)]
+pub(super) struct Scanned {
+    pub(super) stored: Arc<StoredTable>,
+    pub(super) rows: Arc<RowSet>,
+    filters: Vec<Expr>,
+    /// The columns that later steps get.
+    projected: Vec<String>,
+    /// The columns that joins and later filters test.
+    pub(super) tested: BTreeMap<String, Needs>,
+    /// The aggregates of its rows.
+    pub(super) requests: Vec<Request>,
+    /// The aggregates that have a condition of their own on its dates.
+    pub(super) conditional: Vec<(Expr, Request)>,
+}
+
+/// Returns what a filter needs of a column. One that tests the column for `NULL` provides for it.
+pub(super) fn needs(filter: &Expr, has_column: impl Fn(&Expr) -> bool) -> Result<Needs> {
+    let tests_null = filter.exists(|part| {
+        Ok(matches!(part, Expr::IsNull(tested) | Expr::IsNotNull(tested) if has_column(tested)))
+    })?;
+    Ok(if tests_null { Needs::Column } else { Needs::Value })
+}
+
+impl Scanned {
+    pub(super) fn new(scan: &TableScan, state: &dyn Session) -> Result<Self> {
+        let stored = StoredTable::of_scan(scan)?;
+        Ok(Self {
+            rows: stored.select(state, &scan.filters)?,
+            stored,
+            filters: scan.filters.clone(),
+            projected: scan
+                .projected_schema
+                .fields()
+                .iter()
+                .map(|field| field.name().clone())
+                .collect(),
+            tested: BTreeMap::new(),
+            requests: Vec::new(),
+            conditional: Vec::new(),
+        })
+    }
+
+    pub(super) fn has_one_year(&self) -> bool {
+        self.filters.iter().any(|filter| picks_year(&self.stored, filter))
+    }
+
+    /// Notes an aggregate of its rows, or of those that pass a condition.
+    pub(super) fn add(&mut self, request: Request, condition: Option<&Expr>) {
+        if let Some(condition) = condition {
+            self.conditional.push((condition.clone(), request));
+        } else if let Some(known) =
+            self.requests.iter_mut().find(|known| known.groups == request.groups)
+        {
+            known.aggregates.extend(request.aggregates);
+        } else {
+            self.requests.push(request);
+        }
+    }
+
+    /// Returns a reading of its own for each conditional aggregate.
+    pub(super) fn narrowed(&self, state: &dyn Session) -> Result<Vec<Self>> {
+        let narrow = |(condition, request): &(Expr, Request)| {
+            let filters = [&self.filters[..], core::slice::from_ref(condition)].concat();
+            let rows = self.stored.select(state, &filters)?;
+            Ok(Self { rows, filters, requests: vec![request.clone()], ..self.clone() })
+        };
+        self.conditional.iter().map(narrow).collect()
+    }
+
+    pub(super) fn tally(&self, request: &Request, state: &dyn Session) -> Result<Tally> {
+        let mut conditions: Vec<_> =
+            self.tested.iter().map(|(key, needs)| Condition::reading(key, *needs)).collect();
+        let mut scope = Scope::default();
+        for filter in &self.filters {
+            let columns = self.stored.columns_of(filter);
+            let has_odd_texts = columns.iter().any(|column| column.reader.column.is_companion);
+            let needs_of = |key: &str| {
+                let is_same =
+                    |name: &str| self.stored.field(name).is_some_and(|field| field.key() == key);
+                let needs = needs(filter, |tested| {
+                    tested.column_refs().iter().any(|column| is_same(&column.name))
+                })?;
+                Ok((key.to_owned(), if has_odd_texts { Needs::Column } else { needs }))
+            };
+            let fields: Vec<_> =
+                columns.iter().filter_map(|column| self.stored.field(&column.name)).collect();
+            if let ([column], [field]) = (&*columns, &*fields)
+                && !has_odd_texts
+            {
+                if field.is_time() {
+                    scope.limit_days(field.key(), &self.days(filter, column, state)?);
+                } else if field.key() == PUBLISHER
+                    && let Some((names, are_wanted)) = named_values(filter)
+                {
+                    scope.limit_publishers(names, are_wanted);
+                }
+            }
+            let test = move |rows| {
+                self.stored
+                    .keep(state, filter, rows)
+                    .map_err(|error| QueryError::Refused(explain(&error, &[]).refusal))
+            };
+            conditions.push(Condition::new(
+                fields.iter().map(|field| needs_of(field.key())).collect::<Result<_>>()?,
+                Box::new(test),
+            ));
+        }
+        self.stored.table.tally_rows(request, &self.rows, conditions, scope).map_err(external)
+    }
+
+    /// Returns the days that a filter selects, by trying it on a calendar around the column's own days.
+    fn days(
+        &self,
+        filter: &Expr,
+        column: &Arc<StoredColumn>,
+        state: &dyn Session,
+    ) -> Result<DaySet> {
+        let test = Predicate::new(state, filter, core::slice::from_ref(column))?;
+        let covered =
+            self.stored.table.covered_days(&column.reader.column.name).map_err(external)?;
+        let Some(years) = covered.map(|days| days.widened(12)) else {
+            return Ok(DayRange::ALL.into());
+        };
+        let reads_periods = filter.exists(|part| {
+            Ok(matches!(part, Expr::ScalarFunction(call) if call.name().starts_with("period_")))
+        })?;
+        if years.length() > DAYS_TRIED_MAX || column.data_type.is_string() && !reads_periods {
+            return column.reader.months(&test.codes(column)?).map_err(external);
+        }
+        let mut days: Vec<_> =
+            (years.first - 1..=years.last + 1).map(|day| DayRange::new(day, day)).collect();
+        let calendar: ArrayRef = if column.data_type.is_numeric() {
+            Arc::new(days.iter().map(|day| day.last_year()).collect::<Int64Array>())
+        } else {
+            Arc::new(days.iter().map(|day| i32::try_from(day.first).ok()).collect::<Date32Array>())
+        };
+        let passes = test.passes(vec![cast(&calendar, &column.data_type)?])?;
+        // The days at the ends stand for all time before and after.
+        days.first_mut().into_iter().for_each(|day| day.first = DayRange::ALL.first);
+        days.last_mut().into_iter().for_each(|day| day.last = DayRange::ALL.last);
+        Ok(passes.set_indices().map(|index| days[index]).collect())
+    }
+
+    /// Warns about the odd cells that the query meets, unless it reads their texts too.
+    pub(super) fn about_odd_cells(&self, tally: &Tally) -> Result<Vec<Warning>> {
+        let filtered = self.filters.iter().flat_map(Expr::column_refs).map(|column| &column.name);
+        let used: Vec<&String> = self.projected.iter().chain(filtered).collect();
+        let mut warnings = Vec::new();
+        for name in &used {
+            let companion = self
+                .stored
+                .column(&format!("{name}__text"))
+                .filter(|column| !used.contains(&&column.name));
+            let Some(field) = companion.and(self.stored.field(name)) else { continue };
+            let name = field.key();
+            let mut odd = self.stored.table.odd_rows(name).map_err(external)?;
+            if !tally.unjudged_columns.contains(name) {
+                odd.intersect(&self.rows);
+            }
+            let count = odd.count();
+            let swedish = format!(
+                "Celler i ”{name}” som har en annan typ är NULL (högst {count}). Texten finns i ”{name}__text”."
+            );
+            let english = format!(
+                "Cells of another type in “{name}” are NULL (up to {count}). “{name}__text” has their text."
+            );
+            warnings.extend(
+                (count > 0)
+                    .then(|| warning(WarningCode::OddCellsNull, swedish, english).about(name)),
+            );
+        }
+        Ok(warnings)
+    }
+}
+
+/// Returns the texts that a column must be one of (true) or none of (false), if a filter is that simple.
+fn named_values(filter: &Expr) -> Option<(Vec<String>, bool)> {
+    let text = |value: &Expr| Some(value.as_literal()?.try_as_str()??.to_owned());
+    match filter {
+        Expr::Not(inner) | Expr::IsNotTrue(inner) => {
+            named_values(inner).map(|(names, are_wanted)| (names, !are_wanted))
+        }
+        Expr::InList(list) if list.expr.try_as_col().is_some() => {
+            Some((list.list.iter().map(text).collect::<Option<_>>()?, !list.negated))
+        }
+        Expr::BinaryExpr(binary) if binary.op == Operator::Or => {
+            let choices = split_binary(filter, Operator::Or).into_iter().map(named_values);
+            let wanted = choices
+                .map(|choice| choice.and_then(|(names, are_wanted)| are_wanted.then_some(names)));
+            Some((wanted.collect::<Option<Vec<_>>>()?.concat(), true))
+        }
+        Expr::BinaryExpr(binary)
+            if matches!(binary.op, Operator::Eq | Operator::NotEq)
+                && binary.left.try_as_col().is_some() =>
+        {
+            Some((vec![text(&binary.right)?], binary.op == Operator::Eq))
+        }
+        _ => None,
+    }
+}

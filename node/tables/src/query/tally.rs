@@ -1,0 +1,230 @@
+//! Counts the rows that a query used, could not judge or met twice, for each file of a table.
+//!
+//! Requests and SQL share it: each describes its [`Condition`]s, and gets a [`Tally`]. The node
+//! derives the basis of the result and its warnings from that.
+
+mod conditions;
+
+use core::ops::Range;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+pub use self::conditions::{Condition, Needs, RowTest, Scope};
+use super::group::measure::Measure;
+use super::{Cursor, GroupBy, Request, RowSet};
+use crate::model::aggregate::Function;
+use crate::model::reserved_columns::{DUPLICATE, PUBLISHER};
+use crate::store::bits::Bits;
+use crate::store::scan::Scan;
+use crate::store::{QueryError, TableFile};
+
+/// Some rows, and their sum in the column that the query adds up.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Portion {
+    /// The number of rows.
+    pub rows: u64,
+    /// Their sum, or zero if it is not known.
+    pub sum: f64,
+}
+
+impl core::iter::Sum for Portion {
+    fn sum<I: Iterator<Item = Self>>(portions: I) -> Self {
+        portions.fold(Self::default(), |all, one| Self {
+            rows: all.rows.saturating_add(one.rows),
+            sum: all.sum + one.sum,
+        })
+    }
+}
+
+/// The way in which a selected row repeats an earlier one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Repeat {
+    /// It has the same key. Such a row is not counted again below.
+    Key,
+    /// It equals a selected row of its own file.
+    InFile,
+    /// It equals a selected row in another file of its publisher.
+    AtPublisher,
+    /// It equals a selected row of another publisher.
+    Elsewhere,
+}
+
+/// The counts for one file.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FileTally {
+    /// The rows that pass the conditions.
+    pub selected: u64,
+    /// The selected rows that lack a value to aggregate.
+    pub unread: u64,
+    /// The rows that lack a value for some condition or group, and pass all other conditions.
+    pub unjudged: Portion,
+    /// The selected rows that repeat another.
+    pub repeats: BTreeMap<Repeat, Portion>,
+    /// Whether a selected row of another publisher repeats one of its rows.
+    pub is_copied: bool,
+    /// Whether its publisher has no selected row, and only the days rule out some of its own.
+    pub has_other_days: bool,
+}
+
+/// The counts for one query of one table.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Tally {
+    /// One for each file that has rows.
+    pub files: Vec<FileTally>,
+    /// The days and the publishers that the query asks for.
+    pub scope: Scope,
+    /// Its groups.
+    pub groups: Vec<GroupBy>,
+    /// The column of the sums in [`Portion`].
+    pub summed: Option<String>,
+    /// The columns in which unjudged rows lack a value.
+    pub unjudged_columns: BTreeSet<String>,
+    /// Whether it has a sum or a count, which grows with the period.
+    pub has_totals: bool,
+    /// Whether it has a mean or a median.
+    pub has_averages: bool,
+}
+
+#[doc(hidden)]
+impl TableFile {
+    /// Like [`Self::run`], with the tally of the result.
+    pub fn run_tallied(&self, request: &Request) -> Result<(Cursor, Tally), QueryError> {
+        let (rows, tally) = self.tally(request)?;
+        let scan = self.scan();
+        let cursor = Cursor::select(self, &scan, request, rows.0);
+        Ok((scan.finish(cursor)?, tally))
+    }
+
+    /// Returns the rows that a request selects, and their tally.
+    pub fn tally(&self, request: &Request) -> Result<(RowSet, Tally), QueryError> {
+        let scan = self.scan();
+        let work = || {
+            let rows = RowSet(scan.selected(request)?);
+            let (conditions, scope) = conditions::of_request(&scan, request)?;
+            let tally = self.tally_rows(request, &rows, conditions, scope)?;
+            Ok((rows, tally))
+        };
+        let result = work();
+        scan.finish(Ok(result))?
+    }
+
+    /// Tallies the groups and aggregates of a request, for the `rows` that some conditions select.
+    pub fn tally_rows(
+        &self,
+        request: &Request,
+        rows: &RowSet,
+        mut conditions: Vec<Condition<'_>>,
+        scope: Scope,
+    ) -> Result<Tally, QueryError> {
+        let scan = self.scan();
+        let parts = self.part_ranges();
+        let first_of = |function| request.aggregates.iter().find(|one| one.function == function);
+        let has_any = |functions: &[Function]| functions.iter().any(|one| first_of(*one).is_some());
+        let summed = first_of(Function::Sum).and_then(|sum| scan.named(&sum.column).ok());
+        let measure = Measure::new(summed, 0);
+        conditions.extend(conditions::of_groups(self, request));
+        let (unjudged, unjudged_columns) = conditions::unjudged(&scan, &parts, &conditions)?;
+        let unread = unread(&scan, request, &rows.0);
+        let files =
+            parts.iter().zip(portions(&measure, &unjudged, &parts)).map(|(part, unjudged)| {
+                FileTally {
+                    selected: rows.0.count_in(part),
+                    unread: unread.count_in(part),
+                    unjudged,
+                    ..FileTally::default()
+                }
+            });
+        let mut files: Vec<_> = files.collect();
+        for (kind, repeated) in self.repeats(&scan, &rows.0, &mut files)? {
+            for (file, portion) in files.iter_mut().zip(portions(&measure, &repeated, &parts)) {
+                file.repeats.extend((portion.rows > 0).then_some((kind, portion)));
+            }
+        }
+        let other_days = conditions::on_other_days(&scan, &parts, &rows.0, &conditions, &scope)?;
+        for (file, part) in files.iter_mut().zip(&parts) {
+            file.has_other_days = other_days.count_in(part) > 0;
+        }
+        let keyed =
+            |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));
+        let tally = Tally {
+            files,
+            scope,
+            groups: request.groups.iter().filter_map(keyed).collect(),
+            summed: summed.map(|cells| cells.column.key().to_owned()),
+            unjudged_columns,
+            has_totals: has_any(&[Function::Sum, Function::Count, Function::Distinct]),
+            has_averages: has_any(&[Function::Avg, Function::Median]),
+        };
+        drop(measure);
+        scan.finish(Ok(tally))
+    }
+
+    /// Returns the rows that repeat another, and marks the files that other publishers repeat.
+    fn repeats(
+        &self,
+        scan: &Scan<'_>,
+        rows: &Bits,
+        files: &mut [FileTally],
+    ) -> Result<BTreeMap<Repeat, Bits>, QueryError> {
+        let mut found = BTreeMap::new();
+        if !scan.is_combined() {
+            return Ok(found);
+        }
+        let mut keyed = Bits::default();
+        if let Some(marks) = scan.named(DUPLICATE).ok().filter(|marks| marks.column.ranked > 1) {
+            keyed = rows.clone();
+            marks.keep_where(&mut keyed, |code| marks.text(code) == "true");
+        }
+        let starts: Vec<u32> = self.part_ranges().iter().map(|part| part.start).collect();
+        let publishers = scan.named(PUBLISHER)?.codes_at(&starts);
+        self.each_copy(rows, |original, copy| {
+            let [source, own] =
+                [original, copy].map(|row| self.part_ends().partition_point(|end| *end <= row));
+            let kind = if source == own {
+                Repeat::InFile
+            } else if publishers.get(source) == publishers.get(own) {
+                Repeat::AtPublisher
+            } else {
+                Repeat::Elsewhere
+            };
+            if let Some(file) = files.get_mut(source) {
+                file.is_copied |= kind == Repeat::Elsewhere;
+            }
+            if !keyed.contains(copy) {
+                found.entry(kind).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
+            }
+        })?;
+        found.insert(Repeat::Key, keyed);
+        Ok(found)
+    }
+}
+
+/// Counts and sums some rows in each file.
+fn portions(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Portion> {
+    let mut sums =
+        if rows.is_empty() { Vec::new() } else { measure.sums_in(rows, parts) }.into_iter();
+    let portion = |part| Portion {
+        rows: rows.count_in(part),
+        sum: sums.next().filter(|sum| sum.is_finite()).unwrap_or_default(),
+    };
+    parts.iter().map(portion).collect()
+}
+
+/// Returns the rows that lack a number or a date in a column that is aggregated.
+fn unread(scan: &Scan<'_>, request: &Request, rows: &Bits) -> Bits {
+    let mut unread = Bits::none(scan.rows);
+    let computed = request.aggregates.iter().filter(|one| !conditions::is_count(one));
+    let columns: BTreeSet<usize> =
+        computed.filter_map(|one| scan.table.column_index(&one.column)).collect();
+    for cells in columns.into_iter().filter_map(|index| scan.column(index)) {
+        if cells.column.kind.has_ranks() {
+            unread.union(&conditions::without_value(cells, rows.clone()));
+        }
+    }
+    unread
+}

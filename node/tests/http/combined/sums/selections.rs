@@ -1,0 +1,231 @@
+//! Every figure of a random selection is right, or has a warning that names the cause.
+
+use std::collections::BTreeMap;
+
+use futures::StreamExt as _;
+use oorandom::Rand32;
+use serde_json::Value;
+
+use super::{HEADER, Invoice, Ledgers, csv, each, ok, total, year};
+
+const PUBLISHERS: [&str; 3] = ["Aby", "Beby", "Ceby"];
+
+/// What is wrong with Beby's ledger for 2025.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Fault {
+    None,
+    NoDates,
+    /// Three amounts in March.
+    UnreadCells,
+    /// Ten rows from March.
+    RepeatedRows,
+    SummarySheet,
+    /// In both years.
+    OppositeSigns,
+    /// It has no ledger for 2024.
+    LateJoiner,
+}
+
+/// The true invoices, by publisher and year.
+type Books = BTreeMap<(&'static str, u32), Vec<Invoice>>;
+
+fn text(invoices: &[Invoice], fault: Fault, year: u32) -> String {
+    let sound = csv(HEADER, invoices, 1);
+    let text = match fault {
+        Fault::OppositeSigns => {
+            let negated: Vec<Invoice> =
+                invoices.iter().map(|(number, amount)| (*number, -amount)).collect();
+            csv(HEADER, &negated, 1)
+        }
+        _ if year == 2024 => sound,
+        Fault::NoDates => sound.replace("datum", "bokförd"),
+        Fault::UnreadCells => (41..44).fold(sound, |text, next| {
+            text.replace(&format!("\nF{next};"), &format!(" cirka\nF{next};"))
+        }),
+        Fault::RepeatedRows => csv(HEADER, &[invoices, &invoices[40..50]].concat(), 1),
+        _ => sound,
+    };
+    text.replace(";2025-", &format!(";{year}-"))
+}
+
+async fn share(ledgers: &Ledgers, fault: Fault, random: &mut Rand32) -> Books {
+    let mut books = Books::new();
+    for name in PUBLISHERS {
+        ledgers.join(name, "").await;
+        let fault = if name == "Beby" { fault } else { Fault::None };
+        for number in if fault == Fault::LateJoiner { 2025 } else { 2024 }..=2025 {
+            let invoices = year(random);
+            ledgers.put(name, &format!("{number}.csv"), text(&invoices, fault, number)).await;
+            books.insert((name, number), invoices);
+        }
+    }
+    if fault == Fault::SummarySheet {
+        let line = |supplier| {
+            let own: Vec<Invoice> =
+                books[&("Beby", 2025)].iter().copied().skip(supplier).step_by(7).collect();
+            format!("S{supplier};2025-12-10;Firma {supplier};{}\n", total(&own))
+        };
+        ledgers
+            .put(
+                "Beby",
+                "per-firma.csv",
+                format!("{HEADER}\n{}", (0..7).map(line).collect::<String>()),
+            )
+            .await;
+    }
+    books
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Selection {
+    publisher: Option<&'static str>,
+    year: u32,
+    quarter: Option<u32>,
+    supplier: Option<u32>,
+}
+
+impl Selection {
+    fn random(random: &mut Rand32) -> Self {
+        let mut maybe = |count| Some(random.rand_range(0..2 * count)).filter(|pick| *pick < count);
+        Self {
+            publisher: maybe(3).map(|index| PUBLISHERS[index as usize]),
+            year: 2025 - maybe(2).unwrap_or(0),
+            quarter: maybe(4),
+            supplier: maybe(7),
+        }
+    }
+
+    fn filters(self) -> String {
+        let filters = [
+            Some(format!("datum={}", self.year)),
+            self.quarter.map(|quarter| format!("-Q{}", quarter + 1)),
+            self.publisher.map(|name| format!("&source_publisher={name}")),
+            self.supplier.map(|number| format!("&leverant%C3%B6r=Firma%20{number}")),
+        ];
+        filters.into_iter().flatten().collect()
+    }
+
+    /// Returns the true sum of each publisher.
+    fn sums(self, books: &Books) -> BTreeMap<String, f64> {
+        let is_selected = |(number, _): &&Invoice| {
+            self.quarter.is_none_or(|quarter| number / 60 == quarter)
+                && self.supplier.is_none_or(|supplier| number % 7 == supplier)
+        };
+        let sum = |invoices: &[Invoice]| {
+            invoices
+                .iter()
+                .filter(is_selected)
+                .map(|(_, amount)| f64::from(i32::try_from(*amount).unwrap()))
+                .sum()
+        };
+        let selected = books.iter().filter(|((name, year), _)| {
+            *year == self.year && self.publisher.is_none_or(|only| only == *name)
+        });
+        selected.map(|((name, _), invoices)| ((*name).to_owned(), sum(invoices))).collect()
+    }
+
+    fn is_sound(self, fault: Fault) -> bool {
+        self.publisher.is_some_and(|name| name != "Beby")
+            || match fault {
+                Fault::None => true,
+                Fault::UnreadCells | Fault::RepeatedRows => {
+                    self.year == 2024 || self.quarter > Some(0)
+                }
+                Fault::SummarySheet => self.year == 2024,
+                Fault::NoDates | Fault::OppositeSigns | Fault::LateJoiner => false,
+            }
+    }
+}
+
+/// Returns whether a response has these figures, and no others.
+fn agrees(rows: &Value, [name, value]: [&str; 2], right: &BTreeMap<String, f64>) -> bool {
+    let figures = rows
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter_map(|row| Some((row[name].as_str().unwrap_or_default(), row[value].as_f64()?)));
+    let figures: Vec<_> = figures.collect();
+    figures.len() == right.len()
+        && figures.iter().all(|(name, figure)| {
+            right.get(*name).is_some_and(|right| (figure - right).abs() < 1e-6)
+        })
+}
+
+/// Asks for a selection as a sum, as groups or as a comparison. Returns whether the figures are
+/// right, and the response.
+async fn ask(ledgers: &Ledgers, books: &Books, selection: Selection, form: u32) -> (bool, Value) {
+    let sums = selection.sums(books);
+    let (path, right) = match form {
+        0 => (
+            "rows?belopp__sum",
+            sums.into_values()
+                .reduce(|one, other| one + other)
+                .map(|sum| (String::new(), sum))
+                .into_iter()
+                .collect(),
+        ),
+        1 => ("rows?belopp__sum&source_publisher__groupby", sums),
+        2 if selection.year == 2025 => {
+            let earlier = Selection { year: 2024, ..selection }.sums(books).into_iter();
+            let change = |(name, before): (String, f64)| {
+                (name.clone(), 100.0 * (sums[&name] - before) / before.abs())
+            };
+            ("comparison?_as=change", earlier.map(change).collect())
+        }
+        _ => ("comparison?_as=total", sums),
+    };
+    let answer = ledgers.get(&format!("{path}&{}", selection.filters())).await;
+    let response: Value = answer.json();
+    let is_right = match response.get("figures") {
+        Some(figures) => agrees(figures, ["publisher", "value"], &right),
+        None => agrees(&ok(&answer)["rows"], ["source_publisher", "belopp__sum"], &right),
+    };
+    (is_right, response)
+}
+
+#[tokio::test]
+async fn a_random_selection_is_right_or_warned_and_sound_rows_have_no_warning() {
+    let faults = [
+        (Fault::None, None),
+        (Fault::NoDates, Some("rows-unjudged")),
+        (Fault::UnreadCells, Some("cells-left-out")),
+        (Fault::RepeatedRows, Some("repeated-rows")),
+        (Fault::SummarySheet, Some("summary-table")),
+        (Fault::OppositeSigns, Some("opposite-signs")),
+        (Fault::LateJoiner, None),
+    ];
+    let check = async |(seed, (fault, cause)): (u64, (Fault, Option<&str>))| {
+        let ledgers = Ledgers::in_kronor().await;
+        let mut random = Rand32::new(seed);
+        let books = share(&ledgers, fault, &mut random).await;
+        let mut wrong = 0;
+        let mut failures = Vec::new();
+        for round in 0..80 {
+            let selection = Selection::random(&mut random);
+            let (is_right, response) = ask(&ledgers, &books, selection, round % 4).await;
+            let codes = each(&response["warnings"], "code");
+            let holds = if selection.is_sound(fault) {
+                is_right && codes.is_empty()
+            } else {
+                is_right || codes.iter().any(|code| Some(&**code) == cause)
+            };
+            failures.extend((!holds).then(|| {
+                format!(
+                    "{fault:?}, form {}, {}: {is_right} {codes:?}",
+                    round % 4,
+                    selection.filters()
+                )
+            }));
+            wrong += usize::from(!is_right);
+        }
+        failures.extend(
+            ((wrong > 0) != cause.is_some()).then(|| format!("{fault:?}: {wrong} wrong figures")),
+        );
+        if fault == Fault::LateJoiner {
+            assert_eq!(ledgers.codes("datum__groupby=year").await, ["unequal-periods"]);
+        }
+        failures
+    };
+    let failures = futures::stream::iter((0..).zip(faults)).map(check).buffered(7).concat().await;
+    assert!(failures.is_empty(), "{failures:#?}");
+}

@@ -1,0 +1,92 @@
+//! Shows the basis of a result as one line, which opens into a table by publisher.
+
+use core::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use dela_protocol::api::PublisherBasis;
+use dela_tables::basis::{DayRange, DaySet};
+use maud::{Markup, html};
+
+use super::cut;
+use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::components::layout::Frame;
+use crate::i18n::basis as msg;
+use crate::i18n::language::Localised as _;
+use crate::public::dataset::files::rows;
+
+/// The most publishers in the table, which keeps a page below 100 kB.
+const SHOWN_MAX: usize = 25;
+
+fn days(own: &PublisherBasis) -> DaySet {
+    let ranges = own.days.iter().filter_map(|interval| {
+        interval.split('/').filter_map(|day| DayRange::parse(day, false)).reduce(DayRange::hull)
+    });
+    ranges.collect()
+}
+
+fn summary(frame: &Frame, basis: &[PublisherBasis]) -> String {
+    let total = PublisherBasis::total(basis);
+    let publishers: BTreeSet<_> = basis.iter().filter_map(|own| own.publisher.as_ref()).collect();
+    let periods: BTreeSet<_> = basis.iter().map(days).collect();
+    let mut parts = vec![rows(frame, total.used)];
+    parts.extend(match publishers.len() {
+        0 | 1 => publishers.first().map(|name| cut(name)),
+        count => Some(format!("{count} {}", frame.text(msg::PUBLISHERS))),
+    });
+    parts.extend(
+        periods
+            .first()
+            .filter(|days| periods.len() == 1 && !days.is_empty())
+            .map(DaySet::to_string),
+    );
+    parts.extend(
+        (total.doubtful() > 0)
+            .then(|| format!("{} {}", frame.text(msg::IN_DOUBT), rows(frame, total.doubtful()))),
+    );
+    format!("{}: {}", frame.text(msg::BASIS), parts.join(" · "))
+}
+
+fn cells(frame: &Frame, own: &PublisherBasis) -> Vec<Cell> {
+    let names: Vec<_> = own.table.iter().chain(&own.publisher).map(|name| cut(name)).collect();
+    let name =
+        if names.is_empty() { frame.text(msg::THIS_TABLE).to_owned() } else { names.join(": ") };
+    let mut cells = vec![Cell::plain(name).heading()];
+    cells.extend(own.counts().map(|(_, count)| Cell::plain(frame.language.number(count))));
+    if own.repeated.is_none() {
+        cells.push(Cell::plain(frame.text(msg::NOT_CHECKED).to_owned()));
+    }
+    cells.push(Cell::plain(if own.days.is_empty() {
+        "–".to_owned()
+    } else {
+        days(own).to_string()
+    }));
+    cells
+}
+
+pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis]) -> Markup {
+    if basis.is_empty() {
+        return Markup::default();
+    }
+    let mut shown = Vec::from_iter(basis);
+    shown.sort_by_key(|own| Reverse(own.doubtful()));
+    let columns = [
+        (msg::SOURCE, Flow::Text),
+        (msg::USED, Flow::Amount),
+        (msg::UNREAD, Flow::Amount),
+        (msg::UNJUDGED, Flow::Amount),
+        (msg::REPEATED, Flow::Amount),
+        (msg::PERIOD, Flow::Text),
+    ];
+    let columns = columns.map(|(name, flow)| Column::new(frame.text(name).to_owned(), flow));
+    let rows = shown.into_iter().take(SHOWN_MAX).map(|own| cells(frame, own)).collect();
+    html! {
+        details.remarks #basis {
+            summary { (summary(frame, basis)) }
+            (DataTable::new(frame.text(msg::BASIS), columns.into(), rows).show())
+            p.quiet.rests {
+                (frame.text(msg::EXPLANATION))
+                @if basis.len() > SHOWN_MAX { " " (frame.text(msg::NOT_ALL)) }
+            }
+        }
+    }
+}
