@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 /// The version of the table reader. Stored tables of another version are read again, so raise it
 /// whenever the reader gives another result for the same file and instructions.
-const READER_VERSION: u32 = 8;
+const READER_VERSION: u32 = 9;
 
 /// The description of one edition's tables that its publisher signs.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -35,6 +35,9 @@ pub struct EditionSchema {
     /// In the signed form only: the tables that are confirmed, but not as release 0.2.0 reads them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     confirmed_with_conventions: Vec<usize>,
+    /// In the signed form only: the confirmed tables with a range, which release 0.3.0 ignores.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    confirmed_with_range: Vec<usize>,
 }
 
 /// How a table differs from that of an earlier edition.
@@ -55,11 +58,18 @@ impl Changes {
 }
 
 impl EditionSchema {
-    /// Returns the JSON that is signed. Release 0.2.0 ignores conventions and so gets other cells.
-    /// For such a table it is told that nothing is confirmed, and why.
+    /// Returns the JSON that is signed. Release 0.2.0 ignores conventions, and 0.3.0 ignores ranges,
+    /// so they get other cells. For such a table they are told that nothing is confirmed, and why.
     pub fn encode(&self) -> String {
         let mut signed = self.clone();
         for (index, table) in signed.tables.iter_mut().enumerate() {
+            if table.dialect.range.is_some() {
+                table.warnings.insert(0, range_ignored());
+                if table.status == Status::Confirmed {
+                    table.status = Status::Inferred;
+                    signed.confirmed_with_range.push(index);
+                }
+            }
             if table.columns.iter().any(|it| it.meaning.convention.is_some()) {
                 table.warnings.insert(0, outdated_reader());
                 if table.status == Status::Confirmed {
@@ -76,13 +86,20 @@ impl EditionSchema {
     pub fn decode(json: &str) -> Option<Self> {
         let mut schema: Self = serde_json::from_str(json).ok()?;
         schema.tables.truncate(TABLES_MAX);
-        let confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
+        let mut confirmed = core::mem::take(&mut schema.confirmed_with_conventions);
+        confirmed.append(&mut schema.confirmed_with_range);
         for (index, table) in schema.tables.iter_mut().enumerate() {
             if table.columns.iter().all(|it| it.meaning.convention != Some(Convention::Unknown)) {
                 table.warnings.retain(|it| !it.is(WarningCode::OutdatedReader));
                 if confirmed.contains(&index) {
                     table.status = Status::Confirmed;
                 }
+            }
+            if table.dialect.range.is_some()
+                && let Some(notice) =
+                    table.warnings.iter().position(|warning| warning.is(WarningCode::AnotherTable))
+            {
+                table.warnings.remove(notice);
             }
             table.warnings.truncate(NOTES_MAX);
         }
@@ -94,6 +111,12 @@ impl EditionSchema {
     pub fn confirmed(self) -> Vec<TableSchema> {
         self.tables.into_iter().filter(|table| table.status == Status::Confirmed).collect()
     }
+}
+
+/// Release 0.3.0 removes `outdated-reader`. With this code it also draws no chart unasked, and
+/// passes the warning on to combined tables.
+fn range_ignored() -> Warning {
+    Warning::from_code(WarningCode::AnotherTable, outdated_reader().message)
 }
 
 fn outdated_reader() -> Warning {
@@ -136,6 +159,18 @@ impl Instructions {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_reader_that_ignores_a_range_sees_no_confirmation() {
+        let json = r#"{"tables": [{"status": "confirmed", "dialect": {"range": "A1:B4"}}]}"#;
+        let schema = EditionSchema::decode(json).unwrap();
+        let signed = schema.encode();
+        assert_eq!(EditionSchema::decode(&signed), Some(schema));
+        // Release 0.3.0 decodes in the same way, without the fields about ranges.
+        let old = EditionSchema::decode(&signed.replace("range", "unknown")).unwrap();
+        assert_eq!(old.tables[0].status, Status::Inferred);
+        assert_eq!(old.tables[0].warnings, [range_ignored()]);
+    }
 
     #[test]
     fn a_reader_that_ignores_a_convention_sees_no_confirmation() {

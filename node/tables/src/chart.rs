@@ -30,6 +30,7 @@ use crate::limits::{
 use crate::model::role::are_years;
 use crate::model::table::Table;
 use crate::query::RowSet;
+use crate::read::layout::{ABOVE, BELOW, lines_around};
 use crate::schema::{ChartChoice, ChartSpec, Operation};
 use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
@@ -38,6 +39,9 @@ use crate::text::sentence::excerpt;
 
 /// The largest value of a chart: far above any sum of a table, and safe to scale and subtract.
 const VALUE_MAX: f64 = 1e30;
+
+/// The most lines around a table that its chart quotes.
+const FILE_LINES_MAX: usize = 8;
 
 /// A line or bar chart, with everything that its caption must state.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -105,6 +109,18 @@ pub struct Chart {
     /// The number of last periods that are left out because they are zero, and may be yet to come.
     #[serde(skip_serializing_if = "crate::store::format::is_default")]
     pub final_zeros: usize,
+    /// The title that the publisher has written.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Lines around the table in its file, which usually have its subject and unit.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub file_lines: Vec<String>,
+    /// The keys and values of the categories that have one value in the whole table.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub constants: Vec<(String, String)>,
+    /// The first columns of numbers that stand among the periods, but are not drawn.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub columns_left_out: Vec<String>,
 }
 
 /// A line, or the one series of bars.
@@ -158,18 +174,19 @@ impl ChartSpec {
 }
 
 /// Calls `draw` with the table in its shape for charts, unless that lacks a `named` column.
+/// `draw` also gets the columns that the shape leaves out.
 fn in_shape<T>(
     scan: &Scan<'_>,
     rows: &Bits,
     named: &[&str],
-    draw: impl for<'s> FnOnce(&'s Scan<'s>, &Bits) -> T,
+    draw: impl for<'s> FnOnce(&'s Scan<'s>, &Bits, &[String]) -> T,
 ) -> T {
     let has = |table: &Table, key: &str| table.columns.iter().any(|it| it.key == key);
     match reshape::Reshaped::new(scan, scan.rows) {
         Some(it) if named.iter().all(|key| has(&it.table, key) || !has(scan.table, key)) => {
-            draw(&Scan::in_memory(&it.table), &it.rows(rows))
+            draw(&Scan::in_memory(&it.table), &it.rows(rows), &it.left_out)
         }
-        _ => draw(scan, rows),
+        _ => draw(scan, rows, &[]),
     }
 }
 
@@ -180,25 +197,39 @@ impl Chart {
             ChartChoice::None if *wish == Wish::default() => return None,
             _ => [wish.along, wish.measure, wish.by].into_iter().flatten().collect(),
         };
-        in_shape(scan, rows, &named, |scan, rows| {
-            Some(Self::from_marks(&Marks::new(scan, rows, wish)?)).filter(Self::is_sound)
+        in_shape(scan, rows, &named, |scan, rows, left_out| {
+            let mut chart = Self::from_marks(&Marks::new(scan, rows, wish)?, scan.table, left_out);
+            chart.title = scan.table.chart_title.clone().filter(|_| *wish == Wish::default());
+            Some(chart).filter(Self::is_sound)
         })
     }
 
-    fn from_marks(marks: &Marks<'_>) -> Self {
+    fn from_marks(marks: &Marks<'_>, table: &Table, left_out: &[String]) -> Self {
         let plan = &marks.plan;
         let steps = plan.axis.as_ref().map(|axis| axis.steps);
         let first = marks.places.first().copied().unwrap_or_default();
         let positions = marks.places.iter().filter(|_| marks.plan.axis.is_some());
         let series = marks.names.iter().enumerate().map(|(line, name)| ChartSeries {
-            name: plan.by.zip(*name).map(quote),
+            name: plan.by.zip(*name).map(|(by, code)| excerpt(&plan.label(by, code))),
             values: marks.values(line),
             gaps: marks.gaps(line),
         });
         let only = plan.only.iter();
         let (unit, units) = units(marks);
         Self {
-            along: plan.along.column.key.clone(),
+            title: None,
+            file_lines: file_lines(table),
+            constants: plan
+                .constants
+                .iter()
+                .map(|constant| (excerpt(&constant.0.column.key), quote(*constant)))
+                .collect(),
+            columns_left_out: left_out
+                .iter()
+                .take(CHART_FIXED_MAX)
+                .map(|key| excerpt(key))
+                .collect(),
+            along: plan.key(plan.along),
             step: steps.map(|steps| match steps.step {
                 Step::Number if plan.is_time && are_years(&plan.along) => Step::Year,
                 step => step,
@@ -215,7 +246,7 @@ impl Chart {
                 How::Mean => Operation::Mean,
                 How::Median => Operation::Median,
             },
-            by: plan.by.map(|by| by.column.key.clone()),
+            by: plan.by.map(|by| plan.key(by)),
             only: only
                 .map(|(one, code)| (one.column.key.clone(), one.text(*code).into()))
                 .collect(),
@@ -263,6 +294,8 @@ impl Chart {
         let has_sound_sizes = (2..=labels_max).contains(&labels)
             && (1..=series_max).contains(&self.series.len())
             && self.only.len().max(self.total_names.len()) <= CHART_FIXED_MAX
+            && self.constants.len().max(self.columns_left_out.len()) <= CHART_FIXED_MAX
+            && self.file_lines.len() <= FILE_LINES_MAX
             && self.units.len() <= CHART_BARS_MAX
             && self.labels.iter().all(|label| label.len() <= label_bytes_max)
             && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX);
@@ -289,14 +322,27 @@ impl Chart {
 
     /// Returns all its texts but the labels.
     fn texts(&self) -> impl Iterator<Item = &String> {
-        let pairs = self.only.iter().chain(&self.joined_dates).map(|(one, other)| (one, other));
+        let pairs = self
+            .only
+            .iter()
+            .chain(&self.joined_dates)
+            .chain(&self.constants)
+            .map(|(one, other)| (one, other));
         let pairs = pairs.chain(&self.units).flat_map(<[&String; 2]>::from);
         let names = self.series.iter().filter_map(|series| series.name.as_ref());
-        let columns = [&self.measure, &self.unit, &self.by].into_iter().flatten();
+        let columns = [&self.measure, &self.unit, &self.by, &self.title].into_iter().flatten();
         let periods = self.mixed_periods.iter().flat_map(|(key, first, last)| [key, first, last]);
-        let columns = columns.chain(periods);
+        let columns = columns.chain(periods).chain(&self.file_lines).chain(&self.columns_left_out);
         columns.chain([&self.along]).chain(pairs).chain(names).chain(&self.total_names)
     }
+}
+
+/// Returns the lines above a table, and the short ones below it. They have its title and unit.
+fn file_lines(table: &Table) -> Vec<String> {
+    let title = table.title().filter(|_| table.source.is_empty());
+    let below = lines_around(table, BELOW).into_iter().filter(|line| line.len() <= 60);
+    let lines = title.into_iter().chain(lines_around(table, ABOVE)).chain(below);
+    lines.filter(|line| !line.ends_with(" more lines.")).take(FILE_LINES_MAX).map(excerpt).collect()
 }
 
 /// Returns the unit of all values, or else the unit of each bar or line.

@@ -131,3 +131,6 @@ pub mod basis {
     };
     pub use crate::text::days::{DayRange, DaySet};
 }
+
+#[doc(hidden)]
+pub use text::cell_range::{CellRange, column_letters};

@@ -128,7 +128,7 @@ pub const LAYOUT_SAMPLE_COLUMNS: usize = 128;
 pub const HEAD_PREVIEW_ROWS: usize = HEAD_ROWS + 10;
 
 /// How many cells of each such row are kept: as many as fit on a page.
-pub const HEAD_PREVIEW_CELLS: usize = 12;
+pub const HEAD_PREVIEW_CELLS: usize = 26;
 
 /// How many characters of each such cell are kept: enough to recognise a column name.
 pub const HEAD_PREVIEW_CHARS: usize = 60;

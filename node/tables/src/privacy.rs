@@ -131,6 +131,7 @@ fn may_differ_from_inference(status: Status, dialect: &Dialect) -> bool {
     status == Status::Confirmed
         || dialect.header_rows.as_ref().is_some_and(|rows| *rows != [1])
         || dialect.unit_row.is_some()
+        || dialect.range.is_some()
         || dialect.first_row.is_some_and(|row| row > 2)
         || dialect.footer_rows.is_some_and(|rows| rows > 0)
 }

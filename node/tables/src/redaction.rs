@@ -33,6 +33,7 @@ use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::privacy::has_identity_number;
 use crate::read::input::Input;
+use crate::read::layout::range_misfit;
 use crate::read::{Hint, read_input};
 use crate::schema::TableSchema;
 use crate::text::sentence::{Sentence, say};
@@ -230,6 +231,10 @@ fn read_whole(
             "Bara en del av filen går att läsa, och den kan därför inte maskeras.",
             "Only a part of the file can be read, so it cannot be redacted.",
         ));
+    }
+    // The cells outside a range have never been reviewed.
+    if tables.iter().any(|table| table.notes.contains(&range_misfit())) {
+        return Err(range_misfit());
     }
     Ok(tables)
 }

@@ -48,6 +48,9 @@ pub struct TableSchema {
     pub primary_key: Vec<String>,
     /// The default chart.
     pub chart: ChartChoice,
+    /// The title that the publisher has written for the default chart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chart_title: Option<String>,
     /// The reader's warnings about the table, when it is read by this schema.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
@@ -85,6 +88,12 @@ pub struct Dialect {
     /// ends at the row with this label, wherever it is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub footer_label: Option<String>,
+    /// The cells of the table with its header, such as `A4:F34`, or `A4:F` for all rows from row 4.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub range: Option<String>,
+    /// The label of the next row below the range. In a later file, the range ends above that row.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label_below_range: Option<String>,
     /// Whether the table keeps its empty columns and its row numbers. No schema can ask for that.
     #[serde(skip)]
     pub(crate) keeps_places: bool,

@@ -248,6 +248,7 @@ impl Table {
             is_cut: self.is_cut,
             primary_key: self.primary_key.clone(),
             chart: self.chart.clone(),
+            chart_title: self.chart_title.clone(),
             notes: self.notes.clone(),
             warnings: self.warnings.clone(),
             hidden: self.hidden.clone(),

@@ -1,6 +1,7 @@
 //! Single texts: the parsing and ordering of cell values, and bilingual messages about them.
 
 pub(crate) mod bytes;
+pub(crate) mod cell_range;
 pub(crate) mod date;
 pub(crate) mod days;
 pub(crate) mod kind;

@@ -270,9 +270,9 @@ fn the_dialect_and_the_head_number_rows_as_a_spreadsheet_does() {
     assert_eq!(numbers, [1, 2, 4, 5, 6, 8, 9, 11]);
     assert_eq!(table.head()[1].cells, ["# a", "b"]);
 
-    let long = format!("{}\n", vec!["å".repeat(100); 20].join(";")).repeat(100);
+    let long = format!("{}\n", vec!["å".repeat(100); 30].join(";")).repeat(100);
     let head = tables(long.as_bytes())[0].head().to_vec();
-    assert_eq!((head.len(), head[0].cells.len()), (70, 12));
+    assert_eq!((head.len(), head[0].cells.len()), (70, 26));
     assert_eq!(head[0].cells[0], "å".repeat(60));
 }
 

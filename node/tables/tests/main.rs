@@ -4,6 +4,7 @@
 
 mod archives;
 mod calamine_cells;
+mod chart_subjects;
 mod charts;
 mod column_types;
 mod contracts;
@@ -20,6 +21,7 @@ mod old_workbooks;
 mod paging;
 mod privacy;
 mod questions;
+mod rectangles;
 mod redaction;
 mod schemas;
 mod shapes;

@@ -380,6 +380,20 @@ fn deleted_records_of_a_shapefile_are_searched() {
 }
 
 #[test]
+fn cells_outside_a_range_are_still_checked() {
+    let file = format!("Ort;Antal;;Personnummer\nProvby;3;;{NUMBER}\nÅby;5;;101011237\n");
+    let mut schema = dela_tables::schema::TableSchema::default();
+    schema.dialect.range = Some("A:B".to_owned());
+    let tables = read_with(file.as_bytes(), Hint::default(), &[schema]);
+    assert_eq!(tables.as_ref().unwrap()[0].columns().len(), 2);
+    let found = check_privacy(file.as_bytes(), "a.csv", &tables).findings;
+    assert!(
+        found.iter().any(|finding| finding.message.english.contains("2 personal")),
+        "{found:?}"
+    );
+}
+
+#[test]
 fn rows_that_a_schema_skips_are_still_checked() {
     // Only the heading shows that nine digits are an identity number.
     for value in [NUMBER, "101011237"] {

@@ -353,3 +353,16 @@ fn private_values_that_reach_a_public_column_are_in_doubt() {
         );
     }
 }
+
+#[test]
+fn a_table_below_a_range_stays_out_of_later_editions() {
+    let file = "Skola;Elever;Not\nNorr;320;a\nSöder;410;b\nÖst;95;c\nVäst;70;d\nNy;8;e\n\n\
+        Intern;Lön\nZyx;41000\n";
+    let mut first = task("f.csv", &[drop_columns("Not")]);
+    first.schemas = vec![dela_tables::schema::TableSchema::default()];
+    first.schemas[0].dialect.range = Some("A1:C6".to_owned());
+    let next = after(first, file);
+    let shorter = file.replace("Öst;95;c\nVäst;70;d\nNy;8;e\n", "");
+    assert_eq!(shown(&run(&next, &shorter).table())[2..], ["Norr|320", "Söder|410"]);
+    assert!(run(&next, shorter.replace("Intern", "Namn")).misfit().contains("chosen cells"));
+}

@@ -57,7 +57,11 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     let page = get(&node, &table).await.text();
     assert_has(
         &page,
-        &["Antal by year and Område", "Values as in the file.", "Lines shown: 6 of 8."],
+        &[
+            "Antal by year and Område",
+            "Values as in the file.",
+            "Showing the lines with the largest values: 6 of 8.",
+        ],
     );
 
     let page = get(&node, &format!("{table}&_how=sum&Omr%C3%A5de__differs=Del+0")).await.text();

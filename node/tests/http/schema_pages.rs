@@ -409,3 +409,45 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
     assert_has(&clerk.public("/chart.csv", "").await, &["Lind,700"]);
     assert_has(&clerk.public("", "").await, &[CONFIRMED]);
 }
+
+#[tokio::test]
+async fn a_range_and_a_title_hold_for_the_next_edition() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Skola;Elever;;Förskola;Barn\nNorr;320;;Ekorren;45\nSöder;410;;Myran;38\n";
+    assert_has(&clerk.upload("skolor.csv", file).await, &["In column D, another table"]);
+    let refused = clerk.correct(&[("do", "range"), ("range", "D1")]).await;
+    assert_has(&refused, &["Write the cells as"]);
+    let picked = clerk.correct(&[("do", "range"), ("range", "d1:e3")]).await;
+    assert_has(&picked, &["<td class=\"picked\">Myran</td>", "<td>Söder</td>"]);
+    clerk
+        .correct(&[
+            ("do", "chart"),
+            ("along", "Förskola"),
+            ("measure", "Barn"),
+            ("chart_title", "<Inskrivna>"),
+        ])
+        .await;
+    clerk.accept().await;
+    clerk.share("skolor.csv", &format!("{file};;;Räven;27\n")).await;
+    assert_eq!(clerk.csv().await, "Förskola,Barn\nEkorren,45\nMyran,38\nRäven,27\n");
+    let page = clerk.public("", "").await;
+    assert_has(&page, &[CONFIRMED, "&lt;Inskrivna&gt;", "Barn by Förskola."]);
+    assert_lacks(&page, &["another table", "too old"]);
+}
+
+#[tokio::test]
+async fn every_table_is_listed_and_keeps_its_correction() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let table = "<table><tr><th>Bad<th>Besök<tr><td>Åviken<td>120\
+        <tr><td>Alsjön<td>45<tr><td>Rest<td>8</table>";
+    clerk.upload("bad.xls", &format!("<html><body>{}</body></html>", table.repeat(12))).await;
+    clerk.correct(&[("do", "range"), ("range", "A1:B3")]).await;
+    clerk.correct(&[("do", "table"), ("table", "1")]).await;
+    clerk.accept().await;
+    assert_has(&clerk.public("", "").await, &["Tables in the file (12)", "_table=11"]);
+    let corrected = clerk.public("/table", "&_table=1").await;
+    assert_has(&corrected, &[CONFIRMED, "Alsjön"]);
+    assert_lacks(&corrected, &["Rest<"]);
+}

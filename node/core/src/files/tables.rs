@@ -29,6 +29,20 @@ pub fn file_schemas(
     Ok(index.reader().newest_of(&named.agency, &entity)?.and_then(|record| record.file_schemas()))
 }
 
+/// Returns the title of each table of an edition, and its number of rows if that is signed.
+/// Only the first tables have outlines, so the others are named by the schema.
+pub fn table_list<'a>(
+    edition: &'a Edition,
+    schema: Option<&'a EditionSchema>,
+) -> Vec<(&'a str, Option<u64>)> {
+    let outlined = edition.tables.iter().map(|table| (table.title.as_str(), Some(table.rows)));
+    let others = schema.into_iter().flat_map(|schema| &schema.tables).skip(edition.tables.len());
+    outlined
+        .chain(others.map(|table| (table.source.as_str(), None)))
+        .take(dela_tables::limits::TABLES_MAX)
+        .collect()
+}
+
 /// Returns the signed schema of an edition. Editions of release 0.1.0 have none. Its chart has
 /// values from the file, and so is left out if the agency's files are not served.
 pub fn edition_schema(

@@ -57,6 +57,7 @@ fn carried(
     hint: Hint<'_>,
     old: &[TableSchema],
 ) -> Result<Vec<Table>, Unreadable> {
+    let old = &old.iter().map(without_dated_title).collect::<Vec<_>>();
     let mut tables = read_input(file, hint, old)?;
     let moved: Vec<bool> = tables
         .iter()
@@ -105,6 +106,15 @@ fn carried(
     Ok(tables)
 }
 
+/// A title with a year describes only the edition that it was written for.
+fn without_dated_title(schema: &TableSchema) -> TableSchema {
+    let mut schema = schema.clone();
+    schema.chart_title.take_if(|title| {
+        title.split(|mark: char| !mark.is_ascii_digit()).any(|digits| digits.len() == 4)
+    });
+    schema
+}
+
 /// Returns whether an earlier edition's rows of units or notes hold data in this one.
 fn skips_data(table: &Table, old: &TableSchema) -> bool {
     let skips = |warnings: &[Warning]| warnings.iter().any(|one| one.is(WarningCode::RowsSkipped));
@@ -133,6 +143,7 @@ fn with_inferred_rows(
         let rows = &mut schema.dialect;
         (rows.header_rows, rows.unit_row) = (None, None);
         (rows.first_row, rows.footer_rows) = (None, None);
+        rows.range = None;
     }
     let mut tables = read_input(file, hint, &schemas)?;
     for (table, _) in tables.iter_mut().zip(moved).filter(|(_, moved)| **moved) {

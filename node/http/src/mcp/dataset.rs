@@ -3,6 +3,7 @@
 use core::time::Duration;
 
 use dela_catalogue::vocabulary;
+use dela_core::files::tables::table_list;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Distribution;
@@ -76,6 +77,15 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         let table = describe_table(server, &shared, location.index(), column_offset).await?;
         data["source"] = source::of_file(&server.here, &view, &shared);
         data["table"] = table.facts.clone();
+        let service = server.app.tables.clone();
+        let wanted = shared.clone();
+        let schema = blocking(move || service.schema(&wanted)).await?;
+        let all = table_list(&shared.edition, schema.as_ref()).into_iter().enumerate();
+        let more = all.skip(shared.edition.tables.len());
+        if more.len() > 0 {
+            let more = more.map(|(index, (title, _))| json!({ "table": index, "title": title }));
+            data["more_tables"] = excerpt(more, SECTION_BYTES_MAX);
+        }
         described = Some(table);
     }
     let tables = view.files.iter().filter_map(DataFile::newest).flat_map(|it| &it.tables);

@@ -40,7 +40,7 @@ impl TableFile {
     /// Returns a few charts that need a guess or arithmetic, and so a person's choice.
     pub fn chart_candidates(&self) -> Result<Vec<Chart>, QueryError> {
         let scan = self.scan();
-        let found = in_shape(&scan, &Bits::all(scan.rows), &[], |scan, rows| {
+        let found = in_shape(&scan, &Bits::all(scan.rows), &[], |scan, rows, left_out| {
             let measures = scan
                 .columns()
                 .filter(|it| it.role() == Role::Measure && !it.column.name().is_empty())
@@ -69,7 +69,10 @@ impl TableFile {
                     continue;
                 };
                 let charts = planner.plans().filter_map(|plan| Marks::from_plan(&planner, plan));
-                for chart in charts.map(|it| Chart::from_marks(&it)).filter(Chart::is_sound).take(2)
+                for chart in charts
+                    .map(|it| Chart::from_marks(&it, scan.table, left_out))
+                    .filter(Chart::is_sound)
+                    .take(2)
                 {
                     found.extend(found.iter().all(|it| it.series != chart.series).then_some(chart));
                     if found.len() == CANDIDATES_MAX {
@@ -85,18 +88,18 @@ impl TableFile {
     /// Computes a chart with a bar for each of up to 400 values, which is too many to be sound.
     pub fn ranking(&self, rows: &RowSet, spec: &ChartSpec) -> Result<Option<Chart>, QueryError> {
         let scan = self.scan();
-        let chart = in_shape(&scan, &rows.0, &spec.columns(), |scan, rows| {
+        let chart = in_shape(&scan, &rows.0, &spec.columns(), |scan, rows, left_out| {
             let mut planner = Planner::from_spec(scan, rows, spec)?;
             planner.bars_max = RANKED_MAX;
             let marks = planner.plans().find_map(|plan| Marks::from_plan(&planner, plan))?;
-            Some(Chart::from_marks(&marks))
+            Some(Chart::from_marks(&marks, scan.table, left_out))
         });
         scan.finish(Ok(chart))
     }
 
     /// Returns, for each of some columns, the values that charts treat as totals.
     pub fn chart_totals(&self, keys: &[&str]) -> Vec<Vec<String>> {
-        in_shape(&self.scan(), &Bits::all(self.rows()), &[], |scan, rows| {
+        in_shape(&self.scan(), &Bits::all(self.rows()), &[], |scan, rows, _| {
             let planner =
                 Planner::new(scan, rows, &Wish { how: Some(How::Each), ..Wish::default() });
             keys.iter()

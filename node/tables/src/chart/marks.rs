@@ -82,7 +82,12 @@ impl<'t> Marks<'t> {
 
     /// Returns whether the chart needs a person's choice.
     fn is_guess(&self, planner: &Planner<'_, '_>) -> bool {
-        self.plan.is_guess || planner.doubts_measure(&self.plan) || self.drops_rows
+        let is_share =
+            |cells: Cells<'_>| cells.column.unit().unwrap_or(cells.column.name()).contains('%');
+        // The total of shares is 100 in every period.
+        let is_flat_total = self.measure.is_some_and(is_share)
+            && self.all.iter().all(|mark| mark.value == Some(100.0));
+        is_flat_total || self.plan.is_guess || planner.doubts_measure(&self.plan) || self.drops_rows
     }
 
     pub(crate) fn from_plan(planner: &Planner<'t, '_>, plan: Plan<'t>) -> Option<Self> {
@@ -226,6 +231,11 @@ impl<'t> Marks<'t> {
         } else {
             if bars.len() > bars_max {
                 bars.retain(|bar| bar.value.is_some());
+                // A large deficit matters as much as a large surplus.
+                let length = |bar: &Mark| bar.value.map_or(0.0, f64::abs);
+                keep_first(&mut bars, bars_max, |one, other| {
+                    length(other).total_cmp(&length(one)).then(one.point.cmp(&other.point))
+                });
             }
             let size = |bar: &Mark| bar.value.unwrap_or(f64::NEG_INFINITY);
             keep_first(&mut bars, bars_max, |one, other| {
@@ -238,7 +248,7 @@ impl<'t> Marks<'t> {
     pub(crate) fn labels(&self) -> Vec<String> {
         let label = |place: &u32| match &self.plan.axis {
             Some(axis) => axis.label(*place),
-            None => self.plan.along.text(*place).into_owned(),
+            None => self.plan.label(self.plan.along, *place),
         };
         self.places.iter().map(label).collect()
     }

@@ -9,6 +9,7 @@
 
 mod dimension;
 mod groups;
+mod namesakes;
 mod parts;
 mod selection;
 mod totals;
@@ -17,6 +18,7 @@ use core::cmp::Reverse;
 
 pub(crate) use dimension::Counts;
 use dimension::{Dimension, restricts_sums};
+use namesakes::Namesakes;
 use selection::Selection;
 
 use crate::chart::axis::Axis;
@@ -42,15 +44,19 @@ const MEASURES_MAX: usize = 8;
 const CATEGORIES_MAX: usize = 400;
 
 /// The warnings that values may stand under the wrong heading or label.
-const MISREAD: [WarningCode; 3] =
-    [WarningCode::AnotherTable, WarningCode::LabelsMissing, WarningCode::NumbersSplit];
+const MISREAD: [WarningCode; 4] = [
+    WarningCode::NotOneTable,
+    WarningCode::AnotherTable,
+    WarningCode::LabelsMissing,
+    WarningCode::NumbersSplit,
+];
 
 /// Words in the names of measures that are one part of a whole.
 const PARTS: &str = "kvinnor män flickor pojkar women men female male females males";
 
 /// Words in the names of numbers that are not quantities.
-const LABELS: &str =
-    "anknytning telefon tel phone postnr nummer nr kod code id rang rank ranking placering";
+const LABELS: &str = "anknytning telefon tel phone postnr nummer nr kod code id rang rank \
+    ranking placering zon zone";
 
 /// One chart that can be computed.
 pub(crate) struct Plan<'t> {
@@ -74,6 +80,10 @@ pub(crate) struct Plan<'t> {
     pub(crate) latest: Vec<Cells<'t>>,
     /// Whether it shows an arbitrary part, or rests on a total that only arithmetic shows.
     pub(crate) is_guess: bool,
+    /// Other columns in which all its rows have the same value.
+    pub(crate) constants: Vec<(Cells<'t>, u32)>,
+    /// The names of the bars or lines, if `along` or `by` has their codes instead.
+    namesakes: Option<Namesakes<'t>>,
 }
 
 /// Who chose the operation.
@@ -242,7 +252,8 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
             None => self.axes(),
         };
         let axes = axes.into_iter().take(CHART_AXES_TRIED);
-        axes.filter_map(|along| Selection::new(self, along)?.into_plan())
+        let plans = axes.filter_map(|along| Selection::new(self, along)?.into_plan());
+        plans.map(|plan| plan.separate_namesakes(self))
     }
 
     /// Returns whether neither the reader nor the publisher has chosen anything.
@@ -362,8 +373,10 @@ fn main_measure<'t>(
                     least >= 1500.0 && (1900.0..2100.0).contains(&greatest)
                 })
         };
-        let is_label =
-            || !column.is_named_quantity() && (column.mentions(LABELS) || may_be_years());
+        let is_label = || {
+            !column.is_named_quantity()
+                && (column.mentions(LABELS) || may_be_years() || is_numbering(*cells))
+        };
         column.meaning().role.is_none() && (is_blank(column.name()) || may_be_key() || is_label())
     };
     let measures = columns
@@ -387,4 +400,16 @@ fn main_measure<'t>(
         claims.iter().min_by(|one, other| other.0.cmp(&one.0).then(other.1.total_cmp(&one.1)))?;
     let stands_out = *claim != (false, false, None);
     (stands_out || claims.len() <= MEASURES_MAX).then_some((*best, !stands_out && claims.len() > 1))
+}
+
+/// Returns whether a column has every whole number from 0 or 1 up to its greatest, as zones,
+/// classes and sort orders do.
+fn is_numbering(cells: Cells<'_>) -> bool {
+    let count = f64::from(cells.column.ranked);
+    let is_dense =
+        |(least, greatest): (f64, f64)| (0.0..=1.0).contains(&least) && greatest - least < count;
+    cells.column.unit().is_none()
+        && count > 2.0
+        && cells.range().is_some_and(is_dense)
+        && cells.are_whole()
 }

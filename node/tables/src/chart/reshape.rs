@@ -34,6 +34,8 @@ pub(super) struct Reshaped {
     pub(super) table: Table,
     /// The number of its rows for each row of the original.
     factor: u32,
+    /// The columns of numbers that stand among the periods, but are not part of them.
+    pub(super) left_out: Vec<String>,
 }
 
 impl Reshaped {
@@ -42,10 +44,14 @@ impl Reshaped {
         if scan.rows.saturating_mul(scan.table.columns.len()) > CHART_RESHAPED_CELLS_MAX {
             return None;
         }
-        let Some(Self { table, factor }) = unpivot(scan, count) else {
-            return Some(Self { table: join(scan, count)?, factor: 1 });
+        let Some(Self { table, factor, left_out }) = unpivot(scan, count) else {
+            return Some(Self { table: join(scan, count)?, factor: 1, left_out: Vec::new() });
         };
-        Some(Self { table: join(&Scan::in_memory(&table), table.rows).unwrap_or(table), factor })
+        Some(Self {
+            table: join(&Scan::in_memory(&table), table.rows).unwrap_or(table),
+            factor,
+            left_out,
+        })
     }
 
     /// Returns the rows that come from some rows of the original.
@@ -111,7 +117,30 @@ fn dated_columns<'s>(scan: &'s Scan<'s>) -> Option<Vec<(Dated<'s>, Cells<'s>)>> 
             1 + usize::from(cells.column.meaning().period.is_some());
     }
     dated.retain(|(name, _)| counts.get(name.subject) >= Some(&3));
-    Some(dated)
+    let is_stated = dated.iter().any(|(_, cells)| cells.column.meaning().period.is_some());
+    let years: BTreeSet<i64> =
+        dated.iter().filter_map(|(name, _)| period::year(name.period)).collect();
+    (is_stated || are_plausible_years(&years)).then_some(dated)
+}
+
+/// Returns whether numbers are spaced as years are: evenly, closely, or with leaps between round
+/// years. The codes of the municipalities in a county are not.
+fn are_plausible_years(years: &BTreeSet<i64>) -> bool {
+    let pairs = || years.iter().zip(years.iter().skip(1));
+    let steps: BTreeSet<i64> = pairs().map(|(year, next)| next - year).collect();
+    steps.len() < 3 || pairs().all(|(year, next)| next - year <= 10 || year % 5 == 0)
+}
+
+/// Returns whether the first year of a table runs past December, as a season or a financial year
+/// does. The calendar year of each month is then unknown.
+fn has_broken_year(periods: impl Iterator<Item = String>) -> bool {
+    let mut periods: Vec<String> = periods.take(1_000).collect();
+    periods.dedup();
+    let Some(year) = periods.first().and_then(|first| first.get(..4)) else { return false };
+    let months =
+        periods.iter().map_while(|text| text.strip_prefix(year)?.strip_prefix('-')?.parse().ok());
+    let months: Vec<u8> = months.take(12).collect();
+    months.first() > months.last() && months.is_sorted_by(|month, next| month % 12 + 1 == *next)
 }
 
 /// Turns one column for each period into one row for each.
@@ -160,7 +189,17 @@ fn unpivot(scan: &Scan<'_>, count: usize) -> Option<Reshaped> {
             periods.iter().map(|it| places.get(&(subject, *it)).map(|it| copy(*it, count, 1)));
         columns.push(measure(subject, &parts.collect::<Vec<_>>(), count)?);
     }
-    Some(Reshaped { table: assemble(scan, columns, rows), factor: periods.len().try_into().ok()? })
+    let is_left_out = |cells: &Cells<'_>| {
+        cells.column.kind() == Kind::Number
+            && dated.iter().all(|(_, used)| used.index != cells.index)
+    };
+    let left_out = scan.columns().skip(dated.first()?.1.index).filter(is_left_out);
+    let left_out = left_out.map(|cells| cells.column.key.clone()).collect();
+    Some(Reshaped {
+        table: assemble(scan, columns, rows),
+        left_out,
+        factor: periods.len().try_into().ok()?,
+    })
 }
 
 /// Interleaves the columns of one subject. Returns `None` if their units differ.
@@ -277,6 +316,9 @@ fn join(scan: &Scan<'_>, count: usize) -> Option<Table> {
             .map(|(column, texts)| texts.get(column.code(row) as usize)?.as_deref())
             .collect()
     };
+    if has_broken_year((0..count).filter_map(text)) {
+        return None;
+    }
     // A year's total keeps its label, and so is not taken for a lost row.
     let label = |row| {
         pieces

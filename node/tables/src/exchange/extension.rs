@@ -10,6 +10,7 @@ use crate::schema::{
     ChartChoice, ChartSpec, ColumnRole, ColumnSchema, Convention, Dialect, Meaning, Operation,
     PeriodPart, Status, Summing, TableSchema,
 };
+use crate::text::cell_range::CellRange;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
 
@@ -17,6 +18,7 @@ pub(super) const SOURCE: &str = "dela:source";
 const STATUS: &str = "dela:status";
 pub(super) const DIALECT: &str = "dela:dialect";
 pub(super) const CHART: &str = "dela:chart";
+const CHART_TITLE: &str = "dela:chartTitle";
 const WARNINGS: &str = "dela:warnings";
 
 const HEADER: &str = "dela:header";
@@ -124,19 +126,21 @@ pub(super) fn write_table(schema: &TableSchema) -> Map<String, Value> {
         (STATUS, word(STATUSES, Some(schema.status))),
         (DIALECT, write_dialect(&schema.dialect).into()),
         (CHART, write_chart(&schema.chart)),
+        (CHART_TITLE, json!(schema.chart_title)),
         (WARNINGS, warnings.collect()),
     ])
 }
 
 /// Reads the properties of a table. Its status and warnings are results, and are only validated.
 pub(super) fn read_table(object: &Object<'_>) -> Result<TableSchema, Refusal> {
-    let known = [SOURCE, STATUS, DIALECT, CHART, WARNINGS, VALUE_ALIASES, COORDINATES];
+    let known = [SOURCE, STATUS, DIALECT, CHART, CHART_TITLE, WARNINGS, VALUE_ALIASES, COORDINATES];
     refuse_unknown(object, "dela:", &known)?;
     object.word(STATUS, STATUSES)?;
     Ok(TableSchema {
         source: object.string(SOURCE)?.unwrap_or_default(),
         dialect: object.child(DIALECT)?.as_ref().map(read_dialect).transpose()?.unwrap_or_default(),
         chart: read_chart(object)?,
+        chart_title: object.string(CHART_TITLE)?,
         ..TableSchema::default()
     })
 }
@@ -249,6 +253,7 @@ fn write_dialect(dialect: &Dialect) -> Map<String, Value> {
         ("unitRow", json!(dialect.unit_row)),
         ("firstRow", json!(dialect.first_row.filter(|row| Some(*row) != implied))),
         ("footerRows", json!(dialect.footer_rows)),
+        ("range", json!(dialect.range)),
     ]);
     // An empty list means that there is no header.
     written.extend(dialect.header_rows.iter().map(|rows| ("headerRows".to_owned(), json!(rows))));
@@ -264,6 +269,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         "unitRow",
         "firstRow",
         "footerRows",
+        "range",
     ];
     refuse_unknown(object, "", &known)?;
     let encodings = (
@@ -274,6 +280,7 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         "ett ASCII-tecken som \";\" eller \"\\t\", eller \"none\"",
         "one ASCII character such as \";\" or \"\\t\", or \"none\"",
     );
+    let ranges = ("celler som A4:F34 eller A4:F", "cells such as A4:F34 or A4:F");
     let dialect = Dialect {
         encoding: object
             .convert("encoding", encodings, |name| super::dialect::encoding(name.as_str()?))?,
@@ -286,6 +293,8 @@ fn read_dialect(object: &Object<'_>) -> Result<Dialect, Refusal> {
         unit_row: object.row("unitRow")?,
         first_row: object.row("firstRow")?,
         footer_rows: object.count("footerRows")?,
+        range: object
+            .convert("range", ranges, |text| Some(CellRange::parse(text.as_str()?)?.to_string()))?,
         ..Dialect::default()
     };
     if dialect.first_row.is_some_and(|first| first <= last_row_above(&dialect)) {

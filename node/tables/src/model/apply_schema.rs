@@ -27,6 +27,7 @@ impl Table {
             columns: self.columns.iter().map(Column::schema).collect(),
             primary_key: self.primary_key.clone(),
             chart: self.chart.clone(),
+            chart_title: self.chart_title.clone(),
             warnings: self.warnings.clone(),
         }
     }
@@ -38,6 +39,8 @@ impl Table {
             self.status = schema.status;
         }
         self.chart = schema.chart.clone();
+        self.chart_title =
+            schema.chart_title.as_deref().map(excerpt).filter(|title| !title.is_empty());
         if schema.columns.is_empty() {
             self.infer_columns();
         }

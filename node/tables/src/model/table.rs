@@ -32,6 +32,7 @@ pub struct Table {
     pub(crate) is_cut: bool,
     pub(crate) primary_key: Vec<String>,
     pub(crate) chart: ChartChoice,
+    pub(crate) chart_title: Option<String>,
     /// Remarks, and the messages of the warnings.
     pub(crate) notes: Vec<Sentence>,
     pub(crate) warnings: Vec<Warning>,
@@ -215,6 +216,7 @@ impl Table {
             is_cut: false,
             primary_key: Vec::new(),
             chart: ChartChoice::Automatic,
+            chart_title: None,
             notes: Vec::new(),
             warnings: Vec::new(),
             hidden: Vec::new(),

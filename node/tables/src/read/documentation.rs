@@ -66,11 +66,22 @@ pub(super) fn is_delimited(text: &str) -> bool {
 
 /// Moves the first table with data to the front, if only documentation comes before it.
 pub(super) fn put_data_first(tables: &mut [Table]) {
+    move_ahead(tables, is_notes);
+}
+
+/// Like [`put_data_first`], for a workbook, which may also begin with a cover or a list of contents.
+pub(super) fn put_main_sheet_first(sheets: &mut [Table]) {
+    let most_numbers = sheets.iter().map(number_cells).max().unwrap_or(0);
+    move_ahead(sheets, |sheet| is_notes(sheet) || is_front_page(sheet, most_numbers));
+}
+
+fn move_ahead(tables: &mut [Table], is_preface: impl Fn(&Table) -> bool) {
     let headers: Vec<BTreeSet<String>> = tables.iter().map(column_names).collect();
+
     let is_documentation = |(index, table): (usize, &Table)| {
         let mut others = headers.iter().enumerate().filter(|(other, _)| *other != index);
         let names = listed_names(table);
-        is_notes(table) || others.any(|(_, header)| describes(&names, header))
+        is_preface(table) || others.any(|(_, header)| describes(&names, header))
     };
     let Some(index) = tables.iter().enumerate().position(|table| !is_documentation(table)) else {
         return;
@@ -78,6 +89,27 @@ pub(super) fn put_data_first(tables: &mut [Table]) {
     if tables.get(index).is_some_and(|table| table.columns().len() > 1 && table.rows() > 0) {
         tables.get_mut(..=index).unwrap_or_default().rotate_right(1);
     }
+}
+
+fn number_cells(table: &Table) -> usize {
+    table.rows() * table.columns().iter().filter(|column| column.kind() == Kind::Number).count()
+}
+
+/// Returns whether a sheet has almost none of its file's numbers, and is no plain list either.
+fn is_front_page(table: &Table, most_numbers: usize) -> bool {
+    let is_list = table.columns().len() > 2
+        && table.warnings().is_empty()
+        && table.columns().iter().all(|column| !column.name().is_empty())
+        && table
+            .columns()
+            .iter()
+            .flat_map(Column::different)
+            .take(DOCUMENTATION_ROWS_MAX)
+            .all(|text| text.split_whitespace().count() < 12);
+    table.rows() <= DOCUMENTATION_ROWS_MAX
+        && (is_short_text(table) || has_documentation_name(&table.source))
+        && number_cells(table) * 20 + table.rows() < most_numbers
+        && (!is_list || has_documentation_name(&table.source))
 }
 
 /// Returns whether a table is short, and has few enough numbers to be documentation.

@@ -6,13 +6,16 @@
 
 mod broken_rows;
 mod checks;
+mod crop;
 mod doubt;
 mod evidence;
 mod footer;
 mod header;
 mod names;
+mod rectangle;
 mod resolve;
 mod sample;
+mod shape;
 mod units;
 
 use core::ops::Range;
@@ -23,10 +26,19 @@ use crate::model::table::{BrokenRows, HeadRow, Table};
 use crate::schema::Dialect;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use sample::Sheet;
+pub(crate) use shape::range_misfit;
 
 /// The beginnings of the English notes that quote the text around a table.
 pub(crate) const ABOVE: &str = "Above the table";
 pub(crate) const BELOW: &str = "Below the table";
+
+/// Returns the lines that the reader found in one place around a table.
+pub(crate) fn lines_around<'t>(table: &'t Table, place: &str) -> Vec<&'t str> {
+    table
+        .remarks()
+        .filter_map(|note| note.english.strip_prefix(place)?.strip_prefix(": "))
+        .collect()
+}
 
 /// Information about a sheet besides its cells.
 #[derive(Debug, Default)]
@@ -39,6 +51,8 @@ pub(crate) struct SheetContext {
     pub(crate) dialect: Dialect,
     /// The text of each of the grid's first rows that are comments.
     pub(crate) above: Vec<String>,
+    /// The lines below a stated range.
+    pub(crate) below: Vec<String>,
     /// For delimited text: how many cells each row has, including empty ones.
     pub(crate) lengths: Vec<u16>,
 }
@@ -77,16 +91,28 @@ impl Layout {
 }
 
 /// Makes a table of a sheet. Returns `None` if the sheet is empty.
-pub(crate) fn table(grid: Grid, around: SheetContext) -> Option<Table> {
+pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     if grid.rows <= around.above.len() {
         return None;
     }
-    let sheet = Sheet::new(&grid, around.above.len());
     let mut doubts = Vec::new();
+    let mut shapes = Vec::new();
+    let mut head = first_rows(&grid);
+    let grid = crop::apply(grid, &mut around, &mut shapes);
+    if around.dialect.range.is_some() {
+        let last = head.last().map(|row| row.number);
+        head.extend(first_rows(&grid).into_iter().filter(|row| Some(row.number) > last));
+    }
+    let sheet = Sheet::new(&grid, around.above.len());
     let layout = resolve::layout(&sheet, &around.dialect, &mut doubts);
     let (rows, repeated) = checks::data_rows(&sheet, &layout);
     doubts.extend(checks::doubts(&sheet, &layout, &around, &repeated));
-    let warnings: Vec<_> = doubts.iter().map(|doubt| doubt.warning(&grid)).collect();
+    let is_stacked = doubts.iter().any(|doubt| matches!(doubt, doubt::Doubt::OtherTable(_)));
+    if !around.dialect.keeps_places && !is_stacked {
+        shapes.extend(rectangle::doubt(&sheet, &layout));
+    }
+    let mut warnings: Vec<_> = doubts.iter().map(|doubt| doubt.warning(&grid)).collect();
+    warnings.extend(shapes.iter().map(|shape| shape.warning(&grid)));
     let mut headings = names::headings(&grid, &layout);
     if around.dialect.keeps_places {
         // An empty column is kept only if it has a name.
@@ -95,7 +121,11 @@ pub(crate) fn table(grid: Grid, around: SheetContext) -> Option<Table> {
         }
     }
     let (title, notes) = title_and_notes(&grid, &layout, around.name, &around.above);
-    let (dialect, head) = (layout.dialect(&sheet), head(&grid));
+    let dialect = Dialect {
+        range: around.dialect.range.clone(),
+        label_below_range: around.dialect.label_below_range.clone(),
+        ..layout.dialect(&sheet)
+    };
     let numbered = rows.iter().filter(|_| around.dialect.keeps_places);
     let row_numbers = numbered.map(|row| grid.row_number(*row)).collect();
     let broken = broken_rows::find(&layout, &around.lengths)
@@ -106,8 +136,20 @@ pub(crate) fn table(grid: Grid, around: SheetContext) -> Option<Table> {
     (table.title, table.dialect, table.head) = (title, dialect, head);
     table.row_numbers = row_numbers;
     table.broken_rows = broken;
-    for note in notes {
+    let below = quote(
+        0..around.below.len(),
+        |index| around.below.get(index).cloned().unwrap_or_default(),
+        "Under tabellen står",
+        BELOW,
+    );
+    for note in notes.into_iter().chain(below) {
         table.note(note);
+    }
+    if let Some(range) = around.dialect.range {
+        table.note(sentence!(
+            "Tabellen är cellerna {range}. Övriga celler finns bara i den nedladdade filen.",
+            "The table is the cells {range}. Any other cells are only in the downloaded file."
+        ));
     }
     if table.columns().len() == 1 {
         table.note(say("Filen har bara en kolumn.", "The file has only one column."));
@@ -163,12 +205,14 @@ fn quote(
 
 /// Returns the beginning of a row as one line of text.
 fn line(grid: &Grid, row: usize) -> String {
+    const CELLS_MAX: usize = 48;
+
     let cells = grid.filled(row).map(|column| excerpt(grid.text(row, column)));
-    excerpt(&cells.take(HEAD_PREVIEW_CELLS * 4).collect::<Vec<_>>().join(" "))
+    excerpt(&cells.take(CELLS_MAX).collect::<Vec<_>>().join(" "))
 }
 
 /// Returns the first rows, from which a person can choose the header.
-fn head(grid: &Grid) -> Vec<HeadRow> {
+fn first_rows(grid: &Grid) -> Vec<HeadRow> {
     let row = |row: usize| {
         let cell = |column| grid.text(row, column).chars().take(HEAD_PREVIEW_CHARS).collect();
         let mut cells: Vec<String> = (0..HEAD_PREVIEW_CELLS).map(cell).collect();

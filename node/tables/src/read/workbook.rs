@@ -25,7 +25,7 @@ use quick_xml::events::{BytesStart, Event};
 use crate::limits::{COLUMNS_MAX, TABLES_MAX};
 use crate::model::grid::{Grid, GridBudget};
 use crate::model::table::{Hidden, Table};
-use crate::read::documentation::put_data_first;
+use crate::read::documentation::put_main_sheet_first;
 use crate::read::layout::{self, SheetContext};
 use crate::read::zip::{Inflated, Zip, too_large};
 use crate::schema::Dialects;
@@ -216,7 +216,7 @@ impl Sheets {
 
     fn finish(mut self) -> Result<Vec<Table>, Refusal> {
         let left_out = self.left_out;
-        put_data_first(&mut self.tables);
+        put_main_sheet_first(&mut self.tables);
         match self.tables.first_mut() {
             Some(first) => {
                 first.hidden.extend(self.hidden.into_iter().map(Hidden::Sheet));

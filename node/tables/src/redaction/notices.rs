@@ -10,7 +10,17 @@ use crate::text::sentence::{excerpt, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
 /// The reader's doubts that rewriting a file would hide. Their own messages may quote cells.
-const ABOUT_ORIGINAL: [(WarningCode, &str, &str); 14] = [
+const ABOUT_ORIGINAL: [(WarningCode, &str, &str); 16] = [
+    (
+        WarningCode::AnotherTable,
+        "Originalet verkar ha en annan tabell under den första.",
+        "The original seems to have another table below the first.",
+    ),
+    (
+        WarningCode::NotOneTable,
+        "Originalets celler verkar inte vara en enda enkel tabell.",
+        "The cells of the original do not seem to be one plain table.",
+    ),
     (
         WarningCode::MandatoryNote,
         "Originalet har en viktig anmärkning, som inte följer med.",

@@ -12,7 +12,7 @@ use crate::contract::profile::ends_with_newline;
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::read::collect::{Cell, FileFormat, RowWriter};
-use crate::read::layout::{ABOVE, BELOW};
+use crate::read::layout::{ABOVE, BELOW, lines_around};
 use crate::schema::{Dialect, Status, TableSchema};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, say};
@@ -89,14 +89,6 @@ impl Format {
             _ => workbook::write(tables, out),
         }
     }
-}
-
-/// Returns the lines that the reader found in one place around a table.
-fn lines_around<'t>(table: &'t Table, place: &str) -> Vec<&'t str> {
-    table
-        .remarks()
-        .filter_map(|note| note.english.strip_prefix(place)?.strip_prefix(": "))
-        .collect()
 }
 
 /// Returns whether the lines above a table are all above its header, and so cannot be data.

@@ -50,7 +50,12 @@ pub(super) fn for_original(task: &Task) -> Vec<TableSchema> {
 /// Leaves the rows and the delimiter to inference.
 pub(super) fn without_rows(schemas: &[TableSchema]) -> Vec<TableSchema> {
     let inferred = |schema: &TableSchema| TableSchema {
-        dialect: Dialect { encoding: schema.dialect.encoding.clone(), ..Dialect::default() },
+        dialect: Dialect {
+            encoding: schema.dialect.encoding.clone(),
+            range: schema.dialect.range.clone(),
+            label_below_range: schema.dialect.label_below_range.clone(),
+            ..Dialect::default()
+        },
         ..schema.clone()
     };
     schemas.iter().map(inferred).collect()
@@ -87,7 +92,11 @@ pub(super) fn layouts(
             .filter(|schema| schema.status == Status::Confirmed || !task.has_exact_dialects);
         TableSchema {
             source: table.original.source.clone(),
-            dialect: schema.map(|schema| lasting_part(&schema.dialect)).unwrap_or_default(),
+            dialect: Dialect {
+                range: table.original.dialect.range.clone(),
+                label_below_range: table.original.dialect.label_below_range.clone(),
+                ..schema.map(|schema| lasting_part(&schema.dialect)).unwrap_or_default()
+            },
             columns: table.original.columns.iter().filter_map(with_convention).collect(),
             ..TableSchema::default()
         }

@@ -69,7 +69,7 @@ struct Work<'d, 'f> {
 }
 
 /// The reader's warnings that rows may be lost or misread, which concern the combined table too.
-const KEPT_WARNINGS: [WarningCode; 17] = [
+const KEPT_WARNINGS: [WarningCode; 18] = [
     WarningCode::PartialTable,
     WarningCode::TablesLeftOut,
     WarningCode::MemberUnreadable,
@@ -85,6 +85,7 @@ const KEPT_WARNINGS: [WarningCode; 17] = [
     WarningCode::UnitsGuessed,
     WarningCode::DelimiterGuessed,
     WarningCode::AnotherTable,
+    WarningCode::NotOneTable,
     WarningCode::QuoteUnclosed,
     WarningCode::SchemaMisfit,
 ];

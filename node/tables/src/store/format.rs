@@ -86,6 +86,8 @@ struct TableFields {
     is_cut: bool,
     primary_key: Vec<String>,
     chart: ChartChoice,
+    #[serde(default, skip_serializing_if = "is_default")]
+    chart_title: Option<String>,
     notes: Vec<Sentence>,
     warnings: Vec<Warning>,
     hidden: Vec<Hidden>,

@@ -131,7 +131,7 @@ fn documentation_is_not_the_main_table_and_other_sheets_keep_their_order() {
         (("Blad0", fields), true),
         (("Blad0", prose), true),
         (("Om statistiken", facts.clone()), true),
-        (("Blad0", facts), false),
+        (("Blad0", facts), true),
         (("Blad0", summary), false),
         (data("Information"), false),
     ] {

@@ -27,6 +27,7 @@ mod columns;
 mod coordinates;
 mod corrections;
 mod layout;
+mod range;
 mod redaction;
 mod row_pages;
 mod values;

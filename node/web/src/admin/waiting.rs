@@ -224,17 +224,42 @@ impl WaitingFile {
                 schema.dialect = stated.dialect.clone();
             } else if read.status != Status::Confirmed && self.read.contents.schema.is_some() {
                 schema.dialect = Dialect::default();
+                schema.dialect.range.clone_from(&read.dialect.range);
             }
         }
         Some(schema)
     }
 
-    /// Returns a schema for the main table, followed by one for each other table. Of those, only
-    /// the confirmed ones state anything.
+    /// Returns a schema for the main table, followed by one for each other table.
     pub(super) fn with_main(&self, main: TableSchema) -> Vec<TableSchema> {
         let others = self.schemas.iter().filter(|other| other.source != main.source);
-        let others: Vec<TableSchema> = others.map(confirmed_part).collect();
+        let others: Vec<TableSchema> = others.map(|other| self.stated_part(other)).collect();
         [main].into_iter().chain(others).collect()
+    }
+
+    /// Returns what the publisher has confirmed or corrected about a table, as far as it fits.
+    pub(super) fn stated_part(&self, read: &TableSchema) -> TableSchema {
+        let unstated = layout_only(&read.source, Dialect::default());
+        let corrected =
+            self.corrections.iter().flatten().find(|stated| stated.source == read.source);
+        match corrected {
+            _ if is_misfit(read) => unstated,
+            _ if read.status == Status::Confirmed => read.clone(),
+            Some(stated) => stated.clone(),
+            None => unstated,
+        }
+    }
+
+    /// Confirms a table other than the main one, if the publisher has corrected it. Only a confirmed
+    /// schema carries over to later editions.
+    fn confirmed_if_corrected(&self, read: &TableSchema) -> TableSchema {
+        let stated = self.stated_part(read);
+        if stated == layout_only(&read.source, Dialect::default()) {
+            return stated;
+        }
+        let mut confirmed = read.clone();
+        confirmed.status = Status::Confirmed;
+        confirmed
     }
 
     /// Reads the file again by corrected schemas.
@@ -326,7 +351,9 @@ impl WaitingFile {
             if self.chart.is_none() {
                 main.chart = ChartChoice::None;
             }
-            self.with_main(main)
+            let others =
+                self.schemas.iter().skip(1).map(|other| self.confirmed_if_corrected(other));
+            [main].into_iter().chain(others).collect::<Vec<_>>()
         });
         let mut options = self.options(schemas.clone(), language);
         options.anyway = anyway;
@@ -432,14 +459,6 @@ pub(super) fn layout_only(source: &str, dialect: Dialect) -> TableSchema {
     let mut schema = TableSchema::default();
     (schema.source, schema.dialect) = (source.to_owned(), dialect);
     schema
-}
-
-/// Returns a schema if it is confirmed and fits, and otherwise one that only names its table.
-pub(super) fn confirmed_part(schema: &TableSchema) -> TableSchema {
-    if schema.status == Status::Confirmed && !is_misfit(schema) {
-        return schema.clone();
-    }
-    layout_only(&schema.source, Dialect::default())
 }
 
 /// Returns whether a table does not fit the schema that it was read by.

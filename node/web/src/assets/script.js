@@ -266,6 +266,29 @@
     for (; fold; fold = fold.parentElement.closest("details")) fold.open = true;
   });
 
+  // Two clicks in the grid of a sheet fill in the range between them.
+  const pickRange = () => {
+    const grid = document.querySelector(".sheet-grid table");
+    if (!grid) return;
+    const form = grid.closest("form");
+    form.querySelector(".pick").hidden = false;
+    const row = (cell) => cell.parentElement.cells[0].textContent;
+    const name = (cell) => grid.rows[0].cells[cell.cellIndex].textContent + row(cell);
+    let corner;
+    grid.addEventListener("click", (event) => {
+      const last = event.target.closest("td");
+      if (!last) return;
+      const first = corner ?? last;
+      corner = corner ? null : last;
+      form.elements.range.value = `${name(first)}:${name(last)}`;
+      for (const cell of grid.querySelectorAll("td")) {
+        const isBetween = (place) => (place(cell) - place(first)) * (place(cell) - place(last)) <= 0;
+        cell.classList.toggle("picked", isBetween(row) && isBetween((other) => other.cellIndex));
+      }
+    });
+  };
+
+  pickRange();
   search();
   follow();
   check();

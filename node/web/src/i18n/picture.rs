@@ -26,7 +26,10 @@ pub(crate) const UNITS_DIFFER: Words = words("Enheterna är olika:", "The units 
 pub(crate) const DATES_IN: Words = words("Första och sista", "First and last");
 pub(crate) const RESTS_ON: Words = words("Räknat på", "Based on");
 pub(crate) const LARGEST: Words = words("Visar de största:", "Showing the largest");
-pub(crate) const LINES_SHOWN: Words = words("Linjer som visas:", "Lines shown:");
+pub(crate) const LINES_SHOWN: Words =
+    words("Visar linjerna med störst värden:", "Showing the lines with the largest values:");
+pub(crate) const FILE_LINES: Words = words("Text i filen:", "Text in the file:");
+pub(crate) const COLUMNS_LEFT_OUT: Words = words("Utelämnade kolumner:", "Columns left out:");
 pub(crate) const TOTALS_LEFT_OUT: Words = words("Utelämnade totaler:", "Totals left out:");
 pub(crate) const EARLIER_STEPS: Words =
     words("Tidigare tidpunkter som inte visas:", "Earlier periods not shown:");

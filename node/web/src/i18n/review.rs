@@ -147,6 +147,30 @@ pub(crate) const LAYOUT_HINT: Words = words(
     "Correct this first: a change here resets the columns and the chart.",
 );
 pub(crate) const FILE_BEGINS: Words = words("Så här börjar filen", "The beginning of the file");
+pub(crate) const WHICH_CELLS: Words = words("Tabellens celler", "The cells of the table");
+pub(crate) const RANGE: Words = words(
+    "Vilka celler är tabellen, med rubrikerna?",
+    "Which cells are the table, with its header?",
+);
+pub(crate) const RANGE_HINT: Words = words(
+    "Till exempel A4:F34, eller A4:F för alla rader från rad 4. Lämna tomt för hela bladet. Övriga \
+     celler finns kvar i filen, som alla kan ladda ned.",
+    "For example A4:F34, or A4:F for all rows from row 4. Leave it empty for the whole sheet. The \
+     other cells stay in the file, which anyone can download.",
+);
+pub(crate) const PICK_CORNERS: Words = words(
+    "Klicka på tabellens första cell och sedan på den sista.",
+    "Click the first cell of the table, and then the last.",
+);
+pub(crate) const BAD_RANGE: Words = words(
+    "Skriv cellerna som A4:F34 eller A4:F. Inget ändrades.",
+    "Write the cells as A4:F34 or A4:F. Nothing was changed.",
+);
+pub(crate) const CHART_TITLE: Words = words("Diagrammets rubrik", "Title of the chart");
+pub(crate) const CHART_TITLE_HINT: Words = words(
+    "Den används också för senare utgåvor, om den saknar årtal. Lämna tomt för en automatisk rubrik.",
+    "Later editions use it too, unless it has a year. Leave it empty for an automatic title.",
+);
 pub(crate) const HEADER_ROW: Words =
     words("På vilken rad står kolumnernas namn?", "Which row has the column names?");
 pub(crate) const NO_HEADER: Words = words("Kolumnerna har inga namn", "The columns have no names");

@@ -11,7 +11,6 @@ pub(crate) const AS_TABLE: Words = words("Visa som bred tabell", "Show as a wide
 pub(crate) const AS_CARDS: Words = words("Visa som kort", "Show as cards");
 pub(crate) const SCROLLS: Words =
     words("Rulla i sidled för att se alla kolumner.", "Scroll sideways to see all columns.");
-pub(crate) const COLUMN: Words = words("Kolumn", "Column");
 pub(crate) const CHOOSE_COLUMNS: Words = words("Välj kolumner", "Choose columns");
 pub(crate) const CHOOSE_COLUMNS_HINT: Words =
     words("Visa och ladda ner bara de här kolumnerna:", "Show and download only these columns:");

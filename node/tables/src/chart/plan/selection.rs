@@ -116,6 +116,8 @@ impl<'t, 'p> Selection<'t, 'p> {
         };
         Some(Plan {
             is_guess: self.is_guess(),
+            constants: self.constants(),
+            namesakes: None,
             latest: self.only.iter().map(|it| it.0).filter(is_latest).collect(),
             along: along.cells,
             axis,
@@ -127,6 +129,22 @@ impl<'t, 'p> Selection<'t, 'p> {
             only: self.only,
             totals: self.totals,
         })
+    }
+
+    /// Returns the categories that have one value in the whole table, and are not named already.
+    fn constants(&self) -> Vec<(Cells<'t>, u32)> {
+        let is_constant = |other: &&Dimension<'t>| {
+            other.column.ranked == 1
+                && other.role == ColumnRole::Category
+                && Counts::new(other.cells, &self.rows).of(0) == self.rows.count()
+                && self.only.iter().all(|(fixed, _)| fixed.index != other.cells.index)
+        };
+        self.others()
+            .into_iter()
+            .filter(is_constant)
+            .map(|other| (other.cells, 0))
+            .take(CHART_FIXED_MAX)
+            .collect()
     }
 
     /// Returns whether the rows or the totals were chosen without evidence in the labels.
@@ -148,7 +166,17 @@ impl<'t, 'p> Selection<'t, 'p> {
         let has_many_codes = |by: &Dimension<'_>| {
             !by.is_text() && Counts::new(by.cells, &self.rows).used > CHART_LINES_MAX
         };
+        // Numbers belong to the names before them. Those after them may begin another table.
+        let measure = self.planner.measure_index;
+        let names_measure = |one: &Dimension<'_>| {
+            one.is_text()
+                && one.cells.index < measure
+                && Counts::new(one.cells, &self.rows).most == 1
+        };
+        let is_after_measure =
+            self.along.is_text() && !self.along.is_time && self.along.cells.index > measure;
         self.is_slice
+            || (is_after_measure && self.planner.dimensions.iter().any(names_measure))
             || self.by.into_iter().chain([self.along]).any(|it| it.has_subtotals(&self.rows))
             || self.by.is_some_and(has_many_codes)
             || (self.along.is_time && self.mixed_periods().is_some())

@@ -46,11 +46,19 @@ pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>
 fn subtotals(sums: &[(u32, f64)]) -> Option<Vec<u32>> {
     let (mut open, mut totals) = (Vec::<(f64, bool)>::new(), Vec::new());
     let mut of_several = 0;
+    let is_multiple =
+        |unit: &f64| sums.iter().all(|(_, sum)| is_same(*sum, (sum / unit).round() * unit));
+    let last_digit = [1.0, 0.1, 0.01].into_iter().find(is_multiple).unwrap_or(0.0);
     for (code, sum) in sums {
         let mut run = 0.0;
+        let mut rounding = last_digit / 2.0;
         let parts = open.iter().rev().take(PARTS_MAX).position(|(part, _)| {
             run += part;
+            rounding += last_digit / 2.0;
+            // Each of several parts may have been rounded.
             is_same(*sum, run)
+                || (rounding > last_digit
+                    && (sum - run).abs() <= rounding.min(sum.abs() / CERTAIN_MIN))
         });
         if let Some(more) = parts {
             open.truncate(open.len() - more - 1);

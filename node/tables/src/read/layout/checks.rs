@@ -69,7 +69,7 @@ pub(super) fn doubts(
             .map(|row| row.index)
     });
     doubts.extend(other.map(Doubt::OtherTable));
-    if other.is_none() {
+    if other.is_none() && !around.lengths.is_empty() {
         doubts.extend(uneven_row(sheet, layout, around));
     }
     let last = layout.data.end - 1;

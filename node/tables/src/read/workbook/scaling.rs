@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::format::{Format, Scale};
 use crate::model::table::Table;
+use crate::text::cell_range::column_letters;
 use crate::text::sentence::sentence;
 use crate::text::warning::{Warning, WarningCode};
 
@@ -74,11 +75,7 @@ impl ScaledCells {
 
 /// Returns a name such as `AB12` for a row and a column that are counted from zero.
 fn cell_name(row: usize, column: usize) -> String {
-    let mut name = row.saturating_add(1).to_string();
-    for column in core::iter::successors(Some(column), |column| (column / 26).checked_sub(1)) {
-        name.insert(0, ('A'..='Z').nth(column % 26).unwrap_or('A'));
-    }
-    name
+    format!("{}{}", column_letters(column), row.saturating_add(1))
 }
 
 #[cfg(test)]

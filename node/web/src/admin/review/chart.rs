@@ -74,6 +74,7 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, forms.text(label)));
+    let title = read.chart_title.as_deref().unwrap_or_default();
     let fields = html! {
         (select(forms, Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
         (select(forms, Line::new("measure", msg::MEASURE, measure), &measures))
@@ -83,6 +84,7 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
         @if keeps_zeros || forms.file.chart.as_ref().is_some_and(|it| it.final_zeros > 0) {
             (forms.fields().select(Line::new("zeros", msg::ZEROS, if keeps_zeros { "real" } else { "" }), &zeros))
         }
+        (forms.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
         p.buttons {
             button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
             button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(msg::SUGGEST)) }
@@ -118,6 +120,8 @@ fn only(forms: &Forms<'_>, number: usize, name: &str, fixed: &str) -> Markup {
 pub(super) fn apply(schema: &mut TableSchema, file: &WaitingFile, fields: &Fields) {
     // Arithmetic is drawn only for a confirmed schema, and the result must show it.
     schema.status = Status::Confirmed;
+    schema.chart_title =
+        Some(fields.one("chart_title").to_owned()).filter(|_| fields.one("do") == "chart");
     schema.chart = match fields.one("do") {
         "no-chart" => ChartChoice::None,
         "suggest-chart" => ChartChoice::Automatic,

@@ -11,7 +11,8 @@ use dela_tables::schema::{ChartChoice, TableSchema};
 use maud::{Markup, html};
 
 use super::{
-    PATH, chart, columns, coordinates, hidden_fields, is_current, layout, misfit, result, store,
+    PATH, chart, columns, coordinates, hidden_fields, is_current, layout, misfit, range, result,
+    store,
 };
 use crate::admin::AdminUi;
 use crate::admin::auth::Submitted;
@@ -66,6 +67,7 @@ pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
     let fault = match done {
         "look-again" => Some(msg::LOOK_AGAIN),
         "no-table" => Some(msg::NO_TABLE_LEFT),
+        range::BAD_RANGE => Some(msg::BAD_RANGE),
         columns::NAME_TAKEN => Some(msg::NAME_TAKEN),
         columns::UNKNOWN_TOTAL => Some(msg::UNKNOWN_TOTAL),
         _ => None,
@@ -87,6 +89,7 @@ pub(super) fn page(forms: &Forms<'_>, done: &str, from: usize) -> Markup {
             (layout::main_table(forms))
             @if file.read.redacted().is_some() { p.quiet { (ui.text(LAYOUT_FIXED)) } } @else {
                 (layout::letters(forms, &schema.dialect))
+                (range::form(forms, &schema.dialect))
                 (layout::rows(forms, &schema.dialect))
             }
             (columns::form(forms, schema, from))
@@ -129,6 +132,7 @@ pub(super) async fn submit(
     }
     match action {
         "table" => schema = layout::choose_table(&file, fields).unwrap_or(schema),
+        "range" => fault = range::apply(&mut schema, &read.dialect, fields),
         "crs" => coordinates::apply(&mut schema, fields),
         "letters" => layout::set_letters(&mut schema, &read.dialect, fields),
         "rows" | "columns" => {

@@ -1,20 +1,20 @@
 //! The corrections that decide where a table is: its sheet, encoding, delimiter, header and notes.
 //!
-//! Invariant: a changed layout gives other columns, so it discards the columns and the chart.
+//! Invariant: another header gives other columns, so it discards the columns and the chart.
 
 use dela_catalogue::language::Words;
 use dela_tables::schema::{Dialect, TableSchema};
-use dela_tables::{HeadRow, TableFile};
+use dela_tables::{HeadRow, Kind, TableFile};
 use maud::{Markup, html};
 
 use super::corrections::Forms;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
-use crate::admin::waiting::{WaitingFile, confirmed_part, layout_only};
-use crate::components::data_table::{Cell, Column, DataTable, Flow};
+use crate::admin::waiting::{WaitingFile, layout_only};
+
 use crate::components::layout::Frame;
 use crate::components::text::shorten;
-use crate::i18n::table::COLUMN;
+
 use crate::i18n::{general, review as msg};
 use crate::public::dataset::files;
 use crate::public::table::cut;
@@ -75,7 +75,7 @@ pub(super) fn main_table(forms: &Forms<'_>) -> Markup {
 /// Returns the schema of the chosen table, or `None` if that is the main table already.
 pub(super) fn choose_table(file: &WaitingFile, fields: &Fields) -> Option<TableSchema> {
     let index = fields.one("table").parse().ok().filter(|index: &usize| *index > 0)?;
-    file.schemas.get(index).map(confirmed_part)
+    file.schemas.get(index).map(|schema| file.stated_part(schema))
 }
 
 /// The form for the encoding and the delimiter of a text file.
@@ -185,7 +185,6 @@ pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
     let footer = text(chosen.footer);
     let fields = html! {
         p.hint { (forms.text(msg::LAYOUT_HINT)) }
-        div.head { (beginning(forms, head)) }
         (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, general::ROW_HEADING))
         (list("header_end", msg::HEADER_END, chosen.header_end, msg::NO, msg::UP_TO_ROW))
         (list("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, general::ROW_HEADING))
@@ -195,20 +194,6 @@ pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
         (forms.button("rows"))
     };
     forms.section("layout", msg::LAYOUT, &fields)
-}
-
-/// Shows the first rows of the file, before any is read as a header.
-fn beginning(forms: &Forms<'_>, head: &[HeadRow]) -> Markup {
-    let width = head.iter().map(|row| row.cells.len()).max().unwrap_or(0);
-    let names = (1..=width).map(|number| format!("{} {number}", forms.text(COLUMN)));
-    let names = [forms.text(general::ROW_HEADING).to_owned()].into_iter().chain(names);
-    let columns = names.map(|name| Column::new(name, Flow::Text)).collect();
-    let cells = |row: &HeadRow| {
-        let cells = row.cells.iter().map(|cell| Cell::plain(cut(cell)));
-        [Cell::plain(row.number.to_string()).heading()].into_iter().chain(cells).collect()
-    };
-    let title = forms.text(msg::FILE_BEGINS);
-    DataTable::new(title, columns, head.iter().map(cells).collect()).with_caption(title).show()
 }
 
 fn row_label(prefix: &str, row: &HeadRow) -> String {
@@ -227,8 +212,10 @@ pub(super) fn set_rows(
     let head = table.map(|table| table.outline().head()).unwrap_or_default();
     let before = RowChoices::from_dialect(read, head);
     let chosen = RowChoices::from_fields(fields, before);
-    if chosen != before {
+    if (RowChoices { footer: before.footer, first: before.first, ..chosen }) != before {
         *schema = layout_only(&schema.source, schema.dialect.clone());
+    } else if chosen != before {
+        infer_texts_again(schema);
     }
     let dialect = &mut schema.dialect;
     let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
@@ -237,6 +224,15 @@ pub(super) fn set_rows(
     (dialect.unit_row, dialect.first_row) = (chosen.units, chosen.first);
     dialect.footer_rows = chosen.footer;
     dialect.footer_label = None;
+}
+
+/// Keeps the corrections of columns that get other rows. A column may have been text only because
+/// of the rows that are now left out.
+pub(super) fn infer_texts_again(schema: &mut TableSchema) {
+    for column in &mut schema.columns {
+        column.kind.take_if(|kind| *kind == Kind::Text);
+        column.file_mark = None;
+    }
 }
 
 /// A list of choices with owned texts.

@@ -82,8 +82,13 @@ impl Caption {
         self.language.number(u64::try_from(count).unwrap_or(u64::MAX))
     }
 
-    /// Returns the title, such as "Sum of Amount by month".
+    /// Returns the publisher's title, or else the subject.
     pub(super) fn title(&self) -> String {
+        self.chart.title.as_deref().map_or_else(|| self.subject(), name)
+    }
+
+    /// Returns what is drawn, such as "Sum of Amount by month".
+    fn subject(&self) -> String {
         let chart = &self.chart;
         let has_label = |part: &str| chart.labels.iter().any(|label| label.contains(part));
         let period = match chart.step {
@@ -131,10 +136,13 @@ impl Caption {
     pub(super) fn details(&self) -> String {
         let chart = &self.chart;
         let mut sentences = Vec::new();
+        sentences.extend(chart.title.as_ref().map(|_| format!("{}.", self.subject())));
+        sentences.extend(self.list(msg::FILE_LINES, &chart.file_lines));
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(msg::AS_IN_FILE).to_owned());
         }
-        sentences.extend(selection(self.language, &chart.only, self.query.as_ref()));
+        let fixed = [&*chart.only, &*chart.constants].concat();
+        sentences.extend(selection(self.language, &fixed, self.query.as_ref()));
         if !chart.units.is_empty() {
             let units =
                 chart.units.iter().map(|(of, unit)| format!("{} ({})", name(of), name(unit)));
@@ -152,6 +160,13 @@ impl Caption {
         sentences.push(format!("{} {} {rows}.", self.text(msg::RESTS_ON), self.count(count)));
         sentences.extend(self.omissions());
         sentences.join(" ")
+    }
+
+    /// Returns a sentence that lists some texts, if there are any.
+    fn list(&self, label: Words, texts: &[String]) -> Option<String> {
+        let texts: Vec<String> =
+            texts.iter().map(|text| name(text.trim_end_matches('.'))).collect();
+        (!texts.is_empty()).then(|| format!("{} {}.", self.text(label), texts.join("; ")))
     }
 
     /// Returns a sentence for each kind of thing that the chart leaves out.
@@ -174,6 +189,7 @@ impl Caption {
                 self.text(general::OF)
             ));
         }
+        sentences.extend(self.list(msg::COLUMNS_LEFT_OUT, &chart.columns_left_out));
         if chart.totals_left_out > 0 {
             let mut names: Vec<String> =
                 chart.total_names.iter().map(|total| name(total)).collect();

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use dela_catalogue::language::{Language, Words};
 use dela_catalogue::links::Link;
 use dela_core::files::cache::DatasetRef;
-use dela_core::files::tables::edition_schema;
+use dela_core::files::tables::{edition_schema, table_list};
 use dela_core::reports::replicas::Coverage;
 use dela_files::EditionSchema;
 use dela_http::app::App;
@@ -46,7 +46,7 @@ const COLUMNS_SHOWN: usize = 12;
 /// How many rows are shown. An honest node signs this many, but others may sign more.
 const ROWS_SHOWN: usize = 10;
 
-/// How many tables and columns of one file are listed.
+/// How many columns of one file are listed.
 const LISTED: usize = 40;
 
 /// Returns the path of a file, which is the same for all its editions.
@@ -71,7 +71,7 @@ pub(crate) fn first_table(view: &DatasetView) -> Option<FileId> {
 /// is loaded.
 #[derive(Debug)]
 pub(crate) struct Tables {
-    /// The schemas by file name: of the files whose rows are shown, and of those without a table.
+    /// The schemas by file name: of the files whose rows are shown, or that have sheets or no table.
     schemas: BTreeMap<String, EditionSchema>,
     main: Option<Arc<Table>>,
     /// The holders of each file's newest edition. Empty if the node has no replica service.
@@ -89,7 +89,8 @@ impl Tables {
         let (agency, dataset, mut schemas) =
             (view.summary.agency, view.summary.id, BTreeMap::new());
         for (file, edition, has_rows) in listed(view) {
-            if has_rows || edition.tables.is_empty() {
+            // A table with a title may be one of many sheets.
+            if has_rows || edition.tables.first().is_none_or(|table| !table.title.is_empty()) {
                 let schema = edition_schema(
                     &app.index,
                     DatasetRef { agency, dataset },
@@ -233,7 +234,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
         let glance = Glance {
             name: &file.name,
             outline: edition.tables.first().filter(|_| has_rows),
-            schema: schema.and_then(|schema| schema.tables.first()),
+            schema: schema.and_then(|schema| schema.tables.first()).filter(|_| has_rows),
             chart: computed.as_ref().or(schema.map(|it| &it.chart)).and_then(Option::as_ref),
             table: tables.main.as_deref().filter(|_| is_main),
         };
@@ -347,7 +348,7 @@ fn shared(
                 p.quiet.holders { (holders::summary(frame.language, held)) }
                 (holders::names(frame.language, held))
             }
-            (sheets(frame, view, &file.name, edition))
+            (sheets(frame, view, &file.name, edition, schema))
             @if let Some(table) = shown { (meanings(frame, &table.columns)) }
             (for_programs(frame, view, file, edition))
             (citations(frame, view, file))
@@ -357,18 +358,25 @@ fn shared(
 }
 
 /// Lists the tables of a file that has several.
-fn sheets(frame: &Frame, view: &DatasetView, name: &str, edition: &Edition) -> Markup {
+fn sheets(
+    frame: &Frame,
+    view: &DatasetView,
+    name: &str,
+    edition: &Edition,
+    schema: Option<&EditionSchema>,
+) -> Markup {
+    let tables = table_list(edition, schema);
     html! {
-        @if edition.tables.len() > 1 {
+        @if tables.len() > 1 {
             details {
-                summary { (frame.text(general::SHEETS)) " (" (edition.tables.len()) ")" }
+                summary { (frame.text(general::SHEETS)) " (" (tables.len()) ")" }
                 ul {
-                    @for (number, table) in edition.tables.iter().take(LISTED).enumerate() {
+                    @for (number, (title, count)) in tables.into_iter().enumerate() {
                         li {
                             a href=(table_page(frame, view, name, number)) {
-                                @if table.title.is_empty() { (number + 1) } @else { (table.title) }
+                                @if title.is_empty() { (number + 1) } @else { (cut(title)) }
                             }
-                            " – " (rows(frame, table.rows))
+                            @if let Some(count) = count { " – " (rows(frame, count)) }
                         }
                     }
                 }
