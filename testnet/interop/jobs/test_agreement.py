@@ -81,10 +81,19 @@ def random_request(random):
     return {name: value for name, value in arguments.items() if value}, urlencode(pairs)
 
 
+class Number(float):
+    """An average has eight decimals in the rows, and is a floating-point number in SQL."""
+
+    __hash__ = None
+
+    def __eq__(self, other):
+        return isinstance(other, float) and abs(self - other) < 1e-7
+
+
 def comparable(rows):
     def cell(value):
         text = "" if value is None else str(value)
-        return round(float(text), 5) if re.fullmatch(r"-?(0|[1-9]\d*)(\.\d+)?", text) else text
+        return Number(text) if re.fullmatch(r"-?(0|[1-9]\d*)(\.\d+)?", text) else text
 
     return [list(map(cell, row.values() if isinstance(row, dict) else row)) for row in rows]
 
@@ -135,7 +144,9 @@ def test_all_interfaces_agree(node, seed):
     random, dataset, charts = Random(seed), node.dataset(), 0
     Path("t.csv").write_text(as_csv(random_table(random, DATES[seed % len(DATES)])))
     require(node.dela("put", "--dataset", dataset, "t.csv"))
-    for _ in range(20):
+    for count in range(200):
+        if charts and count >= 20:
+            break
         arguments, query = random_request(random)
         path = f"datasets/{dataset}/rows?{query}"
         result = node.api(f"{path}&_limit=100")
