@@ -23,7 +23,7 @@ pub fn begin() -> Result<Program, ExitCode> {
             Role::Redactor => sandbox::serve_redaction(arguments),
             Role::Collector => sandbox::serve_collector(),
             #[cfg(feature = "sql")]
-            Role::Sql => sandbox::serve_sql(dela_sql::run),
+            Role::Sql => sandbox::serve_staged_sql(dela_sql::run_staged),
             // The node refuses a query before it starts a worker.
             #[cfg(not(feature = "sql"))]
             Role::Sql => ExitCode::FAILURE,

@@ -9,12 +9,12 @@ mod periods;
 use std::collections::BTreeMap;
 
 use dela_protocol::api::PublisherBasis;
-use dela_tables::basis::{DaySet, FileTally, Portion, Tally};
+use dela_tables::basis::{DaySet, FileTally, Portion, Repeat, Tally};
 use dela_tables::{Field, Kind, Period, QueryError, TableFile, Warning, WarningCode};
 
 use self::messages::{Doubted, counted, naming};
 pub use self::periods::Periods;
-pub(crate) use self::periods::{Coverage, Dating};
+pub(crate) use self::periods::{Coverage, Dating, other_periods};
 
 /// What a result rests on.
 #[derive(Debug, Clone, Default)]
@@ -80,6 +80,9 @@ impl Basis {
         }
         let mut basis = Self::default();
         basis.warnings.extend(about_unjudged(table, tally, publishers));
+        if publishers == [""] {
+            basis.warnings.extend(about_repeats(table, tally));
+        }
         if let Some(dating) = dating {
             let selected =
                 met.iter().filter(|(_, files)| files.iter().any(|file| file.selected > 0));
@@ -91,7 +94,9 @@ impl Basis {
             );
         }
         for (publisher, files) in met {
-            basis.publishers.push(add_up(publisher, &files, basis.periods.of(publisher)));
+            let mut own = add_up(publisher, &files, basis.periods.of(publisher));
+            own.repeated = own.repeated.filter(|_| table.knows_copies());
+            basis.publishers.push(own);
         }
         basis
     }
@@ -106,7 +111,7 @@ fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> Publi
     own.unread = files.iter().map(|file| file.unread).sum();
     own.unjudged = unjudged.rows;
     own.unjudged_sum = messages::known_sum(unjudged);
-    own.repeated = own.publisher.as_ref().map(|_| repeated.rows);
+    own.repeated = Some(repeated.rows);
     own.repeated_sum = messages::known_sum(repeated);
     own.days = days.map(intervals).unwrap_or_default();
     own
@@ -115,6 +120,18 @@ fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> Publi
 /// Writes days as the API does.
 pub fn intervals(days: &DaySet) -> Vec<String> {
     days.ranges().map(|range| range.iso_days().join("/")).collect()
+}
+
+/// Returns a warning if a figure counts equal rows of one file.
+fn about_repeats(table: &TableFile, tally: &Tally) -> Option<Warning> {
+    let repeated = *tally.files.first()?.repeats.get(&Repeat::InFile)?;
+    let message = messages::sentence(
+        "Vissa rader är exakt lika en tidigare rad, och alla är med.",
+        "Some rows are exactly the same as an earlier row, and all are included.",
+    );
+    let warning = Warning::from_code(WarningCode::RepeatedRows, message);
+    (tally.has_totals || tally.has_averages)
+        .then(|| counted(warning, &[("", repeated)], table, tally))
 }
 
 fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Option<Warning> {

@@ -47,7 +47,7 @@ pub use dela_files::Contents;
 use frame::{FetchRequest, FetchResponse, FrameKind};
 pub use redaction::serve_redaction;
 pub use robots::serve_robots;
-pub use sql::{SqlFailure, serve_sql};
+pub use sql::{SqlFailure, serve_sql, serve_staged_sql};
 pub use statistics::serve_statistics;
 pub(crate) use statistics::{StatisticsTask, TableHints, TableSelection};
 pub use worker::serve;

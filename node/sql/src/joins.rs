@@ -16,7 +16,7 @@ use datafusion::logical_expr::{Expr, LogicalPlan, LogicalPlanBuilder, lit};
 use datafusion::physical_plan::collect;
 use dela_tables::{Warning, WarningCode};
 
-pub(crate) use self::unmatched::{Lookup, picks_year};
+pub(crate) use self::unmatched::{Lookup, keys, picks_year};
 use crate::usage::warning;
 
 /// The name of the number of rows in a group.
@@ -46,7 +46,10 @@ pub(crate) async fn warnings(
     Ok(warnings)
 }
 
-async fn run(plan: LogicalPlanBuilder, state: &SessionState) -> Result<Vec<RecordBatch>> {
+pub(crate) async fn run(
+    plan: LogicalPlanBuilder,
+    state: &SessionState,
+) -> Result<Vec<RecordBatch>> {
     collect(state.create_physical_plan(&plan.build()?).await?, state.task_ctx()).await
 }
 

@@ -7,6 +7,7 @@ mod arrays;
 mod dialect;
 mod error;
 mod joins;
+mod latest_period;
 mod parse;
 mod provider;
 #[cfg(test)]
@@ -24,7 +25,7 @@ use datafusion::execution::{SendableRecordBatchStream, SessionState, SessionStat
 use datafusion::logical_expr::LogicalPlan;
 use datafusion::physical_plan::execute_stream;
 use datafusion::prelude::{SessionConfig, SessionContext};
-use dela_tables::sql::{Report, ResultBuilder, SqlError};
+use dela_tables::sql::{JoinChecks, Report, ResultBuilder, SqlError, joins_not_checked};
 use dela_tables::{Kind, Table, TableFile};
 use futures::TryStreamExt as _;
 
@@ -34,28 +35,43 @@ use crate::provider::StoredTable;
 
 /// Runs a query on named tables.
 pub fn run(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report), SqlError> {
-    let sql = dela_tables::sql::normalised(sql);
-    let work =
-        || tokio::runtime::Builder::new_current_thread().build()?.block_on(execute(&sql, tables));
-    work().map_err(|error| error::explain(&error, tables))
+    let (table, mut report, checks) = run_staged(sql, tables)?;
+    report.warnings.extend(checks().into_iter().map(|warning| (None, warning)));
+    Ok((table, report))
 }
 
-async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report)> {
+/// Like [`run`], but returns before the joins are checked.
+#[doc(hidden)]
+pub fn run_staged(
+    sql: &str,
+    tables: &[(String, TableFile)],
+) -> Result<(Table, Report, JoinChecks), SqlError> {
+    let sql = dela_tables::sql::normalised(sql);
+    block_on(execute(&sql, tables)).map_err(|error| error::explain(&error, tables))
+}
+
+fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
+    tokio::runtime::Builder::new_current_thread().build()?.block_on(work)
+}
+
+async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report, JoinChecks)> {
     let (names, by_case) = Names::readings(tables);
     let Planned { state, plan, mut headings } = match (plan(sql, tables, &names).await, by_case) {
         (Err(error), Some(names)) => plan(sql, tables, &names).await.or(Err(error))?,
         (planned, _) => planned?,
     };
+    let plan = latest_period::resolve(plan, &state).await?;
     let usage = usage::examine(&plan, &state)?;
     for (heading, own) in headings.iter_mut().zip(usage.headings) {
         *heading = heading.take().or(own);
     }
     let physical = state.query_planner().create_physical_plan(&plan, &state).await?;
     let table = collect(execute_stream(physical, state.task_ctx())?, &headings).await?;
-    let mut report = usage.report;
-    let about_joins = joins::warnings(&plan, &usage.misspelt_keys, &usage.lookups, &state).await?;
-    report.warnings.extend(about_joins.into_iter().map(|warning| (None, warning)));
-    Ok((table, report))
+    let checks = move || {
+        let warnings = joins::warnings(&plan, &usage.misspelt_keys, &usage.lookups, &state);
+        block_on(warnings).unwrap_or_else(|_| vec![joins_not_checked()])
+    };
+    Ok((table, usage.report, Box::new(checks)))
 }
 
 /// A query that is ready to run.

@@ -411,3 +411,71 @@ fn a_join_is_checked_for_each_term_and_for_rows_without_a_match() {
         );
     }
 }
+
+#[test]
+fn a_join_without_an_equality_is_checked_for_lost_rows() {
+    check(
+        warnings,
+        &[
+            (
+                "SELECT sum(antal) FROM ledger l JOIN population p ON l.kommun LIKE p.kommun || '%' AND år = 2025",
+                "join-loses-rows",
+            ),
+            ("SELECT sum(antal) FROM ledger JOIN visits ON antal < besök AND besök = 25", ""),
+            (
+                "SELECT sum(antal) FROM ledger, (SELECT avg(antal) a FROM ledger) WHERE antal > a",
+                "",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn the_latest_period_and_a_filtered_aggregate_select_their_own_rows() {
+    let latest =
+        "SELECT sum(folkmängd) FROM population WHERE år = (SELECT max(år) FROM population)";
+    check(rows, &[(latest, "320")]);
+    check(warnings, &[(latest, "")]);
+    check(
+        tallies,
+        &[
+            (latest, "2+0 [] []"),
+            (
+                "SELECT sum(antal) FILTER (WHERE year(datum) = 2024) FROM ledger",
+                "1+0 [2024-01 – 2024-12] []",
+            ),
+        ],
+    );
+}
+
+#[test]
+fn a_negation_cannot_judge_an_empty_text() {
+    for (filter, unjudged) in [
+        ("firma <> 'A'", 1),
+        ("lower(firma) NOT LIKE 'a%'", 1),
+        ("firma NOT IN ('A', 'C') OR antal > 9", 1),
+        ("firma = 'A'", 0),
+        ("firma <> ''", 0),
+        ("firma IS DISTINCT FROM 'A'", 0),
+        ("firma <> 'A' AND firma IS NOT NULL", 0),
+    ] {
+        let sql = format!("SELECT sum(antal) FROM t WHERE {filter}");
+        let (_, report) = on_files(&sql, &["Firma;Antal\nA;1\n;2\nB;4\n"]);
+        assert_eq!(report.tallies[0].1.files[0].unjudged.rows, unjudged, "{filter}");
+    }
+}
+
+#[test]
+fn a_month_without_its_year_is_reported() {
+    for (groups, pools_years) in [
+        ("extract(month FROM datum)", true),
+        ("quarter(datum), kommun", true),
+        ("to_char(datum, 'MM')", true),
+        ("to_char(datum, 'YYYY-MM')", false),
+        ("month(datum), year(datum)", false),
+        ("date_trunc('month', datum)", false),
+    ] {
+        let (_, report) = query(&format!("SELECT sum(antal) FROM ledger GROUP BY {groups}"));
+        assert_eq!(report.tallies[0].1.pools_years, pools_years, "{groups}");
+    }
+}

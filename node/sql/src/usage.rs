@@ -134,7 +134,8 @@ impl Walk<'_> {
                 sources = names
                     .iter()
                     .map(|column| {
-                        [Source { scan: first, name: column.name.clone(), period: None }].into()
+                        let name = column.name.clone();
+                        [Source { scan: first, name, period: None, lacks_year: false }].into()
                     })
                     .collect();
                 self.scans.push(scanned);
@@ -230,12 +231,8 @@ impl Walk<'_> {
             }
             self.joined.push(sides);
         }
-        if matches!(join.join_type, JoinType::Inner | JoinType::Left | JoinType::Right)
-            && !join.on.is_empty()
-        {
-            let keys = |side: usize| {
-                input.used_by(join.on.iter().map(|(left, right)| [left, right][side]))
-            };
+        if matches!(join.join_type, JoinType::Inner | JoinType::Left | JoinType::Right) {
+            let keys = |side| input.used_by(&joins::keys(join, side));
             self.keyed_joins.push((join.clone(), [keys(0), keys(1)]));
         }
         let is_product = join.on.is_empty() && join.join_type == JoinType::Inner;
@@ -275,7 +272,7 @@ impl Walk<'_> {
                 .exists(|step| Ok(matches!(step, LogicalPlan::Join(_) | LogicalPlan::Filter(_))))?
                 || keys[1 - side].iter().any(|key| self.scans[key.scan].has_one_year());
             if is_narrowed
-                || join.on.len() > 1
+                || join.on.len() != 1
                 || self
                     .codes(&keys[side])?
                     .iter()
@@ -355,6 +352,7 @@ impl Walk<'_> {
                 let mut request = Request::default();
                 request.groups = self.groups(index, &apart);
                 request.aggregates = aggregates;
+                self.scans[index].pools_years |= self.pools_years(index, &apart);
                 let condition = period.as_ref().filter(|(dates, _)| dates.scan == index);
                 self.scans[index].add(request, condition.map(|(_, condition)| *condition));
             }
@@ -371,6 +369,14 @@ impl Walk<'_> {
         let has_subquery =
             condition.exists(|part| Ok(matches!(part, Expr::ScalarSubquery(_)))).ok()?;
         (is_stored && !has_subquery).then_some((dates, condition))
+    }
+
+    /// Returns whether some groups have a scan's months or quarters, but nothing that gives their year.
+    fn pools_years(&self, scan: usize, groups: &Sources) -> bool {
+        let own = || groups.iter().filter(|source| source.scan == scan);
+        let has_year =
+            |source: &Source| !source.lacks_year && self.field(source).is_some_and(Field::is_time);
+        own().any(|source| source.lacks_year) && !own().any(has_year)
     }
 
     fn is_same_field(&self, one: &Source, other: &Source) -> bool {

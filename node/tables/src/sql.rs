@@ -22,7 +22,7 @@ use crate::text::date::{self, DAY};
 use crate::text::days::{DayRange, DaySet};
 pub use crate::text::order::collation_key;
 use crate::text::sentence::{Refusal, say, trim};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 use crate::write::typed::{LOCAL, ZONED};
 pub use crate::write::typed::{TypedColumn, typed_columns};
 pub use result::ResultBuilder;
@@ -30,6 +30,25 @@ pub use text::{identifier, statement};
 
 /// Runs a query on named tables.
 pub type Engine = fn(&str, &[(String, TableFile)]) -> Result<(Table, Report), SqlError>;
+
+/// Like [`Engine`], but the checks of joins are left to the caller, which can send the result first.
+#[doc(hidden)]
+pub type StagedEngine =
+    fn(&str, &[(String, TableFile)]) -> Result<(Table, Report, JoinChecks), SqlError>;
+
+/// Checks the joins of a query, and returns their warnings. This may cost more than the query.
+#[doc(hidden)]
+pub type JoinChecks = Box<dyn FnOnce() -> Vec<Warning>>;
+
+/// Returns the warning for a result whose [`JoinChecks`] did not finish.
+#[doc(hidden)]
+pub fn joins_not_checked() -> Warning {
+    let message = say(
+        "Det gick inte att kontrollera om en JOIN upprepar eller tappar rader. Jämför count(*) med och utan den.",
+        "A join could not be checked for repeated or lost rows. Compare count(*) with and without it.",
+    );
+    Warning::from_code(WarningCode::JoinNotChecked, message)
+}
 
 /// The warnings about a result, and the facts from which the node derives more.
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -74,19 +74,15 @@ pub struct TableFile {
     layout: Arc<Layout>,
     storage: Arc<dyn Storage>,
     range: Range<u64>,
-    /// Where the storage lists the equal rows of a combined table.
+    /// Where the storage lists the equal rows, or `0..0` if they are not known.
     copies: Range<u64>,
 }
 
 impl TableFile {
     /// Opens the table that takes this range of the storage. Only its head is read.
     pub fn open(storage: Arc<dyn Storage>, range: Range<u64>) -> io::Result<Self> {
-        Ok(Self {
-            layout: Arc::new(Layout::read(&*storage, range.clone())?),
-            storage,
-            range,
-            copies: 0..0,
-        })
+        let layout = Arc::new(Layout::read(&*storage, range.clone())?);
+        Ok(Self { copies: layout.copies.clone(), layout, storage, range })
     }
 
     /// Returns the arguments that it was opened with.

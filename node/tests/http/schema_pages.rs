@@ -437,6 +437,26 @@ async fn a_range_and_a_title_hold_for_the_next_edition() {
 }
 
 #[tokio::test]
+async fn a_chart_title_with_a_year_ends_with_its_edition() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Förskola;Barn\nEkorren;45\nMyran;38\n";
+    clerk.upload("barn.csv", file).await;
+    clerk
+        .correct(&[
+            ("do", "chart"),
+            ("along", "Förskola"),
+            ("measure", "Barn"),
+            ("chart_title", "Inskrivna 2024"),
+        ])
+        .await;
+    clerk.accept().await;
+    assert_has(&clerk.public("", "").await, &["Inskrivna 2024"]);
+    clerk.share("barn.csv", &format!("{file}Räven;27\n")).await;
+    assert_lacks(&clerk.public("", "").await, &["Inskrivna 2024"]);
+}
+
+#[tokio::test]
 async fn every_table_is_listed_and_keeps_its_correction() {
     let node = node();
     let clerk = Clerk::new(&node).await;

@@ -23,7 +23,7 @@ pub struct PublisherBasis {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unjudged_sum: Option<f64>,
     /// The selected rows that repeat another. They are included in the result.
-    /// They are looked for only in combined tables.
+    /// It is absent if the table has too few columns to tell a repeat from a coincidence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub repeated: Option<u64>,
     /// Their sum in the first column that is summed, if it is known.

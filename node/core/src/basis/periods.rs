@@ -48,6 +48,19 @@ impl Periods {
         common.ranges().max_by_key(|range| range.length())
     }
 
+    /// Returns a warning for sums by the month of the year, unless each month occurs equally often.
+    fn uneven_seasons(&self) -> Option<Warning> {
+        let uneven = self.0.iter().filter(|(_, days)| days.has_uneven_seasons());
+        naming(
+            WarningCode::UnequalPeriods,
+            uneven.map(|(name, days)| labelled(name, days)),
+            (
+                "Vissa månader har rader från fler år än andra: {}. Gruppera också efter år.",
+                "Some months have rows from more years than others: {}. Group by the year too.",
+            ),
+        )
+    }
+
     /// Returns a warning if they differ, which names one publisher for each distinct period.
     pub(crate) fn inequality(&self) -> Option<Warning> {
         let distinct: BTreeMap<_, _> = self.0.iter().map(|(name, days)| (days, name)).collect();
@@ -62,6 +75,18 @@ impl Periods {
             ),
         )
     }
+}
+
+/// Returns a warning about publishers whose rows are all from other days than the selected ones.
+pub(crate) fn other_periods(publishers: impl Iterator<Item = impl AsRef<str>>) -> Option<Warning> {
+    naming(
+        WarningCode::UnequalPeriods,
+        publishers,
+        (
+            "Filerna från {} gäller andra perioder än den valda, så resultatet omfattar inte alla utgivare.",
+            "The files from {} cover other periods than the selected one, so the result is not for all publishers.",
+        ),
+    )
 }
 
 fn labelled(publisher: &str, days: &DaySet) -> String {
@@ -105,14 +130,7 @@ impl Dating<'_> {
         let absent = files.filter(|(name, file)| {
             file.has_other_days && self.coverage.get(**name).is_some_and(lacks_days)
         });
-        naming(
-            WarningCode::UnequalPeriods,
-            absent.map(|(name, _)| name),
-            (
-                "Filerna från {} gäller andra perioder än den valda, så talet omfattar inte alla utgivare.",
-                "The files from {} cover other periods than the selected one, so the figure is not for all publishers.",
-            ),
-        )
+        other_periods(absent.map(|(name, _)| name))
     }
 
     /// Returns the warnings about the days of a query's figures.
@@ -152,12 +170,13 @@ impl Dating<'_> {
         });
         let warnings = [
             periods.inequality().filter(|_| needs_same_days),
+            tally.pools_years.then(|| periods.uneven_seasons()).flatten(),
             naming(
                 WarningCode::MissingMonths,
                 holes,
                 (
-                    "Vissa månader saknar rader, så summor och antal kan vara för låga. Saknas: {}.",
-                    "Some months have no rows, so sums and counts may be too low. Missing: {}.",
+                    "Vissa perioder saknar rader, så summor och antal kan vara för låga. Saknas: {}.",
+                    "Some periods have no rows, so sums and counts may be too low. Missing: {}.",
                 ),
             ),
             naming(

@@ -12,6 +12,8 @@ const ROWS_A_MONTH_MIN: u64 = 8;
 
 /// A month at either end has only stray rows if a typical month has this many times more.
 const STRAY_RATIO: u64 = 40;
+/// A ledger may pause for this many days in any case.
+const HOLIDAYS_MAX: i64 = 6;
 
 /// The first and last day with rows in one month or longer period, and the number of rows.
 type Month = (DayRange, u64);
@@ -51,8 +53,27 @@ fn of_publisher(files: &[IncludedFile]) -> Coverage {
     let runs =
         full.chunk_by(continues).filter_map(|run| run.iter().copied().reduce(DayRange::hull));
     let days: DaySet = runs.map(|run| covered(run, step)).collect();
+    let days = days.without(&gaps_between(files, &extents));
     let with_rows = days.ranges().chain(months.iter().map(|(days, _)| *days)).collect();
     Coverage { days, with_rows }
+}
+
+/// Returns the pauses between files that are clearly longer than the publisher's usual ones.
+/// `extents` has the days from each file's first row to its last.
+fn gaps_between(files: &[IncludedFile], extents: &DaySet) -> DaySet {
+    let within_file = |file: &IncludedFile| {
+        let months: Vec<DayRange> = file.profile.dated.iter().map(|month| month.days).collect();
+        longest_step(&months).max(file.profile.longest_step)
+    };
+    let step = files.iter().map(within_file).fold(0, i64::max);
+    let pauses = extents.holes();
+    let mut lengths: Vec<i64> = pauses.ranges().map(DayRange::length).collect();
+    lengths.sort_unstable();
+    lengths.pop();
+    let usual = lengths.get(lengths.len() / 2).map_or(step, |median| step.max(*median));
+    let longest = (usual + usual / 2).max(HOLIDAYS_MAX);
+    // Files with a single date say nothing about the days that they cover.
+    pauses.ranges().filter(|pause| step > 0 && pause.length() > longest).collect()
 }
 
 fn month_in_quarter(days: DayRange) -> i64 {

@@ -1,7 +1,8 @@
 //! Runs an SQL query in a sandboxed worker.
 //!
 //! The worker receives read-only descriptors of the tables on stdin, which is a socket, and then its
-//! task. It writes one line of JSON and the stored table of the result to stdout.
+//! task. It writes one line of JSON and the stored table of the result to stdout. The
+//! warnings about joins follow, so a result survives if their checks exceed a limit.
 //!
 //! Invariant: the query is not parsed before the worker is confined.
 
@@ -15,8 +16,8 @@ use std::time::Duration;
 
 use dela_files::CheckedFile;
 use dela_os::subprocess::{Limits, Role, WorkerExit, confine, descriptors};
-use dela_tables::sql::{Engine, Report, SqlError};
-use dela_tables::{Damaged, Encoder, TableFile};
+use dela_tables::sql::{Engine, JoinChecks, Report, SqlError, StagedEngine, joins_not_checked};
+use dela_tables::{Damaged, Encoder, Table, TableFile};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -60,8 +61,26 @@ struct Task {
     processor_seconds: u64,
 }
 
+/// The first line of the output: the report and the length of the table, or the refusal.
+type Head = Result<(Report, u64), SqlError>;
+
+type Staged = Result<(Table, Report, JoinChecks), SqlError>;
+
 /// Runs the worker for SQL.
 pub fn serve_sql(engine: Engine) -> ExitCode {
+    run_worker(|sql, tables| {
+        let (table, report) = engine(sql, tables)?;
+        Ok((table, report, Box::new(Vec::new)))
+    })
+}
+
+/// Like [`serve_sql`], but sends the result before its joins are checked.
+#[doc(hidden)]
+pub fn serve_staged_sql(engine: StagedEngine) -> ExitCode {
+    run_worker(engine)
+}
+
+fn run_worker(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> ExitCode {
     std::panic::set_hook(Box::new(worker::end));
     match serve(engine) {
         Ok(()) => ExitCode::SUCCESS,
@@ -70,7 +89,7 @@ pub fn serve_sql(engine: Engine) -> ExitCode {
     }
 }
 
-fn serve(engine: Engine) -> io::Result<()> {
+fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Result<()> {
     let files = descriptors::receive(io::stdin())?.into_iter();
     let files: Vec<_> = files
         .map(|it| CheckedFile::new(it, Path::new("")).map(Arc::new))
@@ -87,9 +106,33 @@ fn serve(engine: Engine) -> io::Result<()> {
         return Err(Damaged::Content.into());
     }
     let mut out = io::BufWriter::new(io::stdout().lock());
-    writeln!(out, "{}", serde_json::to_string(&result.as_ref().map(|(_, report)| report))?)?;
-    result.iter().try_for_each(|(table, _)| Encoder::new(table).write(&mut out))?;
+    match result {
+        Err(error) => serde_json::to_writer(&mut out, &Head::Err(error))?,
+        Ok((table, report, checks)) => {
+            let encoder = Encoder::new(&table);
+            writeln!(out, "{}", serde_json::to_string(&Head::Ok((report, encoder.bytes())))?)?;
+            encoder.write(&mut out)?;
+            out.flush()?;
+            serde_json::to_writer(&mut out, &checks())?;
+        }
+    }
     out.flush()
+}
+
+/// Reads the output of a worker, which may have ended at any point. Returns `None` unless it has a
+/// whole result or a refusal.
+fn read_output(output: Vec<u8>) -> Result<Option<(TableFile, Report)>, SqlFailure> {
+    let line = output.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let Ok(head) = serde_json::from_slice::<Head>(line) else { return Ok(None) };
+    let (mut report, table_bytes) = head?;
+    let start = line.len() as u64 + 1;
+    let end = start.saturating_add(table_bytes);
+    let Some(rest) = usize::try_from(end).ok().and_then(|end| output.get(end..)) else {
+        return Ok(None);
+    };
+    let about_joins = serde_json::from_slice(rest).unwrap_or_else(|_| vec![joins_not_checked()]);
+    report.warnings.extend(about_joins.into_iter().map(|warning| (None, warning)));
+    Ok(Some((TableFile::open(Arc::new(output), start..end)?, report)))
 }
 
 fn file_of(table: &TableFile) -> io::Result<&CheckedFile> {
@@ -137,8 +180,9 @@ impl Sandbox {
         };
         let run = async { (tokio::join!(exchange, said(&mut child)), child.wait().await) };
         let patience = Duration::from_secs(processor_seconds).saturating_mul(SLOWDOWN_MAX);
-        let ((read, said), status) =
-            tokio::time::timeout(patience, run).await.map_err(|_| SqlFailure::Busy)?;
+        let Ok(((read, said), status)) = tokio::time::timeout(patience, run).await else {
+            return read_output(output)?.ok_or(SqlFailure::Busy);
+        };
         let status = status?;
         if status.code() == Some(EXIT_DAMAGED.into()) {
             // This deletes the damaged file, which the worker could not.
@@ -146,15 +190,10 @@ impl Sandbox {
                 .await;
             return Err(io::Error::from(Damaged::Content).into());
         }
-        if !status.success() {
-            return Err(explain(WorkerExit::of(status, &said), &said, limits));
+        if status.success() {
+            read?;
         }
-        let (end, line) =
-            (read? as u64, output.split(|byte| *byte == b'\n').next().unwrap_or_default());
-        let report = serde_json::from_slice::<Result<Report, SqlError>>(line)
-            .map_err(io::Error::other)??;
-        let start = line.len() as u64 + 1;
-        Ok((TableFile::open(Arc::new(output), start..end)?, report))
+        read_output(output)?.ok_or_else(|| explain(WorkerExit::of(status, &said), &said, limits))
     }
 }
 
@@ -184,4 +223,27 @@ fn explain(death: WorkerExit, said: &str, limits: Limits) -> SqlFailure {
         "simplify the query or select fewer rows, or run DuckDB on the tables' Parquet URLs",
     ];
     SqlError::new([&swedish, &english], hint).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_result_survives_a_worker_that_ends_while_it_checks_joins() {
+        let table = dela_tables::read(b"Ort;Antal\nAby;1\n", dela_tables::Hint::default()).unwrap()
+            [0]
+        .encode();
+        let head = serde_json::to_vec(&Head::Ok((Report::default(), table.len() as u64))).unwrap();
+        let output = [&head[..], b"\n", &table, b"[]"].concat();
+        let without = |bytes: usize| read_output(output[..output.len() - bytes].to_vec()).unwrap();
+
+        assert_eq!(without(0).unwrap().1.warnings, []);
+        for bytes in [1, 2] {
+            let (table, report) = without(bytes).unwrap();
+            assert_eq!(table.rows(), 1);
+            assert_eq!(report.warnings, [(None, joins_not_checked())]);
+        }
+        assert!((3..=output.len()).all(|bytes| without(bytes).is_none()));
+    }
 }

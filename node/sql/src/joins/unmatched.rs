@@ -74,20 +74,47 @@ fn unfiltered(plan: &LogicalPlan) -> Result<LogicalPlan> {
     Ok(plan?.data)
 }
 
+/// Returns the values by which the rows of one side find their matches.
+pub(crate) fn keys(join: &Join, side: usize) -> Vec<Expr> {
+    if !join.on.is_empty() {
+        return join.on.iter().map(|(left, right)| [left, right][side].clone()).collect();
+    }
+    let used = join.filter.as_ref().map(Expr::column_refs).unwrap_or_default();
+    let columns = [&join.left, &join.right][side].schema().columns().into_iter();
+    columns.filter(|column| used.contains(column)).map(Expr::Column).collect()
+}
+
+/// Returns the conditions of a join, after [`counted`] has grouped one side by its keys.
+fn conditions(join: &Join, side: usize) -> Result<Vec<Expr>> {
+    let grouped = |index| ident(format!("__key{index}"));
+    let Some(filter) = join.filter.clone().filter(|_| join.on.is_empty()) else {
+        let others = keys(join, 1 - side).into_iter().enumerate();
+        return Ok(others.map(|(index, key)| grouped(index).eq(key)).collect());
+    };
+    let own = keys(join, side);
+    let filter = filter.transform_up(|part| {
+        Ok(match own.iter().position(|key| *key == part) {
+            Some(index) => Transformed::yes(grouped(index)),
+            None => Transformed::no(part),
+        })
+    })?;
+    Ok(vec![filter.data])
+}
+
 pub(super) async fn check(
     Lookup { join, side }: &Lookup,
     state: &SessionState,
 ) -> Result<Option<Warning>> {
     let inputs = [&join.left, &join.right];
-    let keys = |side: usize| join.on.iter().map(move |(left, right)| [left, right][side].clone());
+
     let other = inputs[1 - side];
-    if !is_register(other)? {
+    // A comparison with one value, such as the mean, selects on purpose.
+    if other.max_rows() == Some(1) || !is_register(other)? {
         return Ok(None);
     }
-    let matches =
-        keys(1 - side).enumerate().map(|(index, key)| ident(format!("__key{index}")).eq(key));
-    let lost = counted(Arc::clone(inputs[*side]).into(), keys(*side))?
-        .join_on(unfiltered(other)?, JoinType::LeftAnti, matches)?
+
+    let lost = counted(Arc::clone(inputs[*side]).into(), keys(join, *side))?
+        .join_on(unfiltered(other)?, JoinType::LeftAnti, conditions(join, *side)?)?
         .aggregate(Vec::<Expr>::new(), [sum(ident(ROWS)), min(ident("__key0"))])?;
     let Some(totals) = run(lost, state).await?.pop() else { return Ok(None) };
     let cell = |index| ScalarValue::try_from_array(totals.column(index), 0);

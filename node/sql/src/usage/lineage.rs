@@ -19,6 +19,8 @@ pub(super) struct Source {
     pub(super) name: String,
     /// If it has dates: the period within which the value no longer tells them apart.
     pub(super) period: Option<Period>,
+    /// Whether the value is a month or a quarter without its year.
+    pub(super) lacks_year: bool,
 }
 
 pub(super) type Sources = BTreeSet<Source>;
@@ -141,6 +143,15 @@ fn period_of(expression: &Expr) -> Option<Period> {
     }
 }
 
+/// Returns whether an expression takes the month or the quarter of a date, but not its year.
+fn drops_year(expression: &Expr) -> bool {
+    let Expr::ScalarFunction(call) = expression else { return false };
+    let mut formats = call.args.iter().filter_map(Expr::as_literal).map(ToString::to_string);
+    ["date_part", "format_time"].contains(&call.name())
+        && matches!(period_of(expression), Some(Period::Month | Period::Quarter))
+        && !formats.any(|format| format.contains(['y', 'Y']))
+}
+
 impl Output {
     pub(super) fn of(&self, column: &Column) -> Sources {
         let is_it = |own: &Column| {
@@ -178,6 +189,9 @@ impl Output {
             Some(_) if names_period => Source { period: own.min(source.period), ..source },
             Some(_) => source,
         });
-        reduced.collect()
+        let drops_year = drops_year(expression);
+        reduced
+            .map(|source| Source { lacks_year: source.lacks_year || drops_year, ..source })
+            .collect()
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use datafusion::arrow::array::{ArrayRef, Date32Array, Int64Array};
+use datafusion::arrow::array::{ArrayRef, Date32Array, Int64Array, StringArray};
 use datafusion::arrow::compute::cast;
 use datafusion::catalog::Session;
 use datafusion::common::Result;
@@ -37,6 +37,8 @@ pub(super) struct Scanned {
     pub(super) requests: Vec<Request>,
     /// The aggregates that have a condition of their own on its dates.
     pub(super) conditional: Vec<(Expr, Request)>,
+    /// Whether an aggregate puts the same month or quarter of all years in one group.
+    pub(super) pools_years: bool,
 }
 
 /// Returns what a filter needs of a column. One that tests the column for `NULL` provides for it.
@@ -63,6 +65,7 @@ impl Scanned {
             tested: BTreeMap::new(),
             requests: Vec::new(),
             conditional: Vec::new(),
+            pools_years: false,
         })
     }
 
@@ -106,6 +109,9 @@ impl Scanned {
                 let needs = needs(filter, |tested| {
                     tested.column_refs().iter().any(|column| is_same(&column.name))
                 })?;
+                if needs == Needs::Value && self.drops_empty_text(filter, key, state)? {
+                    return Ok((key.to_owned(), Needs::Text));
+                }
                 Ok((key.to_owned(), if has_odd_texts { Needs::Column } else { needs }))
             };
             let fields: Vec<_> =
@@ -131,7 +137,39 @@ impl Scanned {
                 Box::new(test),
             ));
         }
-        self.stored.table.tally_rows(request, &self.rows, conditions, scope).map_err(external)
+        let mut tally = self
+            .stored
+            .table
+            .tally_rows(request, &self.rows, conditions, scope)
+            .map_err(external)?;
+        tally.pools_years = self.pools_years;
+        Ok(tally)
+    }
+
+    /// Returns whether a filter excludes some texts of a column, and loses its empty cells with them.
+    fn drops_empty_text(&self, filter: &Expr, key: &str, state: &dyn Session) -> Result<bool> {
+        let is_negation = match filter {
+            Expr::BinaryExpr(binary) if matches!(binary.op, Operator::And | Operator::Or) => {
+                return Ok(self.drops_empty_text(&binary.left, key, state)?
+                    || self.drops_empty_text(&binary.right, key, state)?);
+            }
+            Expr::BinaryExpr(binary) => matches!(
+                binary.op,
+                Operator::NotEq | Operator::RegexNotMatch | Operator::RegexNotIMatch
+            ),
+            Expr::InList(list) => list.negated,
+            Expr::Like(like) => like.negated,
+            other => matches!(other, Expr::Not(_)),
+        };
+        let columns = self.stored.columns_of(filter);
+        let [column] = &*columns else { return Ok(false) };
+        if !is_negation || !column.data_type.is_string() || column.reader.column.name != key {
+            return Ok(false);
+        }
+        let texts = cast(&StringArray::from(vec![Some(""), None]), &column.data_type)?;
+        // A cast of the empty text may fail. The filter would not have kept it then.
+        let passes = Predicate::new(state, filter, &columns)?.passes(vec![texts]);
+        Ok(passes.is_ok_and(|passes| passes.value(0) && !passes.value(1)))
     }
 
     /// Returns the days that a filter selects, by trying it on a calendar around the column's own days.

@@ -88,6 +88,8 @@ pub struct Tally {
     pub has_totals: bool,
     /// Whether it has a mean or a median.
     pub has_averages: bool,
+    /// Whether it groups by the month or the quarter without the year.
+    pub pools_years: bool,
 }
 
 #[doc(hidden)]
@@ -159,6 +161,7 @@ impl TableFile {
             unjudged_columns,
             has_totals: has_any(&[Function::Sum, Function::Count, Function::Distinct]),
             has_averages: has_any(&[Function::Avg, Function::Median]),
+            pools_years: false,
         };
         drop(measure);
         scan.finish(Ok(tally))
@@ -173,6 +176,9 @@ impl TableFile {
     ) -> Result<BTreeMap<Repeat, Bits>, QueryError> {
         let mut found = BTreeMap::new();
         if !scan.is_combined() {
+            self.each_copy(rows, |_, copy| {
+                found.entry(Repeat::InFile).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
+            })?;
             return Ok(found);
         }
         let mut keyed = Bits::default();

@@ -1,12 +1,18 @@
-//! The stored list of the rows of a combined table that are equal to each other.
+//! The stored list of the rows of a table that are equal to each other.
 //!
 //! It has the row numbers of one set of equal rows after another, each as four bytes in
 //! little-endian order. The highest bit marks the first row of a set.
 
+use core::hash::BuildHasher as _;
 use std::io::{self, Write};
+
+use foldhash::quality::RandomState;
 
 use super::TableFile;
 use super::bits::Bits;
+use super::scan::BLOCK;
+use crate::model::table::Table;
+use crate::text::kind::Kind;
 
 const FIRST: u32 = 1 << 31;
 
@@ -23,7 +29,70 @@ pub(crate) fn write(rows: impl Iterator<Item = u32>, out: &mut dyn Write) -> io:
     Ok(bytes)
 }
 
+/// Returns the list for a table of transactions. In other tables, rows are often equal by chance.
+pub(super) fn find(table: &Table) -> Option<Vec<u8>> {
+    let has = |kind| table.columns.iter().any(|column| column.kind == kind);
+    let mut list = Vec::new();
+    if table.columns.iter().any(|column| column.values.len() as usize == table.rows) {
+        return Some(list);
+    }
+    let cells: usize = table.columns.iter().map(|column| column.codes.len()).sum();
+    let is_sparse = table.rows * table.columns.len() > 16 * cells;
+    if table.columns.len() < 4 || !has(Kind::Date) || !has(Kind::Number) || is_sparse {
+        return None;
+    }
+    // A first pass rules out most rows with a few bits each.
+    let state = RandomState::default();
+    let slots = (8 * table.rows).next_power_of_two().min(1 << 28);
+    let slot = |hash: u64| u32::try_from(hash & (slots as u64 - 1)).unwrap_or_default();
+    let mut seen = Bits::none(slots);
+    let mut shared = Bits::none(slots);
+    each_hash(table, &state, |hash, _| {
+        if seen.contains(slot(hash)) {
+            shared.insert(slot(hash));
+        }
+        seen.insert(slot(hash));
+    });
+    let mut suspects = Vec::new();
+    each_hash(table, &state, |hash, row| {
+        suspects.extend(shared.contains(slot(hash)).then_some((hash, row)));
+    });
+    suspects.sort_unstable();
+    let sets = suspects.chunk_by(|one, next| one.0 == next.0);
+    let mut sets: Vec<_> = sets.filter(|set| set.len() > 1).collect();
+    sets.sort_unstable_by_key(|set| set.first().map(|(_, row)| *row));
+    for set in sets {
+        write(set.iter().map(|(_, row)| *row), &mut list).ok()?;
+    }
+    Some(list)
+}
+
+/// Calls `visit` with a hash of each row's codes, and the row.
+fn each_hash(table: &Table, state: &RandomState, mut visit: impl FnMut(u64, u32)) {
+    let mut rows = 0..;
+    let mut codes = Vec::new();
+    for start in (0..table.rows).step_by(BLOCK) {
+        let mut sums = vec![0_u64; BLOCK.min(table.rows - start)];
+        for (index, column) in table.columns.iter().enumerate() {
+            let factor = state.hash_one(index) | 1;
+            codes.clear();
+            column.codes.copy_to(start..start + BLOCK, &mut codes);
+            codes.resize(sums.len(), column.rest);
+            for (sum, code) in sums.iter_mut().zip(&codes) {
+                *sum = sum.wrapping_add(factor.wrapping_mul(u64::from(*code)));
+            }
+        }
+        sums.into_iter().zip(&mut rows).for_each(|(sum, row)| visit(state.hash_one(sum), row));
+    }
+}
+
 impl TableFile {
+    /// Returns whether the table has been searched for equal rows.
+    #[doc(hidden)]
+    pub const fn knows_copies(&self) -> bool {
+        self.copies.end > 0
+    }
+
     /// Calls `visit` with an earlier row and its copy, for each copy among `rows`.
     pub(crate) fn each_copy(&self, rows: &Bits, mut visit: impl FnMut(u32, u32)) -> io::Result<()> {
         let mut buffer = Vec::new();

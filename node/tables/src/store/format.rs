@@ -70,6 +70,9 @@ struct Head<T> {
     /// See [`Layout::part_ends`].
     #[serde(default, skip_serializing_if = "is_default")]
     part_ends: Vec<u32>,
+    /// The length of the [list of equal rows](super::copies) after the arrays, if there is one.
+    #[serde(default, skip_serializing_if = "is_default")]
+    copies_bytes: Option<u64>,
 }
 
 /// The fields of a table, apart from its columns.
@@ -222,6 +225,7 @@ pub(crate) struct Layout {
     pub(crate) head_bytes: usize,
     /// In a combined table, the row after the last of each file. Empty in other tables.
     pub(crate) part_ends: Vec<u32>,
+    pub(crate) copies: Range<u64>,
 }
 
 impl Table {
@@ -370,7 +374,7 @@ impl Layout {
         let mut json = vec![0; head_bytes];
         storage.read_at(head_at, &mut json)?;
         let head: Head<Fields> = serde_json::from_slice(&json).map_err(|_| Damaged::Content)?;
-        let Head { table: Fields(mut outline), schema, columns, part_ends } = head;
+        let Head { table: Fields(mut outline), schema, columns, part_ends, copies_bytes } = head;
         let rows = core::mem::take(&mut outline.rows);
         let is_sound = columns.len() <= COLUMNS_MAX
             && rows <= CELLS_MAX
@@ -389,9 +393,10 @@ impl Layout {
             fields.push(field);
             extents.push(extent);
         }
-        if at != arrays.end {
+        if at.checked_add(copies_bytes.unwrap_or(0)) != Some(arrays.end) {
             return Err(Damaged::Content.into());
         }
-        Ok(Self { outline, schema, rows, fields, extents, head_bytes, part_ends })
+        let copies = if copies_bytes.is_some() { at..arrays.end } else { 0..0 };
+        Ok(Self { outline, schema, rows, fields, extents, head_bytes, part_ends, copies })
     }
 }

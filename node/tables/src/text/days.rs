@@ -4,6 +4,7 @@
 //! week belongs to the month, quarter and year of its Thursday, as in ISO 8601.
 
 use core::fmt::{self, Display};
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
@@ -216,6 +217,17 @@ impl DaySet {
     #[must_use]
     pub fn without(&self, other: &Self) -> Self {
         self.intersection(&other.complement())
+    }
+
+    /// Returns whether it has some months of the year in more years than others.
+    pub fn has_uneven_seasons(&self) -> bool {
+        let mut years = BTreeMap::<i64, u32>::new();
+        for range in self.widened(1).ranges() {
+            for month in month_of(range.first)..=month_of(range.last) {
+                *years.entry(month % 12).or_default() += 1;
+            }
+        }
+        years.values().min() != years.values().max()
     }
 
     /// Returns the days between its ranges.

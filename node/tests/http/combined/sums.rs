@@ -7,6 +7,7 @@ use serde_json::json;
 use super::{CC0, IRI, JOINS, Ledgers, each, empty_node, get, ok, write};
 use crate::http::mcp::call;
 
+mod basis;
 mod selections;
 
 const HEADER: &str = "id;datum;leverantör;belopp";

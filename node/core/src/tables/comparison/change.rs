@@ -6,7 +6,7 @@ use dela_tables::basis::{DayRange, DaySet};
 use dela_tables::{Field, QueryError, Request, WarningCode};
 
 use super::{ComparedAs, Figure, Figures};
-use crate::basis::{Periods, intervals};
+use crate::basis::{Periods, intervals, other_periods};
 use crate::combined::CombinedTable;
 
 /// The warnings about the days of a query, which a change chooses by itself.
@@ -66,6 +66,10 @@ impl Figures {
             let days = own.publisher.as_ref().and_then(|name| later_days.get(name));
             own.days = days.map(intervals).unwrap_or_default();
         }
+        let selected = self.all.iter().map(|figure| &figure.publisher);
+        let ended = other_periods(
+            selected.filter(|name| later_days.get(*name).is_some_and(DaySet::is_empty)),
+        );
         later_days.retain(|name, days| {
             !days.is_empty() && later.all.iter().any(|figure| figure.publisher == *name)
         });
@@ -73,6 +77,7 @@ impl Figures {
         later.warn(earlier.basis.warnings);
         later.basis.warnings.retain(|warning| !warning.is_any_of(&ABOUT_DAYS));
         later.warn(later.basis.periods.inequality());
+        later.warn(self.basis.absent.into_iter().chain(ended));
         let days = later.basis.periods.all();
         later.compared = Some([days.shifted(-1), days]);
         Ok(later)

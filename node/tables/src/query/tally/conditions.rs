@@ -27,6 +27,8 @@ pub enum Needs {
     Column,
     /// The row also has a readable value, if the column has numbers or periods.
     Value,
+    /// The row has a value, also in a column of text. In SQL, `<>` cannot judge an empty text.
+    Text,
 }
 
 /// Returns those of some rows that pass a condition.
@@ -231,7 +233,7 @@ pub(super) fn without_value(cells: Cells<'_>, mut rows: Bits) -> Bits {
 fn lacking(scan: &Scan<'_>, parts: &[Range<u32>], name: &str, needs: Needs) -> Bits {
     let Ok(cells) = scan.named(name) else { return Bits::default() };
     let is_typed = cells.column.kind == Kind::Number || cells.field().is_some_and(Field::is_time);
-    if needs == Needs::Value && is_typed {
+    if needs == Needs::Text || (needs == Needs::Value && is_typed) {
         return without_value(cells, Bits::all(scan.rows));
     }
     if !scan.is_combined() || reserved_columns::ALL.contains(&cells.column.key()) {

@@ -7,6 +7,7 @@ use super::{BEGINNING, ColumnHead, Extent, FieldsOf, Head, amount_width, append_
 use crate::limits::PARSED_NUMBERS_MAX;
 use crate::model::column::Column;
 use crate::model::table::Table;
+use crate::store::copies;
 use crate::store::field::Facts;
 use crate::store::scan::BLOCK;
 
@@ -22,11 +23,13 @@ pub struct Encoder<'t> {
     head: Vec<u8>,
     /// Each column with the encoded amount of each of its values.
     columns: Vec<(&'t Column, Extent, Vec<u8>)>,
+    copies: Vec<u8>,
 }
 
 impl<'t> Encoder<'t> {
     /// Derives the head of a table.
     pub fn new(table: &'t Table) -> Self {
+        let copies = copies::find(table);
         let describe = |column: &'t Column| {
             let (head, amounts) = describe(column);
             ((column, head.extent, amounts), head)
@@ -37,14 +40,20 @@ impl<'t> Encoder<'t> {
             schema: table.schema(),
             columns: heads,
             part_ends: Vec::new(),
+            copies_bytes: copies.as_ref().map(|list| list.len() as u64),
         };
         let json = serde_json::to_vec(&head).expect("texts and numbers can be written as JSON");
-        Self { head: [&BEGINNING[..], &(json.len() as u64).to_le_bytes(), &json].concat(), columns }
+        Self {
+            head: [&BEGINNING[..], &(json.len() as u64).to_le_bytes(), &json].concat(),
+            columns,
+            copies: copies.unwrap_or_default(),
+        }
     }
 
     /// Returns the length of the output.
     pub fn bytes(&self) -> u64 {
-        self.head.len() as u64 + self.columns.iter().map(|(_, extent, _)| extent.end()).sum::<u64>()
+        (self.head.len() + self.copies.len()) as u64
+            + self.columns.iter().map(|(_, extent, _)| extent.end()).sum::<u64>()
     }
 
     /// Writes the table.
@@ -74,7 +83,7 @@ impl<'t> Encoder<'t> {
                 write_ends(&ends, out)?;
             }
         }
-        Ok(())
+        out.write_all(&self.copies)
     }
 }
 

@@ -104,7 +104,13 @@ impl<'w> TableWriter<'w> {
             // Without its cells, a column of text would seem to have no type.
             stated.kind = Some(column.kind);
         }
-        let head = Head { table: FieldsOf(&table), schema, columns: self.heads, part_ends };
+        let head = Head {
+            table: FieldsOf(&table),
+            schema,
+            columns: self.heads,
+            part_ends,
+            copies_bytes: None,
+        };
         let json = serde_json::to_vec(&head)?;
         if json.len() > STORED_HEAD_BYTES_MAX {
             return Err(too_large());

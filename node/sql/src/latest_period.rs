@@ -1,0 +1,84 @@
+//! Replaces a subquery for the first or the latest period with its value.
+//!
+//! A filter such as `år = (SELECT max(år) …)` then becomes a part of its scan, so the basis and the
+//! warnings concern only that year's rows.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use datafusion::common::tree_node::{Transformed, TreeNode as _, TreeNodeRecursion};
+use datafusion::common::{Result, ScalarValue};
+use datafusion::execution::SessionState;
+use datafusion::logical_expr::{Expr, LogicalPlan, Subquery, lit};
+use datafusion::optimizer::Optimizer;
+use datafusion::optimizer::push_down_filter::PushDownFilter;
+use dela_tables::{Field, Function};
+
+use crate::joins::run;
+use crate::provider::StoredTable;
+use crate::usage::function;
+
+pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<LogicalPlan> {
+    let mut values = HashMap::new();
+    for subquery in subqueries(&plan)? {
+        if let Some(batch) = run(Arc::clone(&subquery.subquery).into(), state).await?.pop() {
+            let value = ScalarValue::try_from_array(batch.column(0), 0)?;
+            values.insert(Expr::ScalarSubquery(subquery), lit(value));
+        }
+    }
+    if values.is_empty() {
+        return Ok(plan);
+    }
+    let replace = |part: Expr| {
+        Ok(values.get(&part).cloned().map_or_else(|| Transformed::no(part), Transformed::yes))
+    };
+    let plan = plan.transform_up(|step| match step {
+        LogicalPlan::Filter(_) => step.map_expressions(|filter| filter.transform_up(replace)),
+        other => Ok(Transformed::no(other)),
+    })?;
+    Optimizer::with_rules(vec![Arc::new(PushDownFilter::new())]).optimize(
+        plan.data,
+        state,
+        |_, _| {},
+    )
+}
+
+fn subqueries(plan: &LogicalPlan) -> Result<Vec<Subquery>> {
+    let mut found = Vec::new();
+    plan.apply(|step| {
+        let LogicalPlan::Filter(filter) = step else { return Ok(TreeNodeRecursion::Continue) };
+        filter.predicate.apply(|part| {
+            if let Expr::ScalarSubquery(inner) = part
+                && finds_period(inner)?
+            {
+                found.push(inner.clone());
+            }
+            Ok(TreeNodeRecursion::Continue)
+        })
+    })?;
+    Ok(found)
+}
+
+/// Returns whether a subquery is just the minimum or maximum of a column of periods.
+fn finds_period(inner: &Subquery) -> Result<bool> {
+    let is_extreme = |call: &Expr| {
+        matches!(function(&call.clone().unalias()), Some(Function::Min | Function::Max))
+    };
+    let has_other_step = inner.subquery.exists(|step| {
+        Ok(!match step {
+            LogicalPlan::Projection(_) | LogicalPlan::SubqueryAlias(_) => true,
+            LogicalPlan::Aggregate(step) => {
+                step.group_expr.is_empty() && step.aggr_expr.iter().all(is_extreme)
+            }
+            LogicalPlan::TableScan(scan) => {
+                let table = StoredTable::of_scan(scan)?;
+                let mut columns = scan.projected_schema.fields().iter();
+                columns.all(|column| table.field(column.name()).is_some_and(Field::is_time))
+            }
+            _ => false,
+        })
+    })?;
+    Ok(!has_other_step
+        && inner.outer_ref_columns.is_empty()
+        && inner.subquery.max_rows() == Some(1))
+}

@@ -1,0 +1,73 @@
+//! A result names the days, rows and publishers that it lacks or repeats.
+
+use std::ops::RangeInclusive;
+
+use oorandom::Rand32;
+
+use super::{HEADER, Ledgers, csv, each, get, ok, year};
+
+/// Returns a ledger with one invoice on each of some days in January.
+fn january(year: u32, days: RangeInclusive<u32>, supplier: &str) -> String {
+    let line = |day| format!("F{year}{day};{year}-01-{day:02};{supplier};{}\n", 100 + day);
+    format!("{HEADER}\n{}", days.map(line).collect::<String>())
+}
+
+#[tokio::test]
+async fn a_gap_of_some_days_between_two_files_is_missing() {
+    let ledgers = Ledgers::in_kronor().await;
+    ledgers.join("Aby", "").await;
+    ledgers.put("Aby", "a.csv", january(2025, 1..=10, "Alm")).await;
+    ledgers.put("Aby", "c.csv", january(2025, 21..=31, "Alm")).await;
+    assert_eq!(ledgers.codes("").await, ["missing-months"]);
+    assert_eq!(ledgers.codes("datum__less=2025-01-10").await, [""; 0]);
+
+    ledgers.put("Aby", "b.csv", january(2025, 13..=20, "Alm")).await;
+    assert_eq!(ledgers.codes("").await, [""; 0]);
+}
+
+#[tokio::test]
+async fn a_change_falls_to_zero_only_if_the_later_year_is_covered() {
+    let ledgers = Ledgers::in_kronor().await;
+    for (name, supplier) in [("Aby", Some("Alm")), ("Beby", Some("Ek")), ("Ceby", None)] {
+        ledgers.join(name, "").await;
+        ledgers.put(name, "2024.csv", january(2024, 1..=31, "Alm").replace('F', name)).await;
+        if let Some(supplier) = supplier {
+            ledgers.put(name, "2025.csv", january(2025, 1..=31, supplier)).await;
+        }
+    }
+    for filter in ["", "&datum=2025"] {
+        let result =
+            ok(&ledgers.get(&format!("comparison?_as=change&leverant%C3%B6r=Alm{filter}")).await);
+        assert_eq!(each(&result["figures"], "publisher"), ["Aby", "Beby"]);
+        assert_eq!(result["figures"][1]["value"], -100.0);
+        assert!(
+            result["warnings"].to_string().contains("from Ceby cover other periods"),
+            "{result}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_search_cannot_judge_a_file_that_lacks_the_column() {
+    let ledgers = Ledgers::in_kronor().await;
+    ledgers.join("Aby", "").await;
+    ledgers.put("Aby", "a.csv", january(2025, 1..=15, "Alm")).await;
+    ledgers
+        .put("Aby", "b.csv", january(2025, 16..=31, "Alm").replace("leverantör", "övrigt"))
+        .await;
+    assert_eq!(ledgers.codes("_search=alm").await, ["rows-unjudged"]);
+}
+
+#[tokio::test]
+async fn a_single_table_counts_its_repeated_rows() {
+    let ledgers = Ledgers::in_kronor().await;
+    let invoices = year(&mut Rand32::new(1));
+    ledgers.join("Aby", "").await;
+    ledgers.put("Aby", "a.csv", csv(HEADER, &[&invoices, &invoices[40..50]].concat(), 1)).await;
+    for (filter, repeated) in [("", 10), ("datum=2025-03-01", 2), ("datum=2025-04", 0)] {
+        let path = format!("/api/v1/datasets/{}/rows?belopp__sum&{filter}", ledgers.dataset("Aby"));
+        let result = ok(&get(&ledgers.node, &path).await);
+        assert_eq!(result["basis"][0]["repeated"], repeated);
+        assert_eq!(result["warnings"].to_string().contains("repeated-rows"), repeated > 0);
+    }
+}
