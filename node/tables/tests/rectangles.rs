@@ -29,6 +29,9 @@ fn codes(table: &Table) -> Vec<&str> {
 fn another_shape_has_a_lasting_warning_and_no_chart() {
     for text in [
         BESIDE,
+        "Kommun-;Bilar;Lastbilar;Bussar;Mopeder;Släp\nkod;;totalvikt;;;\n;;3500;;;\n\n114;173;15;2;97;40\n115;151;14;0;116;52\n117;192;19;7;132;61\n",
+        "Skola;Elever;Förskola;Barn\nNorr;320;Myran;38\nSöder;410;Biet;41\nÖster;150;Humlan;29\n;;Getingen;33\n",
+        "Nämnd;Kostnad\nSkola;320\nOmsorg;410\nInvesteringar, mnkr;\nVägar;38\nParker;12\n",
         "Skola;2024\nNorr;320\nSöder;410\nFörskola;2023\nMyran;38\n",
         "Skola;Elever\nNorr;320\nSöder;410\nSkola;Elever\nNorr;331\nSöder;402\n",
         "Skola;Elever\nNorr;320\n- varav flickor;150\nSöder;410\n",
@@ -49,6 +52,8 @@ fn spacing_and_missing_values_leave_a_table_plain() {
         "Ort;Män;Kvinnor;;Barn;Vuxna\nAby;31;33;;14;50\nBeby;12;15;;6;21\nCeby;70;64;;30;104\n",
         "Ort;Vår;Höst\nAby;31;33\nBeby;;\nCeby;70;64\nDeby;;\nEby;12;15\n",
         "Ort;Vår;Höst\nAby;saknas;saknas\nBeby;12;15\nCeby;70;64\nDeby;8;9\n",
+        "Ort;Vår;Höst\nOrt;Vår;Höst\nAby;31;33\nBeby;12;15\nCeby;70;64\n",
+        "Kod;Namn;Konto\nA;Skola;3001\n;;3002\nB;Omsorg;4001\n;;3002\nC;Kultur;5001\nD;Fritid;6001\n",
     ] {
         assert!(!codes(&tables(text.as_bytes())[0]).contains(&"not-one-table"), "{text}");
     }

@@ -109,7 +109,7 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     doubts.extend(checks::doubts(&sheet, &layout, &around, &repeated));
     let is_stacked = doubts.iter().any(|doubt| matches!(doubt, doubt::Doubt::OtherTable(_)));
     if !around.dialect.keeps_places && !is_stacked {
-        shapes.extend(rectangle::doubt(&sheet, &layout));
+        shapes.extend(rectangle::doubt(&sheet, &layout, around.dialect.range.is_some()));
     }
     let mut warnings: Vec<_> = doubts.iter().map(|doubt| doubt.warning(&grid)).collect();
     warnings.extend(shapes.iter().map(|shape| shape.warning(&grid)));

@@ -2,6 +2,7 @@
 //!
 //! Its doubts outlast the publisher's confirmation.
 
+use core::ops::Range;
 use std::collections::BTreeSet;
 
 use super::Layout;
@@ -17,16 +18,60 @@ const SEARCHED_ROWS_MAX: usize = 5_000;
 /// Numbers that are this close to each other may be the years of a header.
 const YEARS_APART_MAX: i64 = 5;
 
-/// Returns the first sign of another shape.
-pub(super) fn doubt(sheet: &Sheet<'_>, layout: &Layout) -> Option<Shape> {
-    let sample = &sheet.sample(layout.data.clone());
+/// Returns the first sign of another shape. If the publisher has picked the cells, the signs that a
+/// plain table can have too do not count.
+pub(super) fn doubt(sheet: &Sheet<'_>, layout: &Layout, is_picked: bool) -> Option<Shape> {
+    let header = layout.header.last().map(|row| sheet.row(*row));
+    let repeats_header =
+        |row: &Row<'_>| header.as_ref().is_some_and(|names| names.cells == row.cells);
+    let rows = sheet.sample(layout.data.clone()).into_iter().skip_while(repeats_header);
+    let sample = &rows.collect::<Vec<_>>();
     let profile = &Profile::new(sample);
-    table_beside(sheet, layout, sample, profile)
+    table_beside(sheet, layout, sample, profile, is_picked)
+        .or_else(|| touching_table(sheet, sample, profile).filter(|_| !is_picked))
         .map(Shape::TableBeside)
+        .or_else(|| group_names(sheet, layout).map(Shape::Groups))
         .or_else(|| odd_first_row(sample, profile).map(Shape::OddRow))
+        .or_else(|| header_above_gap(sample).map(Shape::OddRow))
         .or_else(|| second_header(sheet, layout, sample, profile).map(Shape::OddRow))
-        .or_else(|| section_heading(sheet, layout, profile).map(Shape::Section))
+        .or_else(|| section_heading(sheet, layout, profile, is_picked).map(Shape::Section))
         .or_else(|| included_row(sheet, layout, profile).map(Shape::Part))
+}
+
+/// Finds a row with several names just above a header that repeats its own.
+fn group_names(sheet: &Sheet<'_>, layout: &Layout) -> Option<usize> {
+    let [header] = *layout.header else { return None };
+    let mut above = (sheet.start..header).rev().take(2);
+    let has_names = |row: &usize| {
+        sheet
+            .grid
+            .filled(*row)
+            .filter(|column| Some(column) > sheet.columns.first())
+            .nth(1)
+            .is_some()
+    };
+    above.find(has_names).filter(|_| sheet.row(header).has_duplicates())
+}
+
+/// Finds the first column of a second list of labels and amounts, which is shorter or longer than
+/// the first. Two touching tables of the same length cannot be told from one.
+fn touching_table(sheet: &Sheet<'_>, sample: &[Row<'_>], profile: &Profile) -> Option<usize> {
+    let length = |places: Range<usize>| {
+        let is_list = profile.look(places.start) == Look::Words
+            && profile.look(places.start + 1) == Look::Number;
+        let rows = sample
+            .iter()
+            .rposition(|row| row.filled().any(|(place, _)| places.contains(&place)))?
+            + 1;
+        let labels: BTreeSet<&str> =
+            sample.iter().take(rows).map(|row| row.cell(places.start).text).collect();
+        (is_list && rows > 2 && labels.len() == rows && !labels.contains("")).then_some(rows)
+    };
+    let width = sheet.columns.len();
+    let second = (profile.first() + 2..width).find(|place| profile.look(*place) == Look::Words)?;
+    let left = length(profile.first()..second)?;
+    let right = length(second..width)?;
+    sheet.columns.get(second).copied().filter(|_| right > left || left > right + 1)
 }
 
 /// Finds a row of amounts that is labelled as a part of another.
@@ -54,6 +99,7 @@ fn table_beside(
     layout: &Layout,
     sample: &[Row<'_>],
     profile: &Profile,
+    is_picked: bool,
 ) -> Option<usize> {
     let header = layout.header.last().map(|row| sheet.row(*row));
     let name = |place: usize| header.as_ref().map_or("", |row| row.cell(place).text);
@@ -76,7 +122,7 @@ fn table_beside(
             labels.len() > 1 && matches!(profile.look(place), Look::Words | Look::Period);
         // A wide table may repeat its labels for the reader.
         let is_copy = sample.iter().all(|row| row.cell(place) == row.cell(first));
-        (!is_copy && (starts_again || (is_set_off && has_labels))).then_some(column)
+        (!is_copy && (starts_again || (is_set_off && has_labels && !is_picked))).then_some(column)
     })
 }
 
@@ -108,9 +154,17 @@ fn odd_first_row(sample: &[Row<'_>], profile: &Profile) -> Option<usize> {
     let next = Some(texts(second)).filter(|texts| are_names(texts));
     // One repeated word stands for a missing value.
     let names: BTreeSet<&String> = top.iter().chain(next.iter().flatten()).collect();
-    let has_names = top.len() * 2 > columns.len() && are_names(&top) && names.len() > 1;
+    let is_wordy = top.iter().min() != top.iter().max() && !first.has(Look::Period);
+    let has_names =
+        (top.len() * 2 > columns.len() || is_wordy) && are_names(&top) && names.len() > 1;
     (are_years || has_names || is_form_row(first) && first.count == first.cells.len())
         .then_some(first.index)
+}
+
+/// Finds the rest of a header in a few rows that a blank row separates from the amounts.
+fn header_above_gap(sample: &[Row<'_>]) -> Option<usize> {
+    let gap = (1..=3).find(|index| sample.get(*index).is_some_and(|row| row.is_below_gap))?;
+    odd_first_row(sample, &Profile::new(sample.get(gap..)?))
 }
 
 /// Finds a later row that has the header's names, or years close to its years, above the amounts.
@@ -148,7 +202,12 @@ fn second_header(
 }
 
 /// Finds a row with nothing but a label, which the rows below it need to be understood.
-fn section_heading(sheet: &Sheet<'_>, layout: &Layout, profile: &Profile) -> Option<usize> {
+fn section_heading(
+    sheet: &Sheet<'_>,
+    layout: &Layout,
+    profile: &Profile,
+    is_picked: bool,
+) -> Option<usize> {
     let grid = sheet.grid;
     let rows = layout.data.start..layout.data.end.min(layout.data.start + SEARCHED_ROWS_MAX);
     // In a wide table, a heading may have a code beside its name.
@@ -164,7 +223,10 @@ fn section_heading(sheet: &Sheet<'_>, layout: &Layout, profile: &Profile) -> Opt
     let headings = rows
         .clone()
         .filter(|row| is_alone(*row) && rows.contains(&(row + 1)) && !is_alone(row + 1));
-    let headings: Vec<Row<'_>> = headings.map(|row| sheet.row(row)).collect();
+    let headings: Vec<Row<'_>> = headings
+        .map(|row| sheet.row(row))
+        .filter(|row| row.has(Look::Words) || row.has(Look::Period))
+        .collect();
     let first = headings.first()?;
 
     // A row whose values are missing also has only a label, so a heading needs one more sign.
@@ -186,7 +248,7 @@ fn section_heading(sheet: &Sheet<'_>, layout: &Layout, profile: &Profile) -> Opt
         let is_misplaced = row
             .filled()
             .any(|(place, cell)| cell.look == Look::Words && profile.look(place) != Look::Words);
-        let is_first = row.index == rows.start && row.has(Look::Words);
+        let is_first = !is_picked && row.index == rows.start && row.has(Look::Words);
         let is_repeated = row.count == 1
             && headings.iter().any(|other| other.index != row.index && other.cells == row.cells);
         is_new(row)
@@ -195,7 +257,13 @@ fn section_heading(sheet: &Sheet<'_>, layout: &Layout, profile: &Profile) -> Opt
                 || is_first
                 || (row.is_below_gap && row.index > rows.start))
     };
-    let has_sections = headings.iter().take(10).any(starts_again)
+    let is_title = |row: &Row<'_>| {
+        let text = row.label();
+        is_new(row)
+            && row.index > rows.start
+            && (row.is_below_gap || text.ends_with(':') || super::units::ends_with_unit(text))
+    };
+    let has_sections = headings.iter().take(10).any(|row| starts_again(row) || is_title(row))
         || (headings.len() > 1 && headings.iter().take(10).any(stands_out));
     has_sections.then_some(first.index)
 }

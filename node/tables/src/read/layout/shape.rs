@@ -12,6 +12,8 @@ pub(super) enum Shape {
     TableBeside(usize),
     OddRow(usize),
     Section(usize),
+    /// A row above the header that tells its equal names apart.
+    Groups(usize),
     /// A row that is included in another.
     Part(usize),
     /// The number in the file of a row below the range.
@@ -24,7 +26,7 @@ impl Shape {
     pub(super) fn warning(self, grid: &Grid) -> Warning {
         let (code, place) = match self {
             Self::TableBeside(column) => (WarningCode::NotOneTable, column_letters(column)),
-            Self::OddRow(row) | Self::Section(row) | Self::Part(row) => {
+            Self::OddRow(row) | Self::Section(row) | Self::Groups(row) | Self::Part(row) => {
                 (WarningCode::NotOneTable, grid.row_number(row).to_string())
             }
             Self::RowOutside(number) => (WarningCode::RowsSkipped, number.to_string()),
@@ -48,6 +50,10 @@ impl Shape {
                  rad hör till, så sortering, filter och summor blandar avsnitten.",
                 "Row {place} looks like the heading of a section. No column names the section of a row, \
                  so sorting, filters and sums mix the sections."
+            ),
+            Self::Groups(_) => sentence!(
+                "Rad {place} verkar ge namn åt grupper av kolumner, men ingår inte i rubrikerna.",
+                "Row {place} seems to name groups of columns, but it is not part of the header."
             ),
             Self::Part(_) => sentence!(
                 "Rad {place} verkar ingå i en annan rad, så en summa räknar den två gånger.",

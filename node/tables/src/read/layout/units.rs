@@ -35,6 +35,12 @@ fn is_unit(text: &str) -> bool {
             || (lower.contains(['/', ' ']) && lower.split(['/', ' ']).next().is_some_and(is_known)))
 }
 
+/// Returns whether a label states a unit of its own, as `Investeringar, mnkr` does.
+pub(super) fn ends_with_unit(label: &str) -> bool {
+    let unit = label.rsplit_once([',', '(']).map(|(_, end)| end.trim_matches([' ', ')']));
+    unit.is_some_and(|unit| unit.len() > 1 && is_unit(unit))
+}
+
 /// Returns whether the first of some rows has the units of the others.
 pub(super) fn is_unit_row(rows: &[Row<'_>]) -> bool {
     let Some((row, below)) = rows.split_first().filter(|(_, below)| !below.is_empty()) else {
