@@ -48,4 +48,5 @@ def test_a_rowstore_client_pages_and_filters(node_url, table):
 
 def test_the_benchmark_runs_beside_duckdb(trial):
     bench = [trial.binaries / "dela-testnet", "bench", "--quick", "--python", sys.executable]
-    subprocess.run([*bench, "--only", "tables", "--only", "analysis"], check=True)
+    only = ["--only=tables", "--only=analysis", "--only=time-series"]
+    subprocess.run([*bench, *only], check=True)

@@ -8,6 +8,7 @@
 pub(crate) mod bits;
 mod contents;
 pub(crate) mod copies;
+pub(crate) mod day_index;
 mod error;
 pub(crate) mod field;
 pub(crate) mod format;

@@ -28,6 +28,7 @@ mod shapes;
 mod specifications;
 mod stored;
 mod summaries;
+mod timestamps;
 mod traps;
 mod workbooks;
 

@@ -81,10 +81,11 @@ async fn serve(
     let quoted = match form {
         Form::Page => return Ok(respond(blocking(move || pages::quote(&quoted?)).await, &request)),
         Form::Embed => {
+            let has_table = quoted.is_ok();
             return Ok(match blocking(move || pages::embed(&quoted?)).await {
                 Ok(page) => respond(Ok(page), &request),
                 Err(error) => with_status(
-                    respond(Ok(pages::missing(&request, &error)), &request),
+                    respond(Ok(pages::missing(&request, &error, has_table)), &request),
                     error.status(),
                 ),
             });

@@ -117,10 +117,13 @@ pub(super) async fn contents(
         let is_default = *index == 0
             && query.filters.is_empty()
             && query.search.trim().is_empty()
-            && sheet.chart.wish() == Wish::default()
-            && sheet.question.edition()?.is_none();
+            && sheet.chart.wish() == Wish::default();
+        let is_newest = sheet.question.edition()?.is_none();
         let (tables, shared) = (app.tables.clone(), shared.clone());
-        if is_default && let Some(schema) = blocking(move || tables.schema(&shared)).await? {
+        if is_default
+            && let Some(schema) = blocking(move || tables.schema(&shared)).await?
+            && (is_newest || schema.chart.is_some())
+        {
             charting = Charting::Signed(schema.chart.map(Box::new));
         }
         is_slow = matches!(charting, Charting::Computed) || sheet.chart.view() == Some(View::Map);

@@ -92,8 +92,20 @@ pub(crate) struct Axis<'t> {
 
 impl<'t> Axis<'t> {
     /// Places the values that are in use; `None` if they have no order in time or number. With
-    /// `steps_max`, dates are joined into longer steps until there are at most that many.
-    pub(crate) fn new(cells: Cells<'t>, used: &Counts, steps_max: Option<usize>) -> Option<Self> {
+    /// `steps_max`, dates are joined into longer steps until there are at most that many. No more than
+    /// `values_max` values are parsed.
+    pub(crate) fn new(
+        cells: Cells<'t>,
+        used: &Counts,
+        steps_max: Option<usize>,
+        values_max: usize,
+    ) -> Option<Self> {
+        if let Some(axis) = steps_max.and_then(|steps_max| Self::of_days(cells, used, steps_max)) {
+            return Some(axis);
+        }
+        if used.used > values_max {
+            return None;
+        }
         let column = cells.column;
         let is_text = !matches!(column.kind(), Kind::Date | Kind::Number);
         // Ages such as `100+` and months such as 202401 are not on a scale of whole numbers.
@@ -107,7 +119,7 @@ impl<'t> Axis<'t> {
         }
         let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
         let (mut has_weeks, mut has_quarters) = (true, true);
-        cells.each(0..cells.len(), |code, text| {
+        cells.each(used.codes().next()?..used.codes().last()? + 1, |code, text| {
             if let Some(span) = (used.of(code) > 0).then(|| span(column, code, text)).flatten() {
                 dated.push((code, span));
                 has_weeks &= text.len() <= 8 && text.contains(['W', 'w', 'V', 'v']);
@@ -123,7 +135,7 @@ impl<'t> Axis<'t> {
         moments.sort_unstable();
         let mut steps = match steps_max {
             _ if column.kind() != Kind::Date => Steps::by(Step::Number, 1, &moments)?.0,
-            Some(steps_max) => Steps::through(&moments, steps_max)?,
+            Some(steps_max) => Steps::through(&moments, steps_max, Steps::own_step(&moments), 0)?,
             None => Steps::exact(&moments)?,
         };
         drop(moments);
@@ -153,6 +165,26 @@ impl<'t> Axis<'t> {
             written.extend(keeps_text.then_some((place, code)));
         }
         Some(Self { steps, cells, places, written, shifts })
+    }
+
+    /// Places timestamps by the index of their days, if they are far too many for steps of hours.
+    fn of_days(cells: Cells<'t>, used: &Counts, steps_max: usize) -> Option<Self> {
+        let is_used = |code| used.of(code) > 0;
+        let runs: Vec<_> =
+            cells.day_runs()?.filter(|(codes, _)| codes.clone().any(is_used)).collect();
+        let mut days: Vec<i64> = runs.iter().map(|(_, day)| day * DAY).collect();
+        days.sort_unstable();
+        days.dedup();
+        if days.len() * 12 < steps_max || used.used < 4 * steps_max.max(days.len()) {
+            return None;
+        }
+        let steps = Steps::through(&days, steps_max, None, 1)?;
+        let mut places = vec![NOWHERE; cells.len() as usize];
+        for (codes, day) in runs {
+            let place = u32::try_from(steps.place(day * DAY)).ok()?;
+            places.get_mut(codes.start as usize..codes.end as usize)?.fill(place);
+        }
+        Some(Self { steps, cells, places, written: BTreeMap::new(), shifts: BTreeMap::new() })
     }
 
     /// Returns the key that groups rows by their positions, and removes the rows that have none.
@@ -228,10 +260,15 @@ impl Steps {
     }
 
     /// Finds the shortest steps for ascending moments that are neither too many nor mostly empty.
-    fn through(moments: &[i64], places_max: usize) -> Option<Self> {
-        let own = Self::own_step(moments);
+    /// Unless they have an `own` step, the search begins at the index `shortest`.
+    fn through(
+        moments: &[i64],
+        places_max: usize,
+        own: Option<usize>,
+        shortest: usize,
+    ) -> Option<Self> {
         let mut found = None;
-        for (index, step) in DATE_STEPS.into_iter().enumerate().skip(own.unwrap_or_default()) {
+        for (index, step) in DATE_STEPS.into_iter().enumerate().skip(own.unwrap_or(shortest)) {
             let (steps, filled) = Self::by(step, 1, moments)?;
             if steps.places > places_max && step != Step::Year {
                 continue;
@@ -317,7 +354,7 @@ mod tests {
         let mut moments: Vec<i64> =
             moments.iter().map(|text| date::value(text, false).unwrap()).collect();
         moments.sort_unstable();
-        let steps = Steps::through(&moments, 400).unwrap();
+        let steps = Steps::through(&moments, 400, Steps::own_step(&moments), 0).unwrap();
         let places = moments.iter().map(|moment| steps.place(*moment));
         assert!(places.is_sorted() && steps.place(*moments.last().unwrap()) == steps.places - 1);
         (0..steps.places).map(|place| steps.label(place, 0)).collect()

@@ -301,7 +301,7 @@ impl<'t: 'a, 'a> Planner<'t, 'a> {
         used: &Counts,
         steps_max: Option<usize>,
     ) -> Option<Axis<'t>> {
-        (used.used <= self.measure.groups_max).then(|| Axis::new(along.cells, used, steps_max))?
+        Axis::new(along.cells, used, steps_max, self.measure.groups_max)
     }
 
     fn named(&self, key: Option<&str>) -> Option<&Dimension<'t>> {

@@ -9,6 +9,7 @@ use crate::limits::{EXACT_DIGITS_MAX, PARSED_NUMBERS_MAX, TOTALS_SEARCHED_MAX};
 use crate::model::column::{Column, Values, first_where};
 use crate::model::role::{Contents, Likeness, likeness};
 use crate::model::value::ValueType;
+use crate::store::day_index::DayIndexer;
 use crate::store::field::{Facts, SEARCHED_AT_WORD, TOTAL_WORDS};
 use crate::store::format::amount_width;
 use crate::text::kind::Kind;
@@ -26,6 +27,7 @@ pub(super) struct Survey {
     greatest: u128,
     /// `None` in a column whose values cannot be totals.
     totals: Option<Totals>,
+    days: DayIndexer,
 }
 
 /// The evidence for the role.
@@ -69,6 +71,7 @@ impl Survey {
             value_type: None,
             greatest: 0,
             totals: has_totals.then(Totals::default),
+            days: DayIndexer::default(),
         }
     }
 
@@ -77,6 +80,7 @@ impl Survey {
         if piece.ranked > 0 {
             self.profile.add(piece, self.column.ranked == 0);
             self.add_type(piece);
+            self.days.add(piece);
         }
         if let Some(totals) = &mut self.totals {
             totals.add(piece, self.values, self.column.odd);
@@ -139,6 +143,7 @@ impl Survey {
             stated_totals: stated,
             likely_totals,
             sum_row: None,
+            days: self.days.finish().map(Box::new),
             part_sum_rows,
         };
         (self.column, facts)

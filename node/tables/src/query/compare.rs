@@ -156,6 +156,10 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
     const WEEK: i64 = 7 * DAY;
     /// Neither rule moves a date this far from its place in the column's order.
     const MARGIN: i64 = 5 * DAY;
+    if let Some(runs) = cells.day_runs() {
+        let within = runs.filter(|(_, day)| bounds.contains(&(day * DAY)));
+        return within.for_each(|(codes, _)| wanted.insert_range(codes));
+    }
     let column = cells.column;
     let span = |text: &str| date::span(text, column.writing.month_first);
     let first_from = |moment: i64| {

@@ -3,6 +3,8 @@
 //! A ledger covers the days between its rows too. It also covers the rest of its first and last
 //! month, if it has pauses of that length elsewhere.
 
+use std::collections::BTreeMap;
+
 use super::{Comparison, Filter, RowSet};
 use crate::limits::EXPRESSION_BYTES_MAX;
 use crate::store::bits::Bits;
@@ -45,9 +47,7 @@ pub fn covered(rows: DayRange, step: i64) -> DayRange {
 /// Returns the period of each ranked value of a column.
 pub(crate) fn periods(cells: Cells<'_>) -> Vec<Option<DayRange>> {
     let mut periods = Vec::new();
-    cells.each(0..cells.column.ranked, |_, text| {
-        periods.push(DayRange::parse(text, cells.column.writing.month_first));
-    });
+    cells.each_period(|codes, period| periods.resize(codes.end as usize, period));
     periods
 }
 
@@ -56,6 +56,14 @@ pub(crate) fn periods(cells: Cells<'_>) -> Vec<Option<DayRange>> {
 fn dates_by_month(cells: Cells<'_>) -> Vec<(DayRange, u32)> {
     const MONTHS_MAX: usize = 1_200;
 
+    if let Some(runs) = cells.day_runs() {
+        let mut months = BTreeMap::<_, u32>::new();
+        for (codes, day) in runs {
+            *months.entry(DayRange::new(day, day).widened(1)).or_default() +=
+                codes.end - codes.start;
+        }
+        return months.into_iter().rev().take(MONTHS_MAX).collect();
+    }
     let month_of = |code| {
         Some(DayRange::parse(&cells.text(code), cells.column.writing.month_first)?.widened(1))
     };
@@ -81,8 +89,9 @@ fn dates_by_month(cells: Cells<'_>) -> Vec<(DayRange, u32)> {
 
 /// Returns the whole months of the values with these codes.
 pub(crate) fn months_of(cells: Cells<'_>, codes: &Bits) -> DaySet {
-    let chosen = (0..).zip(periods(cells)).filter(|(code, _)| codes.contains(*code));
-    chosen.filter_map(|(_, period)| period).collect::<DaySet>().widened(1)
+    let mut chosen = Vec::new();
+    cells.each_period(|run, period| chosen.extend(period.filter(|_| codes.count_in(&run) > 0)));
+    chosen.into_iter().collect::<DaySet>().widened(1)
 }
 
 /// Returns the days that a filter on a column of periods selects.

@@ -13,6 +13,7 @@ use crate::model::column::{Column, Values, first_where};
 use crate::model::role::{Contents, Likeness, Role, likeness};
 use crate::model::value::{Amount, Value, ValueType};
 use crate::schema::ColumnRole;
+use crate::store::day_index::DayIndex;
 use crate::store::format::is_default;
 use crate::text::kind::Kind;
 use crate::text::{date, order};
@@ -57,6 +58,8 @@ pub(crate) struct Facts {
     /// In a combined table, the rows that are such a sum within their own file.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) part_sum_rows: Vec<u32>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) days: Option<Box<DayIndex>>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -162,6 +165,7 @@ impl Facts {
             stated_totals,
             likely_totals,
             sum_row: value_type.scale().and_then(|_| sum_row(&column.codes, amounts)),
+            days: DayIndex::of(column).map(Box::new),
             ..Self::counted(column, value_type, role)
         }
     }
@@ -187,6 +191,7 @@ impl Facts {
             likely_totals: Vec::new(),
             sum_row: None,
             part_sum_rows: Vec::new(),
+            days: None,
         }
     }
 }

@@ -32,6 +32,7 @@ use crate::model::infer::{Clues, Notation};
 use crate::model::table::{BrokenRows, HeadRow, Hidden, Table};
 use crate::schema::{ChartChoice, Dialect, Meaning, Status, TableSchema};
 use crate::store::Storage;
+use crate::store::day_index::INDEXED_COLUMNS_MAX;
 use crate::store::field::{Facts, Field};
 use crate::text::kind::Kind;
 use crate::text::sentence::Sentence;
@@ -280,6 +281,13 @@ pub(crate) fn amount_width(greatest: u128) -> u8 {
     }
 }
 
+/// Drops the indexes of days that exceed their limit.
+fn with_few_indexes(mut columns: Vec<ColumnHead>) -> Vec<ColumnHead> {
+    let indexed = columns.iter_mut().filter(|column| column.facts.days.is_some());
+    indexed.skip(INDEXED_COLUMNS_MAX).for_each(|column| column.facts.days = None);
+    columns
+}
+
 impl ColumnHead {
     fn new(column: &Column, facts: Facts, extent: Extent) -> Self {
         Self {
@@ -312,6 +320,7 @@ impl ColumnHead {
             && [0, 4, 8, 16].contains(&amount_width)
             && has_amounts == (self.kind == Kind::Number && self.ranked > PARSED_NUMBERS_MAX)
             && self.facts.distinct == values
+            && self.facts.days.as_ref().is_none_or(|days| days.is_sound(self.ranked))
             && self.facts.value_type.scale().is_none_or(|scale| scale <= EXACT_DIGITS_MAX)
     }
 

@@ -506,7 +506,11 @@ impl<'s> Cells<'s> {
     /// Keeps the rows whose code is wanted.
     pub(crate) fn keep_rows(&self, rows: &mut Bits, wanted: &Bits) {
         let mut codes = Vec::new();
+        let skipped = self.blocks_without(wanted);
         rows.narrow(BLOCK, |block, words| {
+            if u32::try_from(block.start / BLOCK).is_ok_and(|number| skipped.contains(number)) {
+                return words.fill(0);
+            }
             self.codes(block, &mut codes);
             let live = words.iter_mut().zip(codes.chunks(64)).filter(|(word, _)| **word != 0);
             for (word, codes) in live {

@@ -49,11 +49,11 @@ pub(super) fn embed(quoted: &Quoted) -> Result<Markup, ApiError> {
 }
 
 /// Returns the page that takes the place of an embed without a figure.
-pub(super) fn missing(request: &PageRequest, error: &ApiError) -> Markup {
+pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) -> Markup {
     let is_fixed = request.table_request().is_ok_and(|it| matches!(it.edition(), Ok(Some(_))));
     let message = match error.kind {
         _ if error.status().is_server_error() => msg::UNAVAILABLE,
-        Kind::Gone | Kind::NotFound if is_fixed => msg::GONE,
+        Kind::Gone | Kind::NotFound if is_fixed && !has_table => msg::GONE,
         _ => msg::NOT_SHOWN,
     };
     let page = request.here.split("/embed").next().unwrap_or("/");

@@ -45,8 +45,12 @@ impl<'t, 'p> Selection<'t, 'p> {
     pub(super) fn new(planner: &'p Planner<'t, 'p>, along: &'p Dimension<'t>) -> Option<Self> {
         let counts = Counts::new(along.cells, planner.rows);
         let is_ordered = matches!(along.chart_role, Role::Time | Role::Scale);
-        let axis = is_ordered.then(|| planner.axis(along, &counts, None)).flatten();
-        let is_line = axis.is_some();
+        // Many timestamps are placed only once the rows and the steps are known.
+        let has_timestamps = along.cells.day_runs().is_some()
+            && counts.codes().next().is_some_and(|code| code < along.column.ranked);
+        let axis =
+            (is_ordered && !has_timestamps).then(|| planner.axis(along, &counts, None)).flatten();
+        let is_line = axis.is_some() || (is_ordered && has_timestamps);
         let by = planner
             .named(planner.wish.by)
             .filter(|by| is_line && by.cells.index != along.cells.index);

@@ -31,8 +31,9 @@ pub(super) struct Level<'s> {
     pub(super) period: Option<Period>,
     /// With a period: the first code of each run of dates in one period.
     runs: Vec<u32>,
-    /// The run of each code, unless there are too many codes.
+    /// The run of each code, or of every `1 << shift` codes if there are many.
     run_of: Vec<u32>,
+    shift: u32,
 }
 
 impl<'s> Level<'s> {
@@ -40,18 +41,19 @@ impl<'s> Level<'s> {
         let runs = period.map(|period| runs(input, period)).transpose()?.unwrap_or_default();
         let values = input.cells.len();
         let mut run_of = Vec::new();
-        if values as usize <= DIRECT_MAX {
-            for (run, end) in (0..).zip(runs.iter().chain([&values]).skip(1)) {
-                run_of.resize(*end as usize, run);
-            }
+        let shift = if values as usize <= DIRECT_MAX { 0 } else { values.ilog2() - 14 };
+        for (run, end) in (0..).zip(runs.iter().chain([&values]).skip(1)) {
+            run_of.resize(end.div_ceil(1 << shift) as usize, run);
         }
-        Ok(Self { input, period, runs, run_of })
+        Ok(Self { input, period, runs, run_of, shift })
     }
 
     pub(super) fn key(&self) -> Key<'_> {
         let classes = match self.period {
             None => return Key::new(self.input.cells),
-            Some(_) if self.run_of.is_empty() => Classes::Runs(&self.runs),
+            Some(_) if self.shift > 0 => {
+                Classes::Runs { firsts: &self.runs, near: &self.run_of, shift: self.shift }
+            }
             Some(_) => Classes::Listed(&self.run_of),
         };
         Key { cells: self.input.cells, classes, width: self.runs.len() }
@@ -138,7 +140,8 @@ fn identify<'a>(
         return (Identity::Missing, "".into());
     }
     if let Some(period) = period.filter(|_| code < column.ranked)
-        && let Some((year, part, day)) = period_of(text, month_first, period)
+        && let Some(range) = DayRange::parse(text, month_first)
+        && let Some((year, part, day)) = period_of(range, period)
     {
         let name = match period {
             Period::Year => format!("{year}"),
@@ -172,8 +175,7 @@ fn identify<'a>(
 ///
 /// As in filters, a timestamp belongs to the day that it is written with, and a week to the period
 /// of its Thursday.
-fn period_of(text: &str, month_first: bool, period: Period) -> Option<(i64, i64, i64)> {
-    let range = DayRange::parse(text, month_first)?;
+fn period_of(range: DayRange, period: Period) -> Option<(i64, i64, i64)> {
     let days = range.length();
     let (year, month, day) = date::year_month_day(range.anchor());
     match period {
@@ -201,14 +203,14 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
         )));
     }
     let (mut runs, mut last) = (Vec::new(), None);
-    input.cells.each(0..input.cells.len(), |code, text| {
-        let own = period_of(text, column.writing.month_first, period);
-        let own = own.filter(|_| code < column.ranked);
+    input.cells.each_period(|codes, range| {
+        let own = range.and_then(|range| period_of(range, period));
         if (own.is_none() || own != last) && runs.len() <= 4 * GROUPS_MAX {
-            runs.push(code);
+            runs.push(codes.start);
         }
         last = own;
     });
+    runs.extend((column.ranked..input.cells.len()).take(4 * GROUPS_MAX + 1));
     if runs.len() > 4 * GROUPS_MAX { Err(too_many_groups(GROUPS_MAX)) } else { Ok(runs) }
 }
 

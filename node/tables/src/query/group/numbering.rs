@@ -34,8 +34,8 @@ pub(crate) enum Classes<'s> {
     Codes,
     /// The class of each code.
     Listed(&'s [u32]),
-    /// The first code of each class, in ascending order.
-    Runs(&'s [u32]),
+    /// The first code of each class, in ascending order, and the class of every `1 << shift` codes.
+    Runs { firsts: &'s [u32], near: &'s [u32], shift: u32 },
 }
 
 impl<'s> Key<'s> {
@@ -58,10 +58,14 @@ impl<'s> Key<'s> {
                     *code = list.get(*code as usize).copied().unwrap_or_default();
                 }
             }
-            Classes::Runs(firsts) => {
+            Classes::Runs { firsts, near, shift } => {
                 for code in classes {
-                    let after = firsts.partition_point(|first| first <= code);
-                    *code = u32::try_from(after.saturating_sub(1)).unwrap_or_default();
+                    let mut class =
+                        near.get((*code >> shift) as usize).copied().unwrap_or_default();
+                    while firsts.get(class as usize + 1).is_some_and(|next| next <= code) {
+                        class += 1;
+                    }
+                    *code = class;
                 }
             }
         }

@@ -38,7 +38,7 @@ impl<'t> Encoder<'t> {
         let head = Head {
             table: FieldsOf(table),
             schema: table.schema(),
-            columns: heads,
+            columns: super::with_few_indexes(heads),
             part_ends: Vec::new(),
             copies_bytes: copies.as_ref().map(|list| list.len() as u64),
         };

@@ -107,7 +107,7 @@ impl<'w> TableWriter<'w> {
         let head = Head {
             table: FieldsOf(&table),
             schema,
-            columns: self.heads,
+            columns: super::with_few_indexes(self.heads),
             part_ends,
             copies_bytes: None,
         };

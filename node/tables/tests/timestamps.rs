@@ -1,0 +1,53 @@
+//! A column of many timestamps gives the same results as a column of their days.
+
+use dela_tables::{Hint, How, Query, TableFile, Wish, read};
+
+/// Returns readings from 2025 with their days. `zone` gives the suffix for a month and a row.
+fn readings(rows: u32, zone: fn(u32, u32) -> &'static str) -> TableFile {
+    let line = |row: u32| {
+        let second = row * (336 * 86_400 / rows);
+        let month = second / 86_400 / 28 + 1;
+        let day = format!("2025-{month:02}-{:02}", second / 86_400 % 28 + 1);
+        let time = format!("{:02}:{:02}:{:02}", second / 3_600 % 24, second / 60 % 60, second % 60);
+        format!("{day}T{time}{};{day};{}\n", zone(month, row), row % 97)
+    };
+    let text = format!("Tid;Dag;Belopp\n;;5\n{}", (0..rows).map(line).collect::<String>());
+    TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0])
+}
+
+fn sums(table: &TableFile, name: &str, value: &str) -> Vec<String> {
+    let request = table.request([(name, value), ("Belopp__sum", ""), ("_limit", "1000")]).unwrap();
+    let batch = table.run(&request).unwrap().next_batch().unwrap().unwrap();
+    (0..batch.table().rows())
+        .map(|row| batch.table().row(row).collect::<Vec<_>>().join(" "))
+        .collect()
+}
+
+#[test]
+fn filters_groups_and_charts_go_by_the_written_day() {
+    for table in [
+        readings(530_000, |_, _| ""),
+        readings(40_000, |month, _| if (4..11).contains(&month) { "+02:00" } else { "+01:00" }),
+        readings(40_000, |_, row| if row % 2 == 0 { "Z" } else { "+02:00" }),
+        readings(40_000, |_, row| if row % 2 == 0 { "-08:00" } else { "+09:00" }),
+    ] {
+        for (suffix, value) in [
+            ("__groupby", "day"),
+            ("__groupby", "quarter"),
+            ("", "2025-05-26"),
+            ("__less", "2025-03"),
+            ("__differs", "2025-07"),
+        ] {
+            let [times, days] =
+                ["Tid", "Dag"].map(|name| sums(&table, &format!("{name}{suffix}"), value));
+            assert_eq!(times, days, "{suffix}={value}");
+        }
+        let rows = table.matching_rows(&Query::default()).unwrap();
+        let wish =
+            Wish { along: Some("Tid"), measure: Some("Belopp"), how: Some(How::Sum), by: Some("") };
+        // A table in memory has no index.
+        let loaded = table.load().unwrap();
+        let expected = loaded.chart(&loaded.matching(&Query::default()).unwrap(), &wish).unwrap();
+        assert_eq!(table.chart(&rows, &wish).unwrap(), Some(expected));
+    }
+}
