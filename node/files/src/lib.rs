@@ -19,7 +19,6 @@ use dela_os::disk::Disk;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::id::{FileId, Sha256};
 use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
-use sha2::Digest as _;
 
 mod cached;
 mod checksums;
@@ -28,6 +27,7 @@ mod eviction;
 mod exports;
 mod integrity;
 mod piece;
+mod receiving;
 mod repair;
 mod schema;
 mod tables;
@@ -38,6 +38,7 @@ pub use contents::Contents;
 use integrity::Verdicts;
 pub use integrity::{Condition, has_hash};
 pub use piece::{Piece, is_damage};
+pub use receiving::Receiving;
 pub use schema::{Changes, EditionSchema, Instructions};
 use tables::TableCache;
 pub use tables::{StoredTable, table_in};
@@ -190,14 +191,10 @@ impl Files {
     /// Hashes and syncs a completely written draft.
     pub fn received(draft: Draft) -> io::Result<Received> {
         let opened = File::open(draft.path())?;
-        let (mut sha256, mut bytes) = (sha2::Sha256::new(), 0);
-        let (file, leaves) = hash_pieces(&opened, |piece| {
-            sha256.update(piece);
-            bytes += piece.len() as u64;
-        })?;
+        let mut hashes = receiving::Hashes::default();
+        io::copy(&mut io::BufReader::with_capacity(256 * 1024, &opened), &mut hashes)?;
         opened.sync_all()?;
-        let sha256 = Sha256::from_bytes(sha256.finalize().into());
-        Ok(Received { draft, leaves, file, sha256, bytes })
+        Ok(hashes.finish(draft))
     }
 
     /// Stores a file with its tables, replacing a damaged file of the same hash.
@@ -328,15 +325,14 @@ pub fn contents_beside(path: &Path) -> io::Result<Contents> {
     }
 }
 
-/// Returns the hash of a file and the hashes of its pieces, and passes each piece to `visit`.
-fn hash_pieces(file: &File, mut visit: impl FnMut(&[u8])) -> io::Result<(FileId, Leaves)> {
+/// Returns the hash of a file and the hashes of its pieces.
+fn hash_pieces(file: &File) -> io::Result<(FileId, Leaves)> {
     let (mut whole, mut leaves, mut piece) = (blake3::Hasher::new(), Leaves::default(), Vec::new());
     for _ in 0..pieces::count(file.metadata()?.len()) {
         piece.clear();
         file.take(PIECE_BYTES).read_to_end(&mut piece)?;
         whole.update(&piece);
         leaves.push(&piece);
-        visit(&piece);
     }
     Ok((FileId::from_bytes(*whole.finalize().as_bytes()), leaves))
 }

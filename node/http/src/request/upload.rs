@@ -4,13 +4,17 @@ use axum::body::Bytes;
 use axum::http::HeaderMap;
 use axum::http::header::AsHeaderName;
 use dela_core::files::uploads::UploadError;
-use dela_files::{Files, Received};
+use dela_core::tasks::blocking;
+use dela_files::{Files, Received, Receiving};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use futures::{Stream, StreamExt as _};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::error::{ApiError, ApiResult};
-use crate::request::{blocking, body_error};
+use crate::request::body_error;
+
+/// The most chunks of a body that are written and hashed at a time.
+const CHUNKS_AT_ONCE: usize = 8;
 
 /// Returns the number in a header, if there is one.
 pub fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
@@ -28,9 +32,21 @@ pub async fn write<E: std::error::Error + 'static>(
     }
     files.demand_room(declared).map_err(UploadError::Disk)?;
     let draft = files.draft();
-    let file = tokio::fs::File::create(draft.path()).await.map_err(UploadError::Disk)?;
-    write_chunks(pieces, file, SHARED_FILE_BYTES_MAX, || UploadError::TooLarge.into()).await?;
-    blocking(move || Files::received(draft).map_err(UploadError::Disk)).await
+    let mut file = blocking(move || Receiving::new(draft)).await.map_err(UploadError::Disk)?;
+    let mut batches = core::pin::pin!(
+        pieces.map(|piece| piece.map_err(|error| body_error(&error))).ready_chunks(CHUNKS_AT_ONCE)
+    );
+    let mut bytes = 0;
+    while let Some(batch) = batches.next().await {
+        let batch: Vec<Bytes> = batch.into_iter().collect::<ApiResult<_>>()?;
+        bytes += batch.iter().map(|chunk| chunk.len() as u64).sum::<u64>();
+        if bytes > SHARED_FILE_BYTES_MAX {
+            return Err(UploadError::TooLarge.into());
+        }
+        let add = move || batch.iter().try_for_each(|chunk| file.add(chunk)).map(|()| file);
+        file = blocking(add).await.map_err(UploadError::Disk)?;
+    }
+    Ok(blocking(move || file.finish()).await.map_err(UploadError::Disk)?)
 }
 
 /// Streams chunks to a file, and returns the number of bytes. Fails with `too_many` if they exceed
