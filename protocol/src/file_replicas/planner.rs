@@ -303,6 +303,9 @@ impl Planner {
     /// refilled.
     pub fn step(&mut self, now: Timestamp, is_complete: impl Fn(&AgencyId) -> bool) -> Vec<Action> {
         self.now = now;
+        for key in self.changed.clone() {
+            self.note_age(&key);
+        }
         self.rebalance();
         self.delete_unlisted(&is_complete);
         for key in core::mem::take(&mut self.changed) {

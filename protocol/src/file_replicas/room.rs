@@ -54,7 +54,7 @@ pub(super) const fn cost(bytes: u64) -> u64 {
 }
 
 /// The space that a node has promised.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Room {
     bytes: u64,
     used: u64,
@@ -113,7 +113,17 @@ impl Room {
         }
     }
 
-    fn take(&mut self, role: Role, agency: &AgencyId, bytes: u64) {
+    /// Returns the sum of the bytes by which a replica would exceed the share, the pool and the room.
+    pub(super) fn lacking(&self, agency: &AgencyId, bytes: u64) -> u64 {
+        let shares = &self.replicas;
+        let own = shares.used_by(agency) + cost(bytes);
+        own.saturating_sub(shares.share)
+            + shares.pool_used_with(agency, own).saturating_sub(shares.pool)
+            + (self.used + cost(bytes)).saturating_sub(self.bytes)
+    }
+
+    /// Takes the space for a copy without a check.
+    pub(super) fn take(&mut self, role: Role, agency: &AgencyId, bytes: u64) {
         self.used += cost(bytes);
         if let Some(shares) = self.shares(role) {
             shares.set(agency, shares.used_by(agency) + cost(bytes));
@@ -130,7 +140,7 @@ impl Room {
 }
 
 /// One part of the room.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Shares {
     /// The space that is reserved for each agency.
     reserved: u64,

@@ -5,6 +5,8 @@
 //! wanted. A download starts only if the copies on the disk leave space for it, in the room
 //! and in its agency's share.
 
+mod earlier;
+
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,6 +103,8 @@ pub(super) struct Copies {
     set_aside: BTreeMap<FileKey, LocalCopy>,
     /// The copies without a listing, which are deleted once that is known to be a removal.
     unlisted: BTreeSet<FileKey>,
+    /// The copies of earlier editions, each with the time at which a newer one was listed.
+    earlier: BTreeMap<FileKey, Timestamp>,
     paused_until: Timestamp,
     /// Whether a copy was refused for lack of room since the last sweep.
     has_refused: bool,
@@ -120,6 +124,7 @@ impl Copies {
             displacing: BTreeSet::new(),
             set_aside: BTreeMap::new(),
             unlisted: BTreeSet::new(),
+            earlier: BTreeMap::new(),
             paused_until: Timestamp::default(),
             has_refused: false,
         }
@@ -180,6 +185,7 @@ impl Copies {
     /// Removes a copy and frees its space.
     fn forget(&mut self, key: &FileKey) {
         self.unlisted.remove(key);
+        self.earlier.remove(key);
         if let Some(copy) = self.remove(key).filter(|copy| copy.state != State::Leaving) {
             self.room.release(copy.role, &key.agency, copy.bytes);
         }
@@ -219,7 +225,8 @@ impl Planner {
         let Some(role) = self.allowed_role(key, listing, Role::Replica) else {
             return Some(Reply::Declined);
         };
-        match self.copies.room.check(role, &key.agency, listing.bytes) {
+        let fits = self.copies.room.check(role, &key.agency, listing.bytes);
+        match fits.or_else(|no_room| self.displaced_by(key, listing).map(drop).ok_or(no_room)) {
             Ok(()) => (self.copies.paused_until > self.now).then_some(Reply::Full),
             Err(NoRoom::Full) => Some(Reply::Full),
             Err(NoRoom::OverShare) => Some(Reply::OverShare),
@@ -249,6 +256,11 @@ impl Planner {
             return Ok(());
         }
         let role = self.allowed_role(key, listing, role).ok_or(NoRoom::Full)?;
+        if role == Role::Replica
+            && self.copies.room.check(role, &key.agency, listing.bytes).is_err()
+        {
+            self.displace_for(key, listing);
+        }
         let admitted = self.copies.room.admit(role, &key.agency, listing.bytes);
         // A pin displaces other copies, which the next division of the room decides.
         if admitted.is_err() && role == Role::Pinned {
@@ -260,6 +272,7 @@ impl Planner {
         // Small copies wait for the replicas that are needed.
         let at = if role == Role::SmallCopy { self.now } else { Timestamp::default() };
         self.copies.insert(*key, LocalCopy::new(listing.bytes, role, State::Wanted(at)));
+        self.note_age(key);
         Ok(())
     }
 
@@ -410,8 +423,8 @@ impl Planner {
     }
 
     /// Divides the room again if the rules or the number of agencies have changed. Pins come first,
-    /// then stored copies, then the downloads that are due first. A stored copy that no longer fits
-    /// becomes leaving.
+    /// then newest editions, then stored copies, then the downloads that are due first. A stored copy
+    /// that no longer fits becomes leaving.
     pub(super) fn rebalance(&mut self) {
         let offering = self.offers.len() - usize::from(self.offers.get(&self.own).is_some());
         let agencies = offering.max(self.listings.publishers(&self.own));
@@ -432,8 +445,9 @@ impl Planner {
         let mut all = Vec::new();
         for (key, copy) in self.copies.iter() {
             let listing = self.listings.get(key);
+            let is_earlier = listing.as_ref().is_some_and(|listing| !listing.is_newest);
             let role = listing.map_or(Some(copy.role), |it| self.allowed_role(key, &it, copy.role));
-            let is_later = (role != Some(Role::Pinned), !copy.is_stored());
+            let is_later = (role != Some(Role::Pinned), is_earlier, !copy.is_stored());
             let due = if let State::Wanted(at) = copy.state { Some(at) } else { None };
             all.push((is_later, role, due, copy.state == State::Leaving, *key));
         }

@@ -26,7 +26,7 @@ pub(super) struct Listing {
     /// The first of `datasets`.
     pub(super) dataset: EntityId,
     pub(super) datasets: SmallVec<[EntityId; 2]>,
-    is_newest: bool,
+    pub(super) is_newest: bool,
 }
 
 impl Listing {

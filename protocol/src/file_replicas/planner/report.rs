@@ -33,6 +33,13 @@ impl Planner {
         self.listings.keys_of(file)
     }
 
+    /// Returns whether a file is listed, but only as an earlier edition.
+    #[doc(hidden)]
+    pub fn is_earlier_edition(&self, file: &FileId) -> bool {
+        let listings = self.listings.keys_of(*file).filter_map(|key| self.listings.get(&key));
+        listings.map(|listing| listing.is_newest).max() == Some(false)
+    }
+
     /// Returns whether some agency shares a file that the operator has not excluded.
     pub fn may_serve(&self, file: &FileId) -> bool {
         self.listings.keys_of(*file).any(|key| {

@@ -516,3 +516,28 @@ fn files_beyond_an_agencys_limit_are_not_listed() {
     assert_eq!(listings.replace(agency(0), DATASET, &files, |_| false).len(), files.len() - 1);
     assert_eq!(listings.replace(agency(0), DATASET, &files, |_| true).len(), 1);
 }
+
+#[test]
+fn a_full_holder_gives_up_an_earlier_edition_only_while_its_publisher_has_it() {
+    for has_publisher in [true, false] {
+        let mut federation = Federation::new(2, false);
+        // One copy takes 16 KiB.
+        federation.members[1].planner.set_rules(rules(30_000));
+        federation.run(HOUR);
+        assert_eq!(federation.holders(), [1]);
+        federation.set_up(0, has_publisher);
+        federation.run(2 * DAY);
+
+        let earlier = ListedFile { file: federation.key.file, bytes: 5_000, is_newest: false };
+        let newest = ListedFile { file: FileId::from_bytes([1; 32]), is_newest: true, ..earlier };
+        let holder = &mut federation.members[1].planner;
+        holder.list(agency(0), DATASET, &[newest, earlier], federation.now);
+        let actions = holder.step(federation.now, |_| true);
+        assert!(actions.iter().all(|action| matches!(action, Action::Ask { .. })), "{actions:?}");
+        assert_eq!(
+            holder.copies().map(|copy| copy.is_leaving).collect::<Vec<_>>(),
+            [has_publisher]
+        );
+        assert_eq!(holder.usage().waiting, u64::from(has_publisher));
+    }
+}
