@@ -40,6 +40,7 @@ use crate::publish::storage::removal::former::FormerHolder;
 use crate::query::Index;
 use crate::tasks::{Tasks, spawn_blocking};
 
+mod compaction;
 mod confirmation;
 pub mod courier;
 pub mod exchange;
@@ -292,6 +293,7 @@ impl Replicas {
         tasks.spawn_cancellable("replica planner", runner::run(service()));
         tasks.spawn_cancellable("replica offer", offer::publish(service()));
         tasks.spawn_cancellable("replica scrubber", scrub::run(service()));
+        tasks.spawn_cancellable("edition compaction", compaction::run(service()));
         tasks.spawn_cancellable("removal confirmations", confirmation::collect(service()));
         tasks.spawn("removal list writer", confirmation::persist(service()));
         Ok(Self { shared })

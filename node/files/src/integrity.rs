@@ -12,6 +12,7 @@ use std::path::Path;
 
 use std::time::{Duration, Instant, SystemTime};
 
+use dela_os::stored_file::StoredFile;
 use dela_protocol::id::FileId;
 use parking_lot::Mutex;
 
@@ -109,7 +110,7 @@ impl Files {
 
     /// Returns the size of a file, or 0 if it is missing.
     pub fn length(&self, file: &FileId) -> u64 {
-        self.place(file).metadata().map_or(0, |metadata| metadata.len())
+        self.open_stored(file).map_or(0, |stored| stored.length())
     }
 
     /// Returns the number of bytes that are read to find the state of a file.
@@ -172,9 +173,7 @@ impl Files {
 
 /// Returns whether the file at `path` can be read and has this hash.
 pub fn has_hash(path: &Path, file: &FileId) -> bool {
-    let mut hasher = blake3::Hasher::new();
-    let read = File::open(path).and_then(|opened| hasher.update_reader(opened).map(drop));
-    read.is_ok() && FileId::from_bytes(*hasher.finalize().as_bytes()) == *file
+    StoredFile::open(path, file).and_then(|stored| stored.verify()).is_ok()
 }
 
 /// Returns whether the tables next to a file are complete. Reads all of them.

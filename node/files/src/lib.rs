@@ -9,19 +9,21 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, Read as _};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use dela_os::atomic_file::{unless_missing, with_suffix};
 use dela_os::disk::Disk;
+use dela_os::stored_file::StoredFile;
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::id::{FileId, Sha256};
-use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PieceQuestion};
+use dela_protocol::pieces::{self, Leaves, PieceQuestion};
 
 mod cached;
 mod checksums;
+mod compaction;
 mod contents;
 mod eviction;
 mod exports;
@@ -65,6 +67,8 @@ pub struct Files {
     drafts: Arc<AtomicU64>,
     table_cache: Arc<TableCache>,
     verdicts: Arc<Verdicts>,
+    /// Held while a file is replaced or removed, so that a compaction cannot bring it back.
+    replacing: Arc<parking_lot::Mutex<()>>,
     parsing: Parsing,
 }
 
@@ -165,9 +169,9 @@ impl Files {
                 fs::remove_file(entry.path())?;
             }
         }
-        let (drafts, table_cache, verdicts) = Default::default();
+        let (drafts, table_cache, verdicts, replacing) = Default::default();
         exports::clear(&folder)?;
-        Ok(Self { folder: Arc::new(folder), drafts, table_cache, verdicts, parsing })
+        Ok(Self { folder: Arc::new(folder), drafts, table_cache, verdicts, replacing, parsing })
     }
 
     /// Returns the folder that holds the files.
@@ -201,6 +205,7 @@ impl Files {
     pub fn keep(&self, received: &Received, tables: &Draft) -> io::Result<()> {
         let path = self.place(&received.file);
         File::open(tables.path())?.sync_all()?;
+        let _alone = self.replacing.lock();
         // Write the sidecars first, so that a stored file always has them.
         fs::rename(tables.path(), with_suffix(&path, TABLES))?;
         atomic_file::replace(&with_suffix(&path, PIECES), &received.leaves.bytes())?;
@@ -233,9 +238,7 @@ impl Files {
 
     /// Receives the file at `path` as if it had been uploaded, and leaves the original in place.
     pub fn receive_from(&self, path: &Path) -> io::Result<Received> {
-        let draft = self.draft();
-        link_or_copy(path, draft.path())?;
-        Self::received(draft)
+        Self::received(self.plain_copy(path)?)
     }
 
     /// Returns the result of reading a stored file: its tables in outline, and its findings.
@@ -247,7 +250,8 @@ impl Files {
         self.folder.join(file.to_string())
     }
 
-    /// Returns the path of a file, or `None` if it is not stored here.
+    /// Returns the path of a file, or `None` if it is not stored here. An earlier edition may be
+    /// compressed there, which [`Self::receive_from`] undoes.
     pub fn find(&self, file: &FileId) -> Option<PathBuf> {
         Some(self.place(file)).filter(|path| path.is_file())
     }
@@ -292,6 +296,7 @@ impl Files {
     /// Deletes these files, with their sidecars and exports.
     pub fn remove(&self, gone: &BTreeSet<FileId>) -> io::Result<()> {
         for file in gone {
+            let _alone = self.replacing.lock();
             self.table_cache.forget(file);
             self.verdicts.forget(file);
             let path = self.place(file);
@@ -326,11 +331,11 @@ pub fn contents_beside(path: &Path) -> io::Result<Contents> {
 }
 
 /// Returns the hash of a file and the hashes of its pieces.
-fn hash_pieces(file: &File) -> io::Result<(FileId, Leaves)> {
-    let (mut whole, mut leaves, mut piece) = (blake3::Hasher::new(), Leaves::default(), Vec::new());
-    for _ in 0..pieces::count(file.metadata()?.len()) {
-        piece.clear();
-        file.take(PIECE_BYTES).read_to_end(&mut piece)?;
+fn hash_pieces(file: &StoredFile) -> io::Result<(FileId, Leaves)> {
+    let mut whole = blake3::Hasher::new();
+    let mut leaves = Leaves::default();
+    for number in 0..pieces::count(file.length()) {
+        let piece = file.piece(number)?;
         whole.update(&piece);
         leaves.push(&piece);
     }

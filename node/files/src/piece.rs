@@ -3,13 +3,12 @@
 //! Invariant: a piece is verified against the file's hash before it is returned. That costs one
 //! piece of disk work, however large the file is.
 
-use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io;
 use std::time::Duration;
 
 use dela_os::atomic_file::read_prefix;
 use dela_protocol::id::FileId;
-use dela_protocol::pieces::{self, Leaves, PIECE_BYTES, PIECES_MAX, PieceQuestion};
+use dela_protocol::pieces::{self, Leaves, PIECES_MAX, PieceQuestion};
 
 use crate::{Condition, Files, PIECES, with_suffix};
 
@@ -40,7 +39,7 @@ impl Files {
     /// Returns the verified piece hashes of a file.
     pub(crate) fn leaves(&self, file: &FileId) -> io::Result<Leaves> {
         let path = self.place(file);
-        let length = path.metadata()?.len();
+        let length = self.open_stored(file)?.length();
         let stored = read_prefix(&with_suffix(&path, PIECES), PIECES_MAX * LEAF_BYTES + 1)?;
         Leaves::read(&stored, file, length).ok_or_else(|| self.mismatch(file))
     }
@@ -52,15 +51,13 @@ impl Files {
 
     fn read_piece(&self, file: &FileId, number: u32) -> io::Result<Option<Piece>> {
         let leaves = self.leaves(file)?;
-        let mut opened = File::open(self.place(file))?;
-        let length = opened.metadata()?.len();
-        if u64::from(number) >= pieces::count(length) {
+        let stored = self.open_stored(file)?;
+        if u64::from(number) >= pieces::count(stored.length()) {
             return Ok(None);
         }
-        let start = opened.seek(SeekFrom::Start(u64::from(number) * PIECE_BYTES))?;
-        let size = length.saturating_sub(start).min(PIECE_BYTES);
-        let mut bytes = Vec::with_capacity(usize::try_from(size).unwrap_or_default());
-        opened.take(PIECE_BYTES).read_to_end(&mut bytes)?;
+        let bytes = stored
+            .piece(number.into())
+            .map_err(|error| if is_damage(&error) { self.mismatch(file) } else { error })?;
         if leaves.has(usize::try_from(number).unwrap_or(usize::MAX), &bytes, file) {
             Ok(Some(Piece { leaves, bytes }))
         } else {

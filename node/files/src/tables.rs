@@ -117,7 +117,9 @@ impl Files {
         let table = self.open_table(tables.path(), file, key, index);
         let stored = with_suffix(&self.place(file), TABLES);
         File::open(tables.path())?.sync_all()?;
+        let alone = self.replacing.lock();
         fs::rename(tables.path(), &stored)?;
+        drop(alone);
         // The file may have been removed while it was parsed.
         if self.find(file).is_none() {
             self.remove(&[*file].into())?;

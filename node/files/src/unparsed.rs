@@ -41,7 +41,7 @@ impl Files {
     /// repaired where necessary, and the time is recorded.
     pub fn scrub(&self, file: &FileId) -> io::Result<bool> {
         let path = self.place(file);
-        let leaves = match File::open(&path).and_then(|opened| hash_pieces(&opened)) {
+        let leaves = match self.open_stored(file).and_then(|opened| hash_pieces(&opened)) {
             Ok((found, leaves)) if found == *file => leaves,
             Err(error) if !is_damage(&error) => return Err(error),
             Ok(_) | Err(_) => return Ok(false),

@@ -7,6 +7,8 @@ pub mod data_folder;
 pub mod disk;
 pub mod panics;
 pub mod state_file;
+#[doc(hidden)]
+pub mod stored_file;
 pub mod subprocess;
 pub mod transfer;
 

@@ -188,7 +188,7 @@ impl FileCache {
     pub fn intact_replica(&self, file: &FileId, bytes: u64) -> Option<PathBuf> {
         let replicas = self.replicas.as_ref()?;
         let path = replicas.find(file)?;
-        let has_size = path.metadata().is_ok_and(|metadata| metadata.len() == bytes);
+        let has_size = replicas.length(file) == bytes;
         (has_size && replicas.condition(file) == Condition::Intact).then_some(path)
     }
 

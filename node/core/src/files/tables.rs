@@ -105,8 +105,11 @@ impl TableReader {
                 StoredTable::Outdated => {}
                 current => return Ok(current),
             }
-            let (path, tables) = (files.find(&file).ok_or(io::ErrorKind::NotFound)?, files.draft());
-            let read = sandbox.contents_by(&path, (&name, &media_type), &how, tables.path()).await;
+            let stored = files.clone();
+            let plain = blocking(move || stored.plain(&file)).await?;
+            let tables = files.draft();
+            let read =
+                sandbox.contents_by(plain.path(), (&name, &media_type), &how, tables.path()).await;
             read.map_err(|error| io::Error::other(error.to_string()))?;
             blocking(move || files.replace_tables(&file, &tables, &key, index)).await
         };

@@ -5,7 +5,7 @@
 //! allowance.
 
 use std::io;
-use std::path::PathBuf;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -35,8 +35,8 @@ struct Unparsed {
     edition: Edition,
     how: Instructions,
     budget_bytes: u64,
-    /// Its path, if this node has it.
-    local: Option<PathBuf>,
+    /// Its bytes, if this node has them.
+    local: Option<Draft>,
     download: Draft,
     tables: Draft,
 }
@@ -71,7 +71,7 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
         return Ok(());
     };
     let is_remote = local.is_none();
-    let path = local.unwrap_or_else(|| download.path().to_owned());
+    let path = local.as_ref().unwrap_or(&download).path().to_owned();
     if is_remote {
         let key = FileKey { file: source.edition, agency: source.named.agency };
         let fetch = shared.cache.downloader().fetch_in_background(key, source.bytes, &path);
@@ -81,7 +81,7 @@ async fn read(shared: &Arc<Shared>, source: &Source) -> io::Result<()> {
     let parsed = shared.sandbox.contents_unasked(&path, kind, &how, tables.path()).await;
     let (source, parsed) = (source.clone(), parsed.map_err(|error| error.to_string()));
     let take = move |shared: &Shared| {
-        drop(download);
+        drop((local, download));
         if is_remote {
             shared.ledger().count_download(&source);
         }
@@ -139,7 +139,7 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
         how: instructions(index, named, &source.name, &edition).map_err(io::Error::other)?,
         edition,
         budget_bytes,
-        local,
+        local: local.map(|path| shared.cache.files().plain_copy(&path)).transpose()?,
         download: draft("download")?,
         tables: draft("tables")?,
     }))

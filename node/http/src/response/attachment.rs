@@ -2,11 +2,10 @@
 
 use axum::extract::Request;
 use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use dela_protocol::edition::is_bidi_control;
-use tower_http::services::ServeFile;
 
-use crate::error::{ApiError, ApiResult};
+use crate::error::ApiResult;
 use crate::response::{Accounted, set_header};
 use crate::url;
 
@@ -23,9 +22,8 @@ pub(crate) async fn send_private(
     name: &str,
     request: Request,
 ) -> ApiResult<Response> {
-    let mut served = ServeFile::new_with_mime(path, &mime_guess::mime::APPLICATION_OCTET_STREAM);
-    let served = served.try_call(request).await;
-    let mut response = served.map_err(|error| ApiError::internal(&error))?.into_response();
+    let media_type = mime_guess::mime::APPLICATION_OCTET_STREAM;
+    let mut response = Box::pin(super::stored_file::send(path, &media_type, request)).await?;
     set_header(&mut response, CONTENT_DISPOSITION, &attachment_disposition(name));
     set_header(&mut response, CACHE_CONTROL, "no-store");
     // It is streamed from the disk, so it does not count against the client's memory.

@@ -1,11 +1,12 @@
 //! The encodings of state, as far as they reveal damage.
 
-use std::fs::File;
+use std::io;
 use std::path::Path;
 
 use serde::de::IgnoredAny;
 
 use super::{BYTES_MAX, StateFileError, read_bytes, unseal};
+use crate::stored_file::{StoredFile, hash_in_name};
 
 /// How a file in the data folder is verified without knowing its type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,14 +61,17 @@ impl Encoding {
         if self.is_verified_in_memory() {
             return self.verify(&read_bytes(path, BYTES_MAX)?);
         }
-        let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+
         // The files beside an edition have other names, and are rebuilt from it.
-        let Some(expected) = blake3::Hash::from_hex(name).ok().filter(|_| self == Self::Hashed)
-        else {
+        let Some(expected) = hash_in_name(path).filter(|_| self == Self::Hashed) else {
             return Ok(());
         };
-        let hash = blake3::Hasher::new().update_reader(File::open(path)?)?.finalize();
-        if hash == expected { Ok(()) } else { Err(StateFileError::Damaged) }
+        match StoredFile::open(path, &expected).and_then(|stored| stored.verify()) {
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                Err(StateFileError::Damaged)
+            }
+            verified => Ok(verified?),
+        }
     }
 }
 

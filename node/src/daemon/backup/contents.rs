@@ -5,12 +5,13 @@ use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Seek as _, Write};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use dela_core::config;
 use dela_core::ops::backup::{self as receipts, BackupReceipt};
 use dela_os::atomic_file::{self, unless_missing};
 use dela_os::data_folder;
+use dela_os::stored_file::{StoredFile, hash_in_name};
 use dela_protocol::id::FileId;
 
 use super::archive::{self, ArchiveWriter};
@@ -73,11 +74,12 @@ impl BackupContents<'_> {
                 archive.add_file(name, file)?;
             }
         }
+        let mut compressed = BTreeSet::new();
         for item in &self.snapshot.items {
-            self.write_item(&mut archive, item)?;
+            self.write_item(&mut archive, item, &mut compressed)?;
         }
         // These come last, so that they replace damaged files of the same name.
-        let mut warnings = self.rescue_editions(&mut archive)?;
+        let mut warnings = self.rescue_editions(&mut archive, &compressed)?;
         warnings += &self.rescue_state(&mut archive)?;
         if self.snapshot.private_editions > 0 {
             let _ = writeln!(
@@ -90,23 +92,39 @@ impl BackupContents<'_> {
         Ok((archive.finish()?, warnings))
     }
 
-    fn write_item<W: Write>(&self, archive: &mut ArchiveWriter<W>, item: &Item) -> io::Result<()> {
+    /// Writes an item, and adds its name to `compressed` if it is an intact, compressed edition.
+    fn write_item<W: Write>(
+        &self,
+        archive: &mut ArchiveWriter<W>,
+        item: &Item,
+        compressed: &mut BTreeSet<PathBuf>,
+    ) -> io::Result<()> {
         let Item { name, metadata, content } = item;
-        match content {
-            Content::Folder => archive.add_folder(name, metadata),
+        let file = match content {
+            Content::Folder => return archive.add_folder(name, metadata),
             Content::Read(bytes) => {
-                archive.add_copy(name, metadata, bytes.as_slice(), bytes.len() as u64)
+                return archive.add_copy(name, metadata, bytes.as_slice(), bytes.len() as u64);
             }
-            Content::Open(file) => archive.add_file(name, file),
-            Content::Closed => match unless_missing(File::open(self.data.join(name)))? {
-                Some(file) => archive.add_file(name, &file),
-                None => Ok(()),
-            },
+            Content::Open(file) => Some(file.try_clone()?),
+            Content::Closed => unless_missing(File::open(self.data.join(name)))?,
+        };
+        let Some(file) = file else { return Ok(()) };
+        archive.add_file(name, &file)?;
+        if let Some(Ok(stored)) = hash_in_name(name).map(|hash| StoredFile::new(file, &hash))
+            && stored.is_compressed()
+            && stored.verify().is_ok()
+        {
+            compressed.insert(name.clone());
         }
+        Ok(())
     }
 
     /// Adds the earlier backup's copies of the editions that the archive has no intact bytes of.
-    fn rescue_editions<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
+    fn rescue_editions<W: Write>(
+        &self,
+        archive: &mut ArchiveWriter<W>,
+        compressed: &BTreeSet<PathBuf>,
+    ) -> io::Result<String> {
         let mut intact = BTreeSet::new();
         let mut unshared = BTreeMap::new();
         for name in &self.snapshot.missing {
@@ -115,9 +133,10 @@ impl BackupContents<'_> {
         for (name, hash) in &archive.hashes {
             let named = hash_in_name(name);
             let is_in_trash = name.starts_with(data_folder::TRASH);
-            if named == Some(*hash) && (is_in_trash || name.starts_with(data_folder::FILES)) {
-                intact.insert(*hash);
-            } else if is_in_trash || (name.starts_with(data_folder::HELD) && named != Some(*hash)) {
+            let is_intact = named == Some(*hash) || compressed.contains(name);
+            if is_intact && (is_in_trash || name.starts_with(data_folder::FILES)) {
+                intact.extend(named);
+            } else if is_in_trash || (name.starts_with(data_folder::HELD) && !is_intact) {
                 unshared.extend(named.map(|named| (named, name.display().to_string())));
             }
         }
@@ -171,10 +190,6 @@ impl BackupContents<'_> {
         }
         Ok(warnings)
     }
-}
-
-fn hash_in_name(path: &Path) -> Option<FileId> {
-    path.file_name()?.to_str()?.parse().ok()
 }
 
 /// Opens an empty draft, unless another backup is writing it.

@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use dela_os::atomic_file::unless_missing;
 use dela_protocol::edition::Edition;
 use dela_protocol::file_replicas::FileKey;
 use dela_protocol::id::FileId;
@@ -131,19 +132,20 @@ impl FileCache {
         }
         let (files, index) = (self.files.clone(), self.index.clone());
         let (wanted_name, wanted) = (name.to_owned(), edition.clone());
-        let (how, path) = blocking(move || {
+        let (how, plain) = blocking(move || {
             files.mark_used(&file);
             files.make_room_for_tables(&file, bytes)?;
             let how = instructions(&index, named, &wanted_name, &wanted);
-            Ok((how.map_err(io::Error::other)?, files.find(&file)))
+            Ok((how.map_err(io::Error::other)?, unless_missing(files.plain(&file))?))
         })
         .await?;
-        let Some(path) = path else { return Err(self.why_gone(named, &file)) };
+        let Some(plain) = plain else { return Err(self.why_gone(named, &file)) };
         let (kind, tables) = ((name, edition.media_type.as_str()), self.files.draft());
-        let read = self.readers.contents_by(&path, kind, &how, tables.path()).await;
+        let read = self.readers.contents_by(plain.path(), kind, &how, tables.path()).await;
         read.map_err(|error| io::Error::other(error.to_string()))?;
         let files = self.files.clone();
         let stored = blocking(move || {
+            drop(plain);
             files.replace_tables(&file, &tables, &how.key(), 0)?;
             files.shrink_to_budget(&file)
         });

@@ -187,6 +187,7 @@ impl Publisher {
         edition: &Edition,
     ) -> Result<(), PublishError> {
         stored.keep_confirmed(&self.signed_schemas(dataset, name, &edition.file)?);
+        self.restore_tables(dataset, name, edition)?;
         if let Some(profile) = self.shared_profile(edition) {
             // The edition may have been a correction.
             stored.contract.forget_personal_data();

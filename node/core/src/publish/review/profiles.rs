@@ -1,19 +1,24 @@
 //! Measures new and shared editions for their contracts.
 
-use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io;
 use std::path::Path;
 
-use dela_files::{Contents, StoredTable};
+use dela_files::{Condition, Contents, StoredTable};
+use dela_os::stored_file::StoredFile;
 use dela_protocol::edition::Edition;
+use dela_protocol::id::EntityId;
+use dela_protocol::pieces::PIECE_BYTES;
 use dela_tables::TableFile;
 use dela_tables::contract::Profile;
 use dela_tables::limits::COLUMNS_MAX;
+use tokio::runtime::Handle;
 
-use crate::publish::{Publisher, ReadFile};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::instructions;
+use crate::publish::{PublishError, Publisher, ReadFile};
 
 /// Enough of a file's end to tell text from compressed bytes.
-const ENDING_BYTES: u64 = 256;
+const ENDING_BYTES: usize = 256;
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1000;
 
@@ -26,6 +31,24 @@ impl ReadFile {
 }
 
 impl Publisher {
+    /// Parses an earlier edition again if its tables were dropped. It must run on a blocking thread.
+    pub(super) fn restore_tables(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        edition: &Edition,
+    ) -> Result<(), PublishError> {
+        if self.files.has_dropped_tables(&edition.file)
+            && self.files.condition(&edition.file) == Condition::Intact
+        {
+            let named = DatasetRef { agency: self.index.own(), dataset };
+            let how = instructions(&self.index, named, name, edition)?;
+            let runtime = Handle::try_current().map_err(io::Error::other)?;
+            runtime.block_on(self.tables().read_again(&self.files, (name, edition), how, 0))?;
+        }
+        Ok(())
+    }
+
     /// Returns `None` if the edition or its tables are missing, outdated or damaged. The check of the
     /// agency's files reports and repairs those.
     pub(super) fn shared_profile(&self, edition: &Edition) -> Option<Profile> {
@@ -54,10 +77,10 @@ fn measure(
         columns += next.fields().len();
         tables.push(next);
     }
-    let mut file = File::open(path)?;
-    file.seek(SeekFrom::Start(edition.bytes.saturating_sub(ENDING_BYTES)))?;
-    let mut ending = Vec::new();
-    file.take(ENDING_BYTES).read_to_end(&mut ending)?;
+    let file = StoredFile::open(path, &edition.file)?;
+    let piece = edition.bytes.saturating_sub(ENDING_BYTES as u64) / PIECE_BYTES;
+    let mut ending = [file.piece(piece)?, file.piece(piece + 1)?].concat();
+    ending.drain(..ending.len().saturating_sub(ENDING_BYTES));
     let day = (edition.issued_at.as_millis() / DAY_MILLIS).cast_signed();
     Profile::measure(&tables, &contents.findings, &ending, day).map_err(io::Error::other)
 }

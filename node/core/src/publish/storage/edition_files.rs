@@ -6,6 +6,7 @@
 use std::io;
 
 use dela_files::{Condition, Files, Instructions, StoredTable};
+use dela_os::atomic_file::unless_missing;
 use dela_protocol::edition::Edition;
 use dela_protocol::id::EntityId;
 use dela_tables::{Refusal, TableFile};
@@ -194,13 +195,13 @@ impl EditionFiles {
                 return Ok(None);
             }
             copies.make_room_for_tables(&file, bytes)?;
-            Ok(Some((stored.find(&file).ok_or(CacheError::Coming)?, copies, key)))
+            Ok(Some((unless_missing(stored.plain(&file))?.ok_or(CacheError::Coming)?, copies, key)))
         });
-        let Some((path, copies, key)) = unparsed.await? else { return Ok(true) };
+        let Some((plain, copies, key)) = unparsed.await? else { return Ok(true) };
         let kind = (name.as_str(), edition.media_type.as_str());
         let tables = files.draft();
         let parsed =
-            self.publisher.readers().contents_unasked(&path, kind, how, tables.path()).await;
+            self.publisher.readers().contents_unasked(plain.path(), kind, how, tables.path()).await;
         if parsed.map_err(io::Error::other)?.is_none() {
             return Ok(false);
         }

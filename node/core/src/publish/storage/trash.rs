@@ -262,7 +262,9 @@ impl Publisher {
         let mut all = Vec::new();
         for hash in &entry.editions {
             let path = entry.path(hash);
-            if !path.exists() {
+            let checked = path.clone();
+            let edition = *hash;
+            if !blocking(move || Ok(has_hash(&checked, &edition))).await? {
                 return Err(TrashError::Damaged(path));
             }
             let received = self.blocking(move |this| Ok(this.files.receive_from(&path)?)).await?;

@@ -5,17 +5,17 @@ use std::path::PathBuf;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use dela_core::files::cache::{CacheError, FileCache};
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_files::Condition;
 use mime_guess::mime::APPLICATION_OCTET_STREAM;
-use tower_http::services::ServeFile;
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::request::blocking;
 use crate::response::range::Selection;
+use crate::response::stored_file;
 
 impl App {
     /// Responds with an edition or a range of it. Another agency's file is not parsed for this,
@@ -43,8 +43,7 @@ impl App {
             self.shelf(shared).await?.find(&edition.file)
         };
         let path = path.ok_or_else(ApiError::file_removed)?;
-        let served = ServeFile::new_with_mime(path, &media_type).try_call(request).await;
-        Ok(served.map_err(|error| ApiError::internal(&error))?.into_response())
+        Box::pin(stored_file::send(&path, &media_type, request)).await
     }
 
     /// Returns the path of an intact copy of another agency's file, if this node has one.

@@ -46,12 +46,15 @@ pub(super) async fn record_if_closed(
     let empty = visit.files.draft();
     drop(File::create(empty.path())?);
     let last = visit.entry.ours.iter().find_map(|file| visit.files.find(file));
+    let files = visit.files.clone();
+    let last = crate::tasks::blocking(move || last.map(|path| files.plain_copy(&path)).transpose())
+        .await?;
     let wanted = &visit.entry.wanted;
     let mut ids = wanted.identifiers.clone();
     ids.push(route.table_name());
     let mut search = Search {
         client,
-        last_file: last.as_deref().unwrap_or(empty.path()),
+        last_file: last.as_ref().unwrap_or(&empty).path(),
         hints: TableHints { title: wanted.title.clone(), ids },
         language: route.language(),
         best: None,

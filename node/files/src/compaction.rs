@@ -1,0 +1,211 @@
+//! Makes an earlier edition small: drops its stored tables, and compresses its bytes.
+//!
+//! Invariant: the compressed form replaces the original in one rename, after it has been synced, read
+//! back and verified. A crash or a full disk before that leaves only a draft.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use dela_os::atomic_file::{self, unless_missing};
+use dela_os::disk::Disk;
+use dela_os::stored_file::{StoredFile, hash_in_name};
+use dela_protocol::id::FileId;
+
+use crate::{Draft, Files, TABLES, is_damage, link_or_copy, with_suffix};
+
+/// A smaller file takes only a few blocks of the disk.
+const BYTES_MIN: u64 = 16 * 1024;
+/// The key of tables of which only the header is left. No instructions have it, so the next query
+/// parses the file again.
+const DROPPED: &str = "dropped";
+
+#[doc(hidden)]
+impl Files {
+    /// Opens a stored file.
+    pub fn open_stored(&self, file: &FileId) -> io::Result<StoredFile> {
+        StoredFile::open(&self.place(file), file)
+    }
+
+    /// Returns a temporary file with the plain bytes of the stored file at `path`. It is a hard
+    /// link, unless that file is compressed.
+    pub fn plain_copy(&self, path: &Path) -> io::Result<Draft> {
+        let link = self.draft();
+        link_or_copy(path, link.path())?;
+        let stored = hash_in_name(path).map(|hash| StoredFile::open(link.path(), &hash));
+        let Some(stored) = stored.transpose()?.filter(StoredFile::is_compressed) else {
+            return Ok(link);
+        };
+        self.demand_room(stored.length() / 2)?;
+        let plain = self.draft();
+        stored.copy_to(&mut File::create(plain.path())?).map(|()| plain)
+    }
+
+    /// Like [`Self::plain_copy`], for a file in this folder.
+    pub fn plain(&self, file: &FileId) -> io::Result<Draft> {
+        self.plain_copy(&self.place(file))
+    }
+
+    /// Drops a file's tables and compresses it, as far as that saves space and the disk has room.
+    /// A damaged file is reported and left as it is.
+    pub fn compact(&self, file: &FileId, is_stopping: &dyn Fn() -> bool) -> io::Result<()> {
+        let compacted = self.open_stored(file).and_then(|stored| {
+            if stored.length() < BYTES_MIN {
+                return Ok(());
+            }
+            self.drop_tables(file)?;
+            if stored.is_compressed() || !Disk::of(&self.folder).takes(stored.length() / 3) {
+                return Ok(());
+            }
+            self.compress(file, &stored, is_stopping)
+        });
+        match compacted {
+            Err(error) if is_damage(&error) => {
+                self.verdicts.forget(file);
+                // If the original is intact, the fault is in what the disk has written.
+                if self.condition(file) == crate::Condition::Intact { Err(error) } else { Ok(()) }
+            }
+            other => other,
+        }
+    }
+
+    /// Returns whether [`Self::compact`] has dropped a file's tables.
+    pub fn has_dropped_tables(&self, file: &FileId) -> bool {
+        self.contents(file).is_ok_and(|contents| contents.key == DROPPED)
+    }
+
+    /// Keeps only the header, which has the privacy findings and the schema.
+    fn drop_tables(&self, file: &FileId) -> io::Result<()> {
+        let _alone = self.replacing.lock();
+        let contents = unless_missing(self.contents(file))?;
+        let Some(mut contents) =
+            contents.filter(|read| read.key != DROPPED && !read.lengths.is_empty())
+        else {
+            return Ok(());
+        };
+        DROPPED.clone_into(&mut contents.key);
+        let mut header = Vec::new();
+        contents.write(&[], &mut header)?;
+        atomic_file::replace(&with_suffix(&self.place(file), TABLES), &header)?;
+        self.table_cache.forget(file);
+        Ok(())
+    }
+
+    fn compress(
+        &self,
+        file: &FileId,
+        stored: &StoredFile,
+        is_stopping: &dyn Fn() -> bool,
+    ) -> io::Result<()> {
+        let place = self.place(file);
+        let original = stored.file().metadata()?;
+        let is_in_place = || place.metadata().is_ok_and(|now| now.ino() == original.ino());
+        let draft = self.draft();
+        let out = File::create(draft.path())?;
+        if !stored.compress_to(&out, &|| !is_stopping() && is_in_place())? {
+            return Ok(());
+        }
+        out.set_modified(original.modified()?)?;
+        out.sync_all()?;
+        StoredFile::open(draft.path(), file)?.verify()?;
+
+        let _alone = self.replacing.lock();
+        if is_in_place() {
+            fs::rename(draft.path(), &place)?;
+        }
+        atomic_file::sync_folder(&self.folder)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::os::unix::fs::FileExt as _;
+
+    use super::*;
+    use crate::{Condition, Contents, StoredTable};
+
+    fn ledger() -> Vec<u8> {
+        (0..100_000)
+            .flat_map(|row| format!("{row};Provby kommun;{}\n", row % 977).into_bytes())
+            .collect()
+    }
+
+    fn store(content: &[u8]) -> (tempfile::TempDir, Files, FileId) {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::own(folder.path()).unwrap();
+        let [draft, tables] = [files.draft(), files.draft()];
+        fs::write(draft.path(), content).unwrap();
+        let contents = Contents { lengths: vec![content.len() as u64], ..Contents::default() };
+        contents.write(&[content.to_vec()], &mut File::create(tables.path()).unwrap()).unwrap();
+        let received = Files::received(draft).unwrap();
+        files.keep(&received, &tables).unwrap();
+        (folder, files, received.file)
+    }
+
+    #[test]
+    fn a_compacted_file_has_the_same_bytes_pieces_and_hash() {
+        let content = ledger();
+        let (_folder, files, file) = store(&content);
+        files.compact(&file, &|| false).unwrap();
+
+        assert!(files.bytes_of(&file) < content.len() as u64 / 4);
+        assert_eq!(files.length(&file), content.len() as u64);
+        assert_eq!(files.condition(&file), Condition::Intact);
+        assert!(files.scrub(&file).unwrap());
+        for (number, piece) in (0..).zip(content.chunks(1 << 20)) {
+            assert!(files.piece(&file, number).unwrap().unwrap().bytes == piece);
+        }
+        assert_eq!(files.receive_from(&files.place(&file)).unwrap().file, file);
+        assert!(matches!(files.table(&file, "", 0).unwrap(), StoredTable::Outdated));
+
+        // The compressed form can itself be shared.
+        let packed = fs::read(files.place(&file)).unwrap();
+        let (_folder, files, file) = store(&packed);
+        assert!(fs::read(files.plain(&file).unwrap().path()).unwrap() == packed);
+    }
+
+    #[test]
+    fn a_stop_or_a_removal_during_the_compression_leaves_nothing_behind() {
+        let content = ledger();
+        let (_folder, files, file) = store(&content);
+        let names = || fs::read_dir(files.folder()).unwrap().count();
+        let has_begun = Cell::new(false);
+        files.compact(&file, &|| has_begun.replace(true)).unwrap();
+        assert!(fs::read(files.place(&file)).unwrap() == content);
+        assert_eq!(names(), 3);
+
+        files.compact(&file, &|| files.remove(&[file].into()).is_err()).unwrap();
+        assert_eq!(names(), 0);
+    }
+
+    #[test]
+    fn a_damaged_original_is_not_replaced() {
+        let (_folder, files, file) = store(&ledger());
+        File::options()
+            .write(true)
+            .open(files.place(&file))
+            .unwrap()
+            .write_all_at(b"x", 9)
+            .unwrap();
+        files.compact(&file, &|| false).unwrap();
+        assert!(!files.open_stored(&file).unwrap().is_compressed());
+        assert_eq!(files.condition(&file), Condition::Damaged);
+    }
+
+    #[test]
+    fn damage_to_a_compressed_file_is_found() {
+        let (_folder, files, file) = store(&ledger());
+        files.compact(&file, &|| false).unwrap();
+        let intact = fs::read(files.place(&file)).unwrap();
+        for position in (8..84).chain([intact.len() / 2, intact.len() - 1]) {
+            let mut changed = intact.clone();
+            changed[position] ^= 0x80;
+            for damaged in [&changed, &intact[..position]] {
+                fs::write(files.place(&file), damaged).unwrap();
+                assert!(!files.scrub(&file).unwrap(), "byte {position}");
+            }
+        }
+    }
+}

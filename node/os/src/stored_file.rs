@@ -1,0 +1,150 @@
+//! Reads a file that is stored under its hash, whether it is plain or compressed.
+//!
+//! A compressed file has one Zstandard frame for each piece, so any range can be read alone. A
+//! skippable frame comes first, with a signature, the hash, the plain length and the end of each
+//! frame. Numbers are little-endian. `zstd -d` restores the plain file.
+//!
+//! Invariant: no upload is mistaken for a compressed file, because no file contains its own hash.
+
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::unix::fs::FileExt as _;
+use std::path::Path;
+
+use dela_protocol::id::FileId;
+use dela_protocol::pieces::{PIECE_BYTES, PIECES_MAX};
+
+/// The magic number of a skippable frame. Its length follows in four bytes.
+const SKIPPABLE: [u8; 4] = 0x184d_2a5d_u32.to_le_bytes();
+const SIGNATURE: &[u8; 8] = b"dela z 1";
+/// The positions of the signature and the hash, of the plain length, and of the frames' ends.
+const SIGNATURE_AT: u64 = 8;
+const LENGTH_AT: u64 = 48;
+const ENDS_AT: u64 = 56;
+/// This level compresses about 50 MB a second. Higher ones gain little on tables.
+const LEVEL: i32 = 9;
+
+fn damaged() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "the stored file is damaged")
+}
+
+fn read_at(file: &File, offset: u64, length: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; usize::try_from(length).map_err(io::Error::other)?];
+    match file.read_exact_at(&mut bytes, offset) {
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(damaged()),
+        result => result.map(|()| bytes),
+    }
+}
+
+fn number_at(file: &File, offset: u64) -> io::Result<u64> {
+    read_at(file, offset, 8)?.try_into().map(u64::from_le_bytes).map_err(|_| damaged())
+}
+
+/// Returns the hash that a file is named by.
+pub fn hash_in_name(path: &Path) -> Option<FileId> {
+    path.file_name()?.to_str()?.parse().ok()
+}
+
+/// An open file. It stays readable if it is compressed or removed meanwhile.
+#[derive(Debug)]
+pub struct StoredFile {
+    file: File,
+    hash: FileId,
+    length: u64,
+    is_compressed: bool,
+}
+
+impl StoredFile {
+    /// Opens a file whose content should have this hash.
+    pub fn open(path: &Path, hash: &FileId) -> io::Result<Self> {
+        Self::new(File::open(path)?, hash)
+    }
+
+    /// Like [`Self::open`], for an open file.
+    pub fn new(file: File, hash: &FileId) -> io::Result<Self> {
+        let stored_bytes = file.metadata()?.len();
+        let is_compressed = stored_bytes >= ENDS_AT
+            && read_at(&file, SIGNATURE_AT, LENGTH_AT - SIGNATURE_AT)?.strip_prefix(SIGNATURE)
+                == Some(hash.as_bytes());
+        let length = if is_compressed { number_at(&file, LENGTH_AT)? } else { stored_bytes };
+        if is_compressed && length > PIECES_MAX * PIECE_BYTES {
+            return Err(damaged());
+        }
+        Ok(Self { file, hash: *hash, length, is_compressed })
+    }
+
+    /// Returns the file as it is stored.
+    pub const fn file(&self) -> &File {
+        &self.file
+    }
+
+    /// Returns the length of its plain content.
+    pub const fn length(&self) -> u64 {
+        self.length
+    }
+
+    /// Returns whether it is compressed.
+    pub const fn is_compressed(&self) -> bool {
+        self.is_compressed
+    }
+
+    const fn pieces(&self) -> u64 {
+        self.length.div_ceil(PIECE_BYTES)
+    }
+
+    /// Returns the plain bytes of a piece, or none beyond the end.
+    pub fn piece(&self, number: u64) -> io::Result<Vec<u8>> {
+        let offset = number.saturating_mul(PIECE_BYTES);
+        let length = self.length.saturating_sub(offset).min(PIECE_BYTES);
+        if !self.is_compressed || length == 0 {
+            return read_at(&self.file, offset, length);
+        }
+        let end_of = |frame: u64| number_at(&self.file, ENDS_AT + 8 * frame);
+        let start = number.checked_sub(1).map_or(Ok(ENDS_AT + 8 * self.pieces()), end_of)?;
+        let end = end_of(number)?;
+        if start > end || end - start > 2 * PIECE_BYTES || end > self.file.metadata()?.len() {
+            return Err(damaged());
+        }
+        let frame = read_at(&self.file, start, end - start)?;
+        let plain =
+            zstd::bulk::decompress(&frame, usize::try_from(length).map_err(io::Error::other)?);
+        plain.ok().filter(|plain| plain.len() as u64 == length).ok_or_else(damaged)
+    }
+
+    /// Writes its plain content.
+    pub fn copy_to(&self, out: &mut dyn Write) -> io::Result<()> {
+        (0..self.pieces()).try_for_each(|number| out.write_all(&self.piece(number)?))
+    }
+
+    /// Reads all of it, and fails with `InvalidData` unless it has its hash.
+    pub fn verify(&self) -> io::Result<()> {
+        let mut hasher = blake3::Hasher::new();
+        self.copy_to(&mut hasher)?;
+        if hasher.finalize() == *self.hash.as_bytes() { Ok(()) } else { Err(damaged()) }
+    }
+
+    /// Writes its compressed form, and asks `goes_on` before each piece. Returns false if that says
+    /// no, or as soon as the compression saves less than a tenth.
+    pub fn compress_to(&self, out: &File, goes_on: &dyn Fn() -> bool) -> io::Result<bool> {
+        let mut compressor = zstd::bulk::Compressor::new(LEVEL)?;
+        compressor.include_checksum(true)?;
+        let mut end = ENDS_AT + 8 * self.pieces();
+        let skipped = u32::try_from(end - SIGNATURE_AT).map_err(io::Error::other)?.to_le_bytes();
+        let mut head =
+            [&SKIPPABLE[..], &skipped, SIGNATURE, self.hash.as_bytes(), &self.length.to_le_bytes()]
+                .concat();
+        for number in 0..self.pieces() {
+            if !goes_on() {
+                return Ok(false);
+            }
+            let frame = compressor.compress(&self.piece(number)?)?;
+            out.write_all_at(&frame, end)?;
+            end += frame.len() as u64;
+            head.extend(end.to_le_bytes());
+            if end > self.length.min((number + 1) * PIECE_BYTES) / 10 * 9 {
+                return Ok(false);
+            }
+        }
+        out.write_all_at(&head, 0).map(|()| true)
+    }
+}
