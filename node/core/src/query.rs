@@ -123,6 +123,8 @@ pub struct Index {
 struct Caches {
     topology: OnceLock<watch::Receiver<Arc<dela_p2p::Topology>>>,
     lacks_acts: watch::Sender<bool>,
+    /// The time of the last search that could find values in tables.
+    values_sought_at: Mutex<Option<std::time::Instant>>,
     progress: Mutex<IndexingProgress>,
     arrivals: Mutex<gaps::Arrivals>,
     latest_changes: Mutex<feed::LatestChanges>,

@@ -84,6 +84,11 @@ impl Shared {
     }
 }
 
+/// Returns whether the node only makes outbound connections. It then downloads less.
+fn is_leaf(index: &Index) -> bool {
+    index.topology().is_hub == Some(false)
+}
+
 /// Starts the service for a data folder, whose agency's files are `own`. If the settings turn it
 /// off, the stored values are deleted instead.
 pub fn start(

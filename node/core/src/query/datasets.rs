@@ -130,6 +130,13 @@ impl Index {
         self.search_with_values(request).map(|(page, _)| page)
     }
 
+    /// Returns the time of the last search for values, for reading or updating.
+    pub(crate) fn values_sought_at(
+        &self,
+    ) -> parking_lot::MutexGuard<'_, Option<std::time::Instant>> {
+        self.caches.values_sought_at.lock()
+    }
+
     /// Like [`Self::search`], and also returns the matching values in the search index.
     pub(crate) fn search_with_values(
         &self,

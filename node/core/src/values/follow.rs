@@ -13,6 +13,7 @@ use std::time::Duration;
 use dela_catalogue::language::words;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::limits::SMALL_FILE_BYTES_MAX;
 use dela_protocol::table_schema::FileSchemas;
 
 use super::Shared;
@@ -119,7 +120,7 @@ impl Follower {
                 let records = iris.map(|iri| EntityId::of(&agency, &iri)).chain([dataset]);
                 self.datasets.insert(dataset, (agency, records.collect()));
             }
-            shared.ledger().list(named, sources);
+            shared.ledger().list(named, &sources);
         }
         if self.seen.replace(revision).is_none() {
             shared.ledger().remove_unlisted(|dataset| self.datasets.contains_key(dataset));
@@ -150,11 +151,18 @@ impl Follower {
     }
 }
 
-/// Returns the newest editions of a dataset's servable files with tables, if they are known.
+/// Returns the editions of a dataset's servable files with tables, the newest first, if they are
+/// known. A small file is always read again, so it needs only the newest.
 fn sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
     let mut sources = Vec::new();
     for file in servable_editions(index, named)? {
-        if let Some(edition) = file.newest().filter(|edition| !edition.tables.is_empty()) {
+        let Some(newest) = file.newest().filter(|edition| !edition.tables.is_empty()) else {
+            continue;
+        };
+        let may_wait = newest.bytes > SMALL_FILE_BYTES_MAX
+            && named.agency != index.own()
+            && index.topology().is_hub != Some(true);
+        for edition in file.editions.iter().take(if may_wait { usize::MAX } else { 1 }) {
             let how = instructions(index, named, &file.name, edition).ok()?;
             let (name, key) = (file.name.clone(), how.key());
             sources.push(Source { named, name, edition: edition.file, bytes: edition.bytes, key });

@@ -1,9 +1,10 @@
 //! Runs a search, and returns the cell values that match with the filters that select their rows.
 //!
-//! Invariant: a value is returned only if its edition is the newest of a servable file now, even if
-//! the index has not caught up with a removal.
+//! Invariant: a value is returned only if its edition may be served now, even if the index has not
+//! caught up with a removal. Only a leaf returns the values of an earlier edition.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use dela_protocol::api::SearchPage;
 use dela_search::ValueMatch;
@@ -46,6 +47,8 @@ pub fn search(
     index: &Index,
     request: &SearchRequest,
 ) -> Result<(SearchPage, Vec<ValueHit>), IndexError> {
+    *index.values_sought_at() = Some(Instant::now());
+    let editions = if super::is_leaf(index) { usize::MAX } else { 1 };
     let (page, matches) = index.search_with_values(request)?;
     let mut hits = Vec::new();
     for matches in matches.chunk_by(|one, next| one.dataset == next.dataset) {
@@ -56,7 +59,8 @@ pub fn search(
         let specifications = index.specifications_of(&hit.agency, &hit.id)?;
         for found in matches {
             let file = files.iter().find(|file| file.name == found.file);
-            if file.and_then(|file| file.newest()).is_some_and(|it| it.file == found.edition) {
+            let mut accepted = file.into_iter().flat_map(|file| &file.editions).take(editions);
+            if accepted.any(|edition| edition.file == found.edition) {
                 let combined = combined_filters(index, named, found, &specifications)?;
                 hits.push(ValueHit { found: found.clone(), combined });
             }

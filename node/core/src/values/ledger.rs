@@ -44,13 +44,28 @@ const FILES_OF_AGENCY_MAX: usize = 10_000;
 /// keep every node busy with new editions.
 const DAILY_BYTES_OF_AGENCY: u64 = 1024 * 1024 * 1024;
 const DAILY_BYTES: u64 = 8 * DAILY_BYTES_OF_AGENCY;
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+/// The same at a leaf where nobody searches. With its idle traffic, it stays below 60 MB.
+const QUIET_DAILY_BYTES: u64 = 24 * 1024 * 1024;
+pub(super) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+/// How long a leaf uses the values of an earlier edition before it downloads the newest.
+const REFRESHED_AFTER: Duration = DAY.saturating_mul(7);
 
 /// The pause after a first failure, which doubles with each further one, and the longest pause.
 const RETRY_FIRST: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60 * 60);
 
-/// The newest edition of a file with tables.
+/// How sparingly a node downloads files for their values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Thrift {
+    /// It downloads every edition.
+    Hub,
+    /// It downloads a file at most once a week.
+    Leaf,
+    /// Nobody has searched there for a day, so it also has a small daily budget.
+    QuietLeaf,
+}
+
+/// An edition of a file with tables.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Source {
     pub(super) named: DatasetRef,
@@ -115,21 +130,20 @@ impl Ledger {
     }
 
     /// Sets the files of a dataset, and deletes the values of its others.
-    pub(super) fn list(&mut self, named: DatasetRef, sources: Vec<Source>) {
+    /// Of a file's editions, it takes the first, and another whose values are stored. Those are used
+    /// until the first has been read.
+    pub(super) fn list(&mut self, named: DatasetRef, sources: &[Source]) {
+        let wanted = sources.chunk_by(|one, next| one.name == next.name).flat_map(|editions| {
+            let stored =
+                editions.iter().find(|source| self.folder.join(source.file_name()).is_file());
+            stored.into_iter().chain(editions.first())
+        });
+        let sources: Vec<Source> = wanted.cloned().collect();
         let before = self.datasets.remove(&named.dataset).unwrap_or_default();
         let (mut files, gone): (Vec<_>, Vec<_>) =
             before.into_iter().partition(|(source, _)| sources.contains(source));
+        self.forget(gone);
         let account = self.accounts.entry(named.agency).or_default();
-        for (source, state) in gone {
-            account.files -= 1;
-            if let State::Indexed { cost_bytes } = state {
-                account.cost_bytes -= cost_bytes;
-            }
-            self.search.values().remove(named.dataset, &source.name);
-            if let Err(error) = remove(self.folder.join(source.file_name())) {
-                self.failure = Some(error);
-            }
-        }
         for source in sources {
             if account.files < FILES_OF_AGENCY_MAX && files.iter().all(|it| it.0 != source) {
                 account.files += 1;
@@ -146,12 +160,27 @@ impl Ledger {
         }
     }
 
+    /// Deletes the values of editions that are no longer listed.
+    fn forget(&mut self, gone: Vec<(Source, State)>) {
+        for (source, state) in gone {
+            let account = self.accounts.entry(source.named.agency).or_default();
+            account.files -= 1;
+            if let State::Indexed { cost_bytes } = state {
+                account.cost_bytes -= cost_bytes;
+                self.search.values().remove(source.named.dataset, &source.name);
+            }
+            if let Err(error) = remove(self.folder.join(source.file_name())) {
+                self.failure = Some(error);
+            }
+        }
+    }
+
     /// Forgets the datasets that are not known, and deletes all else that is in the folder.
     pub(super) fn remove_unlisted(&mut self, is_known: impl Fn(&EntityId) -> bool) {
         let first_files = self.datasets.values().filter_map(|files| files.first());
         let all: Vec<DatasetRef> = first_files.map(|(source, _)| source.named).collect();
         for named in all.into_iter().filter(|named| !is_known(&named.dataset)) {
-            self.list(named, Vec::new());
+            self.list(named, &[]);
         }
         let mut names: Vec<String> = self.files().map(|(source, _)| source.file_name()).collect();
         names.sort_unstable();
@@ -217,11 +246,27 @@ impl Ledger {
     }
 
     /// Returns whether today's downloads leave room for a file.
-    pub(super) fn may_download(&self, source: &Source) -> bool {
+    pub(super) fn may_download(&self, source: &Source, thrift: Thrift) -> bool {
+        if thrift != Thrift::Hub && self.has_recent_values(source) {
+            return false;
+        }
+        let daily_bytes = if thrift == Thrift::QuietLeaf { QUIET_DAILY_BYTES } else { DAILY_BYTES };
         let own = self.accounts.get(&source.named.agency).map_or(0, |it| it.downloaded_bytes);
         let all: u64 = self.accounts.values().map(|account| account.downloaded_bytes).sum();
         own.saturating_add(source.bytes) <= DAILY_BYTES_OF_AGENCY
-            && all.saturating_add(source.bytes) <= DAILY_BYTES
+            && all.saturating_add(source.bytes) <= daily_bytes
+    }
+
+    /// Returns whether another edition of the same file was read within [`REFRESHED_AFTER`].
+    fn has_recent_values(&self, source: &Source) -> bool {
+        let age = |other: &Source| {
+            self.folder.join(other.file_name()).metadata().ok()?.modified().ok()?.elapsed().ok()
+        };
+        self.datasets.get(&source.named.dataset).into_iter().flatten().any(|(other, state)| {
+            other.name == source.name
+                && matches!(state, State::Indexed { .. })
+                && age(other).is_some_and(|age| age < REFRESHED_AFTER)
+        })
     }
 
     pub(super) fn count_download(&mut self, source: &Source) {
@@ -247,6 +292,12 @@ impl Ledger {
         let cost_bytes = cost_bytes(columns);
         *state = State::Indexed { cost_bytes };
         self.accounts.entry(source.named.agency).or_default().cost_bytes += cost_bytes;
+        if !is_stored && let Some(files) = self.datasets.get_mut(&source.named.dataset) {
+            let earlier = files
+                .extract_if(.., |(other, _)| other.name == source.name && other != source)
+                .collect();
+            self.forget(earlier);
+        }
         let store = |path: PathBuf| VALUES.write(&path, &columns.to_vec());
         if !is_stored && let Err(error) = self.scratch_path(&source.file_name()).and_then(store) {
             self.failure = Some(error);
@@ -315,7 +366,7 @@ mod tests {
 
     fn list(ledger: &mut Ledger, sources: &[Source]) {
         for source in sources {
-            ledger.list(source.named, vec![source.clone()]);
+            ledger.list(source.named, core::slice::from_ref(source));
         }
         ledger.remove_unlisted(|_| true);
     }
@@ -340,9 +391,44 @@ mod tests {
         let mut ledger = open(&folder, 1 << 20);
         list(&mut ledger, &files[..1]);
         assert_eq!((stored(), ledger.stored(&files[0])), (1, Some(columns())));
-        ledger.list(files[0].named, Vec::new());
+        ledger.list(files[0].named, &[]);
         ledger.keep(&files[0], &columns(), false);
         assert_eq!(stored(), 0, "the file was removed while it was read");
+    }
+
+    #[test]
+    fn a_leaf_keeps_earlier_values_for_a_week_and_a_quiet_one_has_a_budget() {
+        let folder = tempfile::tempdir().unwrap();
+        let edition = |number| Source {
+            edition: FileId::from_bytes([number; 32]),
+            bytes: 8_000_000,
+            ..source(1, 1)
+        };
+        let editions = [3, 2, 1].map(edition);
+        let [newest, _, first] = &editions;
+        let mut ledger = open(&folder, 1 << 20);
+        list(&mut ledger, &editions[2..]);
+        ledger.keep(first, &columns(), false);
+        ledger.list(first.named, &editions[1..]);
+        ledger.list(first.named, &editions);
+        assert_eq!(ledger.next(Instant::now()).as_ref(), Ok(newest));
+        let allowed = |ledger: &Ledger| {
+            [Thrift::Hub, Thrift::Leaf, Thrift::QuietLeaf]
+                .map(|thrift| ledger.may_download(newest, thrift))
+        };
+        assert_eq!(allowed(&ledger), [true, false, false]);
+
+        let stored = fs::File::open(ledger.folder.join(first.file_name())).unwrap();
+        stored.set_modified(std::time::SystemTime::now() - REFRESHED_AFTER).unwrap();
+        for download in &editions {
+            assert_eq!(allowed(&ledger), [true; 3]);
+            ledger.count_download(download);
+        }
+        assert_eq!(allowed(&ledger), [true, true, false]);
+
+        ledger.keep(newest, &columns(), false);
+        assert_eq!(ledger.stored(first), None);
+        assert_eq!(ledger.accounts[&first.named.agency].cost_bytes, FILE_BYTES_MIN);
     }
 
     #[test]
@@ -357,13 +443,16 @@ mod tests {
         }
         assert_eq!(ledger.file_budget_bytes(&files[0].named.agency), None);
         assert_eq!(ledger.file_budget_bytes(&files[2].named.agency), Some(FILE_BYTES_MIN));
-        ledger.list(files[0].named, Vec::new());
+        ledger.list(files[0].named, &[]);
         assert_eq!(ledger.file_budget_bytes(&files[0].named.agency), Some(FILE_BYTES_MIN));
 
         let large = Source { bytes: DAILY_BYTES_OF_AGENCY, ..source(1, 4) };
-        assert!(ledger.may_download(&large));
+        assert!(ledger.may_download(&large, Thrift::Hub));
         ledger.count_download(&large);
-        assert!(!ledger.may_download(&files[1]) && ledger.may_download(&files[2]));
+        assert!(
+            !ledger.may_download(&files[1], Thrift::Hub)
+                && ledger.may_download(&files[2], Thrift::Hub)
+        );
     }
 
     #[test]
@@ -396,7 +485,7 @@ mod tests {
         list(&mut ledger, &[source(1, 1)]);
         ledger.take_failure().unwrap();
         fs::write(folder.path().join("values"), "not a folder").unwrap();
-        ledger.list(source(1, 1).named, Vec::new());
+        ledger.list(source(1, 1).named, &[]);
         assert_eq!(ledger.take_failure().unwrap_err().kind(), io::ErrorKind::NotADirectory);
     }
 }

@@ -16,9 +16,10 @@ use dela_tables::TableFile;
 use dela_tables::searchable;
 
 use super::Shared;
-use super::ledger::Source;
+use super::ledger::{DAY, Source, Thrift};
 use crate::files::availability::servable_editions;
 use crate::files::tables::instructions;
+use crate::query::Index;
 
 /// The largest local file that is parsed only for its values, which takes some seconds.
 const PARSED_BYTES_MAX: u64 = 64 * 1024 * 1024;
@@ -129,7 +130,7 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
     // The publisher recovers its own lost files.
     let may_download = named.agency != index.own()
         && source.bytes <= shared.settings.download_bytes
-        && shared.ledger().may_download(source);
+        && shared.ledger().may_download(source, thrift(index));
     if local.is_none() && !may_download {
         return Err(io::Error::other("the file is not on this node, and is not downloaded"));
     }
@@ -143,6 +144,16 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
         download: draft("download")?,
         tables: draft("tables")?,
     }))
+}
+
+fn thrift(index: &Index) -> Thrift {
+    if !super::is_leaf(index) {
+        Thrift::Hub
+    } else if index.values_sought_at().is_some_and(|at| at.elapsed() < DAY) {
+        Thrift::Leaf
+    } else {
+        Thrift::QuietLeaf
+    }
 }
 
 /// Opens the tables of an edition, unless they must be parsed first.
