@@ -5,8 +5,8 @@
 //! `merged` joins those. `entry` runs these steps for a request or for `upkeep`.
 //!
 //! Invariants:
-//! - A table is current as of the call that returns it. It never has rows that were withdrawn,
-//!   hidden or restricted before that call.
+//! - A table is current as of the call that returns it, or says since when it is not: see `standby`
+//!   and `stand_ins`. It never has rows that were withdrawn, hidden or restricted before that call.
 //! - Rows that are shared but not included are listed, and make the table partial. So do records
 //!   that the node lacks, because any of them may add or change rows.
 //! - An unchanged file is not fetched or read again while its part is on the disk.
@@ -48,6 +48,8 @@ mod folder;
 mod merged;
 mod parts;
 mod plan;
+mod stand_ins;
+mod standby;
 mod table;
 mod upkeep;
 mod warnings;
@@ -79,6 +81,9 @@ const FORMAT: u32 = 2;
 /// The default limit on disk space, which fits the ledgers of all municipalities for a year.
 const ROOM_BYTES: u64 = 40 * 1024 * 1024 * 1024;
 
+/// The default for `batch_rows`. A smaller table is merged in a fraction of a second.
+const BATCH_ROWS: u64 = 50_000;
+
 /// The settings for combined tables.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -86,11 +91,13 @@ const ROOM_BYTES: u64 = 40 * 1024 * 1024 * 1024;
 pub struct CombinedSettings {
     /// The disk space for all combined tables and their parts.
     pub room_bytes: u64,
+    /// From this many rows on, changes are merged in batches while the last version answers.
+    pub batch_rows: u64,
 }
 
 impl Default for CombinedSettings {
     fn default() -> Self {
-        Self { room_bytes: ROOM_BYTES }
+        Self { room_bytes: ROOM_BYTES, batch_rows: BATCH_ROWS }
     }
 }
 
@@ -133,6 +140,7 @@ struct Services {
     index: Index,
     files: EditionFiles,
     root: PathBuf,
+    batch_rows: u64,
     room_bytes: u64,
     stop: CancellationToken,
     /// The owner of the background tasks, which is set when the first of them starts.
@@ -154,6 +162,7 @@ struct Services {
     evicting: Mutex<()>,
     parts_made: AtomicU64,
     merges: AtomicU64,
+    merge_milliseconds: AtomicU64,
     failures: AtomicU64,
 }
 
@@ -171,6 +180,7 @@ impl Combiner {
             root: files.publisher.files().folder().with_file_name(data_folder::COMBINED),
             files,
             room_bytes: settings.room_bytes,
+            batch_rows: settings.batch_rows,
             stop,
             tasks: OnceLock::new(),
             entries: Mutex::default(),
@@ -185,6 +195,7 @@ impl Combiner {
             evicting: Mutex::default(),
             parts_made: AtomicU64::new(0),
             merges: AtomicU64::new(0),
+            merge_milliseconds: AtomicU64::new(0),
             failures: AtomicU64::new(0),
         }))
     }
@@ -208,6 +219,20 @@ impl Combiner {
         let entry = self.0.entries.lock().get(&specification.id).cloned()?;
         entry.mark_used();
         entry.current(&self.0.index)
+    }
+
+    /// Like [`Self::current`], or else the last version of a large table. It reads the disk.
+    #[doc(hidden)]
+    pub fn at_hand(
+        &self,
+        specification: &Specification,
+    ) -> Result<Option<Arc<CombinedTable>>, IndexError> {
+        if let Some(table) = self.current(specification) {
+            return Ok(Some(table));
+        }
+        let entry = self.0.entries.lock().get(&specification.id).cloned();
+        self.0.wake.notify_one();
+        entry.map_or(Ok(None), |entry| entry.last_version(&self.0.index))
     }
 
     /// Returns the table as of this call. It is partial if files do not arrive in time.
@@ -272,6 +297,7 @@ impl Combiner {
             files_waiting: entries.values().map(|entry| entry.parts.awaited() as u64).sum(),
             parts_made: services.parts_made.load(Ordering::Relaxed),
             merges: services.merges.load(Ordering::Relaxed),
+            merge_milliseconds: services.merge_milliseconds.load(Ordering::Relaxed),
             failures: services.failures.load(Ordering::Relaxed),
         }
     }
@@ -300,7 +326,7 @@ impl Services {
         let chosen = match step {
             UpdateStep::Ready(table) => return Ok(Some(table)),
             UpdateStep::Waiting => return Ok(None),
-            UpdateStep::Merge(choice, generation) => (*choice, generation),
+            UpdateStep::Merge(chosen) => *chosen,
         };
         let turn = Arc::clone(&self.merging).lock_owned().await;
         let (services, this) = (Arc::clone(self), Arc::clone(entry));

@@ -9,7 +9,7 @@ use dela_core::files::cache::FileCache;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
 use dela_core::query::specifications::Specification;
-use dela_core::tables::{OpenTable, TableError};
+use dela_core::tables::{Conditions, OpenTable, TableError};
 use dela_core::usage::UsageKind;
 use dela_files::Files;
 use dela_protocol::api::DatasetView;
@@ -87,14 +87,31 @@ impl App {
         Ok((shared, table))
     }
 
-    /// Returns the combined table of the specification with this id, id prefix or IRI, as of this
-    /// call. It waits a bounded time for files, and is then partial.
+    /// Returns the combined table of the specification with this id, id prefix or IRI. A large one
+    /// may be the last version. Otherwise this waits a bounded time for files, and it is then partial.
     pub async fn combined(&self, name: &str) -> ApiResult<Arc<CombinedTable>> {
-        let (app, name) = (self.clone(), name.to_owned());
-        match blocking(move || app.tables.combined_local(&name)).await? {
-            (_, Some(table)) => Ok(table),
-            (specification, None) => Ok(Box::pin(self.combiner().table(&specification)).await?),
-        }
+        self.combined_if(name, &Conditions::default()).await
+    }
+
+    /// Like [`Self::combined`], but waits for the current table unless the last version meets some
+    /// conditions. Fails if neither does.
+    pub(crate) async fn combined_if(
+        &self,
+        name: &str,
+        conditions: &Conditions,
+    ) -> ApiResult<Arc<CombinedTable>> {
+        let app = self.clone();
+        let name = name.to_owned();
+        let find = move || -> ApiResult<_> {
+            let specification = app.index.specification(&name)?;
+            Ok((app.combiner().at_hand(&specification)?, specification))
+        };
+        let table = match blocking(find).await? {
+            (Some(table), _) if conditions.check(&table).is_ok() => table,
+            (_, specification) => Box::pin(self.combiner().table(&specification)).await?,
+        };
+        conditions.check(&table)?;
+        Ok(table)
     }
 
     /// Returns the specification with this id, id prefix or IRI.

@@ -23,6 +23,7 @@ use super::fixture::{Node, empty_node};
 use super::requests::ok;
 use super::{Answer, get, send, write};
 
+mod batches;
 mod gaps;
 mod responses;
 mod sums;
@@ -256,6 +257,8 @@ async fn silent_damage_to_a_part_or_a_table_gives_the_right_sum_or_an_error() {
     };
     for kinds in [&["table"][..], &["part", "table"]] {
         kinds.iter().copied().for_each(damage);
+        // The first query would be answered from the cache.
+        let query = &format!("{query}&_limit={}", 10 + kinds.len());
         assert_eq!(ledgers.get(query).await.status, StatusCode::SERVICE_UNAVAILABLE);
         assert_eq!(ok(&ledgers.get(query).await), sound);
     }

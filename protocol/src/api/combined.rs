@@ -20,6 +20,9 @@ pub struct CombinedSources {
     pub licences: Vec<String>,
     /// The datasets and files that follow the specification, but are not included.
     pub missing: Vec<MissingRows>,
+    /// Set while a newer version is being built: changes since this time may be missing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub as_of: Option<Timestamp>,
 }
 
 /// A dataset that follows a specification.

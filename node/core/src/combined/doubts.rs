@@ -30,7 +30,7 @@ const HARMLESS: [WarningCode; 5] = [
 ];
 
 /// A doubt about one file. Files are numbered among those that have rows, as in a tally.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Doubt {
     pub(super) code: WarningCode,
     pub(super) file: usize,

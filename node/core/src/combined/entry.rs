@@ -1,16 +1,18 @@
 //! The state of one specification's combined table, and the steps that bring it up to date.
 //!
-//! Invariant: whenever the plan changes, the parts and merged tables that have rows outside it are
-//! deleted before anything else happens.
+//! Invariant: whenever the plan changes, the parts and merged tables with rows that may no longer be
+//! served are deleted before anything else happens.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-use std::time::Instant;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use blake3::Hash;
+use dela_os::clock::now;
 use dela_protocol::id::EntityId;
+use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 
@@ -19,10 +21,12 @@ use super::folder::{Folder, PART};
 use super::merged::{self, Merged};
 use super::parts::{self, Parts};
 use super::plan::{Plan, Revision};
+use super::stand_ins::StandIns;
+use super::standby::Standby;
 use super::table::CombinedTable;
 use super::upkeep::Shortage;
 use super::{CombineError, READS_AT_ONCE, REQUEST_MAX, Services};
-use crate::query::Index;
+use crate::query::{Index, IndexError};
 
 /// One specification's combined table.
 #[derive(Debug)]
@@ -40,6 +44,9 @@ pub(super) struct TableEntry {
     /// Wakes the files that wait for a request.
     pub(super) requested: Notify,
     latest: Mutex<Option<LatestUpdate>>,
+    /// The newest plan. Requests update it too, without waiting for a merge.
+    plan: Mutex<Option<(Arc<Plan>, Revision)>>,
+    pub(super) standby: Standby,
 }
 
 /// The result of the last update.
@@ -54,7 +61,9 @@ struct LatestUpdate {
 /// The state that only one update at a time may use.
 #[derive(Debug, Default)]
 pub(super) struct UpdateState {
-    plan: Option<(Arc<Plan>, Revision)>,
+    /// The plan that the folder follows.
+    plan: Option<Arc<Plan>>,
+    stand_ins: StandIns,
     /// The parts and merged tables on the disk, as of the last cleanup.
     stored: HashMap<Hash, PathBuf>,
     merged: Option<Merged>,
@@ -66,6 +75,8 @@ pub(super) struct UpdateState {
 pub(super) enum UpdateGoal {
     /// It only deletes outdated files, and releases the table's memory.
     Dormant,
+    /// Like `Settled`, but while an earlier version answers, it lets changes gather between merges.
+    Batched,
     /// It makes the table unless files are still arriving.
     Settled,
     /// It makes the table from the parts that there are.
@@ -78,8 +89,18 @@ pub(super) enum UpdateStep {
     Ready(Arc<CombinedTable>),
     /// There is no table yet.
     Waiting,
-    /// The chosen parts must be merged. The number is their generation.
-    Merge(Box<Choice>, u64),
+    /// The chosen parts must be merged.
+    Merge(Box<Chosen>),
+}
+
+/// The parts of the next version, and the state that they were chosen in.
+#[derive(Debug)]
+pub(super) struct Chosen {
+    choice: Choice,
+    plan: Arc<Plan>,
+    generation: u64,
+    at: Timestamp,
+    as_of: Option<Timestamp>,
 }
 
 impl TableEntry {
@@ -94,6 +115,8 @@ impl TableEntry {
             used_at: Mutex::default(),
             requested: Notify::new(),
             latest: Mutex::default(),
+            plan: Mutex::default(),
+            standby: Standby::default(),
         }
     }
 
@@ -114,8 +137,39 @@ impl TableEntry {
     /// Returns the last result if neither the store nor any part has changed since.
     fn latest(&self, index: &Index) -> Option<LatestUpdate> {
         let latest = self.latest.lock().clone()?;
-        (latest.generation == self.parts.generation() && latest.revision.is_current(index))
-            .then_some(latest)
+        let is_current =
+            latest.generation == self.parts.generation() && latest.revision.is_current(index);
+        if is_current && let Some(table) = &latest.table {
+            self.standby.confirm(table);
+        }
+        is_current.then_some(latest)
+    }
+
+    /// Returns the current plan, unless the specification is gone. Reads the disk.
+    fn plan(&self, index: &Index) -> Result<Option<(Arc<Plan>, Revision)>, IndexError> {
+        let mut plan = self.plan.lock();
+        *plan = Plan::update(index, &self.id, plan.as_ref())?;
+        Ok(plan.clone())
+    }
+
+    /// Returns the last version of a large table, if all its rows may still be served. Reads the disk.
+    pub(super) fn last_version(
+        &self,
+        index: &Index,
+    ) -> Result<Option<Arc<CombinedTable>>, IndexError> {
+        if self.standby.key().is_none() {
+            return Ok(None);
+        }
+        Ok(self.plan(index)?.and_then(|(plan, _)| self.standby.under(&plan)))
+    }
+
+    fn waits_for_files(&self, goal: UpdateGoal) -> bool {
+        match goal {
+            UpdateGoal::Dormant => true,
+            UpdateGoal::Batched => self.parts.is_progressing() && !self.standby.is_overdue(),
+            UpdateGoal::Settled => self.parts.is_progressing(),
+            UpdateGoal::Now => false,
+        }
     }
 
     /// Returns the table if it needs no update.
@@ -127,7 +181,9 @@ impl TableEntry {
     /// Returns whether the background task has anything to do for it.
     pub(super) fn needs_update(&self, index: &Index, is_in_use: bool) -> bool {
         self.latest(index).is_none_or(|latest| {
-            let lacks_table = latest.table.is_none() && !self.parts.is_progressing();
+            let lacks_table = latest.table.is_none()
+                && !self.waits_for_files(UpdateGoal::Batched)
+                && !self.standby.is_resting();
             latest.is_in_use != is_in_use || (is_in_use && lacks_table)
         })
     }
@@ -136,6 +192,8 @@ impl TableEntry {
     pub(super) fn clear(&self, state: &mut UpdateState) -> std::io::Result<()> {
         self.parts.retain(|_| false);
         (*self.used_at.lock(), *self.latest.lock(), *state) = (None, None, UpdateState::default());
+        *self.plan.lock() = None;
+        self.standby.clear();
         self.folder.remove()
     }
 
@@ -146,48 +204,78 @@ impl TableEntry {
         state: &mut UpdateState,
         goal: UpdateGoal,
     ) -> Result<UpdateStep, CombineError> {
-        let Some((plan, revision)) = Plan::update(&services.index, &self.id, state.plan.as_ref())?
-        else {
+        let at = now();
+        let Some((plan, revision)) = self.plan(&services.index)? else {
             self.clear(state)?;
             return Err(CombineError::Gone);
         };
-        let is_same_plan = state.plan.as_ref().is_some_and(|(old, _)| Arc::ptr_eq(old, &plan));
+        let is_same_plan = state.plan.as_ref().is_some_and(|old| Arc::ptr_eq(old, &plan));
         let before = self.latest.lock().clone().filter(|_| is_same_plan);
         let is_in_use = goal != UpdateGoal::Dormant;
         if before.as_ref().is_none_or(|before| before.is_in_use != is_in_use) {
             *self.latest.lock() = None;
+            self.keep_earlier(services, state, &plan);
             self.remove_outdated(state, &plan)?;
         }
-        state.plan = Some((Arc::clone(&plan), revision.clone()));
+        state.plan = Some(Arc::clone(&plan));
         if is_in_use {
             parts::start(services, self, &plan, &state.stored);
         } else {
             self.parts.retain(|_| false);
             state.merged = None;
         }
-        let generation = self.parts.generation();
+        let waits = self.waits_for_files(goal);
+        // The outcomes are read again until no stand-in ends, so that both are of one generation.
+        let (outcomes, generation) = loop {
+            let (outcomes, generation) = self.parts.outcomes();
+            if !state.stand_ins.prune(&outcomes) {
+                break (outcomes, generation);
+            }
+            self.remove_outdated(state, &plan)?;
+        };
         let before = before.filter(|before| is_in_use && before.generation == generation);
         let table = before.and_then(|before| before.table).filter(|it| it.file.is_unchanged());
         *self.latest.lock() =
             Some(LatestUpdate { revision, generation, is_in_use, table: table.clone() });
-        if !is_in_use || (goal == UpdateGoal::Settled && self.parts.is_progressing()) {
+        if waits {
             return Ok(UpdateStep::Waiting);
         }
         if let Some(table) = table {
             return Ok(UpdateStep::Ready(table));
         }
-        let (outcomes, generation) = self.parts.outcomes();
-        let choice = choice::choose(&plan, &outcomes);
+        let choice = choice::choose(&state.stand_ins.apply(&plan), &outcomes);
         let key = merged::key(&choice);
         state.merged =
             state.merged.take().filter(|it| it.file.key == key && it.file.is_unchanged());
         if state.merged.is_none() {
             state.merged = state.stored.remove(&key).and_then(|path| Merged::open(&path));
         }
+        let chosen = Chosen { choice, plan, generation, at, as_of: state.stand_ins.as_of() };
         Ok(match &state.merged {
-            Some(merged) => UpdateStep::Ready(self.publish(merged, choice, generation)),
-            None => UpdateStep::Merge(Box::new(choice), generation),
+            Some(merged) => {
+                UpdateStep::Ready(self.publish(services, merged, chosen, Duration::ZERO))
+            }
+            None if goal == UpdateGoal::Batched && self.standby.is_resting() => UpdateStep::Waiting,
+            None => UpdateStep::Merge(Box::new(chosen)),
         })
+    }
+
+    /// Decides which earlier editions, and which earlier table, are kept under a new plan.
+    fn keep_earlier(&self, services: &Services, state: &mut UpdateState, plan: &Arc<Plan>) {
+        if !services.has_room(self.parts.bytes()) {
+            state.stand_ins = StandIns::default();
+            self.standby.clear();
+        } else if let Some(old) = &state.plan {
+            state.stand_ins.replan(old, plan, &self.parts.outcomes().0);
+        }
+        self.standby.under(plan);
+    }
+
+    /// Deletes the earlier version to make room.
+    pub(super) fn delete_standby(&self) -> std::io::Result<()> {
+        let Some(standby) = self.standby.key() else { return Ok(()) };
+        self.standby.clear();
+        self.folder.retain(|key, _, _| *key != standby).map(drop)
     }
 
     fn remove_outdated(&self, state: &mut UpdateState, plan: &Plan) -> std::io::Result<()> {
@@ -195,9 +283,16 @@ impl TableEntry {
             self.folder.remove_leftovers()?;
             state.has_removed_leftovers = true;
         }
-        self.parts.retain(|key| plan.wanted.contains(key));
+        let stand_ins: HashSet<Hash> = state.stand_ins.keys().collect();
+        let is_kept = |key: &Hash| plan.wanted.contains(key) || stand_ins.contains(key);
+        let standby = self.standby.key();
+        self.parts.retain(is_kept);
         state.stored = self.folder.retain(|key, kind, path| {
-            if kind == PART { plan.wanted.contains(key) } else { merged::is_within(path, plan) }
+            if kind == PART {
+                is_kept(key)
+            } else {
+                Some(*key) == standby || merged::is_within(path, is_kept)
+            }
         })?;
         state.merged = state.merged.take().filter(|it| state.stored.contains_key(&it.file.key));
         Ok(())
@@ -208,22 +303,34 @@ impl TableEntry {
         &self,
         services: &Services,
         state: &mut UpdateState,
-        (choice, generation): (Choice, u64),
+        chosen: Chosen,
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
-        if self.forget_damaged(&choice, false) {
+        let choice = &chosen.choice;
+        let began = Instant::now();
+        if self.forget_damaged(choice, false) {
             return Ok(None);
         }
+        if !services.has_room(choice.part_bytes()) {
+            self.standby.clear();
+        }
         // Queries that are running keep their open file.
-        state.stored = self.folder.retain(|_, kind, _| kind == PART)?;
+        let standby = self.standby.key();
+        state.stored = self.folder.retain(|key, kind, _| kind == PART || Some(*key) == standby)?;
         services.make_room(self, choice.part_bytes()).map_err(|shortage| match shortage {
             Shortage::Temporary => CombineError::Building,
             Shortage::Lasting => CombineError::NoRoom,
         })?;
-        let merged = match Merged::write(services, &self.folder, &choice) {
-            Err(_) if self.forget_damaged(&choice, true) => return Ok(None),
+        let merged = match Merged::write(services, &self.folder, choice) {
+            Err(_) if self.forget_damaged(choice, true) => return Ok(None),
             merged => merged?,
         };
-        let table = self.publish(&merged, choice, generation);
+        let took = began.elapsed();
+        services
+            .merge_milliseconds
+            .fetch_add(took.as_millis().try_into().unwrap_or_default(), Ordering::Relaxed);
+        let table = self.publish(services, &merged, chosen, took);
+        state.stored =
+            self.folder.retain(|key, kind, _| kind == PART || *key == merged.file.key)?;
         state.merged = Some(merged);
         Ok(Some(table))
     }
@@ -237,8 +344,20 @@ impl TableEntry {
         !damaged.is_empty()
     }
 
-    fn publish(&self, merged: &Merged, choice: Choice, generation: u64) -> Arc<CombinedTable> {
-        let table = Arc::new(merged.describe(choice));
+    fn publish(
+        &self,
+        services: &Services,
+        merged: &Merged,
+        chosen: Chosen,
+        took: Duration,
+    ) -> Arc<CombinedTable> {
+        let Chosen { choice, plan, generation, at, as_of } = chosen;
+        let table = merged.describe(choice, as_of);
+        if table.table.rows() as u64 >= services.batch_rows {
+            self.standby.set(&table, plan, at, took);
+        } else {
+            self.standby.clear();
+        }
         if let Some(latest) = self.latest.lock().as_mut() {
             (latest.generation, latest.table) = (generation, Some(Arc::clone(&table)));
         }

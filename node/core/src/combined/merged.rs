@@ -11,6 +11,7 @@ use std::sync::{Arc, OnceLock};
 
 use blake3::Hash;
 use dela_files::{CheckedFile, ChecksumWriter};
+use dela_protocol::time::Timestamp;
 use dela_tables::basis::Tally;
 use dela_tables::combine::{self, EqualRows, Source};
 use dela_tables::{Request, TableFile};
@@ -18,7 +19,6 @@ use serde::{Deserialize, Serialize};
 
 use super::choice::{Choice, Included};
 use super::folder::{Folder, MERGED, SealedFile};
-use super::plan::Plan;
 
 use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
 use super::{CombineError, Services, coverage, doubts, hash_of};
@@ -50,7 +50,7 @@ pub(super) struct Merged {
     pub(super) file: SealedFile,
     table: TableFile,
     /// The tally of all its rows.
-    tally: Tally,
+    tally: Arc<Tally>,
     duplicates: Vec<Option<(u64, EqualRows)>>,
 }
 
@@ -70,12 +70,12 @@ pub(super) fn key(choice: &Choice) -> Hash {
     hash_of(&(dela_os::VERSION, super::FORMAT, &choice.specification.title, rows.as_bytes()))
 }
 
-/// Returns whether a stored table has only rows that are in the plan.
-pub(super) fn is_within(path: &Path, plan: &Plan) -> bool {
+/// Returns whether a stored table has only rows from parts that are kept.
+pub(super) fn is_within(path: &Path, is_kept: impl Fn(&Hash) -> bool) -> bool {
     let read =
         CheckedFile::open(path).and_then(|file| trailer::read::<Trailer>(&file, TRAILER_BYTES_MAX));
     read.is_ok_and(|(trailer, _)| {
-        trailer.parts.into_iter().all(|key| plan.wanted.contains(&Hash::from_bytes(key)))
+        trailer.parts.into_iter().all(|key| is_kept(&Hash::from_bytes(key)))
     })
 }
 
@@ -92,7 +92,7 @@ impl Merged {
         let table_end = end.saturating_sub(copies_bytes);
         let table = TableFile::open(Arc::new(opened), 0..table_end)?.with_copies(table_end..end);
         let (_, tally) = table.tally(&Request::default())?;
-        Ok(Self { file, table, tally, duplicates })
+        Ok(Self { file, table, tally: tally.into(), duplicates })
     }
 
     /// Merges the chosen tables that fit the limits of a stored table.
@@ -126,7 +126,7 @@ impl Merged {
     }
 
     /// Returns the table with its sources. `choice` must have the table's key.
-    pub(super) fn describe(&self, choice: Choice) -> CombinedTable {
+    pub(super) fn describe(&self, choice: Choice, as_of: Option<Timestamp>) -> Arc<CombinedTable> {
         let Choice {
             specification,
             included: chosen,
@@ -168,10 +168,12 @@ impl Merged {
             doubts: Vec::new(),
             file: self.file.clone(),
             sources_json: OnceLock::new(),
+            as_of,
+            tally: Arc::clone(&self.tally),
+            fingerprint: OnceLock::new(),
         };
         table.doubts = doubts::find(&table.filled());
-        table.warnings = table.basis(self.tally.clone()).warnings;
-        table
+        table.finish()
     }
 }
 

@@ -122,6 +122,11 @@ impl Parts {
         self.0.borrow().generation
     }
 
+    /// Returns the size of their files.
+    pub(super) fn bytes(&self) -> u64 {
+        self.0.borrow().sizes().0
+    }
+
     /// Returns the number of files whose first attempt is still going on.
     pub(super) fn awaited(&self) -> usize {
         self.0.borrow().awaited
@@ -367,6 +372,9 @@ impl PartJob {
         let bytes = tables.metadata().map_or(0, |metadata| metadata.len());
         let draft = self.blocking(move |job| {
             job.demand_room(bytes, 0)?;
+            if !job.services.has_room(bytes) {
+                job.entry.delete_standby().map_err(|error| job.failed(&error))?;
+            }
             job.services.make_room(&job.entry, bytes).map_err(|shortage| match shortage {
                 Shortage::Temporary => Absence::Pending,
                 Shortage::Lasting => Absence::TooLarge,

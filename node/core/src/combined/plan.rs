@@ -11,7 +11,7 @@ use blake3::Hash;
 use dela_catalogue::vocabulary;
 use dela_files::Instructions;
 use dela_protocol::agency::profile_iri;
-use dela_protocol::edition::{Edition, Editions};
+use dela_protocol::edition::{DataFile, Edition, Editions};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::replica::Policy;
@@ -109,6 +109,8 @@ pub(super) struct PlannedFile {
     pub(super) named: DatasetRef,
     pub(super) name: String,
     pub(super) edition: FileId,
+    /// The editions of the file that may be served, this one first.
+    pub(super) editions: Vec<FileId>,
     pub(super) bytes: u64,
     pub(super) issued_at: Timestamp,
     pub(super) content: Content,
@@ -124,7 +126,7 @@ pub(super) struct PlannedFile {
 pub(super) type PlannedFiles = Arc<Result<Vec<PlannedFile>, Absence>>;
 
 /// The datasets and files of a combined table.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Plan {
     pub(super) specification: Arc<Specification>,
     pub(super) datasets: Vec<(Participant, PlannedFiles)>,
@@ -270,6 +272,15 @@ impl Plan {
         }
     }
 
+    /// Returns the newest edition of each file, by its dataset and by each edition that may be served.
+    pub(super) fn newest_by_edition(&self) -> HashMap<(EntityId, FileId), &PlannedFile> {
+        let all = self.datasets.iter().flat_map(|(_, files)| files.iter().flatten());
+        all.flat_map(|file| {
+            file.editions.iter().map(move |edition| ((file.named.dataset, *edition), file))
+        })
+        .collect()
+    }
+
     /// Returns the files that are conformed.
     pub(super) fn wanted_files(&self) -> impl Iterator<Item = &PlannedFile> {
         let all = self.datasets.iter().flat_map(|(_, files)| files.iter().flatten());
@@ -314,7 +325,7 @@ fn files_of(
     for file in &files {
         let Some(edition) = file.newest() else { continue };
         let how = instructions(index, named, &file.name, edition)?;
-        planned.push(planned_file(specification, named, &file.name, edition, &how));
+        planned.push(planned_file(specification, named, file, edition, &how));
     }
     planned.sort_by(|a, b| a.name.cmp(&b.name));
     planned.dedup_by(|a, b| a.name == b.name);
@@ -347,10 +358,11 @@ fn lacks_file_list(index: &Index, named: DatasetRef) -> Result<bool, IndexError>
 fn planned_file(
     specification: &Specification,
     named: DatasetRef,
-    name: &str,
+    file: &DataFile,
     edition: &Edition,
     how: &Instructions,
 ) -> PlannedFile {
+    let name = file.name.as_str();
     let definition = &specification.definition;
     let schemas = if let Instructions::Signed(schemas) = how { schemas.as_slice() } else { &[] };
     let tables = schemas.len().max(edition.tables.len());
@@ -370,6 +382,7 @@ fn planned_file(
         named,
         name: name.to_owned(),
         edition: edition.file,
+        editions: file.editions.iter().map(|one| one.file).collect(),
         bytes: edition.bytes,
         issued_at: edition.issued_at,
         content,
@@ -386,6 +399,7 @@ mod tests {
     fn file(agency: u8, name: &str, bytes: u64) -> PlannedFile {
         let (id, dataset) = (AgencyId::from_bytes([agency; 32]), EntityId::from_bytes([1; 16]));
         PlannedFile {
+            editions: Vec::new(),
             named: DatasetRef { agency: id, dataset },
             name: name.to_owned(),
             edition: FileId::from_bytes([2; 32]),

@@ -1,7 +1,7 @@
 //! A combined table, with its sources and everything that it lacks.
 //!
 //! Invariant: nothing in it depends on the node or on the time, apart from the files and records
-//! that the node could not get.
+//! that the node could not get, or has not merged yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -14,7 +14,7 @@ use dela_files::Draft;
 use dela_protocol::api::{CombinedEdition, CombinedSources, DataOrigin, MissingRows};
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
-use dela_tables::basis::DayRange;
+use dela_tables::basis::{DayRange, Tally};
 use dela_tables::combine::{EqualRows, Profile};
 use dela_tables::specification::Report;
 use dela_tables::{PARTIAL_TABLE, Sentence, TableFile, Warning};
@@ -27,7 +27,7 @@ use crate::query::gaps::Gap;
 use crate::query::specifications::{Participant, Specification};
 
 /// The rows of all datasets that follow a specification.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct CombinedTable {
     /// The specification.
@@ -36,6 +36,8 @@ pub struct CombinedTable {
     pub table: TableFile,
     /// The hash of the definition and the included editions. Equal versions have equal rows.
     pub version: String,
+    /// Set while a newer version is being built: changes since this time may be missing.
+    pub as_of: Option<Timestamp>,
     /// The included tables, in the order of their rows.
     pub sources: Vec<IncludedFile>,
     /// The datasets and files whose rows are not included.
@@ -55,6 +57,9 @@ pub struct CombinedTable {
     pub(super) differing: Vec<SkippedFile>,
     pub(super) file: SealedFile,
     pub(super) sources_json: OnceLock<String>,
+    /// The tally of all its rows.
+    pub(super) tally: Arc<Tally>,
+    pub(super) fingerprint: OnceLock<blake3::Hash>,
 }
 
 /// A table of a file whose rows are in a combined table.
@@ -304,6 +309,7 @@ impl CombinedTable {
     pub fn sources_view(&self) -> CombinedSources {
         let mut view = CombinedSources::default();
         view.partial = self.is_partial();
+        view.as_of = self.as_of;
         view.version.clone_from(&self.version);
         view.editions = self.sources.iter().map(IncludedFile::view).collect();
         view.licences = self.licences();
@@ -316,6 +322,27 @@ impl CombinedTable {
         self.sources_json.get_or_init(|| {
             serde_json::to_string(&self.sources_view()).expect("it has only texts and numbers")
         })
+    }
+
+    /// Returns a hash of everything that its results depend on.
+    #[doc(hidden)]
+    pub fn fingerprint(&self) -> blake3::Hash {
+        *self.fingerprint.get_or_init(|| {
+            let areas: Vec<_> = self
+                .organisations()
+                .into_values()
+                .map(|own| own.area.as_ref().map(|area| &area.code))
+                .collect();
+            super::hash_of(&(self.sources_json(), &self.specification.title, &self.warnings, areas))
+        })
+    }
+
+    /// Derives the warnings about the whole table, after its other fields have been set.
+    pub(super) fn finish(mut self) -> Arc<Self> {
+        self.warnings = self.basis(Tally::clone(&self.tally)).warnings;
+        self.sources_json = OnceLock::new();
+        self.fingerprint = OnceLock::new();
+        Arc::new(self)
     }
 
     /// Returns the path of the table's export with this key, if it has been written.

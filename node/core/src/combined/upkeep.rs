@@ -106,9 +106,12 @@ impl Services {
         for (rank, entry) in self.by_last_use().into_iter().enumerate() {
             let is_recent = entry.used_at().is_some_and(|at| at.elapsed() < IN_USE_FOR);
             let is_in_use = is_recent && rank < IN_USE_MAX;
+            if rank >= IN_USE_MAX {
+                entry.standby.clear();
+            }
             let is_due = rank >= TABLES_MAX || entry.needs_update(&self.index, is_in_use);
             if is_due && !entry.is_updating.swap(true, Ordering::AcqRel) {
-                let goal = if is_in_use { UpdateGoal::Settled } else { UpdateGoal::Dormant };
+                let goal = if is_in_use { UpdateGoal::Batched } else { UpdateGoal::Dormant };
                 let update = Arc::clone(self).update(entry, (rank < TABLES_MAX).then_some(goal));
                 self.tasks().spawn_cancellable("combined table update", update);
             }
@@ -154,13 +157,18 @@ impl Services {
         self.entries.lock().values().map(|entry| entry.folder.bytes()).sum()
     }
 
+    /// Returns whether `bytes` more fit without an eviction.
+    pub(super) fn has_room(&self, bytes: u64) -> bool {
+        self.bytes().saturating_add(bytes) <= self.room_bytes
+            && Disk::of(self.data_folder()).takes(bytes)
+    }
+
     /// Evicts other tables, the least recently used first, until there is room for `bytes` more.
     pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
         let _turn = self.evicting.lock();
-        let disk = Disk::of(self.data_folder());
-        let fits = || self.bytes().saturating_add(bytes) <= self.room_bytes && disk.takes(bytes);
+
         let (mut others, mut shortage) = (self.by_last_use(), Shortage::Lasting);
-        while !fits() {
+        while !self.has_room(bytes) {
             let Some(entry) = others.pop() else { return Err(shortage) };
             if entry.id == wanted.id || entry.folder.bytes() == 0 {
                 continue;

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use dela_protocol::time::Timestamp;
 use dela_tables::basis::Scope;
 use dela_tables::{Warning, WarningCode};
 
@@ -125,7 +126,16 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
             "Some tables from {} are only linked, so rows may be missing.",
         ),
     );
-    partial.into_iter().chain(not_shared).chain(linked).collect()
+    partial.into_iter().chain(table.as_of.map(outdated)).chain(not_shared).chain(linked).collect()
+}
+
+fn outdated(as_of: Timestamp) -> Warning {
+    let time = format!("{:.16} UTC", as_of.to_string().replace('T', " "));
+    let message = sentence(
+        format!("Tabellen håller på att uppdateras. Ändringar efter {time} kan saknas."),
+        format!("The table is being updated. Changes since {time} may be missing."),
+    );
+    Warning::from_code(WarningCode::Outdated, message)
 }
 
 /// Returns a warning if a dataset whose rows are met has other cells in another format.

@@ -228,11 +228,16 @@ impl Conditions {
     /// Fails unless the table meets the conditions.
     pub fn check(&self, combined: &CombinedTable) -> Result<(), TableError> {
         let other = self.version.clone().filter(|it| !it.eq_ignore_ascii_case(&combined.version));
-        if other.is_none() && !(self.is_complete && combined.is_partial()) {
+        if other.is_none()
+            && !(self.is_complete && (combined.is_partial() || combined.as_of.is_some()))
+        {
             return Ok(());
         }
         let is_catching_up = combined.gaps.iter().any(|gap| gap.reason == GapReason::CatchingUp);
-        if is_catching_up || combined.lacks(Absence::Pending) {
+        if is_catching_up
+            || (self.is_complete && combined.as_of.is_some())
+            || combined.lacks(Absence::Pending)
+        {
             return Err(TableError::Pending);
         }
         if let Some(requested) = other {

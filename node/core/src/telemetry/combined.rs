@@ -16,6 +16,8 @@ pub struct CombinedFigures {
     pub parts_made: u64,
     /// The merges since the start.
     pub merges: u64,
+    /// The time that they have taken, each on one thread.
+    pub merge_milliseconds: u64,
     /// The failed attempts to fetch or read a file since the start.
     pub failures: u64,
 }
@@ -33,10 +35,15 @@ impl CombinedFigures {
         ]
     }
 
-    pub(super) const fn counters(&self) -> [Sample; 3] {
+    pub(super) const fn counters(&self) -> [Sample; 4] {
         [
             ("combined_files_read", "Files conformed to a specification", self.parts_made),
             ("combined_merges", "Merges of combined tables", self.merges),
+            (
+                "combined_merge_milliseconds",
+                "Time spent on merges of combined tables",
+                self.merge_milliseconds,
+            ),
             (
                 "combined_file_failures",
                 "Failed attempts to fetch or read a file for a combined table",

@@ -131,8 +131,7 @@ pub(crate) async fn combined_rows(
         return Err(ApiError::bad_request("_as applies only to a comparison", hint));
     }
     let conditions = take_conditions(&mut question, options.is_strict)?;
-    let combined = app.combined(&id).await?;
-    conditions.check(&combined)?;
+    let combined = app.combined_if(&id, &conditions).await?;
     let found = Arc::clone(&combined).into();
     let mut response = Box::pin(rows::respond(app, found, question, options, &here, parts)).await?;
     describe(&combined, &here, response.headers_mut());

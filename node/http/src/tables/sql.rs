@@ -52,9 +52,8 @@ impl App {
 
     async fn named_table(&self, named: SqlTable, is_complete: bool) -> ApiResult<OpenTable> {
         if let Some(specification) = &named.specification {
-            let combined = self.combined(specification).await?;
-            Conditions { is_complete, version: named.version }.check(&combined)?;
-            return Ok(combined.into());
+            let conditions = Conditions { is_complete, version: named.version };
+            return Ok(self.combined_if(specification, &conditions).await?.into());
         }
         let rest = Vec::from_iter(named.edition.map(|hash| (EDITION.to_owned(), hash)));
         let request =

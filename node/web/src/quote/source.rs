@@ -65,8 +65,11 @@ impl Source {
                 source.add_edition(app, frame, (shared, *index, outline), &publishers)?
             }
             Origin::Combined(combined) => {
-                let dated =
-                    format!(". {} {}", frame.text(msg::AS_OF), Day::of(now()).long(language));
+                let dated = format!(
+                    ". {} {}",
+                    frame.text(msg::AS_OF),
+                    Day::of(combined.as_of.unwrap_or_else(now)).long(language)
+                );
                 (source.id, source.heading) =
                     (combined.specification.id.to_string(), cut(&combined.specification.title));
                 source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);

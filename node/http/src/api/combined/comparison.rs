@@ -57,8 +57,7 @@ pub(super) async fn comparison(
     let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
     let is_strict = question.options(|given| given.flag("_strict"))?;
     let conditions = take_conditions(&mut question, is_strict)?;
-    let combined = app.combined(&id).await?;
-    conditions.check(&combined)?;
+    let combined = app.combined_if(&id, &conditions).await?;
     let result = Box::pin(app.compare_publishers(Arc::clone(&combined), question)).await?;
     if let Some(doubt) = TableError::of_doubts(&result.warnings).filter(|_| is_strict) {
         return Err(doubt.into());

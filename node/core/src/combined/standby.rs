@@ -1,0 +1,140 @@
+//! The last version of a large table, which answers while the next one is built.
+//!
+//! Invariant: it is returned only for a current plan in which all its editions may still be served.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use blake3::Hash;
+use dela_os::clock::now;
+use dela_protocol::time::Timestamp;
+use parking_lot::Mutex;
+
+use super::plan::Plan;
+use super::table::CombinedTable;
+
+/// The pause after a merge, as a multiple of its duration. Merges then take a fifth of a core.
+const REST_FACTOR: u32 = 4;
+/// The longest wait for more changes after a first one.
+const FIRST_WAIT_MAX: Duration = Duration::from_secs(20);
+/// How long after its pause a merge still waits for files that keep arriving.
+const GATHERING_MAX: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Default)]
+pub(super) struct Standby(Mutex<Option<Version>>);
+
+#[derive(Debug)]
+struct Version {
+    table: Arc<CombinedTable>,
+    /// The last time at which it was known to be current.
+    current_at: Timestamp,
+    /// The last plan that it was compared with, and the table as it is described under that plan.
+    checked: (Arc<Plan>, Arc<CombinedTable>),
+    /// When the plan first changed.
+    outdated_at: Option<Instant>,
+    rests_until: Instant,
+    /// The length of the pause after its merge.
+    pause: Duration,
+}
+
+impl Version {
+    /// Compares it with a plan. Returns whether it may still be served.
+    fn check(&mut self, plan: &Arc<Plan>) -> bool {
+        if Arc::ptr_eq(&self.checked.0, plan) {
+            return true;
+        }
+        let shared = plan.newest_by_edition();
+        let mut editions =
+            self.table.sources.iter().map(|file| (file.participant.named.dataset, file.edition));
+        if self.table.specification.digest != plan.specification.digest
+            || !editions.all(|edition| shared.contains_key(&edition))
+        {
+            return false;
+        }
+        let mut table = CombinedTable::clone(&self.table);
+        table.as_of.get_or_insert(self.current_at);
+        table.gaps.clone_from(&plan.gaps);
+        table.gap_message.clone_from(&plan.gap_message);
+        // The name of a removed file may be sensitive too.
+        let is_listed = |named, name: Option<&String>| {
+            let mut own =
+                plan.datasets.iter().filter(|(participant, _)| participant.named == named);
+            own.any(|(_, files)| {
+                name.is_none_or(|name| files.iter().flatten().any(|file| file.name == *name))
+            })
+        };
+        table.missing.retain(|absent| is_listed(absent.participant.named, absent.file.as_ref()));
+        for files in [&mut table.skipped, &mut table.differing] {
+            files.retain(|file| is_listed(file.participant.named, Some(&file.file)));
+        }
+        self.checked = (Arc::clone(plan), table.finish());
+        self.outdated_at.get_or_insert_with(Instant::now);
+        true
+    }
+}
+
+impl Standby {
+    /// Keeps a table that followed a plan at some time, and whose merge has just taken `took`.
+    pub(super) fn set(
+        &self,
+        table: &Arc<CombinedTable>,
+        plan: Arc<Plan>,
+        current_at: Timestamp,
+        took: Duration,
+    ) {
+        let mut kept = self.0.lock();
+        let (pause, rests_until) = match &*kept {
+            Some(same) if same.table.file.key == table.file.key => (same.pause, same.rests_until),
+            _ => (REST_FACTOR * took, Instant::now() + REST_FACTOR * took),
+        };
+        *kept = Some(Version {
+            table: Arc::clone(table),
+            current_at,
+            checked: (plan, Arc::clone(table)),
+            outdated_at: None,
+            rests_until,
+            pause,
+        });
+    }
+
+    pub(super) fn clear(&self) {
+        *self.0.lock() = None;
+    }
+
+    /// Returns the key of its file.
+    pub(super) fn key(&self) -> Option<Hash> {
+        self.0.lock().as_ref().map(|kept| kept.table.file.key)
+    }
+
+    /// Notes that a table is still current.
+    pub(super) fn confirm(&self, table: &Arc<CombinedTable>) {
+        if let Some(kept) =
+            self.0.lock().as_mut().filter(|kept| Arc::ptr_eq(&kept.checked.1, table))
+        {
+            kept.current_at = now();
+        }
+    }
+
+    /// Returns the table if the current plan allows it, and otherwise forgets it.
+    pub(super) fn under(&self, plan: &Arc<Plan>) -> Option<Arc<CombinedTable>> {
+        let mut kept = self.0.lock();
+        kept.take_if(|kept| !(kept.table.file.is_unchanged() && kept.check(plan)));
+        kept.as_ref().map(|kept| Arc::clone(&kept.checked.1))
+    }
+
+    /// Returns whether the next merge should wait, so that more changes can gather.
+    pub(super) fn is_resting(&self) -> bool {
+        self.0.lock().as_ref().is_some_and(|kept| {
+            let is_first_change =
+                kept.outdated_at.is_some_and(|at| at.elapsed() < kept.pause.min(FIRST_WAIT_MAX));
+            is_first_change || Instant::now() < kept.rests_until
+        })
+    }
+
+    /// Returns whether the next merge should no longer wait for files.
+    pub(super) fn is_overdue(&self) -> bool {
+        let since =
+            self.0.lock().as_ref().and_then(|kept| Some(kept.outdated_at?.max(kept.rests_until)));
+        since.is_some_and(|since| since.elapsed() > GATHERING_MAX)
+    }
+}
