@@ -16,8 +16,10 @@ pub mod sql;
 use std::sync::Arc;
 
 use dela_files::{EditionSchema, Files};
-use dela_protocol::edition::DataFile;
+use dela_protocol::api::DatasetView;
+use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::table_schema::FileSchemas;
 use tokio_util::sync::CancellationToken;
 
 pub use self::exports::Exports;
@@ -112,7 +114,44 @@ impl Tables {
         name: Option<&str>,
         hash: Option<&FileId>,
     ) -> Result<SharedEdition, TableError> {
+        self.edition_in(self.index.dataset(dataset)?, name, hash)
+    }
+
+    /// Like [`Self::edition`], with a hash of all records that a figure of the edition depends on.
+    #[doc(hidden)]
+    pub fn fingerprint(
+        &self,
+        dataset: &DatasetName,
+        name: Option<&str>,
+        hash: Option<&FileId>,
+    ) -> Result<(SharedEdition, blake3::Hash), TableError> {
         let view = self.index.dataset(dataset)?;
+        let mut hasher = blake3::Hasher::new();
+        hasher.update(blake3::hash(view.summary.agency_name.as_bytes()).as_bytes());
+        // A signed removal takes editions off the list without a new record.
+        for edition in view.files.iter().flat_map(|file| &file.editions) {
+            hasher.update(edition.file.as_bytes());
+        }
+        let shared = self.edition_in(view, name, hash)?;
+        let DatasetRef { agency, dataset } = shared.named;
+        let others = [Editions::iri(&dataset), FileSchemas::iri(&dataset, &shared.name)];
+        for entity in others.iter().map(|iri| EntityId::of(&agency, iri)).chain([dataset]) {
+            let record =
+                self.index.reader().newest_of(&agency, &entity).map_err(IndexError::from)?;
+            if let Some(record) = record {
+                hasher.update(&record.issued_at().as_millis().to_le_bytes());
+                hasher.update(blake3::hash(record.body()).as_bytes());
+            }
+        }
+        Ok((shared, hasher.finalize()))
+    }
+
+    fn edition_in(
+        &self,
+        view: DatasetView,
+        name: Option<&str>,
+        hash: Option<&FileId>,
+    ) -> Result<SharedEdition, TableError> {
         let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
         let files = view.files;
         if !files.is_empty() {

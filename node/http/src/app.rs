@@ -43,6 +43,7 @@ use tokio_util::sync::CancellationToken;
 use crate::access::Access;
 use crate::limits::Limits;
 use crate::response::cache::ResponseCache;
+use crate::response::results::ResultCache;
 use crate::session::{AnyWorkspace, Sessions};
 
 /// A handle to the state that all handlers share. It is a single pointer, because axum clones it
@@ -90,6 +91,7 @@ pub struct AppState {
     pub stop: CancellationToken,
     pub limits: Arc<Limits>,
     pub(crate) response_cache: ResponseCache,
+    pub(crate) results: ResultCache,
     /// One permit for each export, so that concurrent requests write it once.
     pub(crate) export_writers: Arc<KeyedLimit<[u8; 32]>>,
     pub sessions: Sessions<AnyWorkspace>,
@@ -136,6 +138,7 @@ impl App {
             stop,
             limits: Arc::default(),
             response_cache: ResponseCache::default(),
+            results: ResultCache::default(),
             export_writers: Arc::new(KeyedLimit::new(1)),
             sessions: Sessions::default(),
             withdrawals: None,

@@ -150,6 +150,8 @@ pub struct Limits {
     /// Responses up to the size of a whole catalogue, while they are built. The catalogue of the
     /// largest Swedish publisher takes 100 MB with its graph.
     pub(crate) large: ConcurrencyLimit,
+    /// The charts and maps of large tables.
+    pub(crate) charts: ConcurrencyLimit,
     /// Table queries and small downloads. Most take a few megabytes, and the largest grouping takes
     /// 50 MB. They are CPU-bound, so running more at once would not be faster.
     pub(crate) queries: ConcurrencyLimit,
@@ -178,6 +180,7 @@ impl Default for Limits {
         Self {
             work: ConcurrencyLimit::new(32, 16),
             large: ConcurrencyLimit::new(1, 1),
+            charts: ConcurrencyLimit::new(1, 1),
             queries: ConcurrencyLimit::new(4, 2),
             checks: ConcurrencyLimit::new(2, 1),
             sql: ConcurrencyLimit::new(2, 1),

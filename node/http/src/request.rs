@@ -378,6 +378,13 @@ pub async fn blocking_large<T: Send + 'static, E: Into<ApiError> + Send + 'stati
     run_blocking(|all| &all.large, work).await
 }
 
+/// Like [`blocking`], for a chart of a large table.
+pub async fn blocking_chart<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
+    work: impl FnOnce() -> Result<T, E> + Send + 'static,
+) -> ApiResult<T> {
+    run_blocking(|all| &all.charts, work).await
+}
+
 /// Like [`blocking`], for a query of a stored table.
 pub async fn blocking_query<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,

@@ -7,6 +7,7 @@ pub mod csv;
 pub mod download;
 pub(crate) mod openapi;
 pub mod range;
+pub(crate) mod results;
 pub(crate) mod stored_file;
 pub(crate) mod workbook;
 

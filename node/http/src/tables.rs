@@ -25,6 +25,7 @@ use crate::request::table::{TableRequest, VERSION};
 use crate::request::{blocking, blocking_large};
 use crate::url;
 
+pub mod cached;
 pub mod comparison;
 pub mod response;
 pub mod sql;

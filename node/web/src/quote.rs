@@ -1,7 +1,7 @@
 //! Serves a chart, map or comparison for use elsewhere: as an embed, a picture or numbers.
 //!
-//! Invariant: every request computes the figure from the table, with the same parameters as its
-//! page. Nothing is served once the data has been removed.
+//! Invariant: a figure is computed with the same parameters as its page, once for each version of its
+//! table. Nothing is served once the data has been removed.
 
 mod pages;
 mod png;
@@ -18,6 +18,7 @@ use dela_http::error::{ApiError, Kind, Situation};
 use dela_http::request::table::ESCAPE_FORMULAS;
 use dela_http::request::{Segment, blocking};
 use dela_http::response::attachment::attachment_disposition;
+use dela_http::response::conditional::Version;
 use dela_tables::{QueryError, spreadsheet_field};
 
 use self::source::Source;
@@ -31,7 +32,7 @@ use crate::public::table::left_out_text;
 use crate::public::table::picture::Picture;
 use crate::public::table::sheet::TableView;
 use crate::specification_page::uncached;
-use crate::table_page::{Opened, contents};
+use crate::table_page::{Opened, cached, cached_page, contents};
 
 #[derive(Clone, Copy)]
 enum Form {
@@ -56,8 +57,14 @@ pub(crate) fn routes() -> Router<App> {
             ("chart.png", Form::Png),
             ("chart.csv", Form::Csv),
         ] {
-            let handler = move |app, id, request| async move {
-                uncached(Box::pin(serve(app, id, request, tab, form)).await)
+            let handler = move |app, Segment(id), request| async move {
+                let compute = move |app, id, request| Box::pin(serve(app, id, request, tab, form));
+                match form {
+                    Form::Page => uncached(cached_page(app, id, tab, request, compute).await),
+                    _ => uncached(
+                        cached(app, (id, tab), request, Version::of("figure"), compute).await,
+                    ),
+                }
             };
             router = router.route(&format!("{base}/{name}"), get(handler));
         }
@@ -67,7 +74,7 @@ pub(crate) fn routes() -> Router<App> {
 
 async fn serve(
     app: App,
-    Segment(id): Segment,
+    id: String,
     mut request: PageRequest,
     tab: Option<Tab>,
     form: Form,
@@ -115,7 +122,7 @@ async fn serve(
         Form::Png => (
             "image/png",
             attached("png").replacen("attachment", "inline", 1),
-            png::cached(blocking(move || quoted.svg()).await?).await?,
+            png::of_svg(blocking(move || quoted.svg()).await?).await?,
         ),
         _ => (
             "image/svg+xml; charset=utf-8",

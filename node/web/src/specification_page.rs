@@ -1,9 +1,10 @@
 //! The handlers of the list of specifications, and of each specification's pages.
 //!
-//! Invariant: a page shows one version of the combined table, and is never served from a cache.
+//! Invariant: a page shows one version of the combined table, and a browser must revalidate it.
 
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::http::header::CACHE_CONTROL;
 use axum::response::{IntoResponse, Redirect, Response};
 use dela_catalogue::calendar::Day;
@@ -12,6 +13,7 @@ use dela_core::query::Index;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind};
 use dela_http::request::{Parameters, Segment, Segments, blocking};
+use dela_http::tables::cached::Unsettled;
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
 
@@ -19,7 +21,7 @@ use super::components::layout::Frame;
 use super::page::{PageResult, PathId, page_not_found};
 use super::public::specification::comparison::{self, Comparison};
 use super::public::specification::{self, Tab, about, coverage, list, participant};
-use super::table_page::{Opened, contents};
+use super::table_page::{Opened, cached_page, contents};
 use super::{PageRequest, respond};
 
 /// Serves the list of specifications.
@@ -32,12 +34,15 @@ pub(crate) async fn all(app: App, request: PageRequest) -> Response {
 
 /// Serves the rows and the map of a combined table.
 pub(crate) async fn rows(app: App, id: PathId, request: PageRequest) -> Response {
-    uncached(Box::pin(show_rows(app, id, request)).await)
+    uncached(
+        Box::pin(async { cached_page(app, id?.0, Some(Tab::Rows), request, show_rows).await })
+            .await,
+    )
 }
 
-async fn show_rows(app: App, id: PathId, mut request: PageRequest) -> PageResult {
+async fn show_rows(app: App, id: String, mut request: PageRequest) -> PageResult {
     let Opened { sheet, frame, state, location } =
-        Opened::new(&app, &id?.0, Some(Tab::Rows), &mut request).await?;
+        Opened::new(&app, &id, Some(Tab::Rows), &mut request).await?;
     if let Some(location) = location {
         return Ok(Redirect::to(&location).into_response());
     }
@@ -54,23 +59,27 @@ async fn show_rows(app: App, id: PathId, mut request: PageRequest) -> PageResult
 
 /// Serves the comparison of a combined table's publishers.
 pub(crate) async fn compare(app: App, id: PathId, request: PageRequest) -> Response {
-    uncached(Box::pin(show_comparison(app, id, request)).await)
+    let page =
+        async { cached_page(app, id?.0, Some(Tab::Comparison), request, show_comparison).await };
+    uncached(Box::pin(page).await)
 }
 
-async fn show_comparison(app: App, id: PathId, mut request: PageRequest) -> PageResult {
+async fn show_comparison(app: App, id: String, mut request: PageRequest) -> PageResult {
     let Opened { sheet, frame, state, location } =
-        Opened::new(&app, &id?.0, Some(Tab::Comparison), &mut request).await?;
+        Opened::new(&app, &id, Some(Tab::Comparison), &mut request).await?;
     if let Some(location) = location {
         return Ok(Redirect::to(&location).into_response());
     }
     let (sheet, compared) = Box::pin(Comparison::run(&app, &frame, sheet, state)).await?;
+    // Without a figure, it may only lack a population table that is still being fetched.
+    let unsettled = compared.picture.figures.is_empty().then_some(Extension(Unsettled));
     let render = move || {
         sheet
             .combined()
             .map(|source| comparison::page(&frame, source, &sheet, &compared))
             .ok_or_else(page_not_found)
     };
-    Ok(respond(blocking(render).await, &request))
+    Ok((unsettled, respond(blocking(render).await, &request)).into_response())
 }
 
 /// Serves the coverage of a combined table.

@@ -2,15 +2,20 @@
 
 use std::sync::Arc;
 
-use axum::response::{IntoResponse as _, Redirect};
+use axum::response::{IntoResponse as _, Redirect, Response};
+use dela_catalogue::calendar::Day;
 use dela_core::query::DatasetName;
 use dela_core::tables::Origin;
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::table::EDITION;
-use dela_http::request::{blocking, blocking_large, blocking_query};
+use dela_http::request::{blocking, blocking_chart, blocking_query};
+use dela_http::response::conditional::Version;
+use dela_http::tables::cached::Subject;
+use dela_os::clock::now;
 use dela_protocol::id::FileId;
 use dela_tables::{QueryError, Wish};
+use maud::html;
 
 use super::components::layout::{Frame, Masthead};
 use super::components::map::MapState;
@@ -25,8 +30,60 @@ use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
 
 /// Serves the page of a table in a dataset's file.
-pub(crate) async fn table(app: App, id: PathId, mut request: PageRequest) -> PageResult {
-    let id = id?.0;
+pub(crate) async fn table(app: App, id: PathId, request: PageRequest) -> PageResult {
+    cached_page(app, id?.0, None, request, show).await
+}
+
+/// Computes a figure once for each version of a dataset's table, or with `tab` of a combined table.
+pub(super) async fn cached<F>(
+    app: App,
+    (id, tab): (String, Option<Tab>),
+    request: PageRequest,
+    inputs: Version,
+    compute: impl FnOnce(App, String, PageRequest) -> F,
+) -> Response
+where
+    F: Future<Output: axum::response::IntoResponse> + Send + 'static,
+{
+    let subject = match tab {
+        None => Subject::Dataset(id.clone(), request.query.clone()),
+        Some(Tab::Comparison) => Subject::Comparison(id.clone()),
+        Some(_) => Subject::Combined(id.clone()),
+    };
+    // A combined table is cited with today's date.
+    let today = tab.map(|_| Day::of(now()).to_string()).unwrap_or_default();
+    let inputs =
+        inputs.with(request.address.of(&request.here)).with(request.language.tag()).with(today);
+    let headers = request.headers.clone();
+    let response = compute(app.clone(), id, request);
+    Box::pin(app.once_per_version(
+        subject,
+        inputs,
+        &headers,
+        Box::pin(async { response.await.into_response() }),
+    ))
+    .await
+}
+
+/// Like [`cached`], for a whole page. That also depends on its frame, and may link to other datasets.
+pub(super) async fn cached_page<F>(
+    app: App,
+    id: String,
+    tab: Option<Tab>,
+    request: PageRequest,
+    compute: impl FnOnce(App, String, PageRequest) -> F,
+) -> PageResult
+where
+    F: Future<Output: axum::response::IntoResponse> + Send + 'static,
+{
+    let frame = frame_of(&app, &request).await?.around("", &html! {}, &html! {});
+    let index = app.index.clone();
+    let inputs =
+        blocking(move || Version::of("page").with(frame.0).with_index_state(&index)).await?;
+    Ok(Box::pin(cached(app, (id, tab), request, inputs, compute)).await)
+}
+
+async fn show(app: App, id: String, mut request: PageRequest) -> PageResult {
     let Opened { sheet, frame, state, location } =
         Box::pin(Opened::new(&app, &id, None, &mut request)).await?;
     if let Some(location) = location {
@@ -135,5 +192,5 @@ pub(super) async fn contents(
         }
         Ok::<_, QueryError>(contents)
     };
-    if is_slow { blocking_large(draw).await } else { blocking_query(draw).await }
+    if is_slow { blocking_chart(draw).await } else { blocking_query(draw).await }
 }

@@ -87,7 +87,7 @@ impl Version {
     }
 
     /// Adds the state of the whole index, for a response that any change may affect.
-    pub(crate) fn with_index_state(self, index: &Index) -> ApiResult<Self> {
+    pub fn with_index_state(self, index: &Index) -> ApiResult<Self> {
         let state = index.now()?;
         let version = self.with(state.origin.to_be_bytes()).with(state.stored.to_be_bytes());
         Ok(version.with(state.searchable.to_be_bytes()).modified_at(state.searchable_since()))
@@ -204,7 +204,7 @@ pub(crate) fn check_file_conditions(
 }
 
 /// Returns whether a header such as `If-None-Match` lists an entity tag, or `*`.
-fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bool {
+pub(super) fn lists_tag(headers: &HeaderMap, name: &HeaderName, tag: &str) -> bool {
     let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
     let mut listed = values.flat_map(|value| value.split(',')).map(str::trim);
     listed.any(|held| held == "*" || held.strip_prefix("W/").unwrap_or(held) == tag)

@@ -1,9 +1,5 @@
 //! Renders the SVG of a figure as PNG.
-//!
-//! Invariant: the cache is keyed by the SVG, which each request makes from the current data, so it
-//! never needs to be invalidated.
 
-use std::collections::VecDeque;
 use std::sync::LazyLock;
 
 use axum::body::Bytes;
@@ -11,18 +7,12 @@ use dela_http::error::{ApiError, Kind};
 use dela_http::request::blocking_picture;
 use resvg::tiny_skia::{Pixmap, Transform};
 use resvg::usvg::{FontdbResolver, Options, Resolvers, Tree, fontdb};
-use tokio::sync::Mutex;
 
 /// The pixels for each unit of the SVG, which makes a picture 1,440 wide.
 const SCALE: f32 = 1.5;
 /// The most bytes of SVG, and the most rows of pixels. Only pages of warnings reach them.
 const SVG_BYTES_MAX: usize = 200_000;
 const HEIGHT_MAX: u32 = 6_000;
-/// The size of the cache: about two hundred pictures.
-const CACHE_BYTES_MAX: usize = 16 << 20;
-
-/// The pictures, the most recently used first.
-static CACHE: Mutex<VecDeque<(blake3::Hash, Bytes)>> = Mutex::const_new(VecDeque::new());
 
 static FONTS: LazyLock<FontdbResolver> = LazyLock::new(|| {
     FontdbResolver::new(|| {
@@ -33,10 +23,8 @@ static FONTS: LazyLock<FontdbResolver> = LazyLock::new(|| {
     })
 });
 
-/// Returns the picture from the cache, or renders it within the client's rate limit.
-pub(super) async fn cached(svg: String) -> Result<Bytes, ApiError> {
-    let key = blake3::hash(svg.as_bytes());
-    let known = CACHE.lock().await.iter().find(|it| it.0 == key).map(|it| it.1.clone());
+/// Renders a picture, within the client's rate limit.
+pub(super) async fn of_svg(svg: String) -> Result<Bytes, ApiError> {
     let too_large = || {
         ApiError::new(
             Kind::BadRequest,
@@ -44,17 +32,7 @@ pub(super) async fn cached(svg: String) -> Result<Bytes, ApiError> {
             "download chart.svg instead",
         )
     };
-    let picture = match known {
-        Some(picture) => picture,
-        None => blocking_picture(move || render(&svg).ok_or_else(too_large)).await?,
-    };
-    let (mut cache, mut bytes) = (CACHE.lock().await, picture.len());
-    cache.retain(|(other, kept)| {
-        bytes += kept.len();
-        *other != key && bytes <= CACHE_BYTES_MAX
-    });
-    cache.push_front((key, picture.clone()));
-    Ok(picture)
+    blocking_picture(move || render(&svg).ok_or_else(too_large)).await
 }
 
 fn render(svg: &str) -> Option<Bytes> {
@@ -88,11 +66,9 @@ mod tests {
         )
     }
 
-    #[tokio::test]
-    async fn a_picture_is_rendered_once_and_shows_its_text() {
-        let first = cached(svg(20, "Åby")).await.unwrap();
-        assert_ne!(cached(svg(20, "Aby")).await.unwrap(), first);
-        assert_eq!(cached(svg(20, "Åby")).await.unwrap().as_ptr(), first.as_ptr());
+    #[test]
+    fn a_picture_shows_its_text() {
+        assert_ne!(render(&svg(20, "Aby")).unwrap(), render(&svg(20, "Åby")).unwrap());
     }
 
     #[test]

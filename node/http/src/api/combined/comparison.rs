@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::http::{HeaderMap, Uri};
+use axum::response::{IntoResponse as _, Response};
 use dela_core::tables::TableError;
 
 use super::{ConditionParameters, describe, take_conditions};
@@ -13,6 +14,8 @@ use crate::public_url::PublicAddress;
 use crate::request::Segment;
 use crate::request::openapi::SpecificationPath;
 use crate::request::table::TableRequest;
+use crate::response::conditional::Version;
+use crate::tables::cached::Subject;
 use crate::tables::comparison::PublisherComparison;
 
 #[derive(utoipa::IntoParams)]
@@ -51,6 +54,19 @@ struct ComparisonParameters {
 pub(super) async fn comparison(
     app: App,
     Segment(id): Segment,
+    here: PublicAddress,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Response {
+    let inputs = Version::of("comparison").with(here.of(&uri.to_string()));
+    let result = compare(app.clone(), id.clone(), here, uri);
+    let compute = Box::pin(async { result.await.into_response() });
+    app.once_per_version(Subject::Comparison(id), inputs, &headers, compute).await
+}
+
+async fn compare(
+    app: App,
+    id: String,
     here: PublicAddress,
     uri: Uri,
 ) -> ApiResult<(HeaderMap, Json<PublisherComparison>)> {

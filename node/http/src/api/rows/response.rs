@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, LINK, RANGE};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_catalogue::language::Language;
 use dela_core::basis::Basis;
@@ -65,7 +65,7 @@ pub(crate) async fn respond(
         !matches!(options.format, Some(PARQUET | Format::Xlsx)) && !is_for_ranges(&parts);
     let paging = Paging::new(&table, here, &parts);
     let mut response = match options.format {
-        None => respond_with_page(table, request, paging, parts).await?,
+        None => respond_with_page(&app, table, request, paging, parts).await?,
         Some(format) => {
             let is_whole = request.warnings.is_empty()
                 && question.non_empty_pairs().all(|(name, _)| name == EDITION);
@@ -89,12 +89,20 @@ pub(crate) async fn respond(
 }
 
 async fn respond_with_page(
+    app: &App,
     table: OpenTable,
     request: Request,
     paging: Paging,
     parts: Parts,
 ) -> ApiResult<Response> {
     let tag = entity_tag(&table, &parts, "")?;
+    let key = tag.as_ref().filter(|_| request.is_grouped()).map(|tag| {
+        let key = Version::of("groups").with(tag).with(paging.url(0));
+        match table.origin() {
+            Origin::Combined(combined) => key.with(combined.fingerprint().as_bytes()).entity_tag(),
+            Origin::Edition(..) | Origin::Sql(_) => key.entity_tag(),
+        }
+    });
     let page = blocking_query(move || {
         let rows = table.query(&request)?;
         let summary = Summary::of(&rows.cursor, &rows.basis);
@@ -107,6 +115,11 @@ async fn respond_with_page(
         let response = ([(CONTENT_TYPE, "application/json")], body).into_response();
         Ok::<_, ApiError>(summary.add_to(response, &paging))
     });
+    let page = async {
+        let Some(key) = key else { return page.await };
+        let compute = Box::pin(async { page.await.into_response() });
+        Ok(app.results.respond(key, &HeaderMap::new(), compute).await)
+    };
     unless_current(tag, &parts, Box::pin(page)).await
 }
 
@@ -163,6 +176,9 @@ async fn unless_current(
     } else {
         result.await?
     };
+    if !matches!(response.status().as_u16(), 200..400) {
+        return Ok(response);
+    }
     // The tag is weak, because the same rows may be sent with or without compression.
     set_header(&mut response, ETAG, &format!("W/{tag}"));
     set_header(&mut response, CACHE_CONTROL, "no-cache");

@@ -1,0 +1,188 @@
+//! A cache of the responses that are computed from a table: figures, their pages and grouped rows.
+//!
+//! Invariant: the caller derives the key from the records that allow the request now. An entry for
+//! removed data therefore cannot be found, and nothing has to be invalidated.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::body::Bytes;
+use axum::http::header::{CACHE_CONTROL, ETAG, IF_NONE_MATCH};
+use axum::http::response::Parts;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Shared, WeakShared};
+use parking_lot::Mutex;
+
+use super::conditional::{Version, lists_tag, omitted_body};
+use super::set_header;
+use crate::error::ApiError;
+
+/// The size of all entries: about three hundred pictures, or two thousand embeds.
+const BYTES_MAX: usize = 32 << 20;
+/// The size of the largest entry, and what an entry costs beyond its body and headers.
+const ENTRY_BYTES_MAX: usize = BYTES_MAX / 16;
+const OVERHEAD_BYTES: usize = 2_048;
+/// An entry that has not been used for this long is dropped when another is added.
+const UNUSED_FOR_MAX: Duration = Duration::from_secs(60 * 60);
+
+/// Marks a response that must not be reused, because its data changed or could not be fetched.
+#[derive(Debug, Clone, Copy)]
+pub struct Unsettled;
+
+#[derive(Debug)]
+struct Stored {
+    parts: Parts,
+    body: Bytes,
+    tag: String,
+}
+
+type Computation = BoxFuture<'static, Arc<Stored>>;
+
+#[derive(Debug, Default)]
+struct Entries {
+    /// Each response, with the time of its last use.
+    ready: HashMap<String, (Arc<Stored>, Instant)>,
+    /// The computations that some request is waiting for.
+    running: HashMap<String, WeakShared<Computation>>,
+}
+
+/// The cached responses. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ResultCache(Arc<Mutex<Entries>>);
+
+impl ResultCache {
+    /// Returns the response with this key, or status 304 if the client has it. Concurrent requests
+    /// share one computation, which goes on while any of them waits.
+    pub(crate) async fn respond(
+        &self,
+        key: String,
+        headers: &HeaderMap,
+        compute: BoxFuture<'static, Response>,
+    ) -> Response {
+        let stored = match self.find_or_start(key, compute) {
+            Ok(stored) => stored,
+            Err(computation) => computation.await,
+        };
+        let mut response = Response::from_parts(stored.parts.clone(), stored.body.clone().into());
+        if response.status() == StatusCode::OK {
+            // The tag is weak, because the same bytes may be sent with or without compression.
+            set_header(&mut response, ETAG, &format!("W/{}", stored.tag));
+            set_header(&mut response, CACHE_CONTROL, "no-cache");
+            if lists_tag(headers, &IF_NONE_MATCH, &stored.tag) {
+                *response.status_mut() = StatusCode::NOT_MODIFIED;
+                *response.body_mut() = omitted_body();
+            }
+        }
+        response
+    }
+
+    fn find_or_start(
+        &self,
+        key: String,
+        compute: BoxFuture<'static, Response>,
+    ) -> Result<Arc<Stored>, Shared<Computation>> {
+        let mut entries = self.0.lock();
+        if let Some((stored, used_at)) = entries.ready.get_mut(&key) {
+            *used_at = Instant::now();
+            return Ok(Arc::clone(stored));
+        }
+        if let Some(computation) = entries.running.get(&key).and_then(WeakShared::upgrade) {
+            return Err(computation);
+        }
+        let computation = self.clone().fill(key.clone(), compute).boxed().shared();
+        entries.running.retain(|_, other| other.upgrade().is_some());
+        entries.running.extend(computation.downgrade().map(|weak| (key, weak)));
+        Err(computation)
+    }
+
+    async fn fill(self, key: String, compute: BoxFuture<'static, Response>) -> Arc<Stored> {
+        let (parts, body) = compute.await.into_parts();
+        let (parts, body) = match axum::body::to_bytes(body, usize::MAX).await {
+            // A copy has no spare capacity.
+            Ok(body) => (parts, Bytes::copy_from_slice(&body)),
+            Err(error) => (ApiError::internal(&error).into_response().into_parts().0, Bytes::new()),
+        };
+        let stored =
+            Arc::new(Stored { tag: Version::of("result").with(&body).entity_tag(), parts, body });
+        let mut entries = self.0.lock();
+        entries.running.remove(&key);
+        if stored.parts.status == StatusCode::OK
+            && stored.parts.extensions.get::<Unsettled>().is_none()
+            && stored.bytes() <= ENTRY_BYTES_MAX
+        {
+            entries.ready.insert(key, (Arc::clone(&stored), Instant::now()));
+            entries.evict();
+        }
+        stored
+    }
+}
+
+impl Stored {
+    fn bytes(&self) -> usize {
+        let headers: usize = self.parts.headers.values().map(|value| value.as_bytes().len()).sum();
+        self.body.len() + headers + OVERHEAD_BYTES
+    }
+}
+
+impl Entries {
+    /// Drops the least recently used entries beyond the limit.
+    fn evict(&mut self) {
+        let now = Instant::now();
+        let mut by_use: Vec<_> =
+            self.ready.values().map(|(stored, used_at)| (now - *used_at, stored.bytes())).collect();
+        by_use.sort_unstable();
+        let mut total = 0;
+        let beyond = by_use.into_iter().find(|(_, bytes)| {
+            total += bytes;
+            total > BYTES_MAX
+        });
+        let age_max = beyond.map_or(UNUSED_FOR_MAX, |(age, _)| age.min(UNUSED_FOR_MAX));
+        self.ready.retain(|_, (_, used_at)| now - *used_at < age_max);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the status for a key, given the response that a new computation would have.
+    async fn status(cache: &ResultCache, key: usize, new: Response) -> StatusCode {
+        cache.respond(key.to_string(), &HeaderMap::new(), async { new }.boxed()).await.status()
+    }
+
+    fn miss() -> Response {
+        StatusCode::IM_A_TEAPOT.into_response()
+    }
+
+    #[tokio::test]
+    async fn equal_requests_share_a_computation_even_if_the_first_leaves() {
+        let cache = ResultCache::default();
+        let headers = HeaderMap::new();
+        let (finish, result) = tokio::sync::oneshot::channel();
+        let mut first =
+            Box::pin(cache.respond("1".into(), &headers, result.map(Result::unwrap).boxed()));
+        let mut second = Box::pin(status(&cache, 1, miss()));
+        assert!((&mut first).now_or_never().is_none() && (&mut second).now_or_never().is_none());
+        drop(first);
+        finish.send("figure".into_response()).unwrap();
+        assert_eq!(second.await, 200);
+        assert_eq!(status(&cache, 1, miss()).await, 200);
+    }
+
+    #[tokio::test]
+    async fn errors_unsettled_results_and_the_least_used_are_not_kept() {
+        let cache = ResultCache::default();
+        assert_eq!(status(&cache, 0, StatusCode::SERVICE_UNAVAILABLE.into_response()).await, 503);
+        assert_eq!(status(&cache, 0, axum::Extension(Unsettled).into_response()).await, 200);
+        assert_eq!(status(&cache, 0, miss()).await, 418);
+        for key in 0..40 {
+            status(&cache, key, vec![0_u8; 1 << 20].into_response()).await;
+            assert_eq!(status(&cache, 0, miss()).await, 200);
+        }
+        assert_eq!(status(&cache, 1, miss()).await, 418);
+        assert_eq!(cache.0.lock().ready.len(), 31);
+    }
+}
