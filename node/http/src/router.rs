@@ -205,6 +205,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         // It comes first, so that the limits on memory see the size of the uncompressed body.
         .map_request(compression::skip_for_http_10)
         .layer(compression::layer())
+        .layer(from_fn(compression::mark_public_text))
         // This one covers the outer layers. The inner one lets them log and explain other panics.
         .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), request_log::trace))

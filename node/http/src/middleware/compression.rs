@@ -1,10 +1,15 @@
-//! Compresses the responses that their handlers have marked, if the client accepts gzip.
+//! Compresses public text, and the responses that their handlers have marked, if the client accepts
+//! gzip.
 //!
-//! Only public data are marked. The size of a compressed page could reveal a secret in it.
+//! Nothing private is compressed, because the size of a compressed page could reveal a secret in it.
 
 use axum::extract::Request;
-use axum::http::header::ACCEPT_ENCODING;
-use axum::http::{Extensions, HeaderMap, StatusCode, Version};
+use axum::http::header::{
+    ACCEPT_ENCODING, ACCEPT_RANGES, AUTHORIZATION, CACHE_CONTROL, CONTENT_TYPE, RANGE, SET_COOKIE,
+};
+use axum::http::{Extensions, HeaderMap, Method, StatusCode, Version};
+use axum::middleware::Next;
+use axum::response::Response;
 use tower_http::compression::predicate::SizeAbove;
 use tower_http::compression::{CompressionLayer, CompressionLevel, Predicate};
 
@@ -19,6 +24,30 @@ pub(crate) fn layer() -> CompressionLayer<impl Predicate> {
     };
     let predicate = SizeAbove::default().and(is_marked);
     CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(predicate)
+}
+
+/// Middleware that marks public text. Anything that has ranges keeps its bytes and its length.
+pub(crate) async fn mark_public_text(request: Request, next: Next) -> Response {
+    let is_plain_read = request.method() == Method::GET
+        && ![AUTHORIZATION, RANGE].iter().any(|name| request.headers().contains_key(name));
+    let mut response = next.run(request).await;
+    let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
+    let is_private = header(SET_COOKIE).is_some() || header(CACHE_CONTROL) == Some("no-store");
+    if is_plain_read
+        && !is_private
+        && header(ACCEPT_RANGES) != Some("bytes")
+        && header(CONTENT_TYPE).is_some_and(is_text)
+    {
+        response.extensions_mut().insert(Compressible);
+    }
+    response
+}
+
+fn is_text(content_type: &str) -> bool {
+    let media_type = content_type.split(';').next().unwrap_or_default();
+    let has_text_syntax =
+        ["json", "xml", "n-triples", "n-quads", "trig"].iter().any(|end| media_type.ends_with(end));
+    has_text_syntax || (media_type.starts_with("text/") && media_type != "text/event-stream")
 }
 
 /// Turns compression off for HTTP/1.0, where only `Content-Length` shows that a body is complete.
