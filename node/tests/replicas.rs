@@ -265,3 +265,38 @@ fn hubs_carry_a_confirmation_between_leaves() {
     assert!(peers.iter().all(|peer| peer.node != leaf.index.live().borrow().node));
     [publisher, leaf, hub, other_hub].into_iter().for_each(Running::stop);
 }
+
+#[test]
+fn a_full_holder_follows_the_newest_edition() {
+    let [first, mut second] = chartered();
+    second.settings.room_bytes = 4_000_000;
+    let publisher = first.start(&[]);
+    let holder = second.start(&[&publisher]);
+    let (dataset, mut previous) = publisher.share("a.bin", &content(0));
+    holder.until_holding(1);
+    for night in 1..5 {
+        let key = publisher.put(dataset, "a.bin", &content(night));
+        holder.until(|replicas| replicas.copies().iter().any(|copy| copy.key == key));
+        assert!(serves(&holder, &key) && serves(&holder, &previous));
+        assert_eq!(holder.replicas.copies().len(), 2);
+        previous = key;
+    }
+    [publisher, holder].into_iter().for_each(Running::stop);
+}
+
+#[test]
+fn an_earlier_edition_is_compressed_and_still_passes_audits() {
+    let [first, second] = chartered();
+    let publisher = first.start(&[]);
+    let holder = second.start(&[&publisher]);
+    let (dataset, key) = publisher.share("a.bin", &content(1)[..1_024].repeat(1_536));
+    publisher.put(dataset, "a.bin", &content(2));
+    holder.until_holding(2);
+    let own = first.data().join(data_folder::FILES).join(key.file.to_string());
+    for (node, path) in [(&publisher, own), (&holder, second.replica_path(&key))] {
+        node.until(|_| path.metadata().unwrap().len() < 100_000);
+        assert!(serves(node, &key));
+        assert!(matches!(audit(node, key, 1_500), Reply::Proof(_)));
+    }
+    [publisher, holder].into_iter().for_each(Running::stop);
+}

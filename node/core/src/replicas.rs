@@ -161,7 +161,7 @@ struct Shared {
     ledger_changed: Notify,
     /// Changes with the listings, the offers and the rules.
     inputs: watch::Sender<()>,
-    /// Changes after each step of the planner, and after each reply about removals.
+    /// Changes after each step of the planner, each reply about removals and each compaction.
     steps: watch::Sender<()>,
     stop: CancellationToken,
     tasks: Tasks,

@@ -45,6 +45,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
         let pass = shared.blocking(move |shared| (compact_all(shared, &mut done), done));
         let Some((result, now_done)) = pass.await else { return };
         done = now_done;
+        shared.steps.send_replace(());
         if let Some(pause) = reporter.record(result) {
             sleep(pause).await;
             continue;

@@ -1,0 +1,63 @@
+//! A compressed edition is served, queried, trashed and restored like any other.
+
+use dela_protocol::id::FileId;
+
+use super::figure_cache::get_with;
+use super::file_distributions::{publish_bare, upload};
+use super::fixture::empty_node;
+use super::requests::ok;
+use super::{get, write};
+
+#[tokio::test]
+async fn a_compressed_edition_keeps_its_bytes_ranges_and_rows() {
+    let lines: Vec<String> =
+        (0..40_000).map(|row| format!("Leverantör {row} i Provby AB;{}\n", row % 10)).collect();
+    let first = format!("Namn;Belopp\n{}", lines.concat());
+    let second = format!("{first}Sist AB;1\n");
+    let [hash, newest] =
+        [&first, &second].map(|text| FileId::from_bytes(blake3::hash(text.as_bytes()).into()));
+    let node = empty_node();
+    let id = publish_bare(&node, "reskontra").await;
+    upload(&node, &id, "a.csv", "text/csv", &first).await;
+    upload(&node, &id, "a.csv", "text/csv", &second).await;
+    let path = format!("/dataset/{id}/file/a.csv?edition={hash}");
+    let ranges =
+        ["bytes=0-", "bytes=1048570-1048600", "bytes=-9", "bytes=1048576-", "bytes=9999999-"];
+    let read_all = async || {
+        let mut all = Vec::new();
+        for range in ranges {
+            let answer = get_with(&node, &path, &[("range", range)]).await;
+            all.push((
+                answer.status,
+                answer.header("content-range").to_owned(),
+                blake3::hash(&answer.body),
+            ));
+        }
+        all
+    };
+    let plain = read_all().await;
+    let files = node.app.publisher.files();
+    files.compact(&hash, &|| false).unwrap();
+    assert!(files.bytes_of(&hash) < first.len() as u64 / 4);
+    assert_eq!(read_all().await, plain);
+    let api = format!("/api/v1/datasets/{id}");
+    let sum = ok(&get(&node, &format!("{api}/rows?Belopp__sum&_edition={hash}")).await);
+    assert_eq!(sum["rows"][0]["Belopp__sum"], 180_000);
+
+    // It becomes the newest again, and passes through the trash.
+    files.compact(&hash, &|| false).unwrap();
+    let call = async |method, path: &str| write(&node, method, path, "text/plain", "").await;
+    assert!(
+        call("DELETE", &format!("{api}/files?name=a.csv&edition={newest}"))
+            .await
+            .status
+            .is_success()
+    );
+    let contract = call("GET", &format!("{api}/contract?name=a.csv")).await.text();
+    assert!(contract.contains("Belopp"), "the contract learns from it again: {contract}");
+    assert_eq!(ok(&get(&node, &format!("{api}/rows")).await)["total"], 40_000);
+    assert!(call("DELETE", &api).await.status.is_success());
+    assert!(call("GET", "/api/v1/trash/a.csv").await.text() == first);
+    ok(&call("POST", "/api/v1/trash/a.csv/restore").await);
+    assert!(get(&node, &path).await.text() == first);
+}
