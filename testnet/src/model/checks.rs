@@ -33,6 +33,7 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
         Check::other_files,
         Check::redirects,
         Check::combined_table,
+        Check::figures,
         Check::summary,
         Check::routes,
         Check::held_editions,

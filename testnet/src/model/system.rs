@@ -107,6 +107,8 @@ impl System {
             member.other_settings = vec![
                 "source_networks = [\"127.0.0.1\"]".to_owned(),
                 "jobs.settle_seconds = 0".to_owned(),
+                // The second node treats every combined table as a large one.
+                format!("combined.batch_rows = {}", if node == NODES[1] { 0 } else { 50_000 }),
                 format!("jobs.folders.exports = '{}'", exports.display()),
             ];
         }

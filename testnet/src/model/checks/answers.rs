@@ -11,7 +11,39 @@ use crate::model::state::{Harvested, Standing};
 use crate::model::system::{TITLE_WORD, items, text, title};
 use crate::model::violation::Invariant;
 
+/// Returns the paths of a table's embed and picture, whose labels have the markers of its editions.
+pub(super) fn figure_paths(table: &str, more: &str) -> [String; 2] {
+    ["embed", "chart.svg"].map(|form| format!("{table}/{form}?name__groupby&amount__sum{more}"))
+}
+
 impl Check<'_> {
+    /// Checks that no figure shows an earlier edition. This also fills the node's cache, which the
+    /// check of private editions reads later.
+    pub(super) fn figures(self) -> anyhow::Result<()> {
+        let publishers = (0..self.model.nodes.len()).filter(|node| self.is_current(*node));
+        for publisher in publishers.filter(|_| self.model.is_calm()) {
+            for id in self.model.nodes[publisher].catalogue.newest_editions() {
+                let edition = &self.model.editions[id];
+                let dataset = &self.system.datasets[&(edition.publisher, edition.dataset)];
+                for path in figure_paths(
+                    &format!("/dataset/{dataset}"),
+                    &format!("&_file={}", edition.name),
+                ) {
+                    self.system.wait(|| {
+                        let drawn = markers(&self.system.apis[self.node].get(&path)?.body);
+                        Invariant::OneAnswer.require(drawn.iter().all(|shown| *shown == id), || {
+                            format!(
+                                "{path} at {} has the editions {drawn:?}, not {id}",
+                                NODES[self.node]
+                            )
+                        })
+                    })?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Checks that a search finds each agency's datasets, with their latest titles.
     pub(super) fn titles(self) -> anyhow::Result<()> {
         let publishers = (0..self.model.nodes.len()).filter(|node| self.has_records(*node));
@@ -59,6 +91,19 @@ impl Check<'_> {
             };
             let shown = markers(table["rows"].to_string().as_bytes());
             self.compare_editions(&shown)?;
+            if self.model.is_calm() && !shown.is_empty() {
+                let path = &figure_paths(&format!("/specification/{specification}"), "")[0];
+                let drawn = markers(&self.system.apis[self.node].get(path)?.body);
+                Invariant::OneAnswer.require(
+                    !drawn.is_empty() && drawn.is_subset(&shown),
+                    || {
+                        format!(
+                            "{path} at {} has the editions {drawn:?}, not {shown:?}",
+                            NODES[self.node]
+                        )
+                    },
+                )?;
+            }
             let expected: usize = shown.iter().map(|id| self.model.editions[*id].sum()).sum();
             for (path, pointer) in [
                 (format!("{rows}?amount__sum"), "/rows/0/amount__sum"),
@@ -83,7 +128,10 @@ impl Check<'_> {
     fn whole_answer(self, path: &str) -> anyhow::Result<Option<Value>> {
         let response = self.system.apis[self.node].get(path)?;
         let answer = response.json().ok();
-        if answer.as_ref().is_some_and(|answer| answer["partial"] == false) {
+        let is_current = |answer: &Value| {
+            items(&answer["warnings"]).iter().all(|warning| warning["code"] != "outdated")
+        };
+        if answer.as_ref().is_some_and(|answer| answer["partial"] == false && is_current(answer)) {
             return Ok(answer);
         }
         let mut standings = self.model.nodes.iter().map(|node| node.standing);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::Check;
+use super::answers::figure_paths;
 use crate::model::edition::{EditionId, REDACTED, SEARCH_WORD, markers, markers_in_folder};
 use crate::model::operation::NODES;
 use crate::model::state::{Access, Process, Reason, Standing, Store};
@@ -79,6 +80,11 @@ impl Check<'_> {
         for edition in secrets.keys().map(|id| &self.model.editions[*id]) {
             let id = &self.system.datasets[&(edition.publisher, edition.dataset)];
             let hash = edition.hash();
+            paths.extend(figure_paths(&format!("/specification/{specification}"), ""));
+            paths.extend(figure_paths(
+                &format!("/dataset/{id}"),
+                &format!("&_file={}", edition.name),
+            ));
             paths.extend([
                 format!("/api/v1/datasets?q={SEARCH_WORD}"),
                 format!("/api/v1/specifications/{specification}/rows?_limit=1000"),
