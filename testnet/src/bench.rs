@@ -92,7 +92,7 @@ pub struct Arguments {
     // Ten times the maximum is a file of nearly 1 GiB, the most that can be shared.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(500..=550_000))]
     table_rows: Option<u64>,
-    /// Use this many municipalities in combined and report (default 290)
+    /// Use this many municipalities in combined, night and report (default 290)
     #[arg(long, value_name = "N", conflicts_with = "quick")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=500))]
     municipalities: Option<u64>,
@@ -108,6 +108,9 @@ pub struct Arguments {
     /// 1,800 in hubs)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(2..=3_600))]
     idle_seconds: Option<u64>,
+    /// Spread the new editions of the night benchmark over this many seconds
+    #[arg(long, value_name = "N", default_value_t = 1_800, conflicts_with = "quick")]
+    night_seconds: u16,
     /// Run the baseline of the tables benchmark with this Python, which must have `duckdb`
     #[arg(long, value_name = "PROGRAM", default_value = "python3")]
     python: PathBuf,
@@ -170,6 +173,12 @@ enum Measurement {
     TableVisitors,
     /// Time and memory of a table combined from many files, beside one table of the same rows
     Combined,
+    /// Response times of a combined table while every publisher shares a new edition
+    Night,
+    /// Cost of a repeated embed, and failures while many clients load it and others harvest
+    Crowd,
+    /// CPU time to share and query a table of timestamped measurements, beside DuckDB
+    TimeSeries,
     /// Time to transfer a large file between two nodes, beside plain HTTP
     Transfer,
     /// Memory and time of the replica planner with a million files
@@ -193,6 +202,7 @@ struct Settings {
     files: usize,
     idle: Duration,
     leaves_idle: Duration,
+    night: Duration,
     shape: Shape,
     large: bool,
     quick: bool,
@@ -223,12 +233,19 @@ impl Measurement {
             Self::Safeguards => tables::safeguards::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
             Self::Combined => tables::combined::measure(settings),
+            Self::Night => tables::night::measure(settings),
+            Self::Crowd => tables::crowd::measure(settings),
+            Self::TimeSeries => tables::time_series::measure(settings),
             Self::Transfer => replicas::transfer::measure(settings),
             Self::ReplicaPlanner => replicas::planner::measure(settings),
             Self::Movement => replicas::movement::measure(settings),
             Self::ReplicaIdle => replicas::idle::measure(settings),
             Self::Hubs => hubs::measure(settings),
         }
+    }
+
+    const fn needs_duckdb(self) -> bool {
+        matches!(self, Self::Tables | Self::Analysis | Self::TimeSeries)
     }
 
     fn name(self) -> &'static str {
@@ -251,6 +268,9 @@ impl Measurement {
             Self::Safeguards => tables::safeguards::NAME,
             Self::TableVisitors => tables::visitors::NAME,
             Self::Combined => tables::combined::NAME,
+            Self::Night => tables::night::NAME,
+            Self::Crowd => tables::crowd::NAME,
+            Self::TimeSeries => tables::time_series::NAME,
             Self::Transfer => replicas::transfer::NAME,
             Self::ReplicaPlanner => replicas::planner::NAME,
             Self::Movement => replicas::movement::NAME,
@@ -279,6 +299,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         files: arguments.files.map_or(Ok(files), usize::try_from)?,
         idle: Duration::from_secs(arguments.idle_seconds.unwrap_or(idle_seconds)),
         leaves_idle: arguments.idle_seconds.map_or(hubs::IDLE, Duration::from_secs),
+        night: Duration::from_secs(if quick { 1 } else { arguments.night_seconds.into() }),
         shape: if quick { hubs::QUICK } else { arguments.shape },
         large: arguments.large,
         quick,
@@ -297,14 +318,13 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let is_chosen = |measurement: &Measurement| {
         let is_named = arguments.only.is_empty() || arguments.only.contains(measurement);
-        // `--skip tables` leaves out both benchmarks that need DuckDB.
+        // `--skip tables` leaves out all benchmarks that need DuckDB.
         let is_skipped = arguments.skip.contains(measurement)
-            || (*measurement == Measurement::Analysis
-                && arguments.skip.contains(&Measurement::Tables));
+            || (measurement.needs_duckdb() && arguments.skip.contains(&Measurement::Tables));
         is_named && !is_skipped
     };
     // A missing baseline is reported at once, not after the other benchmarks have run.
-    if is_chosen(&Measurement::Tables) || is_chosen(&Measurement::Analysis) {
+    if Measurement::value_variants().iter().any(|one| one.needs_duckdb() && is_chosen(one)) {
         tables::check_duckdb(&settings)?;
     }
     for measurement in Measurement::value_variants().iter().copied().filter(is_chosen) {

@@ -7,7 +7,9 @@ use std::process::Command;
 
 use serde_json::Value;
 
-const NEED_LINUX: [&str; 5] = [
+const NEED_LINUX: [&str; 7] = [
+    "--skip=night",
+    "--skip=crowd",
     "--skip=hubs",
     "--skip=wide-tables",
     "--skip=table-visitors",
@@ -61,6 +63,8 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         assert_eq!(targets("table-visitors"), 3, "{talk}");
         assert_eq!(targets("combined"), 6, "{talk}");
         assert_eq!(targets("safeguards"), 1, "{talk}");
+        assert_eq!(targets("night"), 3, "{talk}");
+        assert_eq!(targets("crowd"), 6, "{talk}");
         assert_eq!(targets("hubs"), 1, "{talk}");
         for (name, what) in [("replica-idle", "total, traffic"), ("replica-planner", "listing")] {
             let is_it = |row: &Value| row["what"].as_str().unwrap().contains(what);

@@ -5,10 +5,13 @@
 
 pub(super) mod analysis;
 pub(super) mod combined;
+pub(super) mod crowd;
 mod duckdb;
 mod ledger;
+pub(super) mod night;
 mod node;
 pub(super) mod safeguards;
+pub(super) mod time_series;
 pub(super) mod visitors;
 pub(super) mod wide;
 

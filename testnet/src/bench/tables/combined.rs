@@ -3,7 +3,7 @@
 //! Invariants: both tables are at one node and get the same queries, and a difference between their
 //! results is an error. No two queries of a table are equal, so no cache can answer one.
 
-mod municipalities;
+pub(super) mod municipalities;
 
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -40,8 +40,8 @@ const SINGLE_ROWS_MAX: u64 = 5_000_000;
 const IRI: &str = "https://specifikationer.example/reskontra";
 
 /// One query, and the columns of its result that are compared.
-struct Query {
-    parameters: String,
+pub(super) struct Query {
+    pub(super) parameters: String,
     columns: Vec<&'static str>,
 }
 
@@ -72,7 +72,7 @@ fn sum_by_municipality(municipality: &'static str, number: u64) -> Query {
     }
 }
 
-const QUERIES: [(&str, QueryKind); 2] =
+pub(super) const QUERIES: [(&str, QueryKind); 2] =
     [("filtered, sorted page", sorted_page), ("sum by municipality", sum_by_municipality)];
 
 /// The mean CPU time and the median response time of a query, in milliseconds.
@@ -83,17 +83,17 @@ struct Times {
 }
 
 /// A node that shares the ledgers one by one, and as one table.
-struct Run {
-    node: Node,
+pub(super) struct Run {
+    pub(super) node: Node,
     client: Client,
     /// The API paths of the rows of the combined table and of the single table, if they fit a file.
-    combined: String,
+    pub(super) combined: String,
     single: Option<String>,
     /// The dataset of each municipality.
-    datasets: Vec<String>,
+    pub(super) datasets: Vec<String>,
     rows_each: u64,
     /// The rows of the combined table.
-    rows: u64,
+    pub(super) rows: u64,
 }
 
 /// Runs the benchmark. The files are shared once, and the measurements are repeated.
@@ -105,7 +105,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let shared = run.node.data_bytes()?;
 
     progress(&format!("{NAME}: building the combined table ..."));
-    let first = run.wait_for_rows(Instant::now())?;
+    let first = run.wait_for_rows(Instant::now(), "_limit=1")?;
     let what = format!("first build, {count} files of {rows_each} rows");
     let mut rows = vec![Row::new(NAME, what, Unit::Seconds, vec![first])];
     let disk = vec![figure(run.node.data_bytes()?.saturating_sub(shared)) / 1e6];
@@ -166,7 +166,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 
 impl Run {
     /// Shares all files, and restarts the node so that its memory has nothing from the uploads.
-    fn start(settings: &Settings) -> anyhow::Result<Self> {
+    pub(super) fn start(settings: &Settings) -> anyhow::Result<Self> {
         let mut node = Node::start(settings)?;
         let specification = json!({
             "title": "Leverantörsreskontra",
@@ -202,16 +202,16 @@ impl Run {
     }
 
     /// Waits until the combined table has all rows, and returns the seconds since `begun`.
-    fn wait_for_rows(&self, begun: Instant) -> anyhow::Result<f64> {
+    pub(super) fn wait_for_rows(&self, begun: Instant, parameters: &str) -> anyhow::Result<f64> {
         loop {
             let mut total = None;
-            if let Some(body) = self.client.get(&self.combined, "_limit=1")? {
+            if let Some(body) = self.client.get(&self.combined, parameters)? {
                 let body: Value = serde_json::from_reader(std::io::BufReader::new(body))?;
                 let missing = body["missing"].as_array().map_or(&[][..], Vec::as_slice);
                 let failed = missing.iter().find(|it| it["reason"] != "pending");
                 ensure!(failed.is_none(), "a file is not in the combined table: {failed:?}");
                 total = body["total"].as_u64();
-                if total == Some(self.rows) && body["partial"] == false {
+                if total == Some(self.rows) && body["partial"] == false && body["as_of"].is_null() {
                     return Ok(begun.elapsed().as_secs_f64());
                 }
             }
@@ -265,6 +265,6 @@ impl Run {
         self.rows += 1;
         let begun = Instant::now();
         self.node.put(self.datasets.first().context("there are no municipalities")?, &path)?;
-        self.wait_for_rows(begun)
+        self.wait_for_rows(begun, "_limit=1&_complete=true")
     }
 }

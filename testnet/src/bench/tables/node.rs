@@ -178,6 +178,15 @@ impl Node {
         Ok(())
     }
 
+    /// Returns the value of a metric without labels.
+    pub(super) fn metric(&self, name: &str) -> anyhow::Result<f64> {
+        let Client { agent, base, .. } = self.client(0);
+        let request = agent.get(format!("{base}/metrics")).header("Authorization", self.bearer()?);
+        let text = request.call()?.body_mut().read_to_string()?;
+        let value = text.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+        value.with_context(|| format!("the node has no metric {name}"))
+    }
+
     /// Calls a task with 0, 1, 2 and so on, until the node has used enough CPU time to measure.
     pub(super) fn cost(
         &self,
@@ -289,7 +298,8 @@ impl Client {
         path: &str,
         parameters: &str,
     ) -> anyhow::Result<Option<impl Read + use<>>> {
-        let pairs = parameters.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        let pairs =
+            parameters.split_terminator('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         let request = self.agent.get(format!("{}{path}", self.base)).query_pairs(pairs);
         let mut response = request.header("X-Forwarded-For", self.address.as_str()).call()?;
         match response.status() {

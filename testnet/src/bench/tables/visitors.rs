@@ -43,29 +43,41 @@ const DOWNLOADS: [[&str; 2]; 2] = [
 
 /// The response times of some requests in milliseconds, and how many the node refused as too busy.
 #[derive(Debug, Default)]
-struct Responses {
-    times: Vec<f64>,
-    refused: u64,
+pub(super) struct Responses {
+    pub(super) times: Vec<f64>,
+    pub(super) refused: u64,
 }
 
 impl Responses {
-    fn request(&mut self, client: &Client, path: &str, parameters: &str) -> anyhow::Result<()> {
-        let begun = Instant::now();
-        if let Some(mut body) = client.get(path, parameters)? {
-            io::copy(&mut body, &mut io::sink())?;
-        } else {
-            self.refused += 1;
-        }
-        self.times.push(begun.elapsed().as_secs_f64() * 1_000.0);
-        Ok(())
+    pub(super) fn add(&mut self, other: Self) {
+        self.times.extend(other.times);
+        self.refused += other.refused;
     }
 
-    fn rows(mut self, what: &str) -> [Row; 2] {
+    /// Times a request, and returns its body unless it was refused.
+    pub(super) fn request(
+        &mut self,
+        client: &Client,
+        path: &str,
+        parameters: &str,
+    ) -> anyhow::Result<Option<Vec<u8>>> {
+        let begun = Instant::now();
+        let mut bytes = Vec::new();
+        let read = client
+            .get(path, parameters)?
+            .map(|mut body| io::copy(&mut body, &mut bytes))
+            .transpose()?;
+        self.refused += u64::from(read.is_none());
+        self.times.push(begun.elapsed().as_secs_f64() * 1_000.0);
+        Ok(read.map(|_| bytes))
+    }
+
+    pub(super) fn rows(mut self, name: &'static str, what: &str) -> [Row; 2] {
         let [median, slowest] = [500, 1_000].map(|per_mille| quantile(&mut self.times, per_mille));
         [
-            Row::new(NAME, format!("{what} refused"), Unit::Count, vec![figure(self.refused)])
+            Row::new(name, format!("{what} refused"), Unit::Count, vec![figure(self.refused)])
                 .at_most(0.0),
-            Row::new(NAME, format!("slowest of the {what}"), Unit::Milliseconds, vec![slowest])
+            Row::new(name, format!("slowest of the {what}"), Unit::Milliseconds, vec![slowest])
                 .note(format!("{} requests, with a median of {median:.1} ms", self.times.len())),
         ]
     }
@@ -94,8 +106,8 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         rows * SCALE
     );
     let mut results = vec![memory.at_most(ADDED_MEMORY_MAX).note(note)];
-    results.extend(queries.rows("table queries"));
-    results.extend(searches.rows("searches"));
+    results.extend(queries.rows(NAME, "table queries"));
+    results.extend(searches.rows(NAME, "searches"));
     Ok(results)
 }
 
@@ -126,15 +138,13 @@ fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Response
         downloads.into_iter().collect::<anyhow::Result<()>>()?;
         let mut queries = Responses::default();
         for responses in visits {
-            let responses = responses?;
-            queries.times.extend(responses.times);
-            queries.refused += responses.refused;
+            queries.add(responses?);
         }
         Ok((queries, searches))
     })
 }
 
-fn join<T>(handle: ScopedJoinHandle<'_, anyhow::Result<T>>) -> anyhow::Result<T> {
+pub(super) fn join<T>(handle: ScopedJoinHandle<'_, anyhow::Result<T>>) -> anyhow::Result<T> {
     handle.join().map_err(|_| anyhow!("a client panicked"))?
 }
 
@@ -175,7 +185,7 @@ fn download(client: &Client, dataset: &str, query: &str, rows: u64) -> anyhow::R
 }
 
 /// Searches the catalogue, with a different query each time.
-fn search(client: &Client, stop: &AtomicBool) -> anyhow::Result<Responses> {
+pub(super) fn search(client: &Client, stop: &AtomicBool) -> anyhow::Result<Responses> {
     let mut responses = Responses::default();
     loop {
         let query = format!("q={TITLE} {}", responses.times.len());

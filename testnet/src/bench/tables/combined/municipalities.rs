@@ -33,7 +33,7 @@ pub(super) fn name(number: u64) -> String {
 }
 
 /// Writes a municipality's own file, and appends the same rows to the single table.
-pub(super) fn write(
+pub(in crate::bench::tables) fn write(
     path: &Path,
     number: u64,
     rows: u64,
