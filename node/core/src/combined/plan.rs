@@ -11,7 +11,7 @@ use blake3::Hash;
 use dela_catalogue::vocabulary;
 use dela_files::Instructions;
 use dela_protocol::agency::profile_iri;
-use dela_protocol::edition::{DataFile, Edition, Editions};
+use dela_protocol::edition::{Edition, Editions};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
 use dela_protocol::replica::Policy;
@@ -23,7 +23,7 @@ use dela_tables::Sentence;
 use super::table::Absence;
 use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
-use crate::files::tables::instructions;
+use crate::files::tables::{instructions, usable_editions};
 use crate::query::gaps::{Gap, GapReason};
 use crate::query::specifications::{Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
@@ -109,7 +109,7 @@ pub(super) struct PlannedFile {
     pub(super) named: DatasetRef,
     pub(super) name: String,
     pub(super) edition: FileId,
-    /// The editions of the file that may be served, this one first.
+    /// The editions of the file whose rows may be served, this one first.
     pub(super) editions: Vec<FileId>,
     pub(super) bytes: u64,
     pub(super) issued_at: Timestamp,
@@ -325,7 +325,9 @@ fn files_of(
     for file in &files {
         let Some(edition) = file.newest() else { continue };
         let how = instructions(index, named, &file.name, edition)?;
-        planned.push(planned_file(specification, named, file, edition, &how));
+        let editions =
+            usable_editions(index, named, file)?.iter().map(|usable| usable.file).collect();
+        planned.push(planned_file(specification, named, &file.name, edition, editions, &how));
     }
     planned.sort_by(|a, b| a.name.cmp(&b.name));
     planned.dedup_by(|a, b| a.name == b.name);
@@ -358,11 +360,11 @@ fn lacks_file_list(index: &Index, named: DatasetRef) -> Result<bool, IndexError>
 fn planned_file(
     specification: &Specification,
     named: DatasetRef,
-    file: &DataFile,
+    name: &str,
     edition: &Edition,
+    editions: Vec<FileId>,
     how: &Instructions,
 ) -> PlannedFile {
-    let name = file.name.as_str();
     let definition = &specification.definition;
     let schemas = if let Instructions::Signed(schemas) = how { schemas.as_slice() } else { &[] };
     let tables = schemas.len().max(edition.tables.len());
@@ -382,7 +384,7 @@ fn planned_file(
         named,
         name: name.to_owned(),
         edition: edition.file,
-        editions: file.editions.iter().map(|one| one.file).collect(),
+        editions,
         bytes: edition.bytes,
         issued_at: edition.issued_at,
         content,

@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use dela_files::{EditionSchema, Files, Instructions, StoredTable};
 use dela_os::panics::OnPanic;
-use dela_protocol::edition::Edition;
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::table_schema::FileSchemas;
+use dela_tables::redaction::is_redacted;
 use tokio::sync::{Mutex, oneshot};
 
 use super::cache::DatasetRef;
@@ -58,6 +59,25 @@ pub fn edition_schema(
         schema.chart = None;
     }
     Ok(schema)
+}
+
+/// Returns a file's newest edition, and the earlier ones whose rows may stand in for it. Those end
+/// where a redaction may have been added: at a redacted edition that follows a plain or a longer one.
+pub(crate) fn usable_editions<'f>(
+    index: &Index,
+    named: DatasetRef,
+    file: &'f DataFile,
+) -> Result<&'f [Edition], IndexError> {
+    let schemas = file_schemas(index, named, &file.name)?;
+    let has_rules = |edition: &Edition| {
+        let schema =
+            schemas.as_ref().and_then(|all| all.of(&edition.file)).and_then(EditionSchema::decode);
+        schema.is_some_and(|schema| is_redacted(&schema.tables))
+    };
+    let hides_no_more = |newer: &Edition, older: &Edition| {
+        !has_rules(newer) || (newer.bytes > older.bytes && has_rules(older))
+    };
+    Ok(file.editions.chunk_by(hides_no_more).next().unwrap_or_default())
 }
 
 /// Returns how a signed edition is read.

@@ -20,7 +20,7 @@ use super::Shared;
 use super::ledger::Source;
 use crate::files::availability::servable_editions;
 use crate::files::cache::{DatasetRef, Revision};
-use crate::files::tables::instructions;
+use crate::files::tables::{instructions, usable_editions};
 use crate::query::{Index, IndexError};
 use crate::tasks::{Backoff, Work};
 
@@ -162,7 +162,12 @@ fn sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
         let may_wait = newest.bytes > SMALL_FILE_BYTES_MAX
             && named.agency != index.own()
             && index.topology().is_hub != Some(true);
-        for edition in file.editions.iter().take(if may_wait { usize::MAX } else { 1 }) {
+        let editions = if may_wait {
+            usable_editions(index, named, &file).ok()?
+        } else {
+            core::slice::from_ref(newest)
+        };
+        for edition in editions {
             let how = instructions(index, named, &file.name, edition).ok()?;
             let (name, key) = (file.name.clone(), how.key());
             sources.push(Source { named, name, edition: edition.file, bytes: edition.bytes, key });

@@ -98,3 +98,12 @@ async fn without_room_for_two_versions_the_old_one_is_deleted_first() {
     assert_eq!(each(&page["rows"], "id"), ["N2", "A1", "A2", "A3"]);
     assert!(ledgers.node.app.combiner().figures().bytes <= settings.room_bytes);
 }
+
+#[tokio::test]
+async fn the_last_version_ends_with_a_redaction() {
+    let Waiting { ledgers, .. } = Waiting::new(0).await;
+    let path = format!("/api/v1/datasets/{}/redaction?name=2025-01.csv", ledgers.dataset("south"));
+    let rules = json!({"rules": [{"action": "drop-rows", "filter": {"id": "A2"}}]});
+    ok(&write(&ledgers.node, "PATCH", &path, "application/json", &rules.to_string()).await);
+    assert_eq!(ledgers.ids().await, ["F1", "N1", "A1", "A3"]);
+}
