@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::{Duration, Instant};
 
 use dela_protocol::hubs::HUBS_PER_LEAF;
+use dela_protocol::id::Digest;
 use dela_protocol::limits::{NODE_RECORD_LIFETIME_MAX, NODE_RECORD_RENEWED};
 use dela_protocol::node_record::{NodeRecord, NodeStatement};
 use dela_protocol::node_wire::{NodesRequest, NodesResponse};
@@ -28,9 +29,6 @@ use crate::{Network, address, codec};
 /// The minimum time between two rounds that a peer's differing root triggers. It is longer than a
 /// round, so that two nodes that never converge do not keep each other busy.
 const ROUND_INTERVAL_MIN: Duration = Duration::from_secs(10);
-
-/// How soon a peer answers a round with one of its own.
-const ECHO_WITHIN: Duration = Duration::from_secs(1);
 
 /// The maximum number of requests from one peer within a rate limit window. A new node sends 18 in
 /// its first round.
@@ -60,7 +58,11 @@ pub(crate) struct Exchange {
     /// The addresses of the hubs that this hub has told its leaves about, and when it last did so.
     told_hubs: BTreeSet<String>,
     told_at: Option<Instant>,
-    /// The hubs that offered other records too soon after this leaf's last round with them.
+    /// Whether a node has given up its addresses since this hub last prompted its leaves.
+    has_new_leaf: bool,
+    /// The root in each peer's last request.
+    roots: BTreeMap<PeerId, Digest>,
+    /// The peers that offered other records too soon after the last round with them.
     postponed: BTreeSet<PeerId>,
     /// The issue time of the newest record of this node seen at a peer. The next own record must be
     /// newer.
@@ -77,20 +79,19 @@ impl Exchange {
     /// the rate limit.
     fn forget(&mut self, peer: &PeerId, now: Instant) {
         self.begun.remove(peer);
+        self.roots.remove(peer);
         self.served.expire(now);
     }
 }
 
 impl Network {
-    /// Starts a round with a peer, unless one was started recently.
+    /// Starts a round with a peer, or postpones it if one was started recently.
     pub(crate) fn compare_nodes(&mut self, peer: PeerId) {
         let now = self.now();
         let Some(link) = self.links.get(&peer).filter(|_| self.discover) else { return };
         let begun = self.exchange.begun.get(&peer);
         if begun.is_some_and(|at| now.instant.duration_since(*at) < ROUND_INTERVAL_MIN) {
-            if self.role.is_leaf() {
-                self.exchange.postponed.insert(peer);
-            }
+            self.exchange.postponed.insert(peer);
             return;
         }
         self.exchange.begun.insert(peer, now.instant);
@@ -104,7 +105,7 @@ impl Network {
         for peer in core::mem::take(&mut self.exchange.postponed) {
             self.compare_nodes(peer);
         }
-        self.tell_leaves_of_new_hubs();
+        self.tell_leaves_of_changed_hubs();
         let now = self.now().instant;
         let pace = &self.pace;
         // A leaf that has its hubs needs other addresses only for files, and can wait for them.
@@ -121,8 +122,9 @@ impl Network {
     }
 
     /// Prompts the leaves to fetch the address of a hub that is new or has moved. This hub may be
-    /// the next to go, and they would then know none.
-    fn tell_leaves_of_new_hubs(&mut self) {
+    /// the next to go, and they would then know none. Also prompts them when a node has become a
+    /// leaf, which they would otherwise count as a hub that is down.
+    fn tell_leaves_of_changed_hubs(&mut self) {
         if self.role.is_leaf()
             || self.exchange.told_at.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN)
         {
@@ -131,9 +133,10 @@ impl Network {
         let topology = std::sync::Arc::clone(&self.topology.borrow());
         let hubs = topology.nodes.values().filter(|it| it.is_proven && it.agency.is_some());
         let hubs: BTreeSet<String> = hubs.filter_map(|it| it.address.clone()).collect();
-        if hubs.is_subset(&self.exchange.told_hubs) {
+        if hubs.is_subset(&self.exchange.told_hubs) && !self.exchange.has_new_leaf {
             return;
         }
+        self.exchange.has_new_leaf = false;
         self.exchange.told_hubs = hubs;
         self.exchange.told_at = Some(Instant::now());
         let leaves = self.links.iter().filter(|(_, link)| link.role.is_leaf());
@@ -207,13 +210,13 @@ impl Network {
         let differs = matches!(answer, NodesResponse::Buckets(_));
         // This fails if the peer has already disconnected.
         self.swarm.behaviour_mut().peers.send_response(channel, answer).ok();
-        if differs {
-            // The peer's request may only be its reaction to our own round.
-            let is_echo =
-                self.exchange.begun.get(&peer).is_some_and(|at| at.elapsed() < ECHO_WITHIN);
-            if !is_echo {
-                self.compare_nodes(peer);
-            }
+        let NodesRequest::Compare { root } = request else { return };
+        let is_new_root = self.exchange.roots.insert(peer, *root) != Some(*root);
+        // A request with a known root may only be the peer's reaction to our own round.
+        let begun = self.exchange.begun.get(&peer);
+        let is_echo = !is_new_root && begun.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN);
+        if differs && !is_echo {
+            self.compare_nodes(peer);
         }
     }
 
@@ -262,10 +265,14 @@ impl Network {
         let mut new = false;
         for bytes in records {
             let Ok(record) = NodeRecord::decode(bytes) else { continue };
+            let has_become_leaf = record.addresses().is_empty()
+                && address::peer_of(&record.node())
+                    .is_some_and(|peer| !self.book.places_of(&peer).is_empty());
             let keep = |peer: &PeerId| self.links.contains_key(peer) || self.dialler.wants(peer);
             match self.book.learn(record, (sender, &link.place), keep, now) {
                 LearnOutcome::News => {
                     self.exchange.has_news = true;
+                    self.exchange.has_new_leaf |= has_become_leaf;
                     new = true;
                 }
                 LearnOutcome::Renewed => new = true,

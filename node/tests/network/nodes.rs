@@ -434,3 +434,29 @@ async fn a_flood_of_node_records_takes_half_the_book_and_pushes_nobody_out() {
     assert!(friend.reached_at.is_some() && friend.connected);
     assert!(network.connections().iter().any(|peer| peer.node == friend.node));
 }
+
+#[tokio::test]
+async fn leaves_learn_that_a_new_node_has_become_a_leaf_without_a_periodic_round() {
+    let never = Duration::from_secs(60 * 60);
+    let pace = Pace { exchange: never, exchange_news: never, ..fast() };
+    let (hub, address) = start(NetworkConfig { pace, ..quick(1) }).await;
+    let settings = |number| NetworkConfig { peers: vec![address.clone()], pace, ..quick(number) };
+    // Nothing listens at the address that the newcomer advertises.
+    let unreachable =
+        NetworkConfig { listen: Vec::new(), external: vec!["/memory/1".to_owned()], ..settings(2) };
+    let mut nodes = vec![hub, Network::start(unreachable).unwrap()];
+    let newcomer = nodes[1].node_id();
+    let is_dialable = |at: &Network| {
+        let entry = known(at).into_iter().find(|entry| entry.node == newcomer)?;
+        Some(!entry.addresses.is_empty())
+    };
+    run_until(&mut nodes, |nodes| is_dialable(&nodes[0]) == Some(true)).await;
+    let mut leaf = Network::start(NetworkConfig { listen: Vec::new(), ..settings(3) }).unwrap();
+    leaf.decline_hub_role();
+    nodes.push(leaf);
+    run_until(&mut nodes, |nodes| is_dialable(&nodes[2]) == Some(true)).await;
+
+    nodes[1].decline_hub_role();
+    run_until(&mut nodes, |nodes| is_dialable(&nodes[2]) == Some(false)).await;
+    assert_eq!(nodes[2].connections().len(), 1, "it has learnt that from the hub");
+}
