@@ -51,3 +51,28 @@ fn filters_groups_and_charts_go_by_the_written_day() {
         assert_eq!(table.chart(&rows, &wish).unwrap(), Some(expected));
     }
 }
+
+#[test]
+fn a_stray_row_or_an_empty_amount_in_an_ordered_series_is_counted_right() {
+    let mut text = "Tid;Belopp\n".to_owned();
+    let mut expected = [(0, 0); 4];
+    for row in 0..40_000 {
+        let day = if row % 1_001 == 0 { 3 } else { row / 10_000 };
+        let amount = (row < 20_000 || row % 777 != 0).then_some(row % 97);
+        expected[day].0 += amount.unwrap_or(0);
+        expected[day].1 += usize::from(amount.is_some());
+        let time = format!("{:02}:{:02}:{:02}", row / 3_600, row / 60 % 60, row % 60);
+        let amount = amount.map(|amount| amount.to_string()).unwrap_or_default();
+        text.extend([format!("2025-01-0{} {time};{amount}\n", day + 1)]);
+    }
+    let table = TableFile::of(&read(text.as_bytes(), Hint::default()).unwrap()[0]);
+    let request =
+        table.request([("Tid__groupby", "day"), ("Belopp__sum", ""), ("Belopp__avg", "")]).unwrap();
+    let batch = table.run(&request).unwrap().next_batch().unwrap().unwrap();
+    for (day, (sum, count)) in expected.into_iter().enumerate() {
+        let cells: Vec<_> = batch.table().row(day).collect();
+        assert_eq!(cells[1], sum.to_string());
+        let [sum, count] = [sum, count].map(|number| f64::from(u32::try_from(number).unwrap()));
+        assert!((cells[2].parse::<f64>().unwrap() - sum / count).abs() < 1e-6, "{cells:?}");
+    }
+}

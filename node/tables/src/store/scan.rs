@@ -498,13 +498,14 @@ impl<'s> Cells<'s> {
     pub(crate) fn keep_where(&self, rows: &mut Bits, test: impl Fn(u32) -> bool) {
         let mut wanted = Bits::none(self.len() as usize);
         (0..self.len()).filter(|code| test(*code)).for_each(|code| wanted.insert(code));
-        if wanted.count() < self.len() as usize {
-            self.keep_rows(rows, &wanted);
-        }
+        self.keep_rows(rows, &wanted);
     }
 
     /// Keeps the rows whose code is wanted.
     pub(crate) fn keep_rows(&self, rows: &mut Bits, wanted: &Bits) {
+        if wanted.count_in(&(0..self.len())) == u64::from(self.len()) {
+            return;
+        }
         let mut codes = Vec::new();
         let skipped = self.blocks_without(wanted);
         rows.narrow(BLOCK, |block, words| {
@@ -544,6 +545,12 @@ fn widen<const WIDTH: usize>(
     decode: impl Fn([u8; WIDTH]) -> Amount,
 ) {
     let (stored, none) = (bytes.as_chunks().0, Amount::MIN >> (128 - 8 * WIDTH));
+    let is_whole = positions.len() == stored.len()
+        && positions.last().is_some_and(|last| (*last as usize) < stored.len());
+    // Without an early exit, the loop is vectorised.
+    if is_whole && stored.iter().fold(true, |all, bytes| all & (decode(*bytes) != none)) {
+        return amounts.extend(stored.iter().copied().map(decode));
+    }
     amounts.extend(positions.iter().map(|position| {
         let amount = stored.get(*position as usize).map(|bytes| decode(*bytes));
         amount.filter(|amount| *amount != none).unwrap_or(NO_AMOUNT)

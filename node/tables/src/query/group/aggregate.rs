@@ -7,6 +7,7 @@ use super::listed::Listed;
 use core::ops::Range;
 
 use super::key::read_within;
+use super::numbering::{RUN_ROWS, common};
 use super::{Input, Merging};
 use crate::model::aggregate::{Aggregate, Function};
 use crate::model::column::{Column, Heading, Values};
@@ -133,19 +134,18 @@ impl<'s> Accumulator<'s> {
             let amount = |code: &u32| *self.by_code.get(*code as usize).unwrap_or(&NO_AMOUNT);
             amounts.extend(codes.iter().filter(|_| !self.by_code.is_empty()).map(amount));
         }
-        let amounts = ids.iter().copied().zip(amounts).filter(|(_, amount)| *amount != NO_AMOUNT);
+
         let below = |end| ids.iter().copied().zip(codes).filter(move |(_, code)| *code < end);
         match &mut self.state {
             State::Count => {
                 let present = below(field.column.odd_codes().end);
                 fold(counts, &mut vec![(); groups], present, |(), _, _| {});
             }
-            State::Exact(sums) => {
-                // Stored amounts have few enough digits for this never to wrap.
-                fold(counts, sums, amounts, |sum, amount, _| *sum = sum.wrapping_add(amount));
-            }
+            State::Exact(sums) => add_exact(counts, sums, ids, &amounts),
             State::Approximate(sums) => {
-                fold(counts, sums, amounts, |sum, amount, _| sum.add(float(amount)));
+                fold(counts, sums, with_amounts(ids, &amounts), |sum, amount, _| {
+                    sum.add(float(amount));
+                });
             }
             State::Listed(listed) if function == Function::Median => {
                 listed.add(counts, below(field.column.ranked));
@@ -238,6 +238,29 @@ impl<'s> Accumulator<'s> {
         let mut field = Field::in_memory(&column, value_type, role);
         (field.aggregate, field.cells_left_out) = (Some(self.aggregate), rows - included);
         Ok((column, field))
+    }
+}
+
+/// Returns the group and the amount of each row that has an amount.
+fn with_amounts(ids: &[u32], amounts: &[Amount]) -> impl Iterator<Item = (u32, Amount)> {
+    ids.iter().copied().zip(amounts.iter().copied()).filter(|(_, amount)| *amount != NO_AMOUNT)
+}
+
+/// Adds amounts to the sums of their groups. They have few enough digits for this never to wrap.
+fn add_exact(counts: &mut [u32], sums: &mut Vec<i128>, ids: &[u32], amounts: &[Amount]) {
+    sums.resize(counts.len(), 0);
+    for (ids, amounts) in ids.chunks(RUN_ROWS).zip(amounts.chunks(RUN_ROWS)) {
+        let rows = with_amounts(ids, amounts);
+        let group =
+            common(ids).and_then(|id| counts.get_mut(id as usize).zip(sums.get_mut(id as usize)));
+        if let Some((count, sum)) = group {
+            // The running sum stays in registers.
+            (*count, *sum) = rows.fold((*count, *sum), |(count, sum), (_, amount)| {
+                (count + 1, sum.wrapping_add(amount))
+            });
+        } else {
+            fold(counts, sums, rows, |sum, amount, _| *sum = sum.wrapping_add(amount));
+        }
     }
 }
 

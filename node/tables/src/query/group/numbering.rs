@@ -18,6 +18,17 @@ pub(super) const DIRECT_MAX: usize = 512 * 1024;
 const BITS_PER_ROW_MAX: usize = 64;
 const BITS_MAX: usize = 1 << 28;
 
+/// This many consecutive rows are treated as one if they are in the same group, as in a table
+/// that is ordered by time.
+pub(super) const RUN_ROWS: usize = 64;
+
+/// Returns the number that all items have, if there is one.
+pub(super) fn common(items: &[u32]) -> Option<u32> {
+    let first = *items.first().filter(|first| items.last() == Some(first))?;
+    // Without an early exit, the loop is vectorised.
+    (items.iter().fold(0, |bits, item| bits | (item ^ first)) == 0).then_some(first)
+}
+
 /// A column that rows are grouped by. Rows are in one group if their values are in one class.
 #[derive(Clone, Copy)]
 pub(crate) struct Key<'s> {
@@ -59,13 +70,26 @@ impl<'s> Key<'s> {
                 }
             }
             Classes::Runs { firsts, near, shift } => {
-                for code in classes {
-                    let mut class =
-                        near.get((*code >> shift) as usize).copied().unwrap_or_default();
-                    while firsts.get(class as usize + 1).is_some_and(|next| next <= code) {
+                let first_of = |class: u32| firsts.get(class as usize).copied();
+                let class_of = |code: u32| {
+                    let mut class = near.get((code >> shift) as usize).copied().unwrap_or_default();
+                    while first_of(class + 1).is_some_and(|next| next <= code) {
                         class += 1;
                     }
-                    *code = class;
+                    class
+                };
+                for codes in classes.chunks_mut(RUN_ROWS) {
+                    let class = codes.first().copied().map_or(0, class_of);
+                    let run = first_of(class).unwrap_or(0)..first_of(class + 1).unwrap_or(u32::MAX);
+                    let is_one_class = codes.last().is_some_and(|last| run.contains(last))
+                        && codes.iter().fold(true, |all, code| all & run.contains(code));
+                    if is_one_class {
+                        codes.fill(class);
+                    } else {
+                        for code in codes {
+                            *code = class_of(*code);
+                        }
+                    }
                 }
             }
         }
@@ -85,17 +109,33 @@ struct Split {
 impl Split {
     /// Replaces the group of each row with its subgroup.
     fn refine(&mut self, ids: &mut [u32], classes: &[u32], width: usize) {
-        for (id, class) in ids.iter_mut().zip(classes) {
-            let slot = match self.direct.get_mut(*id as usize * width + *class as usize) {
-                Some(slot) => slot,
-                None => self.hashed.entry((*id, *class)).or_default(),
-            };
-            if *slot == 0 {
-                self.groups.push((*id, *class));
-                *slot = u32::try_from(self.groups.len()).unwrap_or(u32::MAX);
+        for (ids, classes) in ids.chunks_mut(RUN_ROWS).zip(classes.chunks(RUN_ROWS)) {
+            if let Some(class) = common(classes)
+                && let Some(id) = common(ids)
+            {
+                ids.fill(self.subgroup(id, class, width));
+                continue;
             }
-            *id = *slot - 1;
+            for (id, class) in ids.iter_mut().zip(classes) {
+                let known = self.direct.get(*id as usize * width + *class as usize);
+                *id = known
+                    .and_then(|slot| slot.checked_sub(1))
+                    .unwrap_or_else(|| self.subgroup(*id, *class, width));
+            }
         }
+    }
+
+    /// Returns the number of a group's subgroup, which is added if it is new.
+    fn subgroup(&mut self, id: u32, class: u32, width: usize) -> u32 {
+        let slot = match self.direct.get_mut(id as usize * width + class as usize) {
+            Some(slot) => slot,
+            None => self.hashed.entry((id, class)).or_default(),
+        };
+        if *slot == 0 {
+            self.groups.push((id, class));
+            *slot = u32::try_from(self.groups.len()).unwrap_or(u32::MAX);
+        }
+        *slot - 1
     }
 }
 
