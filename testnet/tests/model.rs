@@ -235,3 +235,27 @@ fn a_client_follows_a_script_and_a_restart_and_lists_again_only_after_a_restore(
     let error = run.mirrors[0].check(&run.system.apis[0]).unwrap_err();
     assert_eq!(error.downcast::<Violation>().unwrap().invariant, Invariant::ExactCopy);
 }
+
+#[test]
+fn an_edition_that_was_drawn_and_compressed_survives_a_restore_and_can_be_erased() {
+    let steps = sequence("single, publish a d1, upload a d1 x, settle, upload a d1 x, settle");
+    let settings = Settings { program: PROGRAM.into(), patience: PATIENCE };
+    let mut run = Run::start(&settings, &steps).unwrap();
+    for operation in steps.operations {
+        run.step(operation).unwrap();
+    }
+    let drawn: BTreeSet<_> = run.system.pictures.borrow().values().copied().collect();
+    assert_eq!(drawn, BTreeSet::from([0, 1]));
+    let earlier = run.system.data(0).join("files").join(run.model.editions[0].hash());
+    let is_compressed = || {
+        let size = fs::metadata(&earlier)?.len();
+        Invariant::NothingLost.require(size < 1024, || format!("it still has {size} bytes"))
+    };
+    run.system.wait(is_compressed).unwrap();
+    assert_eq!(markers(&fs::read(&earlier).unwrap()), BTreeSet::from([0]));
+
+    for operation in ["settle", "back-up a", "restore a", "settle", "erase a d1 x"] {
+        run.step(operation.parse().unwrap()).unwrap();
+    }
+    run.finish().unwrap();
+}

@@ -97,6 +97,8 @@ impl Edition {
         let rows = self.amounts().enumerate().map(|(row, amount)| match row {
             0 => format!("{cell};{amount}\n"),
             1 if self.shape == Shape::Private => format!("121212-1212;{amount}\n"),
+            // A node compresses earlier editions only from 16 KiB.
+            7 => format!("Plats {};{amount}\n", "x".repeat(16 * 1024)),
             _ => format!("Plats {row};{amount}\n"),
         });
         let copies = if self.shape == Shape::Doubled { 2 } else { 1 };

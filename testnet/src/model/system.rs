@@ -13,7 +13,8 @@ pub mod machine;
 mod publishing;
 mod storage;
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
@@ -26,6 +27,7 @@ pub use self::api::{Api, Response, items, text};
 use self::catalogues::CatalogueServer;
 pub use self::catalogues::{TITLE_WORD, title};
 use self::machine::Volume;
+use super::edition::EditionId;
 use super::operation::{Kind, NODES, Operation};
 use super::state::{Disk, Model, Store};
 use crate::cluster::Cluster;
@@ -82,6 +84,8 @@ pub struct System {
     pub submissions: BTreeMap<usize, String>,
     /// The month that `next-month` has ended.
     pub last_month: String,
+    /// The edition that each PNG was first served for, by the picture's hash.
+    pub pictures: RefCell<HashMap<blake3::Hash, EditionId>>,
 }
 
 impl System {
@@ -127,6 +131,7 @@ impl System {
             datasets: BTreeMap::new(),
             submissions: BTreeMap::new(),
             last_month: String::new(),
+            pictures: RefCell::default(),
         };
         system.found_federation()?;
         Ok(system)

@@ -11,12 +11,20 @@ use crate::model::state::{Harvested, Standing};
 use crate::model::system::{TITLE_WORD, items, text, title};
 use crate::model::violation::Invariant;
 
-/// Returns the paths of a table's embed and picture, whose labels have the markers of its editions.
-pub(super) fn figure_paths(table: &str, more: &str) -> [String; 2] {
-    ["embed", "chart.svg"].map(|form| format!("{table}/{form}?name__groupby&amount__sum{more}"))
+/// Returns the paths of a table's embed and pictures, whose labels have the markers of its editions.
+pub(super) fn figure_paths(table: &str, more: &str) -> [String; 3] {
+    ["embed", "chart.svg", "chart.png"]
+        .map(|form| format!("{table}/{form}?name__groupby&amount__sum{more}"))
 }
 
 impl Check<'_> {
+    /// Returns the editions that a response shows. A PNG has no text, and is known by its hash.
+    pub(super) fn editions_in(self, body: &[u8]) -> BTreeSet<EditionId> {
+        let mut editions = markers(body);
+        editions.extend(self.system.pictures.borrow().get(&blake3::hash(body)));
+        editions
+    }
+
     /// Checks that no figure shows an earlier edition. This also fills the node's cache, which the
     /// check of private editions reads later.
     pub(super) fn figures(self) -> anyhow::Result<()> {
@@ -30,7 +38,15 @@ impl Check<'_> {
                     &format!("&_file={}", edition.name),
                 ) {
                     self.system.wait(|| {
-                        let drawn = markers(&self.system.apis[self.node].get(&path)?.body);
+                        let body = self.system.apis[self.node].get(&path)?.body;
+                        if body.starts_with(b"\x89PNG") {
+                            self.system
+                                .pictures
+                                .borrow_mut()
+                                .entry(blake3::hash(&body))
+                                .or_insert(id);
+                        }
+                        let drawn = self.editions_in(&body);
                         Invariant::OneAnswer.require(drawn.iter().all(|shown| *shown == id), || {
                             format!(
                                 "{path} at {} has the editions {drawn:?}, not {id}",

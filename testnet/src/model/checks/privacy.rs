@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::Check;
 use super::answers::figure_paths;
-use crate::model::edition::{EditionId, REDACTED, SEARCH_WORD, markers, markers_in_folder};
+use crate::model::edition::{EditionId, REDACTED, SEARCH_WORD, markers_in_folder};
 use crate::model::operation::NODES;
 use crate::model::state::{Access, Process, Reason, Standing, Store};
 use crate::model::system::items;
@@ -29,7 +29,7 @@ impl Check<'_> {
         }
         for path in self.paths_to(&secrets) {
             self.system.wait(|| {
-                let served = markers(&self.system.apis[self.node].get(&path)?.body);
+                let served = self.editions_in(&self.system.apis[self.node].get(&path)?.body);
                 let leak = served.iter().find_map(|edition| secrets.get_key_value(edition));
                 let Some((edition, reason)) = leak else { return Ok(()) };
                 let invariant = match reason {
