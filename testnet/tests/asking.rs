@@ -100,13 +100,13 @@ fn a_citizen_asks_at_one_agency_and_another_one_answers() {
     let heard = |node: &Member| node.client.notes(&[]).unwrap().value.notes.len();
     assert_eq!((heard(first), heard(second)), (0, 0), "nothing leaves the node unread");
 
-    // The genuine request is listed first, and takes one click to publish.
+    // The genuine request is listed first.
     let reader = Person::signed_in(first);
     let desk = reader.open("/share/notes?lang=sv");
     let place = |text: &str| desk.find(text).unwrap_or(usize::MAX);
     assert!(place("Cykelplatser på tågen") < place("Billiga klockor"), "{desk}");
     let (done, _) = reader.send("/share/notes?lang=sv", "/share/notes", &[("deed", "open")]);
-    assert!(done.contains("done=yes"), "{done}");
+    assert!(done.starts_with("/note/"), "{done}");
     let agreed = cluster.wait_for_agreement(datasets.datasets).unwrap();
     assert_eq!(agreed[0].root, agreed[1].root);
 

@@ -24,6 +24,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use self::history::{Habits, TableHistory};
+#[doc(hidden)]
+pub use self::patterns::has_contact_details;
 pub use self::profile::Profile;
 pub use self::rule::Rule;
 use crate::limits::{ACCEPTED_FINDINGS_MAX, NOTES_MAX};

@@ -256,7 +256,7 @@ async fn public_submissions_wait_for_moderation() {
     let id = address.trim_start_matches("/ask/").split('?').next().unwrap();
     let done = desk.post("/share/notes?lang=sv", &[("id", id), ("deed", "own")]).await;
     assert_eq!(done.status, StatusCode::SEE_OTHER, "{}", done.text());
-    assert!(!desk.follow(&done).await.text().contains("Ingen väntar på svar från er"));
+    assert!(desk.get("/share/notes?lang=sv").await.text().contains("Väntar på ert svar"));
     let asked = notes(&node, &format!("?about={}&unanswered", node.own)).await.notes.remove(0);
     assert!(get(&node, &address).await.text().contains(&format!("/note/{}", asked.id)));
 

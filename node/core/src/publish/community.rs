@@ -2,5 +2,6 @@
 
 pub(super) mod campaigns;
 pub mod inbox;
+pub mod messages;
 pub(super) mod notes;
 pub mod specifications;

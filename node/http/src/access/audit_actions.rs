@@ -291,6 +291,13 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "published|publish a submission",
     ),
     (
+        &["POST /share/notes answer"],
+        "besvarade|besvara ett inkommet meddelande",
+        "answered|answer a submission",
+    ),
+    (&["POST /share/note/edit"], "ändrade|ändra ett inlägg", "edited|edit a note"),
+    (&["POST /share/note/withdraw"], "tog|ta bort ett inlägg", "withdrew|withdraw a note"),
+    (
         &["POST /share/notes pass"],
         "avböjde|avböja ett inkommet meddelande",
         "declined|decline a submission",

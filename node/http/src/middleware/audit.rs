@@ -106,7 +106,9 @@ impl About {
                 "delete" => "delete",
                 "pass" => "pass",
                 "own" => "own",
-                _ => "publish",
+                "open" => "publish",
+                "review" => "",
+                _ => "answer",
             },
             _ => "",
         };

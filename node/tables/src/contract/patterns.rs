@@ -40,6 +40,11 @@ pub(super) fn contacts(text: &str) -> impl Iterator<Item = Contact> {
     has_email.then_some(Contact::Email).into_iter().chain(has_phone.then_some(Contact::Phone))
 }
 
+/// Returns whether a text has an e-mail address or a telephone number.
+pub fn has_contact_details(text: &str) -> bool {
+    contacts(text).next().is_some()
+}
+
 /// Returns whether a cell has UTF-8 that was decoded as Windows-1252, or a replacement character.
 pub(super) fn is_garbled(text: &str) -> bool {
     /// These also follow a real capital letter.

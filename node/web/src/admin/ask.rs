@@ -214,10 +214,8 @@ fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Marku
             p.quiet { (frame.text(msg::RECEIVED)) " " (date(&received.at.to_string())) }
             @match &received.outcome {
                 None => p { (frame.text(msg::WAITS)) },
-                Some(Outcome::PassedOver(reason)) => {
-                    p { (frame.text(msg::PASSED_OVER)) }
-                    p { (reason) }
-                },
+                Some(Outcome::PassedOver(_)) => p { (frame.text(msg::PASSED_OVER)) },
+                Some(Outcome::Published(_)) if note.is_none() => p { (frame.text(msg::TAKEN_DOWN)) },
                 Some(Outcome::Published(id)) => {
                     p { (frame.text(msg::PUBLISHED)) }
                     @if let Some(note) = note {
@@ -228,6 +226,10 @@ fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Marku
                     }
                     p { a.button href=(frame.path(&format!("/note/{id}"))) { (frame.text(msg::OPEN)) } }
                 },
+            }
+            @if let Some(answer) = received.private_answer().filter(|answer| !answer.is_empty()) {
+                h2 { (frame.text(msg::PRIVATE_ANSWER)) }
+                p.description { (answer) }
             }
         }
     };

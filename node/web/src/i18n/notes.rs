@@ -106,9 +106,8 @@ pub(crate) mod ask {
     );
     pub(crate) const TEXT: Words = words("Beskrivning", "More details");
     pub(crate) const TEXT_HINT: Words = words(
-        "Vad behöver du det till? Skriv inget personligt om dig eller någon annan.",
-        "Tell us what you need it for. Do not include personal information about yourself or \
-         anyone else.",
+        "Skriv inget personligt om dig eller någon annan.",
+        "Do not include personal information about yourself or anyone else.",
     );
     pub(crate) const CREATOR: Words =
         words("Ditt eller organisationens namn", "Your name or your organisation's name");
@@ -161,8 +160,13 @@ pub(crate) mod ask {
     );
     pub(crate) const OPEN: Words =
         words("Visa det publicerade inlägget", "View the published message");
-    pub(crate) const PASSED_OVER: Words =
-        words("Vi publicerar inte det här:", "We will not publish your message:");
+    pub(crate) const PASSED_OVER: Words = words(
+        "Vi har läst ditt meddelande. Det är inte publicerat.",
+        "We have read your message. It has not been published.",
+    );
+    pub(crate) const PRIVATE_ANSWER: Words = words("Vårt svar till dig", "Our answer to you");
+    pub(crate) const TAKEN_DOWN: Words =
+        words("Ditt meddelande är inte längre publicerat.", "Your message is no longer published.");
     pub(crate) const RECEIVED: Words = words("Skickat", "Sent");
     pub(crate) const JOIN: Words =
         words("Jag väntar också på det här", "I am waiting for this too");
@@ -191,33 +195,18 @@ pub(crate) mod moderation {
     use super::{Words, words};
 
     pub(crate) const NAME: Words = words("Frågor och önskemål", "Questions and requests");
-    pub(crate) const NAME_TEXT: Words = words(
-        "Läs vad allmänheten frågar, svara, och berätta vad ni har lärt er.",
-        "Read and answer messages from the public, and share what you have learnt.",
-    );
     pub(crate) const LETTERS: Words = words("Från allmänheten", "Messages from the public");
     pub(crate) const NO_SUBMISSIONS: Words =
         words("Inget väntar på att läsas.", "There are no unread messages.");
-    pub(crate) const SUBMISSIONS_TEXT: Words = words(
-        "Bara ni kan se de här meddelandena. Om ni publicerar ett signeras det i \
-         organisationens namn och visas i hela federationen.",
-        "Only your agency can see these messages. If you publish one, it is signed in your \
-         agency's name and shown throughout the federation.",
-    );
+    pub(crate) const SUBMISSIONS_TEXT: Words =
+        words("Bara ni kan se de här meddelandena.", "Only your agency can see these messages.");
     pub(crate) const WAITING: Words = words("som väntar på att läsas", "waiting to be read");
     pub(crate) const ASKED: Words = words("Väntar på ert svar", "Waiting for your answer");
-    pub(crate) const NOT_ASKED: Words =
-        words("Ingen väntar på svar från er.", "Nobody is waiting for an answer from you.");
     pub(crate) const ANSWER: Words = words("Svara", "Answer");
     pub(crate) const WRITE: Words = words("Skriv ett inlägg", "Write a note");
-    pub(crate) const OWN: Words = words("Det ni har skrivit", "Your notes");
+    pub(crate) const OWN: Words = words("Det ni har publicerat", "Your published notes");
     pub(crate) const PUBLISH: Words = words("Publicera", "Publish");
-    pub(crate) const PUBLISH_OWN: Words = words("Publicera, vi svarar", "Publish for us to answer");
-    pub(crate) const PUBLISH_OPEN: Words =
-        words("Publicera, fråga alla", "Publish for anyone to answer");
-    pub(crate) const REASON: Words = words("Skäl att inte publicera", "Reason for not publishing");
-    pub(crate) const PASS_OVER: Words = words("Publicera inte", "Do not publish");
-    pub(crate) const DELETE: Words = words("Ta bort", "Delete");
+    pub(crate) const DELETE: Words = words("Radera meddelandet", "Delete the message");
     pub(crate) const DONE: Words = words("Klart.", "Done.");
     pub(crate) const SIMILAR: Words = words("Finns det redan?", "Has this already been posted?");
     pub(crate) const SIMILAR_TEXT: Words = words(
@@ -269,9 +258,80 @@ pub(crate) mod moderation {
         "Kontrollera datamängden eller ämnet. Kopiera gärna adressen från datamängdens sida.",
         "Check the dataset or the theme. You can copy the address from the dataset's page.",
     );
-    pub(crate) const OWN_ANSWER: Words = words("Ert svar (frivilligt)", "Your answer (optional)");
+    pub(crate) const SEND_ANSWER: Words = words("Svara avsändaren", "Answer the sender");
+    pub(crate) const REVIEW: Words = words("Granska för publicering", "Review for publishing");
+    pub(crate) const DELETE_TEXT: Words = words(
+        "För skräppost. Avsändaren får inget svar, och det går inte att ångra.",
+        "This is for spam. The sender gets no answer, and it cannot be undone.",
+    );
+    pub(crate) const IS_ANSWERED: Words = words(
+        "Svaret visas på avsändarens egen sida. Ingenting är publicerat.",
+        "The answer is on the sender's own page. Nothing has been published.",
+    );
+    pub(crate) const ANSWERED: Words =
+        words("Besvarade, inte publicerade", "Answered, not published");
+    pub(crate) const CHANGE_ANSWER: Words = words("Ändra eller publicera", "Change or publish");
+    pub(crate) const EARLIER: Words = words("Tidigare svar", "Earlier answers");
+    pub(crate) const ANSWERED_MEANWHILE: Words = words(
+        "Någon hann svara före dig, med texten nedan. Om du svarar ersätts det svaret.",
+        "Somebody has answered meanwhile, with the text below. If you answer, yours replaces \
+         it.",
+    );
+    pub(crate) const ANSWER_TOO_LONG: Words =
+        words("Svaret får ha högst 3 000 tecken.", "The answer can have up to 3,000 characters.");
+    pub(crate) const IS_HANDLED: Words =
+        words("Meddelandet är redan hanterat", "The message has already been handled");
+    pub(crate) const IS_HANDLED_TEXT: Words = words(
+        "Någon har publicerat eller raderat det. Ingenting har ändrats.",
+        "Somebody has published or deleted it. Nothing was changed.",
+    );
+    pub(crate) const PUBLISH_MESSAGE: Words = words("Publicera meddelandet", "Publish the message");
+    pub(crate) const IS_PUBLIC: Words = words(
+        "Alla kan läsa det här, på er webbplats och hos de andra i nätverket.",
+        "Anyone can read this, on your site and on those of the other members.",
+    );
+    pub(crate) const EDIT_FIRST: Words = words(
+        "Ta först bort det som är personligt. Namn och adresser hittas inte automatiskt.",
+        "First remove anything personal. Names and addresses are not found automatically.",
+    );
+    pub(crate) const SENDER_HINT: Words = words(
+        "Töm fältet om namnet inte ska synas.",
+        "Clear this if the name should not be shown.",
+    );
+    pub(crate) const PUBLIC_ANSWER: Words =
+        words("Ert offentliga svar (frivilligt)", "Your public answer (optional)");
+    pub(crate) const ASK_ALL: Words = words(
+        "Det gäller inte bara oss. Be hela nätverket att svara.",
+        "This does not concern only us. Ask all members to answer.",
+    );
+    pub(crate) const HAS_NUMBER: Words = words(
+        "Texten innehåller ett personnummer.",
+        "The text contains a personal identity number.",
+    );
+    pub(crate) const HAS_CONTACT: Words = words(
+        "Texten innehåller en e-postadress eller ett telefonnummer.",
+        "The text contains an e-mail address or a telephone number.",
+    );
+    pub(crate) const REMOVE_OR_CONFIRM: Words = words(
+        "Ta bort uppgiften nedan, eller bekräfta att den får vara offentlig.",
+        "Remove it below, or confirm that it may be public.",
+    );
+    pub(crate) const MAY_BE_PUBLIC: Words =
+        words("Uppgifterna får vara offentliga", "These details may be public");
+    pub(crate) const EDIT: Words = words("Ändra eller ta bort", "Edit or take down");
+    pub(crate) const TAKE_DOWN: Words = words("Ta bort inlägget", "Take down the note");
+    pub(crate) const TAKE_DOWN_TEXT: Words = words(
+        "Inlägget och era svar på det slutar att visas, här och hos de andra i nätverket. Det \
+         går inte att ångra. Den som redan har sparat texten har den kvar.",
+        "The note and your answers to it are no longer shown, here or by the other members. \
+         This cannot be undone. Anyone who has already saved the text still has it.",
+    );
+    pub(crate) const IS_TAKEN_DOWN: Words =
+        words("Inlägget är borttaget.", "The note has been taken down.");
+    pub(crate) const OWN_ANSWER: Words = words("Ert svar", "Your answer");
     pub(crate) const OWN_ANSWER_HINT: Words = words(
-        "Publiceras tillsammans med meddelandet. Ni kan också svara senare.",
-        "This is published together with the message. You can also answer later.",
+        "Bara avsändaren ser svaret. När ni har svarat sparas bara rubriken och svaret.",
+        "Only the sender sees the answer. After that, only the summary and the answer are \
+         kept.",
     );
 }

@@ -143,7 +143,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
     let make = move |index: &Index, frame: &Frame| {
         let (view, quality) = index.dataset_scored(&name, frame.language)?;
         if view.summary.kind == DatasetKind::Note {
-            return Ok(notes::page(frame, &index.note(&name)?, secret.is_some()));
+            return Ok(notes::page(frame, &index.note(&name)?, secret.map(|_| index.own())));
         }
         let (iri, id) = (view.summary.iri.as_str(), view.summary.id);
         let known = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
@@ -233,7 +233,7 @@ pub(crate) async fn note(app: App, id: PathId, request: PageRequest) -> Response
     let name = id.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
     let may_answer = admin::csrf_token_of(&app, &request.headers).is_some();
     let make = move |index: &Index, frame: &Frame, name| {
-        Ok(notes::page(frame, &index.note(&name)?, may_answer))
+        Ok(notes::page(frame, &index.note(&name)?, may_answer.then(|| index.own())))
     };
     let response = request.show_parsed(app, name, make).await;
     if may_answer { admin::mark_private(response) } else { response }

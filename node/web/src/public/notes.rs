@@ -9,6 +9,7 @@ use dela_core::query::NotesRequest;
 use dela_http::url;
 use dela_protocol::api::{NoteList, NoteSummary, NoteView, Subject, SubjectKind};
 use dela_protocol::dcat::Text;
+use dela_protocol::id::AgencyId;
 use dela_protocol::note::{Benefit, NoteKind, RequestState};
 use dela_search::{Term, note_words};
 use maud::{Markup, html};
@@ -341,8 +342,18 @@ fn tag(frame: &Frame, subject: &Subject) -> Markup {
     }
 }
 
-/// Returns the page of one note, with a button to answer it if `may_answer`.
-pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
+/// Links to the form that corrects a note, for the staff of the agency that signed it.
+fn edit_link(frame: &Frame, summary: &NoteSummary, staff_of: Option<AgencyId>) -> Markup {
+    let href = frame.url("/share/note/edit", [("id", &*summary.id.to_string())]);
+    html! {
+        @if staff_of == Some(summary.agency) {
+            p { a href=(href) { (frame.text(moderation::EDIT)) span.hidden { ": " (title(frame, summary).0) } } }
+        }
+    }
+}
+
+/// Returns the page of one note. `staff_of` is the agency for which the reader may publish.
+pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -> Markup {
     let summary = &view.summary;
     let note = &summary.note;
     let (heading, lang) = title(frame, summary);
@@ -360,20 +371,21 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, may_answer: bool) -> Markup {
                     (standing(frame, summary))
                 }
                 @if let Some((text, lang)) = text { div.description lang=[lang] { (prose(text)) } }
+                (edit_link(frame, summary, staff_of))
                 @if note.kind == NoteKind::Request { (progress(frame, summary)) }
                 @if matches!(note.kind, NoteKind::Request | NoteKind::Question) {
                     section #answers {
                         h2 { (frame.text(msg::HEADING_ANSWERS)) }
                         @if view.answers.is_empty() { p { (frame.text(msg::NO_ANSWERS)) } }
-                        @for answer in &view.answers { (reply(frame, answer)) }
-                        (note_actions(frame, summary, may_answer))
+                        @for answer in &view.answers { (reply(frame, answer)) (edit_link(frame, answer, staff_of)) }
+                        (note_actions(frame, summary, staff_of.is_some()))
                         (follow(frame, summary))
                     }
                 }
                 @if !view.joined.is_empty() {
                     section {
                         h2 { (frame.text(msg::HEADING_JOINED)) }
-                        @for one in &view.joined { (reply(frame, one)) }
+                        @for one in &view.joined { (reply(frame, one)) (edit_link(frame, one, staff_of)) }
                     }
                 }
             }

@@ -109,7 +109,7 @@ pub struct Submission {
 pub enum Outcome {
     /// The agency published it as this note.
     Published(EntityId),
-    /// The agency declined to publish it, for this reason.
+    /// The agency has not published it, and gave the sender this answer or reason.
     PassedOver(String),
 }
 
@@ -126,6 +126,20 @@ pub struct Received {
     pub outcome: Option<Outcome>,
     /// Its origin, which is cleared once it has been handled.
     from: Origin,
+    /// The private answer that it had before it was published.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    earlier_answer: Option<String>,
+}
+
+impl Received {
+    /// Returns the answer that only the sender can read.
+    #[doc(hidden)]
+    pub fn private_answer(&self) -> Option<&str> {
+        match &self.outcome {
+            Some(Outcome::PassedOver(answer)) => Some(answer),
+            _ => self.earlier_answer.as_deref(),
+        }
+    }
 }
 
 /// The origin of a submission, as keyed hashes that only this node can compute.
@@ -242,7 +256,8 @@ impl Inbox {
         }
         let id = HEXLOWER.encode(&random_bytes::<16>()?);
         let at = self.inner.clock.bounds(now).latest;
-        let received = Received { id: id.clone(), at, letter, outcome: None, from };
+        let received =
+            Received { id: id.clone(), at, letter, outcome: None, from, earlier_answer: None };
         let evicted = if letters.values().filter(waits).count() < WAITING_MAX {
             None
         } else {
@@ -270,6 +285,15 @@ impl Inbox {
         waiting
     }
 
+    /// Returns the submissions that were answered privately, the latest first.
+    #[doc(hidden)]
+    pub fn answered(&self) -> Vec<Received> {
+        let is_answered = |one: &&Received| matches!(one.outcome, Some(Outcome::PassedOver(_)));
+        let mut answered: Vec<_> = self.letters().values().filter(is_answered).cloned().collect();
+        answered.sort_by_key(|one| core::cmp::Reverse(one.at));
+        answered
+    }
+
     /// Finds a submission by its id.
     pub fn find(&self, id: &str) -> Option<Received> {
         self.letters().get(id).cloned()
@@ -285,6 +309,10 @@ impl Inbox {
             id: id.to_owned(),
             at: self.inner.clock.bounds(now).latest,
             letter: Submission { kind, title, language, text, creator, page, about: Vec::new() },
+            earlier_answer: received
+                .private_answer()
+                .filter(|_| matches!(outcome, Outcome::Published(_)))
+                .map(str::to_owned),
             outcome: Some(outcome),
             from: Origin::default(),
         };

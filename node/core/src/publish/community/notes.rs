@@ -16,7 +16,7 @@ use dela_protocol::record::{RecordKind, Statement};
 
 use crate::publish::descriptions::{identity_numbers, plan};
 use crate::publish::{PublishError, Publisher, refused, refused_form};
-use crate::query::Index;
+use crate::query::{DatasetName, Index};
 
 /// The report of a note, with its warnings.
 pub type NoteOutcome = Extended<NoteReport, NoteWarnings>;
@@ -40,11 +40,32 @@ impl Publisher {
         }
         Ok(Extended { base: report, more })
     }
+
+    /// Withdraws one of the agency's notes, and its own answers to it, which may quote it.
+    #[doc(hidden)]
+    pub async fn withdraw_note(&self, id: EntityId) -> Result<(), PublishError> {
+        let turn = self.turn().await?;
+        let find = move |this: &Self| {
+            this.index.await_search()?;
+            Ok(this.index.note(&DatasetName::Id(id))?)
+        };
+        let view = self.blocking(find).await?;
+        let own = self.index.own();
+        if view.summary.agency != own {
+            return Err(PublishError::NotOwn(id));
+        }
+        let notes =
+            view.answers.iter().filter(|answer| answer.agency == own).chain([&view.summary]);
+        turn.send(notes.map(|one| Statement::withdraw(&one.note.iri, "")).collect()).await.map(drop)
+    }
 }
 
 /// Composes a note, and returns its description with a report that lists similar notes and
 /// datasets.
-fn plan_note(mut new: NewNote, index: &Index) -> Result<(NoteReport, Description), PublishError> {
+pub(super) fn plan_note(
+    mut new: NewNote,
+    index: &Index,
+) -> Result<(NoteReport, Description), PublishError> {
     new.about = index.subjects_named(&new.about, new.kind)?;
     new.dataset =
         new.dataset.iter().map(|name| index.subject_named(name)).collect::<Result<_, _>>()?;

@@ -1,0 +1,113 @@
+//! The step in which staff edit a message from the public, and publish it.
+
+use dela_catalogue::compose::address_meant;
+use dela_core::publish::community::inbox::{Inbox, Received};
+use dela_core::publish::community::messages::{PersonalData, PublicMessage};
+use dela_http::App;
+use dela_http::request::run_to_completion;
+use dela_protocol::api::Problem;
+use dela_protocol::note::NoteKind;
+use maud::{Markup, html};
+
+use super::{PATH, refusal, state_field, state_of};
+use crate::admin::AdminUi;
+use crate::admin::auth::{Fields, SignedIn};
+use crate::admin::dataset::wait_until_searchable;
+use crate::admin::field::{Fields as Form, Line};
+use crate::admin::layout::redirect;
+use crate::i18n::notes::moderation as msg;
+use crate::page::PageResult;
+
+/// Applies the fields of a form to a message.
+fn edited(received: &Received, fields: &Fields) -> PublicMessage {
+    let mut letter = received.letter.clone();
+    let texts = [
+        ("title", &mut letter.title),
+        ("text", &mut letter.text),
+        ("creator", &mut letter.creator),
+    ];
+    for (name, text) in texts {
+        if let Some(typed) = fields.sent(name) {
+            *text = typed.trim().replace('\r', "");
+        }
+    }
+    if let Some(typed) = fields.sent("page") {
+        letter.page = address_meant(typed);
+    }
+    let mut message = PublicMessage::new(letter, fields.one("answer").trim().replace('\r', ""));
+    message.state = state_of(fields);
+    message.asks_all = fields.one("deed") == "open" || fields.one("all") == "yes";
+    message.is_confirmed = fields.one("anyway") == "yes";
+    message
+}
+
+/// Publishes a message, or shows the form in which it is edited.
+pub(super) async fn submit(
+    app: App,
+    signed: SignedIn,
+    fields: &Fields,
+    inbox: Inbox,
+    received: Received,
+) -> PageResult {
+    let message = edited(&received, fields);
+    let mut why = None;
+    if fields.one("deed") != "review" {
+        let publisher = app.publisher.clone();
+        let id = received.id.clone();
+        let sent = message.clone();
+        let publish = async move { publisher.publish_message(inbox, id, sent).await };
+        match run_to_completion(Box::pin(publish)).await {
+            Ok(Some(note)) => {
+                wait_until_searchable(&app).await;
+                return redirect(signed.language(), &format!("/note/{note}"), [], "");
+            }
+            Ok(None) => {}
+            Err(error) if error.status().is_client_error() => why = Some(error.problem),
+            Err(error) => return Err(error.into()),
+        }
+    }
+    signed.about.changed_nothing();
+    Ok(signed.show(app, move |_, ui| Ok(page(ui, &received.id, &message, why.as_deref()))).await)
+}
+
+fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&Problem>) -> Markup {
+    let form = Form { language: ui.language(), faults: &[], kept: &[] };
+    let letter = &message.letter;
+    let found = message.personal_data();
+    let main = html! {
+        h1 { (ui.text(msg::PUBLISH_MESSAGE)) }
+        (refusal(ui, why))
+        (personal_data(ui, &found))
+        p { (ui.text(msg::IS_PUBLIC)) " " (ui.text(msg::EDIT_FIRST)) }
+        (ui.form(PATH, &[("id", &id), ("deed", &"own")], &html! {
+            (form.line(Line::new("title", msg::TITLE, &letter.title).required()))
+            (form.area(Line::new("text", msg::TEXT, &letter.text), 6))
+            (form.line(Line::new("creator", msg::CREATOR, &letter.creator).hint(msg::SENDER_HINT)))
+            (form.line(Line::new("page", msg::PAGE, &letter.page).kind("url")))
+            @if letter.kind != NoteKind::Use {
+                (form.area(Line::new("answer", msg::PUBLIC_ANSWER, &message.answer), 4))
+            }
+            @if letter.kind == NoteKind::Request { (state_field(&form, message.state)) }
+            @if message.is_unaddressed() { (ui.checkbox("all", "all", msg::ASK_ALL, message.asks_all)) }
+            (consent(ui, &found))
+            (ui.submit_or_cancel(msg::PUBLISH, PATH))
+        }))
+    };
+    ui.around(ui.text(msg::PUBLISH_MESSAGE), PATH, &main)
+}
+
+/// Names the signs of personal data, above a form.
+pub(super) fn personal_data(ui: &AdminUi<'_>, found: &[PersonalData]) -> Markup {
+    html! {
+        @if !found.is_empty() { div.errors role="alert" {
+            @if found.contains(&PersonalData::IdentityNumber) { p { (ui.text(msg::HAS_NUMBER)) } }
+            @if found.contains(&PersonalData::ContactDetails) { p { (ui.text(msg::HAS_CONTACT)) } }
+            p { (ui.text(msg::REMOVE_OR_CONFIRM)) }
+        } }
+    }
+}
+
+/// Asks whether they may be public. The box is never ticked in advance.
+pub(super) fn consent(ui: &AdminUi<'_>, found: &[PersonalData]) -> Markup {
+    html! { @if !found.is_empty() { (ui.checkbox("anyway", "anyway", msg::MAY_BE_PUBLIC, false)) } }
+}
