@@ -1,8 +1,10 @@
 //! Runs `dela-demo` as the README describes it, and checks that its build stays small.
 
-use std::env;
 use std::path::Path;
 use std::process::Command;
+use std::{env, fs};
+
+use dela_demo::sample;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-demo");
 
@@ -32,7 +34,7 @@ fn once_exits_after_the_nodes_have_converged() {
 
 #[cfg(unix)]
 #[test]
-fn the_suggested_commands_need_only_the_demo() {
+fn the_demo_runs_its_suggested_commands_and_shows_the_main_features() {
     use std::io::{BufRead as _, BufReader};
     use std::process::{Child, Stdio};
 
@@ -58,6 +60,47 @@ fn the_suggested_commands_need_only_the_demo() {
         let (program, arguments) = suggestion.trim().rsplit_once(" client ").unwrap();
         assert!(Path::new(program).ends_with("dela-demo"), "{suggestion}");
         stdout(command(PROGRAM).arg("client").args(arguments.split(' ')));
+    }
+    showcase::check(suggestions[0].split(' ').find(|word| word.starts_with("http://")).unwrap());
+}
+
+#[test]
+fn every_description_passes_the_checks_of_both_profiles() {
+    let catalogues = sample::agencies(3).into_iter().filter_map(|agency| agency.catalogue);
+    let neighbours = sample::joined::neighbour_datasets().into_iter().map(|dataset| dataset.turtle);
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sample-description.ttl");
+    for turtle in catalogues.map(str::to_owned).chain(neighbours) {
+        fs::write(&file, turtle).unwrap();
+        for profile in ["dcat-ap-se", "dcat-ap"] {
+            stdout(command(PROGRAM).args(["client", "check", "--profile", profile]).arg(&file));
+        }
+    }
+}
+
+/// The features that the samples are meant to show.
+#[cfg(unix)]
+mod showcase {
+    use serde_json::Value;
+
+    /// Checks them at the node with this URL.
+    pub(super) fn check(node: &str) {
+        check_compliance(node);
+    }
+
+    fn fetch(url: &str) -> String {
+        let agent = ureq::Agent::config_builder().proxy(None).build().new_agent();
+        agent.get(url).call().expect(url).body_mut().read_to_string().expect(url)
+    }
+
+    fn fetch_json(url: &str) -> Value {
+        serde_json::from_str(&fetch(url)).expect(url)
+    }
+
+    fn check_compliance(node: &str) {
+        let total = fetch_json(&format!("{node}/api/v1/status"))["datasets"].take();
+        let report = fetch(&format!("{node}/api/v1/report"));
+        let expected = format!(r#""Compliant with DCAT-AP","value":{total},"of":{total},"#);
+        assert!(report.contains(&expected), "{report}");
     }
 }
 
