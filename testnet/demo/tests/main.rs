@@ -84,6 +84,7 @@ mod showcase {
 
     /// Checks them at the node with this URL.
     pub(super) fn check(node: &str) {
+        check_chart_title(node);
         check_compliance(node);
     }
 
@@ -101,6 +102,17 @@ mod showcase {
         let report = fetch(&format!("{node}/api/v1/report"));
         let expected = format!(r#""Compliant with DCAT-AP","value":{total},"of":{total},"#);
         assert!(report.contains(&expected), "{report}");
+    }
+
+    fn dataset_url(node: &str, iri: &str) -> String {
+        let found = fetch_json(&format!("{node}/api/v1/datasets?iri={iri}"));
+        format!("{node}/dataset/{}", found["datasets"][0]["id"].as_str().expect(iri))
+    }
+
+    fn check_chart_title(node: &str) {
+        let url = dataset_url(node, "https://data.havsvik.example/dataset/befolkning-omraden");
+        let page = fetch(&format!("{url}/table"));
+        assert!(page.contains("<figcaption>Invånare i Havsvik"), "{page}");
     }
 }
 

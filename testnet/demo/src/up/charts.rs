@@ -24,6 +24,9 @@ pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<(
                 serde_json::from_str(&agent().get(&url).call()?.body_mut().read_to_string()?)?;
             let stated = &statements[file.name];
             schema["dela:chart"] = stated["chart"].clone();
+            if let Some(title) = stated.get("title") {
+                schema["dela:chartTitle"] = title.clone();
+            }
             for field in schema["fields"].as_array_mut().context("a sample file has no columns")? {
                 if let Some(summing) =
                     field["name"].as_str().and_then(|name| stated["summing"].get(name))
