@@ -85,6 +85,7 @@ mod showcase {
     /// Checks them at the node with this URL.
     pub(super) fn check(node: &str) {
         check_chart_title(node);
+        check_masked_ledger(node);
         check_compliance(node);
     }
 
@@ -113,6 +114,15 @@ mod showcase {
         let url = dataset_url(node, "https://data.havsvik.example/dataset/befolkning-omraden");
         let page = fetch(&format!("{url}/table"));
         assert!(page.contains("<figcaption>Invånare i Havsvik"), "{page}");
+    }
+
+    fn check_masked_ledger(node: &str) {
+        let url = dataset_url(node, "https://data.salskar.example/dataset/fakturor-2025");
+        let file = fetch(&format!("{url}/file/fakturor-2025.csv"));
+        assert_eq!(file.lines().filter(|line| line.contains("***")).count(), 6, "{file}");
+        for private in ["121212-1212", "Tolvansson", "Provsson"] {
+            assert!(!file.contains(private), "{file}");
+        }
     }
 }
 

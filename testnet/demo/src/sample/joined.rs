@@ -58,6 +58,13 @@ pub const HAVSVIK_BATHING_PLACES: SampleFile = SampleFile {
     bytes: include_bytes!("../../../samples/files/joined/havsvik-badplatser.csv"),
 };
 
+/// The dataset whose original file names sole traders. Both have the Tax Agency's test number.
+pub(crate) const MASKED_LEDGER: &str = "https://data.salskar.example/dataset/fakturor-2025";
+
+/// The redaction rules of [`MASKED_LEDGER`].
+pub(crate) const MASKING_RULES: &str =
+    r#"{"rules": [{"action": "mask", "columns": ["leverantor", "leverantor_id"]}]}"#;
+
 const CC0: &str = "http://creativecommons.org/publicdomain/zero/1.0/";
 const CC_BY: &str = "http://creativecommons.org/licenses/by/4.0/";
 
@@ -149,6 +156,7 @@ pub fn neighbour_datasets() -> Vec<NeighbourDataset> {
                 "-08.csv", "-09.csv", "-10.csv", "-11.csv", "-12.csv"
             ]
         ),
+        // Sole traders, whom the node masks.
         dataset!(salskar, LEDGER, "salskar" / "fakturor-2025", [".csv"]),
         dataset!(ejdero, LEDGER, "ejdero" / "fakturor-2025", [".xlsx"]),
         // Dates with the day first.

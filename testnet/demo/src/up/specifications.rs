@@ -10,8 +10,10 @@ use serde_json::json;
 
 use super::share;
 use crate::cluster::{Cluster, Member};
+use crate::sample::SampleFile;
 use crate::sample::joined::{
-    BATHING_PLACES, HAVSVIK_BATHING_PLACES, LEDGER, SampleSpecification, neighbour_datasets,
+    BATHING_PLACES, HAVSVIK_BATHING_PLACES, LEDGER, MASKED_LEDGER, MASKING_RULES,
+    SampleSpecification, neighbour_datasets,
 };
 
 /// The page of a sample specification's combined table.
@@ -61,10 +63,33 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
             base: None,
         };
         host.client.publish_rdf(upload, PublishOptions::default())?;
-        dataset.files.iter().try_for_each(|file| share(&host.client, file))?;
+        for file in &dataset.files {
+            if dataset.iri == MASKED_LEDGER {
+                share_redacted(host, file, MASKING_RULES)?;
+            } else {
+                share(&host.client, file)?;
+            }
+        }
         count += 1;
     }
     Ok(count)
+}
+
+/// Shares a file through redaction rules, which are given as JSON.
+fn share_redacted(host: &Member, file: &SampleFile, rules: &str) -> anyhow::Result<()> {
+    let found = host.client.datasets_with_iri(file.dataset)?.value.datasets;
+    let id = found.first().context("a sample dataset is missing")?.id;
+    let token = fs::read_to_string(host.data.join("token"))?;
+    let mut response = agent()
+        .post(format!("{}/api/v1/datasets/{id}/files", host.http))
+        .query("name", file.name)
+        .query("redact", rules)
+        .header("authorization", format!("Bearer {}", token.trim()))
+        .content_type("application/octet-stream")
+        .send(file.bytes)?;
+    let text = response.body_mut().read_to_string()?;
+    ensure!(response.status().is_success(), "could not share {}: {text}", file.name);
+    Ok(())
 }
 
 pub(super) fn agent() -> ureq::Agent {
