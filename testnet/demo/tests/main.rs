@@ -80,12 +80,14 @@ fn every_description_passes_the_checks_of_both_profiles() {
 /// The features that the samples are meant to show.
 #[cfg(unix)]
 mod showcase {
+    use dela_demo::sample::joined::LEDGER;
     use serde_json::Value;
 
     /// Checks them at the node with this URL.
     pub(super) fn check(node: &str) {
         check_chart_title(node);
         check_masked_ledger(node);
+        check_comparison(node);
         check_compliance(node);
     }
 
@@ -123,6 +125,21 @@ mod showcase {
         for private in ["121212-1212", "Tolvansson", "Provsson"] {
             assert!(!file.contains(private), "{file}");
         }
+    }
+
+    fn check_comparison(node: &str) {
+        let found = fetch_json(&format!("{node}/api/v1/specifications?q={}", LEDGER.iri));
+        let id = found["specifications"][0]["id"].as_str().expect("the ledger is published");
+        let comparison = fetch_json(&format!(
+            "{node}/api/v1/specifications/{id}/comparison?_as=per-inhabitant&_complete=true"
+        ));
+        let figures = comparison["figures"].as_array().expect("a comparison has figures");
+        assert_eq!(figures.len(), 5, "{comparison}");
+        for figure in figures {
+            assert!(figure["inhabitants"].is_number() && figure["value"].is_number(), "{figure}");
+        }
+        let page = fetch(&format!("{node}/specification/{id}/compare"));
+        assert!(page.contains(r#"<option value="per-inhabitant">"#), "{page}");
     }
 }
 

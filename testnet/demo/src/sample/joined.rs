@@ -58,6 +58,13 @@ pub const HAVSVIK_BATHING_PLACES: SampleFile = SampleFile {
     bytes: include_bytes!("../../../samples/files/joined/havsvik-badplatser.csv"),
 };
 
+/// The inhabitants of Havsvik and its neighbours, which the ledger's specification refers to.
+pub(crate) const POPULATION: SampleFile = SampleFile {
+    dataset: "https://data.havsvik.example/dataset/befolkning-omraden",
+    name: "folkmangd-per-kommun.csv",
+    bytes: include_bytes!("../../../samples/files/joined/havsvik-folkmangd-per-kommun.csv"),
+};
+
 /// The dataset whose original file names sole traders. Both have the Tax Agency's test number.
 pub(crate) const MASKED_LEDGER: &str = "https://data.salskar.example/dataset/fakturor-2025";
 

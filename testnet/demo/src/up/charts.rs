@@ -16,9 +16,10 @@ pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<(
         for file in member.sample.files {
             let found = member.client.datasets_with_iri(file.dataset)?.value.datasets;
             let url = format!(
-                "{}/api/v1/datasets/{}/schema",
+                "{}/api/v1/datasets/{}/schema?_file={}",
                 member.http,
-                found.first().context("a sample dataset is missing")?.id
+                found.first().context("a sample dataset is missing")?.id,
+                file.name
             );
             let mut schema: Value =
                 serde_json::from_str(&agent().get(&url).call()?.body_mut().read_to_string()?)?;

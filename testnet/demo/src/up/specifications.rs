@@ -12,7 +12,7 @@ use super::share;
 use crate::cluster::{Cluster, Member};
 use crate::sample::SampleFile;
 use crate::sample::joined::{
-    BATHING_PLACES, HAVSVIK_BATHING_PLACES, LEDGER, MASKED_LEDGER, MASKING_RULES,
+    BATHING_PLACES, HAVSVIK_BATHING_PLACES, LEDGER, MASKED_LEDGER, MASKING_RULES, POPULATION,
     SampleSpecification, neighbour_datasets,
 };
 
@@ -45,6 +45,7 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
     }
     if let Some(havsvik) = member(0) {
         share(&havsvik.client, &HAVSVIK_BATHING_PLACES)?;
+        share(&havsvik.client, &POPULATION)?;
     }
     let mut count = 0;
     for dataset in neighbour_datasets() {
