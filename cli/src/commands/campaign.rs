@@ -108,6 +108,9 @@ fn show(progress: &CampaignProgress, output: &mut Output) -> Result<(), Error> {
         table.row([&party.name, since, via].map(str::to_owned));
     }
     output.table(&table)?;
+    for party in &progress.describing {
+        output.line(&format!("Described, but sharing no rows yet: {}", clean(&party.name)))?;
+    }
     if !outside.is_empty() {
         output.line(&format!("Missing municipalities that are not members: {}", outside.len()))?;
     }

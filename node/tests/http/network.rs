@@ -16,7 +16,7 @@ use super::fixture::{Node, empty_node, node, node_with, profile};
 use super::notes::{note, sign};
 use super::requests::{assert_has, between, ok, request_with};
 use super::share::Browser;
-use super::specifications::{IRI, add, body, definition, other_signs};
+use super::specifications::{IRI, add, body, definition, other_shares_tables, other_signs};
 use super::{Answer, get, write};
 
 const CAMPAIGNS: &str = "/api/v1/campaigns";
@@ -250,6 +250,14 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     node.world.lock().unwrap().other_publishes(&datasets.join("\n"));
 
     let path = format!("{CAMPAIGNS}/{}", &id[..8]);
+    let progress: CampaignProgress = get(&node, &path).await.json();
+    assert_eq!((progress.joined.len(), progress.describing.len()), (0, 2));
+    other_shares_tables(&node).await;
+    let report: NetworkReport = get(&node, "/api/v1/report").await.json();
+    assert_eq!(
+        figure(&report, &format!("participants_{}", progress.campaign.specification)).value,
+        Some(2)
+    );
     let progress: CampaignProgress = get(&node, &path).await.json();
     let joined: Vec<_> = progress.joined.iter().map(|it| (&*it.name, it.via.as_deref())).collect();
     assert_eq!(joined, [("Habo kommun", None), ("Hjo kommun", Some("Habo kommun"))]);

@@ -316,3 +316,15 @@ async fn the_note_form_shows_existing_notes_first() {
     assert_eq!(done.status, StatusCode::SEE_OTHER, "{}", done.text());
     assert_eq!(notes(&node, "").await.total, Some(1));
 }
+
+#[tokio::test]
+async fn a_request_stops_waiting_when_its_addressee_answers_also_without_a_status() {
+    let node = node();
+    let wish =
+        Note { about: vec![profile_iri(&node.own)], ..note("djup", NoteKind::Request, "Djup") };
+    sign(&node, false, &[wish.clone(), answer("tips", &wish, None)]);
+    assert_eq!(found(&node, "?unanswered").await, ["djup"]);
+    sign(&node, true, &[answer("svar", &wish, None)]);
+    assert_eq!(found(&node, "?unanswered").await, [""; 0]);
+    assert!(get(&node, "/report/requests_answered?lang=en").await.text().contains("requests: 1"));
+}

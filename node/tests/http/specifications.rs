@@ -2,6 +2,7 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
+use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::SPECIFICATIONS_PER_AGENCY_MAX;
 use dela_protocol::record::Statement;
@@ -9,6 +10,7 @@ use dela_protocol::specification::SpecificationBody;
 use dela_tables::specification::Definition;
 use serde_json::{Value, json};
 
+use super::file_distributions::{publish_bare, upload};
 use super::fixture::{Node, empty_node};
 use super::requests::ok;
 use super::{Answer, get, send, write};
@@ -240,4 +242,20 @@ async fn an_upload_joins_an_existing_dataset_and_reports_how_it_conforms() {
     let copy = ok(&post(&node, ALL, &json!({ "title": "Copy", "from": { "dataset": id } })).await);
     assert_eq!(each(&copy["columns"], "name"), ["Badplats", "depth", "extra"]);
     assert_eq!(EntityId::of(&node.own, &text(&copy["iri"])).to_string(), text(&copy["id"]));
+}
+
+/// Lets the other agency announce a table for each of its datasets that follow a specification.
+pub(super) async fn other_shares_tables(node: &Node) {
+    let own = publish_bare(node, "template").await;
+    upload(node, &own, "a.csv", "text/csv", "name;depth\nNorth;2\nSouth;3\n").await;
+    let files = node.index.public_files(&node.own, &own.parse().unwrap()).unwrap();
+    for specification in node.index.specifications().unwrap() {
+        for participant in node.index.participants(&specification).unwrap() {
+            let files = files.clone();
+            other_signs(
+                node,
+                &[Editions { dataset: participant.named.dataset, files }.statement()],
+            );
+        }
+    }
 }

@@ -6,12 +6,12 @@ use dela_protocol::api::MadeToken;
 use dela_protocol::id::EntityId;
 use dela_protocol::note::{Note, NoteKind, RequestState};
 
-use super::file_distributions::{publish, turtle};
+use super::file_distributions::{publish, turtle, upload};
 use super::fixture::{empty_node, node, profile};
 use super::notes::{answer, note, sign};
 use super::requests::{assert_has, between, ok};
 use super::share::{Browser, hidden_field};
-use super::specifications::{IRI, body, definition, other_signs};
+use super::specifications::{IRI, body, definition, other_shares_tables, other_signs};
 use super::write;
 
 const ALL: &str = "/share/suggestions?lang=en";
@@ -46,6 +46,8 @@ async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
 
     let two = format!("{}\n{}", turtle("a", &follows), turtle("b", &follows));
     node.world.lock().unwrap().other_publishes(&two);
+    assert_eq!(count(&browser, "No other member shares").await, 1);
+    other_shares_tables(&node).await;
     assert_has(&open(&browser, OVERVIEW).await[1], &["One other member shares"]);
     other_signs(&node, &[profile(&node.other, "Aby kommun")]);
     let shown = open(&browser, OVERVIEW).await;
@@ -54,7 +56,9 @@ async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
     let start = browser.get(&between(&shown[0], "href=\"", "\"").replace("&amp;", "&")).await;
     assert_has(&start.text(), &["template.xlsx", "type=\"file\"", "/share/jobs"]);
 
-    publish(&node, "ours", &follows).await;
+    let ours = publish(&node, "ours", &follows).await;
+    assert_eq!(count(&browser, "Beaches").await, 1);
+    upload(&node, &ours, "a.csv", "text/csv", "name;depth\nEast;4\nWest;5\n").await;
     assert_eq!(count(&browser, "Beaches").await, 0);
 }
 

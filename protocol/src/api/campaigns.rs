@@ -61,12 +61,15 @@ pub struct CampaignSummary {
 pub struct CampaignProgress {
     /// The campaign.
     pub campaign: CampaignSummary,
-    /// Those with a dataset that follows the specification, the newest first.
+    /// Those that share a table that follows the specification, the newest first.
     pub joined: Vec<CampaignParty>,
     /// The members that it concerns, and that have not joined.
     pub missing: Vec<CampaignParty>,
     /// The missing municipalities that are not members.
     pub outside: Vec<CampaignParty>,
+    /// Those that have a dataset for the specification, but share no rows. They have not joined.
+    #[serde(default)]
+    pub describing: Vec<CampaignParty>,
 }
 
 /// An organisation that a campaign concerns.

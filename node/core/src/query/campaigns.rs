@@ -1,6 +1,8 @@
 //! Lists campaigns, and finds who has joined one.
 //!
-//! Invariant: a campaign is shown only while its author and its specification are.
+//! Invariants:
+//! - A campaign is shown only while its author and its specification are.
+//! - An organisation takes part in a specification only if it shares a table that follows it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,14 +14,14 @@ use dela_catalogue::organisation::Organisation;
 use dela_os::clock::now;
 use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
 use dela_protocol::campaign::CampaignBody;
-use dela_protocol::federation::Standing;
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::CAMPAIGNS_PER_AGENCY_MAX;
 use dela_protocol::record::{Position, Record, RecordKind};
 use parking_lot::Mutex;
 
 use super::record_cache::{Extract, RecordCache};
-use super::specifications::{Participant, SpecificationError};
+use super::specifications::{Participant, Specification, SpecificationError};
 use super::statistics::census::Member;
 use super::statistics::months::Month;
 use super::{Index, IndexError, State, VersionedCache, printable};
@@ -31,6 +33,7 @@ const PREFIX_MIN: usize = 8;
 pub(super) struct Cache {
     labels: Mutex<RecordCache<Label>>,
     progress: VersionedCache<State, String, Arc<CampaignProgress>>,
+    participants: VersionedCache<State, EntityId, usize>,
 }
 
 #[derive(Debug)]
@@ -132,24 +135,64 @@ impl Index {
         Ok(self.caches.campaigns.progress.get(self.now()?, key, find)?)
     }
 
+    /// Returns whether a dataset has rows for a combined table.
+    fn shares_rows(&self, agency: &AgencyId, dataset: &EntityId) -> Result<bool, IndexError> {
+        Ok(!self.has_left(agency)
+            && self.public_files(agency, dataset)?.iter().any(DataFile::has_table))
+    }
+
+    /// Returns the datasets with which members take part in a specification.
+    pub(super) fn sharing_rows(
+        &self,
+        specification: &Specification,
+    ) -> Result<Vec<(AgencyId, EntityId)>, IndexError> {
+        let mut found = Vec::new();
+        for (agency, dataset) in self.conforming(&specification.keys)? {
+            if self.shares_rows(&agency, &dataset)? {
+                found.push((agency, dataset));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Counts the organisations that take part in a specification, as a campaign for all would.
+    pub(crate) fn count_participants(
+        &self,
+        specification: &Specification,
+    ) -> Result<usize, IndexError> {
+        self.caches.campaigns.participants.get(self.now()?, specification.id, || {
+            let datasets = self.participants(specification)?;
+            Ok(self
+                .find_progress(CampaignSummary::default(), specification.id, &datasets)?
+                .joined
+                .len())
+        })
+    }
+
     fn find_progress(
         &self,
         campaign: CampaignSummary,
         specification: EntityId,
         participants: &[Participant],
     ) -> Result<CampaignProgress, IndexError> {
-        let council = self.live_federation();
         let mut members = self.members(now())?;
-        members.retain(|member| {
-            !council
-                .member(&member.id)
-                .is_some_and(|admitted| matches!(admitted.standing, Standing::Revoked { .. }))
-        });
+        members.retain(|member| member.left.is_none());
 
         let mut joined = Vec::new();
+        let mut describing = Vec::new();
         for participant in participants {
-            joined.extend(self.joined_party(participant, specification, &members)?);
+            let named = participant.named;
+            let party = self.joined_party(participant, specification, &members)?;
+            if self.shares_rows(&named.agency, &named.dataset)? {
+                joined.extend(party);
+            } else if !self.has_left(&named.agency) {
+                describing.extend(party);
+            }
         }
+        describing.retain(|(_, organisation)| concerns(&campaign, organisation));
+        let mut seen: BTreeSet<_> =
+            joined.iter().map(|(_, organisation)| organisation.key.clone()).collect();
+        describing.retain(|(_, organisation)| seen.insert(organisation.key.clone()));
         // An organisation's own dataset comes before another's claim to publish for it.
         joined.sort_by_key(|(party, _)| (party.via.is_some(), party.since.clone()));
 
@@ -163,6 +206,10 @@ impl Index {
 
         let mut progress = CampaignProgress::default();
         progress.joined = joined;
+        for (mut party, _) in describing {
+            party.since = None;
+            progress.describing.push(party);
+        }
         for member in &members {
             let organisation = self.organisation(&member.id)?;
             progress.missing.extend(list_once((

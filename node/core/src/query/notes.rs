@@ -51,7 +51,7 @@ pub struct NotesRequest {
     pub search: SearchRequest,
     /// Selects the requests that are in this state.
     pub state: Option<RequestState>,
-    /// Selects the requests without a status and the questions without an answer.
+    /// Selects the requests and questions that wait for an answer.
     pub is_unanswered: bool,
 }
 
@@ -105,20 +105,18 @@ impl NotesRequest {
         }
     }
 
-    fn wants(&self, summary: &NoteSummary) -> bool {
-        (self.state.is_none() || self.state == summary.state)
-            && (!self.is_unanswered || is_unanswered(summary))
+    fn wants(&self, index: &Index, summary: &NoteSummary) -> Result<bool, IndexError> {
+        Ok((self.state.is_none() || self.state == summary.state)
+            && (!self.is_unanswered || index.is_unanswered(summary)?))
     }
 }
 
-/// Returns whether a note is a request or question that still needs an answer.
-fn is_unanswered(summary: &NoteSummary) -> bool {
-    match summary.note.kind {
-        // A request that supports another is answered through that one.
-        NoteKind::Request => summary.state.is_none() && !has_joined(summary),
-        NoteKind::Question => summary.answer_count == 0,
-        NoteKind::Use | NoteKind::Answer | NoteKind::Lesson | NoteKind::Tool => false,
-    }
+/// Selects the answers of the agencies that a request is addressed to, or all if it names none.
+fn answers_of_addressees(request: &NoteSummary, limit: usize) -> Query {
+    let mut query = about(&request.note.iri, NoteKind::Answer, limit);
+    let agencies = addressees(&request.subjects);
+    query.filters = query.filters.with(Term::Agency, agencies.iter().map(ToString::to_string));
+    query
 }
 
 /// Returns whether a request supports another request.
@@ -152,8 +150,11 @@ impl Index {
             for id in &hits.ids {
                 // The search index may still have a note that was just withdrawn.
                 let Some(record) = self.parts.reader.newest(id)? else { continue };
-                let found = self.summary(&record)?.filter(|found| request.wants(found));
-                notes.extend(found.map(shortened));
+                if let Some(found) = self.summary(&record)?
+                    && request.wants(self, &found)?
+                {
+                    notes.push(shortened(found));
+                }
             }
             query.after = hits.next;
             let is_full = notes.len() >= limit || looked_at >= SCANNED_MAX;
@@ -186,8 +187,11 @@ impl Index {
             let hits = self.parts.search.query(&query).map_err(refused)?;
             for id in &hits.ids {
                 let Some(record) = self.parts.reader.newest(id)? else { continue };
-                let waiting = self.summary(&record)?.filter(is_unanswered);
-                times.extend(waiting.map(|note| note.signed_at));
+                if let Some(note) = self.summary(&record)?
+                    && self.is_unanswered(&note)?
+                {
+                    times.push(note.signed_at);
+                }
             }
             query.after = hits.next;
             if query.after.is_none() {
@@ -200,7 +204,24 @@ impl Index {
     /// Returns whether a request is waiting for an answer, unless it only supports another.
     pub(super) fn is_waiting(&self, request: &EntityId) -> Result<Option<bool>, IndexError> {
         let Some(record) = self.parts.reader.newest(request)? else { return Ok(None) };
-        Ok(self.summary(&record)?.filter(|it| !has_joined(it)).map(|it| is_unanswered(&it)))
+        let request = self.summary(&record)?.filter(|request| !has_joined(request));
+        request.map(|request| self.is_unanswered(&request)).transpose()
+    }
+
+    /// Returns whether a note waits for an answer. Anybody can answer a question. A request needs an
+    /// answer from an agency that it is addressed to, if there is one, with or without a status.
+    pub(crate) fn is_unanswered(&self, summary: &NoteSummary) -> Result<bool, IndexError> {
+        Ok(match summary.note.kind {
+            // A request that supports another is answered through that one.
+            NoteKind::Request if summary.state.is_some() || has_joined(summary) => false,
+            NoteKind::Request if summary.answer_count > 0 => {
+                // A status that has not taken effect is a refusal on behalf of others.
+                let answers = self.summaries(&answers_of_addressees(summary, REPLIES_MAX))?.1;
+                answers.iter().all(|answer| answer.note.state.is_some())
+            }
+            NoteKind::Request | NoteKind::Question => summary.answer_count == 0,
+            NoteKind::Use | NoteKind::Answer | NoteKind::Lesson | NoteKind::Tool => false,
+        })
     }
 
     /// Returns one note with its answers and supporting requests.
@@ -371,10 +392,7 @@ impl Index {
     /// latest answer decides. Otherwise [`STATE_PRECEDENCE`] does, and only the author can decline it.
     fn state_of_request(&self, request: &NoteSummary) -> Result<Option<RequestState>, IndexError> {
         let addressees = addressees(&request.subjects);
-        let mut query = about(&request.note.iri, NoteKind::Answer, REPLIES_MAX);
-        query.filters =
-            query.filters.with(Term::Agency, addressees.iter().map(ToString::to_string));
-        let answers = self.summaries(&query)?.1;
+        let answers = self.summaries(&answers_of_addressees(request, REPLIES_MAX))?.1;
         let mut states =
             answers.iter().filter_map(|answer| Some((answer.note.state?, answer.agency)));
         if !addressees.is_empty() {

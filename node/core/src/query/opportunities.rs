@@ -95,7 +95,7 @@ impl Index {
         let (mut groups, mut found) = (BTreeMap::new(), Vec::new());
         for specification in self.specifications()? {
             let mut members: BTreeSet<_> =
-                self.conforming(&specification.keys)?.into_iter().map(|it| it.0).collect();
+                self.sharing_rows(&specification)?.into_iter().map(|it| it.0).collect();
             if members.contains(&self.own()) {
                 continue;
             }

@@ -44,8 +44,9 @@ pub struct AnnualReport {
     pub newest: SearchPage,
     /// The newest reported uses of its data: at most three, all from the last year.
     pub known: Vec<NoteSummary>,
-    /// The newest requests and questions to it: at most three, all from the last year.
-    pub asked: Vec<NoteSummary>,
+    /// The newest requests and questions to it: at most three, all from the last year. Each has
+    /// whether it waits for an answer.
+    pub asked: Vec<(bool, NoteSummary)>,
     /// The number of unanswered requests and questions to it, of any age.
     pub unanswered: u64,
     /// The date of the report.
@@ -92,6 +93,10 @@ impl AnnualReport {
             let is_recent = |one: &NoteSummary| Day::of(one.signed_at) >= today.before(YEAR_DAYS);
             Ok(index.notes(&request)?.notes.into_iter().filter(is_recent).collect())
         };
+        let mut asked = Vec::new();
+        for note in notes(&[NoteKind::Request, NoteKind::Question])? {
+            asked.push((index.is_unanswered(&note)?, note));
+        }
         Ok(Self {
             agency: index.agency(agency)?,
             insight: index.insight(Some(agency), language)?,
@@ -99,7 +104,7 @@ impl AnnualReport {
             uses: index.uses(Some(agency), DATASETS_SHOWN, today)?,
             newest: index.search(&newest)?,
             known: notes(&[NoteKind::Use])?,
-            asked: notes(&[NoteKind::Request, NoteKind::Question])?,
+            asked,
             unanswered: u64::try_from(index.unanswered_since(agency)?.len()).unwrap_or(u64::MAX),
             today,
         })
@@ -136,9 +141,4 @@ impl AnnualReport {
         ];
         steps.into_iter().flatten().take(RECOMMENDATIONS_SHOWN).collect()
     }
-}
-
-/// Returns whether a request or a question has neither a state nor an answer.
-pub fn is_unanswered(note: &NoteSummary) -> bool {
-    note.state.is_none() && note.answer_count == 0
 }

@@ -50,7 +50,7 @@ pub fn report(
         .filter(|member| (period.first..=period.last).contains(&member.joined));
     report.new_members = new.map(|member| member.name.clone()).collect();
     let comparison = Comparison { sources, before, after, period, agency, language };
-    report.compared = comparison.pairs().count() as u64;
+    report.compared = comparison.compared() as u64;
     report.sections = comparison.sections(index)?;
     let say = Localiser(language);
     let lacking = index.gap_message(&gaps)?.map(|message| say.of(message.swedish, message.english));
@@ -110,14 +110,23 @@ fn row(name: &str, label: &str, value: Option<u64>) -> ReportFigure {
 }
 
 impl Comparison<'_> {
-    /// Returns the members that are known at both ends. A new member began with nothing.
+    /// Returns the members that are known at both ends. A new member began with nothing, and one
+    /// that has left ends with nothing.
     fn pairs(&self) -> impl Iterator<Item = (&Member, &Totals, &Totals)> {
         let all = self.sources.members.iter().zip(&self.before.totals).zip(&self.after.totals);
         all.filter_map(|((member, before), after)| {
             let before =
                 if member.joined < self.period.first { before.as_deref()? } else { &NOTHING };
-            Some((member, before, after.as_deref()?))
+            let has_left = !member.belonged_in(self.period.last);
+            if has_left && !member.belonged_in(self.period.first.before(1)) {
+                return None;
+            }
+            Some((member, before, if has_left { &NOTHING } else { after.as_deref()? }))
         })
+    }
+
+    fn compared(&self) -> usize {
+        self.pairs().filter(|(member, ..)| member.belonged_in(self.period.last)).count()
     }
 
     fn count(
@@ -165,7 +174,24 @@ impl Comparison<'_> {
         rows.collect()
     }
 
-    fn sections(&self, index: &Index) -> Result<Vec<ReportSection>, IndexError> {
+    /// Counts the organisations in each combined table. Summaries lack that number.
+    fn participants(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
+        let mut rows = Vec::new();
+        if self.agency.is_some() || self.after.overview.basis != "current" {
+            return Ok(rows);
+        }
+        for specification in index.specifications()? {
+            let label = format!("{} ({})", specification.title, specification.agency_name);
+            let count = index.count_participants(&specification)? as u64;
+            let mut row = row(&format!("participants_{}", specification.id), &label, Some(count));
+            row.page = Some(format!("/specification/{}/coverage", specification.id));
+            rows.push(row);
+        }
+        rows.sort_by_key(|row| Reverse(row.value));
+        Ok(rows)
+    }
+
+    fn specifications(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
         let mut specifications = Vec::new();
         for specification in index.specifications()? {
             let label = format!("{} ({})", specification.title, specification.agency_name);
@@ -178,6 +204,10 @@ impl Comparison<'_> {
             ));
         }
         specifications.sort_by_key(|row| Reverse(row.value));
+        Ok(specifications)
+    }
+
+    fn sections(&self, index: &Index) -> Result<Vec<ReportSection>, IndexError> {
         let sections = [
             ("members", words("Medlemmar", "Members"), self.members()),
             (
@@ -193,10 +223,10 @@ impl Comparison<'_> {
             (
                 "specifications",
                 words(
-                    "Medlemmar som följer en specifikation",
-                    "Members that follow a specification",
+                    "Medlemmar som publicerar rader, egna eller åt andra",
+                    "Members that publish rows, their own or for others",
                 ),
-                specifications,
+                self.specifications(index)?,
             ),
             ("use", words("Användning", "Use"), self.uses()),
             (
@@ -211,6 +241,11 @@ impl Comparison<'_> {
                     "Largest gains in open, machine-readable datasets",
                 ),
                 self.improved(),
+            ),
+            (
+                "participants",
+                words("Deltagare i gemensamma tabeller", "Participants in combined tables"),
+                self.participants(index)?,
             ),
         ];
         let sections = sections.map(|(name, label, figures)| {
@@ -278,7 +313,7 @@ impl Comparison<'_> {
 
     fn notes(&self) -> Vec<String> {
         let say = Localiser(self.language);
-        let compared = self.pairs().count();
+        let compared = self.compared();
         let ReportMonth { counted, members, .. } = self.after.overview;
         let [from, to] =
             [&self.before, &self.after].map(|snapshot| basis(&snapshot.overview).text(say.0));

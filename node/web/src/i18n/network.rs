@@ -45,12 +45,13 @@ pub(crate) const ENDED: Words = words("Avslutad", "Ended");
 pub(crate) const FOR_MUNICIPALITIES: Words =
     words("Gäller bara kommuner", "For municipalities only");
 pub(crate) const FOR_ALL: Words = words("Gäller alla medlemmar", "For all members");
-pub(crate) const JOIN: Words =
-    words("Gå med (för nodens personal)", "Join (for this node's staff)");
+pub(crate) const JOIN: Words = words("Gå med (för personal)", "Join (for staff)");
 pub(crate) const JOINED: Words = words("Deltar", "Joined");
 pub(crate) const JOINED_TEXT: Words = words(
-    "Den som har en datamängd som hänvisar till specifikationen deltar. Månaden är den första som signerade poster visar.",
-    "To join is to have a dataset that refers to the specification. The month is the first that signed records show.",
+    "Den som delar en tabell enligt specifikationen deltar. Månaden är den första som \
+     datamängden är känd från.",
+    "To join is to share a table that follows the specification. The month is the first in \
+     which the dataset is known.",
 );
 pub(crate) const MISSING: Words = words("Medlemmar som saknas", "Missing members");
 pub(crate) const OUTSIDE: Words =
@@ -62,8 +63,7 @@ pub(crate) const UNMAPPED: Words = words(
 );
 pub(crate) const STATE_MISSING: Words = words("Saknas", "Missing");
 pub(crate) const STATE_OUTSIDE: Words = words("Ej medlem", "Non-member");
-pub(crate) const JOINED_CHART: Words =
-    words("Dagens deltagare, över tid", "Today's participants, over time");
+pub(crate) const JOINED_CHART: Words = words("Antal deltagare per månad", "Participants by month");
 pub(crate) const SEE_TABLE: Words = words("Se den gemensamma tabellen", "See the combined table");
 pub(crate) const SPECIFICATION: Words = words("Specifikation", "Specification");
 pub(crate) const SPECIFICATION_HINT: Words = words(
@@ -81,3 +81,5 @@ pub(crate) const WITHDRAW: Words = words("Återkalla", "Withdraw");
 pub(crate) const NOT_ANNOUNCED: Words =
     words("Kampanjen utlystes inte", "The campaign was not announced");
 pub(crate) const CHART_VALUES: Words = words("Diagrammets siffror", "The chart's figures");
+pub(crate) const DESCRIBING: Words =
+    words("Har en beskrivning, men delar inga rader än", "Described, but sharing no rows yet");

@@ -20,8 +20,8 @@ pub(crate) const SHOW_ALL: Words =
 pub(crate) const COMBINED_TABLE: Words = words("Gemensam tabell", "Combined table");
 pub(crate) const SPECIFIED_BY: Words = words("Specifikation från", "Specification by");
 pub(crate) const VERSION: Words = words("version", "version");
-pub(crate) const ONE_TAKES_PART: Words = words("datamängd deltar", "dataset takes part");
-pub(crate) const TAKE_PART: Words = words("datamängder deltar", "datasets take part");
+pub(crate) const ONE_TAKES_PART: Words = words("datamängd", "dataset");
+pub(crate) const TAKE_PART: Words = words("datamängder", "datasets");
 pub(crate) const SAME_ADDRESS: Words = words(
     "En annan specifikation använder samma adress, så samma datamängder kan finnas i båda.",
     "Another specification uses the same address, so the same datasets may be in both.",

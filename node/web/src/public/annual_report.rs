@@ -11,7 +11,7 @@ use core::fmt::Write as _;
 
 use dela_catalogue::language::Words;
 use dela_catalogue::quality::Rating;
-use dela_core::reports::annual::{AnnualReport, DATASETS_SHOWN, Recommendation, is_unanswered};
+use dela_core::reports::annual::{AnnualReport, DATASETS_SHOWN, Recommendation};
 use dela_http::url;
 use dela_protocol::api::{InsightReport, NoteSummary};
 use dela_protocol::dcat::Text;
@@ -287,17 +287,15 @@ fn known(frame: &Frame, year: &AnnualReport) -> Markup {
 }
 
 fn asked(frame: &Frame, year: &AnnualReport) -> Markup {
-    let beside = |one: &NoteSummary| match one.state {
+    let beside = |is_waiting: bool, one: &NoteSummary| match one.state {
         Some(alt_text) => frame.text(state(alt_text)).to_lowercase(),
-        None => {
-            frame.text(if is_unanswered(one) { msg::UNANSWERED } else { msg::ANSWERED }).to_owned()
-        }
+        None => frame.text(if is_waiting { msg::UNANSWERED } else { msg::ANSWERED }).to_owned(),
     };
     html! {
         @if !year.asked.is_empty() {
             section {
                 h2 { (frame.text(msg::ASKED)) }
-                ul { @for one in &year.asked { (note(frame, one, &beside(one))) } }
+                ul { @for (is_waiting, one) in &year.asked { (note(frame, one, &beside(*is_waiting, one))) } }
             }
         }
     }

@@ -76,7 +76,7 @@ pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResu
 }
 
 fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
-    let CampaignProgress { campaign, joined, missing, outside, .. } = progress;
+    let CampaignProgress { campaign, joined, missing, outside, describing, .. } = progress;
     let count = |label, all: &[CampaignParty]| {
         figure(frame.text(label), &number(frame, all.len()), &html! {})
     };
@@ -113,6 +113,11 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
                     (paging(frame, &format!("/campaign/{}", campaign.id), after, joined.len()))
                 }
                 section #missing {
+                    @if !describing.is_empty() {
+                        h2 { (frame.text(msg::DESCRIBING)) }
+                        ul.entries { @for party in describing.iter().take(LISTED) { li { (participant(frame, party)) } } }
+                        p { (and_more(frame, describing.len().saturating_sub(LISTED))) }
+                    }
                     @if !names.is_empty() {
                         h2 { (frame.text(msg::MISSING)) }
                         p { (names.join(", ")) (and_more(frame, missing.len() - names.len())) }
@@ -164,7 +169,7 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
         headings: Default::default(),
         bars: bars.collect(),
     };
-    MapData::of_regions(ranking, &MapState::default())
+    MapData::of_stages(ranking)
 }
 
 fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Markup {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use dela_protocol::federation::Progress;
+use dela_protocol::federation::Standing;
 use dela_protocol::federation::charter::Charter;
 use dela_protocol::federation::decision::Decision;
 use dela_protocol::id::{AgencyId, EntityId};
@@ -45,22 +46,44 @@ pub(crate) struct Member {
     pub(crate) id: AgencyId,
     pub(crate) name: String,
     pub(crate) joined: Month,
+    /// The month in which it resigned or was removed. Its records may still be shown.
+    pub(crate) left: Option<Month>,
+}
+
+impl Member {
+    /// Returns whether it was a member at the end of a month.
+    pub(crate) fn belonged_in(&self, month: Month) -> bool {
+        self.joined <= month && self.left.is_none_or(|left| month < left)
+    }
 }
 
 impl Index {
+    /// Returns whether an agency has resigned or been removed. A suspended one is still a member.
+    #[doc(hidden)]
+    pub fn has_left(&self, agency: &AgencyId) -> bool {
+        let council = self.live_federation();
+        let standing = council.member(agency).map(|member| &member.standing);
+        matches!(standing, Some(Standing::Resigned | Standing::Revoked { .. }))
+    }
+
     /// Returns the visible agencies by name. One joined with the vote that first admitted it, with
     /// the first charter, or in an open federation when its keys were made.
     pub(crate) fn members(&self, now: Timestamp) -> Result<Vec<Member>, IndexError> {
         let council = self.live_federation();
         let mut admitted = BTreeMap::new();
+        let mut removed = BTreeMap::new();
         for state in council.motions().iter().filter(|state| state.progress == Progress::Passed) {
             let decision = &state.motion.statement().decision;
             let mut votes: Vec<_> = state.seats_for.iter().map(|(_, cast_at)| *cast_at).collect();
             votes.sort();
-            if matches!(decision, Decision::Admit { .. })
-                && let Some(at) = votes.get(state.needed.saturating_sub(1))
-            {
-                admitted.entry(decision.agency()).or_insert(*at);
+            match (decision, votes.get(state.needed.saturating_sub(1))) {
+                (Decision::Admit { .. }, Some(at)) => {
+                    admitted.entry(decision.agency()).or_insert(*at);
+                }
+                (Decision::Revoke { .. }, Some(at)) => {
+                    removed.insert(decision.agency(), *at);
+                }
+                _ => {}
             }
         }
         let charter = council.first_charter().map(Charter::statement);
@@ -74,7 +97,11 @@ impl Index {
             let founded = charter.map(|charter| charter.issued_at);
             let joined = admitted.get(&Some(id)).copied().or(founded.max(created));
             let joined = Month::of(joined.unwrap_or(now).min(now));
-            members.push(Member { id, name: self.profile_of(&catalogue)?.name, joined });
+            // After a resignation, no node takes another head of the agency.
+            let last_head = catalogue.head.as_ref().map(|head| head.commitment().issued_at);
+            let left_at = removed.get(&Some(id)).copied().or(last_head).unwrap_or(now);
+            let left = self.has_left(&id).then(|| Month::of(left_at.min(now)));
+            members.push(Member { id, name: self.profile_of(&catalogue)?.name, joined, left });
         }
         members.sort_by_cached_key(|member| (member.name.to_lowercase(), member.id));
         Ok(members)
@@ -123,7 +150,7 @@ impl Index {
             add(note, requests.get(&note.id).copied());
         }
         for specification in self.specifications()? {
-            for (agency, _) in self.conforming(&specification.keys)? {
+            for (agency, _) in self.sharing_rows(&specification)? {
                 let own = totals.entry(agency).or_insert(Totals::ZERO);
                 let counts = own.specifications.get_or_insert_default();
                 *counts.entry(specification.id).or_default() += 1;
@@ -146,6 +173,7 @@ impl Index {
         self.visit_facts(&mut |entry| {
             if agency.is_none_or(|id| *id == entry.agency)
                 && figure.counts(&entry, census.requests.get(&entry.id).copied(), at)
+                && !self.has_left(&entry.agency)
             {
                 found.push((entry.signed_at, entry.id));
             }

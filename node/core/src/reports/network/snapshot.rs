@@ -29,7 +29,7 @@ pub(super) struct Sources<'a> {
 
 pub(super) struct Snapshot {
     pub(super) overview: ReportMonth,
-    /// In the order of [`Sources::members`]. `None` is unknown, or not yet a member.
+    /// In the order of [`Sources::members`]. `None` is unknown, or not a member.
     pub(super) totals: Vec<Option<Arc<Totals>>>,
 }
 
@@ -67,7 +67,7 @@ impl<'a> Sources<'a> {
         let read = |basis: &'static str| {
             let members = self.members.iter().zip(&self.summaries);
             let totals = members.map(|(member, signed)| match basis {
-                _ if member.joined > month => None,
+                _ if !member.belonged_in(month) => None,
                 "current" => Some(Arc::new(
                     self.census.totals.get(&member.id).cloned().unwrap_or(Totals::ZERO),
                 )),
@@ -88,7 +88,7 @@ impl<'a> Sources<'a> {
         overview.month = month.to_string();
         overview.basis = basis.into();
         overview.members =
-            self.members.iter().filter(|member| member.joined <= month).count() as u64;
+            self.members.iter().filter(|member| member.belonged_in(month)).count() as u64;
         overview.counted = totals.iter().flatten().count() as u64;
         overview.datasets = count(Figure::Datasets);
         overview.open = count(Figure::Open);

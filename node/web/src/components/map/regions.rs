@@ -21,6 +21,9 @@ use crate::i18n::map as msg;
 const COLOURS: [&str; 5] = ["#e3f0b4", "#9bd3ae", "#4aabb5", "#2672a8", "#1f3277"];
 const NO_COLOUR: &str = "#c9c5bd";
 
+/// The colours of the stages 0, 1 and 2, which stay the same whichever of them occur.
+const STAGE_COLOURS: [&str; 3] = ["#e9e6df", "#f0a860", "#1f3277"];
+
 /// The number of vertices that the municipalities in view share.
 const VERTICES_MAX: usize = 4_000;
 
@@ -63,12 +66,21 @@ pub(super) struct Regions {
     pub(super) unplaced: Vec<String>,
     /// The least and the greatest value of each colour. They have about equally many values.
     classes: Vec<(Bar, Bar)>,
+    /// Whether the values are stages, and not amounts.
+    has_stages: bool,
 }
 
 impl MapData {
     /// Colours the municipalities that the labels of a ranking name.
     pub(crate) fn of_regions(ranking: Ranking, state: &MapState) -> Option<Self> {
         Self::of_located(ranking, state, municipalities::of_label)
+    }
+
+    /// Like [`Self::of_regions`], for values that are stages of progress.
+    pub(crate) fn of_stages(ranking: Ranking) -> Option<Self> {
+        let mut map = Self::of_regions(ranking, &MapState::default())?;
+        map.regions.as_mut()?.has_stages = true;
+        Some(map)
     }
 
     /// Colours the municipality that `locate` finds for each label.
@@ -95,8 +107,13 @@ impl MapData {
             .map(|it| it.area)
             .reduce(Area::and)?;
         let view = state.view.unwrap_or_else(|| View::fitting(area, SIZE, 4.0, 7.0));
-        let regions =
-            Regions { classes: classes(placed.values().collect()), ranking, placed, unplaced };
+        let regions = Regions {
+            classes: classes(placed.values().collect()),
+            ranking,
+            placed,
+            unplaced,
+            has_stages: false,
+        };
         Some(Self {
             view: Some(view),
             is_chosen: state.view.is_some(),
@@ -153,6 +170,12 @@ fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
 
 impl Regions {
     fn colour(&self, bar: &Bar) -> &'static str {
+        if self.has_stages {
+            let mut stages = [0.0, 1.0, 2.0].into_iter().zip(STAGE_COLOURS);
+            return stages
+                .find(|(stage, _)| bar.value == Some(*stage))
+                .map_or(NO_COLOUR, |(_, colour)| colour);
+        }
         let class = self.classes.partition_point(|(_, high)| high.value < bar.value);
         let spread =
             (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));
