@@ -41,7 +41,10 @@ impl ReportArgs {
         }
         output.json_or(&client.network_report(&query)?, |report, output| {
             output.heading(&format!("Network report, {}", clean(&report.period)))?;
-            output.prose(&clean(&report.notes.join(" ")))?;
+            let notes = report.notes.iter().filter(|note| !report.summary.contains(note));
+            let sentences: Vec<_> =
+                report.summary.iter().chain(notes).map(String::as_str).collect();
+            output.prose(&clean(&sentences.join(" ")))?;
             if self.maturity { evidence(&report.maturity, output) } else { figures(report, output) }
         })
     }

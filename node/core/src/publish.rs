@@ -9,6 +9,7 @@
 //!   incomplete export cannot withdraw the entries that it omits.
 //! - Validation errors block a publication only in strict mode.
 
+use core::sync::atomic::AtomicU32;
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -243,6 +244,8 @@ pub struct Publisher {
     turn: Arc<Mutex<()>>,
     /// Whether files wait for room on the disk before they can move to the trash.
     awaits_room: watch::Sender<bool>,
+    /// The month in which the earlier ones were last counted.
+    counted_month: Arc<AtomicU32>,
     shares: Shares,
     held: held::HeldFolder,
     guards: guards::Guards,
@@ -265,6 +268,7 @@ impl Publisher {
             commands: Erased::new(commands),
             turn: Arc::default(),
             awaits_room: watch::Sender::new(false),
+            counted_month: Arc::default(),
             shares: Shares::default(),
             held: held::HeldFolder(data.join(data_folder::HELD)),
             guards: guards::Guards(data.join(data_folder::GUARDS)),

@@ -1,6 +1,7 @@
 //! Campaigns, monthly summaries and the network's report. The agencies exist since January 2026.
 
 use axum::http::StatusCode;
+use dela_catalogue::calendar::Day;
 use dela_os::clock::{SteadyClock, now};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::{CampaignProgress, NetworkReport, ReportFigure};
@@ -76,8 +77,13 @@ async fn a_month_is_signed_once_and_a_missing_summary_is_no_loss() {
     let (january, february) = (report(&node, "2026-01").await, report(&node, "2026-2").await);
     assert_eq!((figure(&january, "open").value, figure(&january, "open").of), (Some(6), Some(51)));
     let datasets = figure(&february, "datasets");
-    assert_eq!((datasets.value, datasets.change, &datasets.page), (Some(2), Some(1), &None));
-    assert_has(&february.notes[0], &["signed monthly summaries, for 1 of 2"]);
+    assert_eq!((datasets.value, datasets.change, &datasets.page), (Some(52), Some(1), &None));
+    assert_has(&february.notes[0], &["signed monthly summaries, for 2 of 2"]);
+    assert_has(
+        &february.summary.join(" "),
+        &["rose by 1, to 52", "an earlier month are used", "(2026-01)"],
+    );
+    assert_eq!(february.months.last().unwrap().carried, 1);
     assert_eq!((january.new_members.len(), february.new_members.len()), (2, 0));
 }
 
@@ -312,4 +318,22 @@ async fn one_member_cannot_flood_the_suggestions_with_campaigns() {
             .count(),
         9
     );
+}
+
+#[tokio::test]
+async fn a_node_that_was_off_counts_the_months_before_its_first_change() {
+    let node = node();
+    let day = Day::of(now());
+    let last_month = day.month_begin().before(1);
+    let own_datasets = async |day: Day| {
+        datasets_in(&node, &format!("{:.7}&agency={}", day.to_string(), node.own)).await
+    };
+    let before = own_datasets(day).await.unwrap();
+    assert!(before > 0);
+    node.world.lock().unwrap().now = now();
+    node.publisher.withdraw_all_with_files(false).await.unwrap();
+    node.publisher.sign_summary(now()).await.unwrap();
+    for (day, datasets) in [(day, 0), (last_month, before), (last_month.before(31), before)] {
+        assert_eq!(own_datasets(day).await, Some(datasets), "{day}");
+    }
 }

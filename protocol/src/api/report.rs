@@ -22,6 +22,9 @@ pub struct NetworkReport {
     pub sections: Vec<ReportSection>,
     /// What the figures rest on and leave out, as sentences.
     pub notes: Vec<String>,
+    /// What happened in the period, and whose figures are old or missing, as sentences.
+    #[serde(default)]
+    pub summary: Vec<String>,
     /// The evidence for the EU's Open Data Maturity report.
     pub maturity: MaturityEvidence,
 }
@@ -40,6 +43,9 @@ pub struct ReportMonth {
     pub members: u64,
     /// The members that the figures cover.
     pub counted: u64,
+    /// Those of them that signed no summary, and are counted with their last one.
+    #[serde(default)]
+    pub carried: u64,
     /// All datasets.
     pub datasets: Option<u64>,
     /// The datasets with an open licence.

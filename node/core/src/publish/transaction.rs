@@ -54,6 +54,7 @@ impl Publisher {
                 self.awaits_room.send_replace(false);
             }
         }
+        Box::pin(self.count_ended_months()).await;
         Ok(turn)
     }
 

@@ -40,7 +40,7 @@ impl Index {
 
     /// Returns the visible catalogues. This excludes agencies that this node blocks, and those that
     /// the council has revoked without keeping their records.
-    pub(super) fn catalogues(&self) -> Vec<Arc<Catalogue>> {
+    pub(crate) fn catalogues(&self) -> Vec<Arc<Catalogue>> {
         let (council, policy) = (self.live_federation(), self.policy());
         let is_shown =
             |catalogue: &Arc<Catalogue>| self.is_shown(&catalogue.id(), &council, &policy);

@@ -16,6 +16,7 @@ use crate::query::statistics::figures::{Figure, Totals};
 use crate::query::{Index, IndexError};
 
 mod maturity;
+mod opening;
 mod period;
 mod snapshot;
 
@@ -61,6 +62,9 @@ pub fn report(
         )
     });
     report.notes = lacking.into_iter().chain(lagging).chain(comparison.notes()).collect();
+    let absences = opening::absences(&comparison);
+    report.summary = [opening::events(index, &comparison, &report)?, absences.clone()].concat();
+    report.notes.extend(absences);
     report.maturity = maturity::evidence(&report.sections, language);
     report.previous = comparison.before.overview;
     Ok(report)

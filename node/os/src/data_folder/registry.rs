@@ -269,6 +269,13 @@ pub const REGISTRY: &[Name] = &[
     Name::new("dismissed-suggestions", "Dismissed suggestions", "They are shown again.")
         .sealed("dela dismissed suggestions 1")
         .warns("Avfärdade förslag visas igen."),
+    Name::new(
+        "month-ends",
+        "Monthly summaries that wait to be signed",
+        "Those months may get no summary.",
+    )
+    .sealed("dela month ends 1")
+    .warns("En månad kan saknas i nätverkets rapport."),
     // Derived data.
     Name::new("search", "The search index", REBUILT).rebuilt().left_out().moving(),
     Name::new("search.aside*", "Other files that were in the index's folder", NONE).rebuilt(),

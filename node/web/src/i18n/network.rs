@@ -11,7 +11,6 @@ pub(crate) const FIGURE: Words = words("Uppgift", "Figure");
 pub(crate) const COUNT: Words = words("Antal", "Count");
 pub(crate) const CHANGE: Words = words("Förändring", "Change");
 pub(crate) const UNKNOWN: Words = words("okänt", "unknown");
-pub(crate) const NEW_MEMBERS: Words = words("Nya medlemmar", "New members");
 pub(crate) const MONTH: Words = words("Månad", "Month");
 pub(crate) const BASIS: Words = words("Underlag", "Source");
 pub(crate) const COUNTED: Words = words("Räknade medlemmar", "Members counted");
@@ -83,3 +82,4 @@ pub(crate) const NOT_ANNOUNCED: Words =
 pub(crate) const CHART_VALUES: Words = words("Diagrammets siffror", "The chart's figures");
 pub(crate) const DESCRIBING: Words =
     words("Har en beskrivning, men delar inga rader än", "Described, but sharing no rows yet");
+pub(crate) const CARRIED: Words = words("från en tidigare månad", "from an earlier month");

@@ -22,9 +22,8 @@ use crate::i18n::language::Localised as _;
 use crate::i18n::{general, insight, network as msg, year};
 use crate::page::{PageRequest, PageResult, PathId, page_not_found};
 
-/// The most rows in a section, new members that are named, and entries on a page.
+/// The most rows in a section, and entries on a page.
 const ROWS_MAX: usize = 25;
-const NAMES_MAX: usize = 60;
 const ENTRIES: usize = 50;
 
 const KEY_FIGURES: [&str; 5] = ["members", "datasets", "open", "machine_readable", "fresh"];
@@ -43,29 +42,23 @@ fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup {
         .iter()
         .flat_map(|section| &section.figures)
         .filter(|figure| KEY_FIGURES.contains(&&*figure.name));
-    let new: Vec<_> = report.new_members.iter().take(NAMES_MAX).map(|name| cut(name)).collect();
+    let notes = report.notes.iter().filter(|note| !report.summary.contains(note));
     let main = html! {
         div.wide.report {
             h1 { (title) }
             (tabs(frame, View::Report, agency))
+            p.opening { (report.summary.join(" ")) }
             (tools(frame, report, agency))
             dl.figures {
                 @for figure in key_figures { (key_figure(frame, figure)) }
             }
-            p.quiet { (report.notes.join(" ")) }
-            @if !new.is_empty() {
-                p {
-                    strong { (frame.text(msg::NEW_MEMBERS)) ": " }
-                    (new.join(", "))
-                    (and_more(frame, report.new_members.len() - new.len()))
-                }
-            }
+            p.quiet { @for note in notes { (note) " " } }
+            (progress(frame, &report.months))
             div.parts {
                 @for part in &report.sections {
                     @if !part.figures.is_empty() { (section(frame, part)) }
                 }
             }
-            (progress(frame, &report.months))
             (evidence(frame, &report.maturity))
         }
     };
@@ -221,8 +214,13 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
         .chain(amounts.map(|name| (name, Flow::Amount)));
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name).to_owned(), flow));
     let rows = months.iter().zip(names).map(|(totals, name)| {
+        let basis = frame.text(network::basis(totals));
+        let basis = match totals.carried {
+            0 => basis.to_owned(),
+            count => format!("{basis}, {count} {}", frame.text(msg::CARRIED)),
+        };
         let cells = [
-            frame.text(network::basis(totals)).to_owned(),
+            basis,
             format!("{} {} {}", totals.counted, frame.text(general::OF), totals.members),
             known(frame, totals.datasets),
             share(frame, totals.open, totals.datasets),

@@ -1,8 +1,8 @@
 //! Signs the agency's monthly summary.
 //!
 //! Invariants:
-//! - A month is signed after it has certainly ended, and only while the catalogue still stands for
-//!   its end.
+//! - A month is counted before the first later change, however long the node was off. It is signed
+//!   after it has certainly ended.
 //! - It is signed once, unless the summary proves premature. That one is withdrawn, or replaced.
 
 use core::cmp::Reverse;
@@ -24,9 +24,12 @@ use crate::query::statistics::months::Month;
 use crate::query::{Index, IndexError};
 use crate::tasks::{Backoff, Work};
 
+mod month_ends;
+
 /// How often the month is checked. The first check waits too, so that the node can catch up.
 const PERIOD: Duration = Duration::from_secs(2 * 60);
-/// Changes this soon after a month's end may be counted in it: a node can be down for a weekend.
+/// Changes this soon after a month's end may be counted in it, if it could not be counted before
+/// them, as while the search index is rebuilt.
 const GRACE: Duration = Duration::from_secs(3 * 24 * 60 * 60);
 
 static SIGNING: Work = Work {
@@ -65,7 +68,10 @@ impl Publisher {
         now: Timestamp,
         done: Option<Month>,
     ) -> Result<Option<Month>, PublishError> {
-        let time = self.index.clock().bounds(now);
+        let mut time = self.index.clock().bounds(now);
+        if time.latest == now && is_month_confirmed(&self.index, now) {
+            time.earliest = now;
+        }
         let current = Month::of(time.earliest);
         if current != Month::of(time.latest) {
             return Ok(None);
@@ -78,20 +84,24 @@ impl Publisher {
         }
         let turn = self.turn().await?;
         let statements = self.blocking(move |this| {
+            month_ends::record(this, now)?;
             let history = OwnHistory::read(&this.index)?;
             let mut statements = Vec::new();
-            for month in unended {
+            // Months that a wrong clock had signed early may have ended since.
+            for month in
+                this.index.own_summary_months()?.into_iter().filter(|month| *month != previous)
+            {
                 if history.standing(&this.index, month)? == SummaryStanding::Premature {
                     let iri = MonthlySummary::iri(&month.to_string());
                     statements.push(Statement::withdraw(&iri, "signed while the clock was wrong"));
                 }
             }
-            if done != Some(previous) && is_due(&this.index, &history, previous, time)? {
-                // A count in an index that lags would be signed for good.
-                if !this.index.await_search()? {
-                    let behind = this.index.search_behind()?;
-                    return Err(IndexError::Rebuilding { behind }.into());
-                }
+            let recorded = month_ends::unsigned(this, &history, previous)?;
+            statements.extend(recorded.values().map(MonthlySummary::statement));
+            if done != Some(previous)
+                && !recorded.contains_key(&previous)
+                && is_due(&this.index, &history, previous, time)?
+            {
                 statements.push(summary(&this.index, previous)?.statement());
             }
             Ok(statements)
@@ -146,18 +156,22 @@ impl OwnHistory {
         let Some(summary) = record.filter(|record| record.kind() == MonthlySummary::KIND) else {
             return Ok(SummaryStanding::Unsigned);
         };
+        let is_premature = self.has_changed_within(month, Some(summary.position()));
+        Ok(if is_premature { SummaryStanding::Premature } else { SummaryStanding::Signed })
+    }
+
+    /// Returns whether the catalogue changed after a position, but before a month had ended.
+    fn has_changed_within(&self, month: Month, position: Option<Position>) -> bool {
         let end = month.end();
         let (earlier, later): (Vec<_>, Vec<_>) = self
             .0
             .iter()
             .filter(|record| record.issued_at < end)
-            .partition(|record| record.position < summary.position());
+            .partition(|record| Some(record.position) <= position);
         // A later record that is dated before an earlier one comes from a slow clock, and proves
         // nothing about the summary.
         let newest = earlier.iter().map(|record| record.issued_at).max();
-        let is_premature =
-            later.iter().any(|record| record.is_counted && Some(record.issued_at) > newest);
-        Ok(if is_premature { SummaryStanding::Premature } else { SummaryStanding::Signed })
+        later.iter().any(|record| record.is_counted && Some(record.issued_at) > newest)
     }
 }
 
@@ -183,7 +197,7 @@ fn is_due(
 ) -> Result<bool, IndexError> {
     let members = index.members(time.latest)?;
     let was_member =
-        members.iter().any(|member| member.id == index.own() && member.joined <= month);
+        members.iter().any(|member| member.id == index.own() && member.belonged_in(month));
     let too_late = month.end().after(GRACE);
     // A change that a fast clock has dated would otherwise block all summaries until that date.
     let has_changed = history.0.iter().any(|record| {
@@ -192,7 +206,20 @@ fn is_due(
     Ok(was_member && !has_changed && history.standing(index, month)? != SummaryStanding::Signed)
 }
 
+/// Returns whether another member has signed its head in the month that this node's clock shows.
+fn is_month_confirmed(index: &Index, now: Timestamp) -> bool {
+    let catalogues = index.catalogues();
+    let others = catalogues.iter().filter(|catalogue| catalogue.id() != index.own());
+    let mut heads = others.filter_map(|catalogue| catalogue.head.as_ref());
+    heads.any(|head| Month::of(head.commitment().issued_at) == Month::of(now))
+}
+
 fn summary(index: &Index, month: Month) -> Result<MonthlySummary, IndexError> {
+    // A count in an index that lags would be signed for good.
+    index.demand_ready()?;
+    if !index.await_search()? {
+        return Err(IndexError::Rebuilding { behind: index.search_behind()? });
+    }
     let own = index.own();
     let totals = index.census(month.end())?.totals.get(&own).cloned().unwrap_or(Totals::ZERO);
     let mut summary =

@@ -31,6 +31,8 @@ pub(super) struct Snapshot {
     pub(super) overview: ReportMonth,
     /// In the order of [`Sources::members`]. `None` is unknown, or not a member.
     pub(super) totals: Vec<Option<Arc<Totals>>>,
+    /// The members whose figures are from an earlier month, each with that month.
+    pub(super) carried: Vec<String>,
 }
 
 impl<'a> Sources<'a> {
@@ -82,7 +84,10 @@ impl<'a> Sources<'a> {
         } else {
             read("signed").or_else(|| read("local"))
         };
-        let (basis, totals) = found.unwrap_or_else(|| ("unknown", vec![None; self.members.len()]));
+        let (basis, mut totals) =
+            found.unwrap_or_else(|| ("unknown", vec![None; self.members.len()]));
+        let carried =
+            if basis == "signed" { self.carry_forward(month, &mut totals) } else { Vec::new() };
         let count = |figure| sum(&totals, |member| member.get(figure));
         let mut overview = ReportMonth::default();
         overview.month = month.to_string();
@@ -96,7 +101,23 @@ impl<'a> Sources<'a> {
         overview.fresh = count(Figure::Fresh);
         overview.machine_readable = count(Figure::MachineReadable);
         overview.uses = self.uses(month, month).map(Uses::total);
-        Snapshot { overview, totals }
+        overview.carried = carried.len() as u64;
+        Snapshot { overview, totals, carried }
+    }
+
+    /// Gives each member without a summary of a month its last one, and names those members.
+    fn carry_forward(&self, month: Month, totals: &mut [Option<Arc<Totals>>]) -> Vec<String> {
+        let mut carried = Vec::new();
+        for ((member, signed), totals) in self.members.iter().zip(&self.summaries).zip(totals) {
+            if totals.is_none()
+                && member.belonged_in(month)
+                && let Some((earlier, last)) = signed.range(..month).next_back()
+            {
+                *totals = Some(Arc::clone(last));
+                carried.push(format!("{} ({earlier})", member.name));
+            }
+        }
+        carried
     }
 }
 

@@ -1,0 +1,133 @@
+//! The sentences that open the report.
+
+use dela_catalogue::calendar::Day;
+use dela_protocol::api::{CampaignSummary, NetworkReport};
+
+use super::Comparison;
+use crate::ops::health::Localiser;
+use crate::ops::problems::quoted;
+use crate::query::specifications::SpecificationError;
+use crate::query::{Index, IndexError};
+
+/// The most members that a sentence names, and the most campaigns that get one.
+const NAMES_MAX: usize = 20;
+const CAMPAIGNS_MAX: usize = 2;
+
+fn names(all: &[String], say: Localiser) -> String {
+    let mut named: Vec<_> = all.iter().take(NAMES_MAX).map(|name| quoted(name)).collect();
+    if all.len() > NAMES_MAX {
+        named.push(format!("{} {}", all.len() - NAMES_MAX, say.of("till", "more")));
+    }
+    let last = named.pop().unwrap_or_default();
+    if named.is_empty() {
+        last
+    } else {
+        format!("{} {} {last}", named.join(", "), say.of("och", "and"))
+    }
+}
+
+/// States what happened in the period. An unknown figure gets no sentence.
+pub(super) fn events(
+    index: &Index,
+    comparison: &Comparison<'_>,
+    report: &NetworkReport,
+) -> Result<Vec<String>, IndexError> {
+    let say = Localiser(comparison.language);
+    let figure = |name: &str| {
+        report
+            .sections
+            .iter()
+            .flat_map(|section| &section.figures)
+            .find(|figure| figure.name == name)
+    };
+    let value = |name| figure(name)?.value;
+    let mut sentences = Vec::new();
+    if let Some(datasets) = value("datasets") {
+        let change = figure("datasets").and_then(|figure| figure.change);
+        let change = change.filter(|_| report.compared == comparison.after.overview.counted);
+        sentences.push(match change.map(|change| (change.signum(), change.unsigned_abs())) {
+            None => say.of(
+                format!("Antalet datamängder är {datasets}."),
+                format!("The number of datasets is {datasets}."),
+            ),
+            Some((0, _)) => say.of(
+                format!("Antalet datamängder är oförändrat, {datasets}."),
+                format!("The number of datasets stayed at {datasets}."),
+            ),
+            Some((1, by)) => say.of(
+                format!("Antalet datamängder ökade med {by}, till {datasets}."),
+                format!("The number of datasets rose by {by}, to {datasets}."),
+            ),
+            Some((_, by)) => say.of(
+                format!("Antalet datamängder minskade med {by}, till {datasets}."),
+                format!("The number of datasets fell by {by}, to {datasets}."),
+            ),
+        });
+    }
+    if !report.new_members.is_empty() {
+        let new = names(&report.new_members, say);
+        sentences.push(
+            say.of(format!("{new} gick med i nätverket."), format!("{new} joined the network.")),
+        );
+    }
+    if let Some(waiting) = value("requests_waiting").filter(|waiting| *waiting > 0) {
+        let wait = if waiting == 1 { "request for data is" } else { "requests for data are" };
+        sentences.push(say.of(
+            format!("{waiting} önskemål om data väntar på svar."),
+            format!("{waiting} {wait} waiting for an answer."),
+        ));
+    }
+    if comparison.agency.is_none() && comparison.after.overview.basis == "current" {
+        let today = Day::of(comparison.period.today).to_string();
+        let running = index.campaigns()?.into_iter().filter(|campaign| campaign.deadline >= today);
+        for campaign in running.take(CAMPAIGNS_MAX) {
+            sentences.extend(progress(index, campaign, say)?);
+        }
+    }
+    Ok(sentences)
+}
+
+fn progress(
+    index: &Index,
+    campaign: CampaignSummary,
+    say: Localiser,
+) -> Result<Option<String>, IndexError> {
+    let title = quoted(&campaign.title);
+    let joined = match index.campaign_progress(campaign) {
+        Ok(progress) => progress.joined.len(),
+        Err(SpecificationError::Index(error)) => return Err(error),
+        // Its specification was withdrawn a moment ago.
+        Err(_) => return Ok(None),
+    };
+    let participants = if joined == 1 { "participant" } else { "participants" };
+    Ok(Some(say.of(
+        format!("Kampanjen ”{title}” har {joined} deltagare."),
+        format!("The campaign “{title}” has {joined} {participants}."),
+    )))
+}
+
+/// Names the members whose figures are from an earlier month, and those that have none.
+pub(super) fn absences(comparison: &Comparison<'_>) -> Vec<String> {
+    let Comparison { sources, after, period, language, .. } = comparison;
+    let say = Localiser(*language);
+    let mut sentences = Vec::new();
+    if !after.carried.is_empty() {
+        let names = names(&after.carried, say);
+        sentences.push(say.of(
+            format!("Siffror från en tidigare månad används för {names}."),
+            format!("Figures from an earlier month are used for {names}."),
+        ));
+    }
+    let members = sources.members.iter().zip(&after.totals);
+    let absent =
+        members.filter(|(member, totals)| totals.is_none() && member.belonged_in(period.last));
+    let absent: Vec<_> = absent.map(|(member, _)| member.name.clone()).collect();
+    if !absent.is_empty() {
+        let names = names(&absent, say);
+        sentences.push(say.of(
+            format!("Siffror saknas för {names}."),
+            format!("There are no figures for {names}."),
+        ));
+    }
+    sentences
+}
