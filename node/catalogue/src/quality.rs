@@ -51,6 +51,12 @@ impl Marks {
     pub const OPEN_LICENCE: u32 = 45;
     /// A distribution refers to a data service.
     pub const SERVICE: u32 = 46;
+    /// The dataset, its distributions and its publishers have what DCAT-AP makes mandatory.
+    #[doc(hidden)]
+    pub const MANDATORY: u32 = 47;
+    /// A distribution has a format that is both non-proprietary and machine-readable.
+    #[doc(hidden)]
+    pub const OPEN_FORMAT: u32 = 48;
 
     /// Evaluates a dataset. `resource` must be the view of `description`.
     pub fn of(description: &Description, resource: &Resource) -> Self {
@@ -70,7 +76,13 @@ impl Marks {
         }
         let best = distributions.iter().copied().max_by_key(|met| points_of(*met));
         let met = indicators::met_by_dataset(description, resource);
-        let extra = extra_bits(description, resource);
+        let is_open_format = |met: &u64| {
+            let has = |name| Indicator::bit(name).is_some_and(|bit| met >> bit & 1 == 1);
+            has("non_proprietary") && has("machine_readable")
+        };
+        let extra = extra_bits(description, resource)
+            | u64::from(has_mandatory_properties(resource)) << Self::MANDATORY
+            | u64::from(distributions.iter().any(is_open_format)) << Self::OPEN_FORMAT;
         Self { dataset: met | best.unwrap_or_default() | extra, distributions }
     }
 
@@ -108,6 +120,13 @@ fn extra_bits(description: &Description, resource: &Resource) -> u64 {
     extra |= bit(open, Marks::HIGH_VALUE_LICENCE);
     let download = distributions.iter().any(|form| !form.download_url.is_empty());
     extra | bit(download, Marks::HIGH_VALUE_DOWNLOAD)
+}
+
+fn has_mandatory_properties(resource: &Resource) -> bool {
+    let names = resource.publisher.iter().map(|publisher| &publisher.name);
+    let mut texts = [&resource.title, &resource.description].into_iter().chain(names);
+    texts.all(|translations| translations.iter().any(|one| !one.text.trim().is_empty()))
+        && resource.distribution.iter().all(|form| !form.access_url.is_empty())
 }
 
 fn is_open(form: &Distribution) -> bool {

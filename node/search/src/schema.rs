@@ -23,7 +23,7 @@ use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
 /// The schema version. Increase it whenever indexing changes, so that existing indexes are rebuilt.
-pub(crate) const VERSION: u32 = 13;
+pub(crate) const VERSION: u32 = 14;
 
 /// How many URL words are indexed per entry, enough for a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;

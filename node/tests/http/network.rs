@@ -337,3 +337,23 @@ async fn a_node_that_was_off_counts_the_months_before_its_first_change() {
         assert_eq!(own_datasets(day).await, Some(datasets), "{day}");
     }
 }
+
+#[tokio::test]
+async fn the_evidence_counts_what_each_question_asks() {
+    let node = empty_node();
+    let address = "dcat:accessURL <https://provby.example/a>";
+    for (name, distribution) in [
+        ("a", format!("{address} ; dct:format \"text/csv\"")),
+        ("b", format!("{address} ; dcat:accessService <https://provby.example/api>")),
+        ("c", "dct:format \"application/vnd.ms-excel\"".to_owned()),
+    ] {
+        let more = format!("dct:description \"Prov\"@sv ; dcat:distribution [ {distribution} ]");
+        publish(&node, name, &more).await;
+    }
+    let report: NetworkReport = get(&node, "/api/v1/report").await.json();
+    let counts = ["Q16", "Q21", "Q27"].map(|number| {
+        let question = report.maturity.questions.iter().find(|one| one.number == number).unwrap();
+        question.figures.iter().map(|figure| figure.value.unwrap()).collect::<Vec<_>>()
+    });
+    assert_eq!(counts, [vec![2], vec![0, 1], vec![1]]);
+}

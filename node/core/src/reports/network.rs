@@ -217,7 +217,11 @@ impl Comparison<'_> {
             (
                 "datasets",
                 words("Datamängder", "Datasets"),
-                self.figures(Figure::Datasets, Figure::AccessUrl),
+                [
+                    self.figures(Figure::Datasets, Figure::AccessUrl),
+                    self.figures(Figure::Mandatory, Figure::OpenFormat),
+                ]
+                .concat(),
             ),
             (
                 "high_value",

@@ -34,6 +34,9 @@ pub(crate) enum Figure {
     Reuses,
     Answered,
     Waiting,
+    Mandatory,
+    DownloadOrApi,
+    OpenFormat,
 }
 
 static INDICATORS: LazyLock<[u64; 4]> = LazyLock::new(|| {
@@ -43,7 +46,7 @@ static INDICATORS: LazyLock<[u64; 4]> = LazyLock::new(|| {
 
 impl Figure {
     /// All figures in their order, with their names in the API.
-    pub(crate) const ALL: [(Self, &str); 20] = [
+    pub(crate) const ALL: [(Self, &str); 23] = [
         (Self::Datasets, "datasets"),
         (Self::Open, "open"),
         (Self::MachineReadable, "machine_readable"),
@@ -64,6 +67,9 @@ impl Figure {
         (Self::Reuses, "reuses"),
         (Self::Answered, "requests_answered"),
         (Self::Waiting, "requests_waiting"),
+        (Self::Mandatory, "dcat_ap_mandatory"),
+        (Self::DownloadOrApi, "download_or_api"),
+        (Self::OpenFormat, "open_format"),
     ];
 
     pub(crate) fn label(self, language: Language) -> &'static str {
@@ -79,7 +85,19 @@ impl Figure {
             }
             Self::Fresh => words("Uppdaterade i tid", "Updated on time"),
             Self::Licensed => words("Med någon licens", "With any licence"),
-            Self::Compliant => words("Följer DCAT-AP", "Compliant with DCAT-AP"),
+            Self::Compliant => words(
+                "Följer DCAT-AP även i valfria fält",
+                "Compliant with DCAT-AP, optional properties included",
+            ),
+            Self::Mandatory => {
+                words("Med allt obligatoriskt i DCAT-AP", "With all that DCAT-AP requires")
+            }
+            Self::DownloadOrApi => {
+                words("Med nedladdningsadress eller API", "With a download URL or an API")
+            }
+            Self::OpenFormat => {
+                words("I öppet, maskinläsbart format", "In an open, machine-readable format")
+            }
             Self::DownloadUrl => words("Med nedladdningsadress", "With a download URL"),
             Self::AccessUrl => words("Med åtkomstadress", "With an access URL"),
             Self::HighValue => {
@@ -108,7 +126,7 @@ impl Figure {
         match self {
             Self::Datasets => None,
             Self::Fresh => Some(Self::Scheduled),
-            _ => (self < Self::HighValue).then_some(Self::Datasets),
+            _ => (self < Self::HighValue || self > Self::Waiting).then_some(Self::Datasets),
         }
     }
 
@@ -129,6 +147,11 @@ impl Figure {
             Self::Fresh => entry.overdue_at.is_some_and(|overdue_at| at <= overdue_at),
             Self::Licensed => entry.has_licence,
             Self::Compliant => has(compliant),
+            Self::Mandatory => has(1 << Marks::MANDATORY),
+            Self::OpenFormat => has(1 << Marks::OPEN_FORMAT),
+            Self::DownloadOrApi => {
+                entry.distribution_marks & download != 0 || has(1 << Marks::SERVICE)
+            }
             Self::DownloadUrl => entry.distribution_marks & download != 0,
             Self::AccessUrl => entry.distribution_marks & access != 0,
             Self::HighValue => has(1 << Marks::HIGH_VALUE),
@@ -159,7 +182,8 @@ impl Totals {
 
     /// Returns whether no part is larger than its whole.
     pub(crate) fn is_possible(&self) -> bool {
-        let mut of_datasets = Figure::ALL.iter().filter(|(figure, _)| *figure < Figure::Reuses);
+        let of_notes = Figure::Reuses..=Figure::Waiting;
+        let mut of_datasets = Figure::ALL.iter().filter(|(figure, _)| !of_notes.contains(figure));
         of_datasets.all(|(figure, _)| {
             self.get(*figure) <= self.get(figure.whole().unwrap_or(Figure::Datasets))
         })
