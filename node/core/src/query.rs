@@ -59,6 +59,7 @@ mod released;
 mod roles;
 pub mod rowstore;
 mod search_source;
+pub mod similar_files;
 pub mod specifications;
 mod start_page;
 pub mod statistics;

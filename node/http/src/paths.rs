@@ -26,7 +26,8 @@ pub(crate) fn is_embed_path(path: &str) -> bool {
 
 /// Returns whether an admin form changes more than the session's own drafts.
 pub(crate) fn is_audited_form(path: &str) -> bool {
-    const DRAFT_FORMS: [&str; 11] = [
+    const DRAFT_FORMS: [&str; 12] = [
+        "/share/files/update",
         "/share/held/review",
         "/share/sign-in",
         "/share/federation/invitation",

@@ -56,6 +56,7 @@ mod specifications;
 mod suggestions;
 mod tokens;
 mod trash;
+mod updating;
 mod waiting;
 
 use files::Chosen;
@@ -211,6 +212,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route(setup::PATH, get(setup::page).post(setup::save))
         .route("/share/trash/restore", post(trash::restore))
         .route(editions::CURRENT_PATH, post(editions::make_current))
+        .route(updating::PATH, get(updating::page).post(updating::choose))
         .merge(held::routes())
         .merge(contract::routes())
         .route(health::MAIL_PATH, post(health::test_mail))

@@ -19,15 +19,11 @@ use super::parts::{Outcome, Part, PartTable};
 use super::plan::{Content, Plan, PlannedFile};
 use super::table::{Absence, IncludedFile, MissingData, SkippedFile};
 use crate::query::gaps::Gap;
+use crate::query::similar_files::MONTHS;
 use crate::query::specifications::{Participant, Specification};
 
 /// The extensions of formats that are always meant as tables, the preferred one first.
 const TABLE_FORMATS: [&str; 6] = ["csv", "tsv", "parquet", "xlsx", "ods", "xls"];
-
-/// The names of the months in file names. The abbreviations are last, since they begin the others.
-const MONTHS: &str = "january januari february februari march mars april may maj june juni july \
-    juli augusti august september october oktober november december jan feb mar apr jun jul aug \
-    sept sep oct okt nov dec"; // typos: svenska
 
 /// How many of a dataset's largest tables are compared with the sum of its others.
 const WHOLES_MAX: usize = 64;

@@ -155,6 +155,23 @@ impl Index {
         Ok(found)
     }
 
+    /// Returns a dataset of this agency's own that names a specification, but shares no rows.
+    #[doc(hidden)]
+    pub fn own_without_rows(
+        &self,
+        specification: &Specification,
+    ) -> Result<Option<EntityId>, IndexError> {
+        for Participant { named, publisher, agency_name, .. } in self.participants(specification)? {
+            if named.agency == self.own()
+                && publisher == agency_name
+                && !self.shares_rows(&named.agency, &named.dataset)?
+            {
+                return Ok(Some(named.dataset));
+            }
+        }
+        Ok(None)
+    }
+
     /// Counts the organisations that take part in a specification, as a campaign for all would.
     pub(crate) fn count_participants(
         &self,

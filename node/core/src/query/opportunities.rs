@@ -96,7 +96,8 @@ impl Index {
         for specification in self.specifications()? {
             let mut members: BTreeSet<_> =
                 self.sharing_rows(&specification)?.into_iter().map(|it| it.0).collect();
-            if members.contains(&self.own()) {
+            // Rows that it shares for others are not its own.
+            if members.remove(&self.own()) && self.own_without_rows(&specification)?.is_none() {
                 continue;
             }
             members.retain(|it| self.shown_catalogue(it).is_some());

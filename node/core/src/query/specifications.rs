@@ -293,7 +293,7 @@ impl Index {
     }
 
     /// Returns the description of a dataset that this node shows.
-    fn visible_dataset(
+    pub(crate) fn visible_dataset(
         &self,
         agency: &AgencyId,
         dataset: &EntityId,

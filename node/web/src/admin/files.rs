@@ -11,9 +11,10 @@ use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
 use dela_core::query::{DatasetName, Index};
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_http::request::{run_to_completion, upload};
 use dela_http::session::Secret;
-use dela_protocol::api::{DatasetFiles, DatasetView};
+use dela_protocol::api::{DatasetFiles, DatasetView, NewJob};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
@@ -25,7 +26,7 @@ use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, redirect, reject_with};
 use super::waiting::{Acceptance, Arrival, Placement, WaitingFile};
-use super::{AdminUi, held, jobs, placement, removal, review};
+use super::{AdminUi, held, jobs, placement, removal, review, updating};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
@@ -65,9 +66,21 @@ impl<'a> Chosen<'a> {
 
 /// Shows the upload form, which also accepts a file that is dropped on the page.
 pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault: bool) -> Markup {
+    chooser_for(frame, secret, chosen, None, fault)
+}
+
+/// Like [`chooser`], for a file that is to follow the specification with this id.
+pub(super) fn chooser_for(
+    frame: &Frame,
+    secret: &Secret,
+    chosen: Chosen<'_>,
+    specification: Option<&str>,
+    fault: bool,
+) -> Markup {
     let (field, id) = chosen.pair();
+    let action = frame.url("/share/files/send", specification.map(|id| ("specification", id)));
     html! {
-        form.drop method="post" enctype="multipart/form-data" action=(frame.path("/share/files/send"))
+        form.drop method="post" enctype="multipart/form-data" action=(action)
             data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(msg::TOO_LARGE_TEXT)) {
             (csrf_field(secret))
             input type="hidden" name=(field) value=(id);
@@ -80,7 +93,7 @@ pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault:
             }
             p.buttons {
                 button.button type="submit" { (frame.text(general::CONTINUE)) }
-                (jobs::connect::link(frame, chosen))
+                (jobs::connect::link(frame, chosen, specification))
             }
             p role="status" hidden {
                 progress aria-label=(frame.text(msg::IS_SENT)) {} " " (frame.text(msg::IS_SENT))
@@ -309,8 +322,15 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     };
     let Ok(Some(field)) = form.next_field().await else { return Err(csrf_failure(language)) };
     let name = field.file_name().unwrap_or_default().to_owned();
+    let specification = signed.param("specification");
     if name.is_empty() {
         return match (is_draft, id.as_str()) {
+            _ if !specification.is_empty() => redirect(
+                language,
+                super::suggestions::START_PATH,
+                [("id", &*specification), ("done", "none")],
+                "file",
+            ),
             (true, "") => redirect(language, "/share", [("done", "none")], "file"),
             (true, id) => {
                 redirect(language, "/share/dataset", [("draft", id), ("open", "file")], "file")
@@ -336,7 +356,42 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     let (dataset, placement) = destination(&app, target, &name, language).await?;
     let kind = (name.as_str(), Arrival { media_type, ..Arrival::default() });
     let read = WaitingFile::from_upload(&app.publisher, received, kind, dataset, placement);
-    show_review(&app, &signed, target, Box::pin(read).await?).await
+    let file = following(&app, Box::pin(read).await?, &specification).await?;
+    show_review(&app, &signed, target, file).await
+}
+
+/// Makes a table follow the specification with this id, unless the id is empty.
+pub(super) async fn following(
+    app: &App,
+    mut file: WaitingFile,
+    id: &str,
+) -> PageResult<WaitingFile> {
+    if !id.is_empty() && !file.schemas.is_empty() {
+        file.joins = Some(app.specification(id).await?.iri().to_owned());
+    }
+    Ok(file)
+}
+
+/// The path and the query of a page.
+type Step = (&'static str, Vec<(&'static str, String)>);
+
+/// Returns the page that a new file leads to: its mapping, if it is to follow a specification.
+pub(super) fn first_step(
+    index: &Index,
+    target: Chosen<'_>,
+    file: &WaitingFile,
+) -> Result<Step, ApiError> {
+    let (field, id) = target.pair();
+    let mut query = vec![(field, id.to_owned())];
+    let path = match (index.specifications_claiming(file.joins.as_slice())?.first(), target) {
+        (Some(specification), _) => {
+            query.push(("specification", specification.id.to_string()));
+            super::joining::page::PATH
+        }
+        (None, Chosen::Dataset(_)) => PATH,
+        (None, Chosen::Draft(_)) => "/share/dataset",
+    };
+    Ok((path, query))
 }
 
 /// Begins the review of a new file, and redirects to it.
@@ -346,13 +401,25 @@ pub(super) async fn show_review(
     target: Chosen<'_>,
     file: WaitingFile,
 ) -> PageResult {
-    match target {
-        Chosen::Draft(id) => begin_with(app, signed, id, file).await,
+    let (dataset, draft) = match target {
+        Chosen::Draft(id) => (String::new(), begin_with(app, signed, id, file.clone()).await?),
         Chosen::Dataset(id) => {
             begin_review(app, signed, id, &file);
-            redirect(signed.language(), PATH, [target.pair()], "waiting")
+            (id.to_owned(), String::new())
         }
-    }
+    };
+    let is_unplaced =
+        matches!(target, Chosen::Draft("")) && !file.job().is_some_and(NewJob::is_every_file);
+    let index = app.index.clone();
+    let next = run_blocking(move || {
+        if is_unplaced && !index.similar_files(&file.listed())?.is_empty() {
+            return Ok((updating::PATH, vec![("draft", draft)]));
+        }
+        first_step(&index, Chosen::from_fields(&dataset, &draft), &file)
+    });
+    let (path, query) = next.await?;
+    let query = query.iter().map(|(name, value)| (*name, value.as_str()));
+    redirect(signed.language(), path, query, if path == PATH { "waiting" } else { "" })
 }
 
 /// Returns the published dataset that an upload is for, and whether it adds or replaces a file.
@@ -383,19 +450,24 @@ fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
     }
 }
 
-/// Attaches a file to a draft, or to a new one that is pre-filled from the file, and redirects to
-/// its form.
-async fn begin_with(app: &App, signed: &SignedIn, id: &str, file: WaitingFile) -> PageResult {
+/// Attaches a file to a draft, or to a new one that is pre-filled from the file, and returns the
+/// draft's id.
+async fn begin_with(
+    app: &App,
+    signed: &SignedIn,
+    id: &str,
+    mut file: WaitingFile,
+) -> PageResult<String> {
     let language = signed.language();
     let saved = if let Some(saved) = find_draft(app, signed, id) {
         forget_other(app, saved.file.as_ref(), &file);
+        file.joins = file.joins.or_else(|| saved.file.as_ref()?.joins.clone());
         SavedDraft { file: Some(file), ..saved }
     } else {
         let (index, site) = (app.index.clone(), app.current_site());
         run_blocking(move || SavedDraft::from_file(&index, &site, file, language)).await?
     };
-    let id = save_draft(app, signed, saved)?.ok_or_else(|| gone(language))?;
-    redirect(language, "/share/dataset", [("draft", id.as_str())], "")
+    save_draft(app, signed, saved)?.ok_or_else(|| gone(language))
 }
 
 /// The page for a file that is no longer under review.

@@ -68,7 +68,7 @@ fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
     let main = html! {
         h1 { (ui.text(msg::NAME)) }
         p { (ui.text(msg::TEXT)) }
-        @if ui.may_open(connect::PATH) { p { (connect::link(ui.frame, Chosen::Draft(""))) } }
+        @if ui.may_open(connect::PATH) { p { (connect::link(ui.frame, Chosen::Draft(""), None)) } }
         @if jobs.is_empty() { p { (ui.text(msg::NONE)) } } @else {
             ul.own { @for job in jobs.iter().skip(first).take(LISTED) { li {
                 div { (summary(ui, job)) }

@@ -162,9 +162,12 @@ impl Following {
         Ok(Self { followed, candidates })
     }
 
-    /// Links to the suggestions from above the table and its chart, which can fill several screens.
+    /// Links to the specifications from above the table and its chart, which can fill several screens.
     pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Markup {
         html! {
+            @for (one, _) in &self.followed {
+                p.suggestion { a href="#following" { (ui.text(msg::FOLLOWS)) " " (one.title) } }
+            }
             @if let Some(first) = self.candidates.suggested.first() {
                 p.suggestion { a href="#following" { (ui.text(msg::RESEMBLES)) " " (first.specification.title) } }
             }

@@ -322,7 +322,8 @@ async fn place(app: &App, submitted: &Submitted, file: WaitingFile) -> PageResul
         None if answer == "adds" => Placement::Adds,
         None => return back("unanswered"),
     };
-    let placed = file.placed(&app.publisher, placement).await;
+    let id = own_dataset(app, dataset, signed.language()).await?;
+    let placed = file.placed(app, id, placement).await;
     let placed = placed.map_err(|error| review_failed(error, signed.language()))?;
     store(app, signed, Chosen::Dataset(dataset), placed);
     back("placed")

@@ -12,7 +12,7 @@ use maud::{Markup, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
-use super::files::{Chosen, chooser};
+use super::files::{Chosen, chooser_for};
 use super::health::problems;
 use super::joining::{combined_link, template_link};
 use super::layout::redirect;
@@ -20,7 +20,7 @@ use crate::i18n::{admin, general, network};
 use crate::page::PageResult;
 
 const PATH: &str = "/share/suggestions";
-const START_PATH: &str = "/share/suggestions/start";
+pub(super) const START_PATH: &str = "/share/suggestions/start";
 const DISMISS_PATH: &str = "/share/suggestions/dismiss";
 const RESTORE_PATH: &str = "/share/suggestions/restore";
 
@@ -36,8 +36,10 @@ const DISMISS: Words = words("Avfärda", "Dismiss");
 const DISMISSED: Words = words("Avfärdade förslag", "Dismissed suggestions");
 const RESTORE: Words = words("Föreslå igen", "Suggest again");
 const HOW: Words = words(
-    "Fyll i mallen eller använd en fil som ni redan har. I nästa steg väljer du specifikationen och kontrollerar kolumnerna.",
-    "Fill in the template, or use a file that you already have. In the next step you choose the specification and check the columns.",
+    "Fyll i mallen eller använd en fil som ni redan har. I nästa steg visar du vilka av era \
+     kolumner som motsvarar mallens.",
+    "Fill in the template, or use a file that you already have. In the next step you match \
+     your columns with those of the template.",
 );
 
 pub(super) fn routes() -> Router<App> {
@@ -135,12 +137,18 @@ fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Mar
 /// Offers the template of a specification, an upload and a job.
 async fn start(app: App, signed: SignedIn) -> PageResult {
     let specification = app.specification(&signed.param("id")).await?;
-    let shown = signed.show(app, move |_, ui| {
+    let lacks_file = signed.param("done") == "none";
+    let shown = signed.show(app, move |index, ui| {
+        // A dataset that only describes such data gets the file.
+        let described =
+            index.own_without_rows(&specification)?.map(|id| id.to_string()).unwrap_or_default();
+        let target = Chosen::from_fields(&described, "");
+        let id = specification.id.to_string();
         let main = html! {
             h1 { (specification.title) }
             p { (ui.text(HOW)) }
             p { (template_link(ui, &specification)) " · " (combined_link(ui, &specification)) }
-            (chooser(ui.frame, ui.csrf_token, Chosen::Draft(""), false))
+            (chooser_for(ui.frame, ui.csrf_token, target, Some(&id), lacks_file))
         };
         Ok(ui.around(&specification.title, PATH, &main))
     });

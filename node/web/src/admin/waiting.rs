@@ -11,7 +11,9 @@ use dela_core::publish::{
     Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher,
     ReadFile, RedactionChange, Submitter, blocking,
 };
+use dela_core::query::similar_files::predecessor;
 use dela_files::Received;
+use dela_http::App;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
@@ -326,14 +328,23 @@ impl WaitingFile {
         Ok(())
     }
 
-    /// Reads the file again as a new edition of another file, or as an additional file.
+    /// Reads the file again as a new edition of a dataset's file, or as an additional file. That
+    /// starts from the corrections and the mapping of the last file with the same columns.
     pub(super) async fn placed(
-        self,
-        publisher: &Publisher,
+        mut self,
+        app: &App,
+        target: EntityId,
         placement: Placement,
     ) -> Result<Self, PublishError> {
-        let file = Self { placement, ..self };
-        file.reread(publisher, file.corrections.clone()).await
+        let index = app.index.clone();
+        let files = blocking(move || Ok(index.public_files(&index.own(), &target)?)).await?;
+        let series = predecessor(&self.listed(), &files).filter(|_| placement == Placement::Adds);
+        if let Origin::Upload { about, dataset, .. } = &mut self.origin {
+            *dataset = Some(target);
+            about.series = series;
+        }
+        self.placement = placement;
+        self.reread(&app.publisher, self.corrections.clone()).await
     }
 
     /// Reads the file by the schema that confirms the table and the chart that were shown.

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use super::{WAIT, controls, progress, query_field, refusal, schedule_fields, typed};
 use crate::admin::auth::{Fields, SignedIn, Submitted};
 use crate::admin::field::Line;
-use crate::admin::files::{Chosen, destination, gone, show_review};
+use crate::admin::files::{Chosen, destination, following, gone, show_review};
 use crate::admin::layout::redirect;
 use crate::admin::waiting::{Arrival, Placement, WaitingFile};
 use crate::admin::{AdminUi, Workspaces as _};
@@ -41,8 +41,15 @@ fn target(form: &Fields) -> Chosen<'_> {
 }
 
 /// Links to the form, beside a file chooser.
-pub(in crate::admin) fn link(frame: &Frame, target: Chosen<'_>) -> Markup {
-    let href = dela_http::url::with_query(PATH, [target.pair(), ("lang", frame.language.tag())]);
+pub(in crate::admin) fn link(
+    frame: &Frame,
+    target: Chosen<'_>,
+    specification: Option<&str>,
+) -> Markup {
+    let href = frame.url(
+        PATH,
+        [target.pair()].into_iter().chain(specification.map(|id| ("specification", id))),
+    );
     html! { a.button.second href=(href) { (frame.text(msg::CONNECT)) } }
 }
 
@@ -66,6 +73,7 @@ async fn show_form(
 fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&JobError>) -> Markup {
     let (job, (field, id)) = (typed(fields), target(fields).pair());
     let chosen = fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
+    let specification = fields.one("specification");
     let name = |source: &str| match source.split_once(':') {
         Some(("database", name)) => format!("{}: {name}", ui.text(msg::DATABASE)),
         Some(("folder", name)) => format!("{}: {name}", ui.text(msg::FOLDER)),
@@ -82,11 +90,11 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
             nav.buttons aria-label=(ui.text(msg::SOURCE)) {
                 @for source in sources.iter().map(String::as_str).chain([""]) {
                     a.button.second[source != chosen] aria-current=[(source == chosen).then_some("true")]
-                        href=(ui.path_with(PATH, [(field, id), ("source", source)])) { (name(source)) }
+                        href=(ui.path_with(PATH, [(field, id), ("source", source), ("specification", specification)])) { (name(source)) }
                 }
             }
         }
-        (ui.form(PATH, &[(field, &id), ("source", &chosen)], &html! {
+        (ui.form(PATH, &[(field, &id), ("source", &chosen), ("specification", &specification)], &html! {
             @if chosen.is_empty() { (from(msg::URL, msg::URL_HINT)) }
             @if chosen.starts_with("folder:") { (from(msg::PATTERN, msg::PATTERN_HINT)) (which_files(ui, fields)) }
             @if chosen.starts_with("database:") { (query_field(ui, &job)) }
@@ -180,6 +188,7 @@ pub(super) async fn wait(app: App, signed: SignedIn) -> PageResult {
     match result {
         Some(Ok(file)) => {
             app.with_workspace(&signed.key, |workspace| workspace.first_run = None);
+            let file = following(&app, file, run.form.one("specification")).await?;
             show_review(&app, &signed, target(&run.form), file).await
         }
         Some(Err(error)) => show_form(app, signed, run.form, Some(error)).await,

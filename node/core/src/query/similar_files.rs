@@ -1,0 +1,117 @@
+//! Finds the agency's published files that a new upload may be an update of.
+//!
+//! Invariant: a match is only ever a question to the publisher.
+
+use core::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use dela_protocol::dcat::{Resource, Text};
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::id::EntityId;
+use dela_protocol::record::RecordKind;
+
+use super::{Index, IndexError};
+
+/// The names of the months in file names. The abbreviations are last, since they begin the others.
+pub(crate) const MONTHS: &str = "january januari february februari march mars april may maj june juni july \
+    juli augusti august september october oktober november december jan feb mar apr jun jul aug \
+    sept sep oct okt nov dec"; // typos: svenska
+
+/// The most datasets that are offered. People do not compare more.
+const OFFERED_MAX: usize = 5;
+
+/// A published file that resembles an upload.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct SimilarFile {
+    /// Its dataset.
+    pub dataset: EntityId,
+    /// The dataset's titles.
+    pub title: Vec<Text>,
+    /// The file.
+    pub file: DataFile,
+    /// Whether the upload has the same columns.
+    pub has_same_columns: bool,
+}
+
+/// Returns the words of a name that stay the same from one period to the next.
+pub(crate) fn lasting_words(name: &str) -> Vec<String> {
+    let words = name.split(|letter: char| !letter.is_alphabetic()).map(str::to_lowercase);
+    words.filter(|word| !word.is_empty() && MONTHS.split(' ').all(|month| month != word)).collect()
+}
+
+fn stem(file: &DataFile) -> Vec<String> {
+    lasting_words(file.name.rsplit_once('.').map_or(&file.name, |(stem, _)| stem))
+}
+
+fn columns(file: &DataFile) -> BTreeSet<String> {
+    let table = file.newest().and_then(|edition| edition.tables.first());
+    table
+        .iter()
+        .flat_map(|table| &table.columns)
+        .map(|column| column.name.trim().to_lowercase())
+        .collect()
+}
+
+/// How much two files resemble each other. The fields are in order of weight.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Likeness {
+    has_same_name: bool,
+    has_same_stem: bool,
+    has_same_columns: bool,
+    shared_columns: usize,
+}
+
+impl Likeness {
+    fn between(upload: &DataFile, published: &DataFile) -> Option<Self> {
+        let [new, old] = [upload, published].map(columns);
+        let shared_columns = new.intersection(&old).count();
+        let has_same_stem = stem(upload) == stem(published);
+        let has_like_name =
+            has_same_stem && (shared_columns > 0 || new.is_empty() && old.is_empty());
+        // Extra columns in the upload do not count against it, since a redaction may leave them out.
+        let has_like_columns = shared_columns >= 2 && shared_columns * 4 >= old.len() * 3;
+        (has_like_name || has_like_columns).then_some(Self {
+            has_same_name: upload.name == published.name,
+            has_same_stem,
+            has_same_columns: shared_columns > 0 && new == old,
+            shared_columns,
+        })
+    }
+}
+
+impl Index {
+    /// Returns the closest file of each of the agency's datasets that has one like `upload`, the
+    /// closest first. Reads the disk.
+    #[doc(hidden)]
+    pub fn similar_files(&self, upload: &DataFile) -> Result<Vec<SimilarFile>, IndexError> {
+        let own = self.own();
+        let mut found = Vec::new();
+        for record in self.reader().records_of_kind(&own, RecordKind::Editions) {
+            let Ok(Editions { dataset, .. }) = Editions::decode(record?.body()) else { continue };
+            let ranked = self.public_files(&own, &dataset)?.into_iter().filter_map(|file| {
+                Some(((Likeness::between(upload, &file)?, file.newest()?.issued_at), file))
+            });
+            let Some((rank, file)) = ranked.max_by_key(|(rank, _)| *rank) else { continue };
+            let Some(description) = self.visible_dataset(&own, &dataset)? else { continue };
+            let title = Resource::of(&description).title;
+            found.push((
+                rank,
+                SimilarFile { dataset, title, file, has_same_columns: rank.0.has_same_columns },
+            ));
+            found.sort_by_key(|(rank, _)| Reverse(*rank));
+            found.truncate(OFFERED_MAX);
+        }
+        Ok(found.into_iter().map(|(_, similar)| similar).collect())
+    }
+}
+
+/// Returns the name of the newest of these files that has the same columns as `upload`.
+pub fn predecessor(upload: &DataFile, files: &[DataFile]) -> Option<String> {
+    let alike = files.iter().filter(|file| {
+        Likeness::between(upload, file).is_some_and(|likeness| likeness.has_same_columns)
+    });
+    alike
+        .max_by_key(|file| file.newest().map(|edition| edition.issued_at))
+        .map(|file| file.name.clone())
+}

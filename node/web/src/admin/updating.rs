@@ -1,0 +1,140 @@
+//! Asks whether a file that was dropped without a dataset updates one that the agency has.
+
+use dela_catalogue::language::{Words, words};
+use dela_core::query::Index;
+use dela_core::query::similar_files::SimilarFile;
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_protocol::edition::DataFile;
+use dela_tables::About;
+use maud::{Markup, html};
+
+use super::auth::{SignedIn, Submitted};
+use super::draft::find_draft;
+use super::files::{self, Chosen, gone, own_dataset, review_failed};
+use super::waiting::{Placement, WaitingFile};
+use super::{AdminUi, Workspaces as _};
+use crate::page::PageResult;
+use crate::public::dataset::files::rows;
+
+pub(super) const PATH: &str = "/share/files/update";
+
+const TITLE: Words = words("Är det här en uppdatering?", "Is this an update?");
+const LEAD: Words = words(
+    "Filen liknar något som ni redan har publicerat. Du får granska den innan något ändras.",
+    "The file resembles something that you have already published. You will review it before \
+     anything changes.",
+);
+const NEW_FILE: Words = words("Den nya filen:", "The new file:");
+const PUBLISHED: Words = words("Publicerad nu:", "Published now:");
+const OTHER_COLUMNS: Words =
+    words("Kolumnerna är inte exakt desamma.", "The columns are not exactly the same.");
+const REPLACE: Words = words("Ja, ersätt den publicerade filen", "Yes, replace the published file");
+const REPLACE_HINT: Words = words(
+    "Den nya filen är en rättelse, eller har också alla tidigare rader.",
+    "The new file is a correction, or has all the earlier rows too.",
+);
+const ADD: Words = words("Ja, lägg till den nya filen", "Yes, add the new file");
+const ADD_HINT: Words = words(
+    "Den nya filen har bara nya rader, till exempel en ny månad.",
+    "The new file has only new rows, such as those of a new month.",
+);
+const SAME_NAME: Words = words(
+    "Om båda filerna ska finnas kvar, ge den nya ett annat namn och välj den igen.",
+    "To keep both files, give the new one another name and choose it again.",
+);
+const IS_NEW: Words = words("Nej, det är en ny datamängd", "No, it is a new dataset");
+
+fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile> {
+    find_draft(app, signed, draft)
+        .and_then(|saved| saved.file)
+        .ok_or_else(|| gone(signed.language()))
+}
+
+pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
+    let draft = signed.param("draft");
+    let file = waiting(&app, &signed, &draft)?;
+    let stored = app.publisher.files().clone();
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
+        let upload = file.listed();
+        let (path, pairs) = files::first_step(index, Chosen::Draft(&draft), &file)?;
+        let as_new = ui.path_with(path, pairs.iter().map(|(name, value)| (*name, &**value)));
+        let main = html! {
+            h1 { (ui.text(TITLE)) }
+            p { (ui.text(LEAD)) }
+            p { (ui.text(NEW_FILE)) " " (facts(ui, &upload, Some(&file.read.contents.about))) }
+            @for similar in index.similar_files(&upload)? {
+                // Without it, only the period is missing.
+                @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
+                (choice(ui, &draft, &upload, &similar, contents.as_ref().map(|read| &read.about)))
+            }
+            p.buttons { a.button.second #as-new href=(as_new) { (ui.text(IS_NEW)) } }
+        };
+        Ok::<_, ApiError>(ui.around(ui.text(TITLE), "/share/datasets", &main))
+    };
+    Ok(signed.show(app, make).await)
+}
+
+/// Shows a file's name, rows and period, by which the publisher tells a correction from a new month.
+fn facts(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Markup {
+    let table = file.newest().and_then(|edition| edition.tables.first());
+    html! {
+        strong { (file.name) }
+        @if let Some(table) = table { ", " (rows(ui.frame, table.rows)) }
+        @if let Some((first, last)) = about.and_then(|about| about.period.as_ref()) {
+            ", " (first) @if first != last { " – " (last) }
+        }
+    }
+}
+
+fn choice(
+    ui: &AdminUi<'_>,
+    draft: &str,
+    upload: &DataFile,
+    similar: &SimilarFile,
+    about: Option<&About>,
+) -> Markup {
+    let (title, lang) = ui.frame.title(&similar.title);
+    let answer = |replaces: &str, label, hint| {
+        html! {
+            li {
+                div { (ui.text(hint)) }
+                button.button type="submit" name="replaces" value=(replaces) {
+                    (ui.text(label)) span.hidden { ": " (title) }
+                }
+            }
+        }
+    };
+    let is_namesake = similar.file.name == upload.name;
+    html! {
+        section.preview {
+            h2 lang=[lang] { (title) }
+            p { (ui.text(PUBLISHED)) " " (facts(ui, &similar.file, about)) }
+            @if upload.has_table() && !similar.has_same_columns { p { (ui.text(OTHER_COLUMNS)) } }
+            (ui.form(PATH, &[("draft", &draft), ("dataset", &similar.dataset)], &html! {
+                ul.own {
+                    (answer(&similar.file.name, REPLACE, REPLACE_HINT))
+                    @if !is_namesake { (answer("", ADD, ADD_HINT)) }
+                }
+            }))
+            @if is_namesake { p.quiet { (ui.text(SAME_NAME)) } }
+        }
+    }
+}
+
+/// Moves the file from its draft to the chosen dataset, and leads to its review.
+pub(super) async fn choose(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let language = signed.language();
+    let dataset = fields.one("dataset");
+    let file = waiting(&app, &signed, fields.one("draft"))?;
+    let id = own_dataset(&app, dataset, language).await?;
+    let placement = match fields.one("replaces") {
+        "" => Placement::Adds,
+        name => Placement::Replaces(name.to_owned()),
+    };
+    let file = Box::pin(file.placed(&app, id, placement))
+        .await
+        .map_err(|error| review_failed(error, language))?;
+    app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(fields.one("draft")));
+    files::show_review(&app, &signed, Chosen::Dataset(dataset), file).await
+}
