@@ -102,6 +102,10 @@ impl Wiring<'_> {
         let app = app.with_own_details(details.clone()).with_task_monitor(tasks.monitor().clone());
         let damage = app.problems.damage.clone();
         tasks.spawn("verification", damage.follow(config.data.clone(), tasks.token()));
+        tasks.spawn(
+            "dataset details",
+            details.clone().follow_in_datasets(app.publisher.clone(), tasks.token()),
+        );
         tasks.spawn("federation renaming", details.clone().replace_placeholder(now()));
         app.council().iter().for_each(|council| council.start_in(tasks));
         app.combiner().start_in(tasks);

@@ -21,6 +21,8 @@ use crate::site::details::{self, Details, Fault, Field};
 use crate::site::{Logo, Site, profile};
 use crate::tasks::{blocking, spawn_state_change};
 
+mod datasets;
+
 /// The agency's new details, for the driver to present to other nodes.
 #[derive(Debug, Clone)]
 pub struct Introduction {

@@ -3,6 +3,7 @@
 //! `plan` compares an import with the published entries, `shrink` and `strict` may refuse it, and
 //! `postponed` lets a person undo a withdrawal. `write` changes one entry.
 
+pub(crate) mod filled_in;
 pub mod identity_numbers;
 pub(super) mod inventory;
 pub(super) mod losses;

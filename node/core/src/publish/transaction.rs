@@ -206,6 +206,7 @@ impl PreparedPublication {
                 withdrawals.push(withdraw_editions(&dataset));
             }
         }
+        publisher.follow_files(&mut statements)?;
         statements.extend(withdrawals);
         statements.extend(schemas::removals(publisher, &statements)?);
         // The manifests must describe the files as they are now, before the records change.

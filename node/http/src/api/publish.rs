@@ -121,6 +121,7 @@ pub(crate) async fn publish(
 
 fn write_options(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<WriteOptions> {
     Ok(WriteOptions {
+        follows_files: false,
         check: check_options(parameters)?,
         strict: parameters.flag("strict")?,
         dry_run: parameters.flag("dry_run")?,

@@ -276,6 +276,13 @@ pub const REGISTRY: &[Name] = &[
     )
     .sealed("dela month ends 1")
     .warns("En månad kan saknas i nätverkets rapport."),
+    Name::new(
+        "filled-in",
+        "The agency's details as its datasets have them",
+        "Datasets may keep a former name.",
+    )
+    .sealed("dela filled in 1")
+    .warns("Datamängder kan ha kvar ett tidigare namn på organisationen."),
     // Derived data.
     Name::new("search", "The search index", REBUILT).rebuilt().left_out().moving(),
     Name::new("search.aside*", "Other files that were in the index's folder", NONE).rebuilt(),

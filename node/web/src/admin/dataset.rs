@@ -236,6 +236,7 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let options = WriteOptions {
         check: findings::options(language),
         precondition,
+        follows_files: file.is_some(),
         ..WriteOptions::default()
     };
     let report = run_to_completion(async move {

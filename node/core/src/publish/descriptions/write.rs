@@ -27,6 +27,7 @@ use dela_protocol::record::{RecordKind, Statement};
 
 use super::{identity_numbers, losses, messages, other_publisher, plan};
 use crate::publish::community::specifications::with_conforms_to;
+use crate::publish::review::guards::Guard;
 use crate::publish::transaction::ends_files;
 use crate::publish::{
     CommitError, EditionPlan, Precondition, PublishError, Publisher, refuse_errors, refused,
@@ -96,6 +97,8 @@ pub struct WriteOptions {
     pub dry_run: bool,
     /// The condition that the published entry must meet.
     pub precondition: Precondition,
+    /// Whether the description was filled in from the file, and follows later editions.
+    pub follows_files: bool,
 }
 
 /// The result of a write.
@@ -272,8 +275,8 @@ impl Publisher {
             (None, Some(entry)) if !options.dry_run => Some(turn.send(vec![entry]).await?.position),
             (None, _) => turn.position().await?,
         };
-        if fields_hash.is_some() && !options.dry_run {
-            self.remember_fields(id, fields_hash).await?;
+        if (fields_hash.is_some() || options.follows_files) && !options.dry_run {
+            self.remember_fields(id, fields_hash, options.follows_files).await?;
         }
         let base = PublishReport {
             id,
@@ -305,14 +308,18 @@ impl Publisher {
         Ok(disk::with_reserve(atomic_file::folder_of(&self.guards.0), store)?)
     }
 
-    /// Stores the hash of the fields that came with a file. The caller holds the publishing lock.
+    /// Stores where the fields that came with a file are from. The caller holds the publishing lock.
     async fn remember_fields(
         &self,
         id: EntityId,
         hash: Option<String>,
+        follows_files: bool,
     ) -> Result<(), PublishError> {
-        self.blocking(move |this| Ok(this.guards.update(&id, |guard| guard.last_fields = hash)?))
-            .await
+        let change = move |guard: &mut Guard| {
+            guard.last_fields = hash;
+            guard.follows_files = follows_files;
+        };
+        self.blocking(move |this| Ok(this.guards.update(&id, change)?)).await
     }
 
     /// Returns whether the dataset's last request with fields and a file had the same fields.

@@ -61,6 +61,9 @@ pub(crate) struct Guard {
     /// The IRI of the access rights that restricted the dataset when it was last withdrawn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) withdrawn_rights: Option<String>,
+    /// Whether the dataset's description was filled in from a file.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(crate) follows_files: bool,
 }
 
 impl Guard {

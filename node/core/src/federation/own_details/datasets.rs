@@ -1,0 +1,76 @@
+//! Passes changed details on to the agency's datasets, whether they were saved or set.
+
+use core::time::Duration;
+
+use dela_catalogue::language::words;
+use dela_os::state_file::StateFile;
+use dela_protocol::federation::card;
+use tokio_util::sync::CancellationToken;
+
+use super::OwnDetails;
+use crate::publish::descriptions::filled_in::AgencyValues;
+use crate::publish::{PublishError, Publisher, blocking};
+use crate::site::details::Field;
+use crate::tasks::{Backoff, Work};
+
+const FILE_NAME: &str = "filled-in";
+const FILE: StateFile<AgencyValues> = StateFile::declared(FILE_NAME);
+
+const RETRY_MIN: Duration = Duration::from_secs(5);
+
+static UPDATING: Work = Work {
+    id: "dataset-details",
+    what: words(
+        "föra in organisationens nya uppgifter i datamängderna",
+        "give the datasets the agency's new details",
+    ),
+    backoff: Backoff::new(RETRY_MIN, Duration::from_secs(10 * 60)),
+};
+
+impl OwnDetails {
+    /// Updates the datasets now and after each change, until `stop` is cancelled.
+    #[doc(hidden)]
+    pub async fn follow_in_datasets(self, publisher: Publisher, stop: CancellationToken) {
+        let reporter = UPDATING.reporter();
+        let mut changes = self.introductions();
+        loop {
+            let pause = match self.update_datasets(&publisher).await {
+                Ok(()) => {
+                    reporter.succeeded();
+                    Duration::MAX
+                }
+                Err(error) if error.is_not_ready() => RETRY_MIN,
+                Err(error) => reporter.failed(&error),
+            };
+            if stop
+                .run_until_cancelled(tokio::time::timeout(pause, changes.changed()))
+                .await
+                .is_none()
+            {
+                return;
+            }
+        }
+    }
+
+    /// Updates the datasets, if the details have changed since the last call.
+    #[doc(hidden)]
+    pub async fn update_datasets(&self, publisher: &Publisher) -> Result<(), PublishError> {
+        let details = self.current();
+        let value = |field| details.get(field).unwrap_or_default().to_owned();
+        let after = AgencyValues {
+            name: value(Field::Name),
+            number: card::organisation_number(&value(Field::OrganisationNumber))
+                .unwrap_or_default(),
+            kind: value(Field::Kind),
+            email: value(Field::Email),
+        };
+        let path = self.folder().join(FILE_NAME);
+        let stored = path.clone();
+        match blocking(move || Ok(FILE.read(&stored)?.present())).await? {
+            Some(before) if before == after => return Ok(()),
+            Some(before) => Box::pin(publisher.follow_agency(before, after.clone())).await?,
+            None => {}
+        }
+        blocking(move || Ok(FILE.write(&path, &after)?)).await
+    }
+}

@@ -1,0 +1,194 @@
+//! Keeps the values that Dela filled into a description in step with their source: the dataset's
+//! files, or the agency's details.
+//!
+//! Invariants: a value changes only while it equals what its source gave before, so a person's own
+//! value stays. A dataset that a harvest source owns is never changed.
+
+use dela_catalogue::compose::draft::{Draft, Existing, PublisherFields, with_publisher};
+use dela_protocol::agency::profile_iri;
+use dela_protocol::description::Description;
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::id::EntityId;
+use dela_protocol::record::{RecordKind, Statement};
+use dela_tables::{About, Sentence};
+use serde::{Deserialize, Serialize};
+
+use crate::publish::{PublishError, Publisher, refused, title_of};
+use crate::query::similar_files::lasting_words;
+
+/// The agency's details that new datasets start with. An unknown one is empty.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AgencyValues {
+    pub(crate) name: String,
+    pub(crate) number: String,
+    pub(crate) kind: String,
+    pub(crate) email: String,
+}
+
+fn follow(value: &mut String, before: &str, after: &str) {
+    if value == before {
+        after.clone_into(value);
+    }
+}
+
+/// Returns what is true of two files together.
+fn in_common(mut all: About, other: &About) -> About {
+    let words =
+        all.title.split(' ').filter(|word| other.title.split(' ').any(|shared| shared == *word));
+    all.title = words.collect::<Vec<_>>().join(" ");
+    if all.description != other.description {
+        all.description = Sentence::default();
+    }
+    all.period = all
+        .period
+        .zip(other.period.clone())
+        .map(|(one, other)| (one.0.min(other.0), one.1.max(other.1)));
+    all
+}
+
+fn follow_files(draft: &mut Draft, before: &About, after: &About) {
+    // Only the period in a title follows, since the next file may be called "export (3)".
+    if !after.title.is_empty() && lasting_words(&before.title) == lasting_words(&after.title) {
+        for title in
+            [&mut draft.title_sv, &mut draft.title_en].into_iter().filter(|title| !title.is_empty())
+        {
+            follow(title, &before.title, &after.title);
+        }
+    }
+    if !before.description.english.is_empty() && !after.description.english.is_empty() {
+        follow(&mut draft.description_sv, &before.description.swedish, &after.description.swedish);
+        follow(&mut draft.description_en, &before.description.english, &after.description.english);
+    }
+    if let Some((before, after)) = before.period.as_ref().zip(after.period.as_ref()) {
+        follow(&mut draft.period_start, &before.0, &after.0);
+        follow(&mut draft.period_end, &before.1, &after.1);
+    }
+}
+
+impl Publisher {
+    /// Returns the values that some files give, unless one of them has not been read here.
+    fn about_files(&self, files: &[DataFile]) -> Option<About> {
+        let tables = files.iter().filter(|file| file.has_table());
+        let all = tables.map(|file| Some(self.files.contents(&file.newest()?.file).ok()?.about));
+        all.reduce(|all, other| Some(in_common(all?, &other?)))?
+    }
+
+    /// Returns the description that a new list of editions gives its dataset, if it changes.
+    fn follow_editions(
+        &self,
+        editions: &Editions,
+        description: Description,
+    ) -> Result<Option<Description>, PublishError> {
+        let signed = self.own_files.signed(&editions.dataset)?;
+        let Some((before, after)) =
+            self.about_files(&signed).zip(self.about_files(&editions.files))
+        else {
+            return Ok(None);
+        };
+        let existing = Existing::read(description);
+        let mut draft = existing.draft().clone();
+        follow_files(&mut draft, &before, &after);
+        // A person's own value may contradict the new one, as a period that would end before it begins.
+        Ok((draft != *existing.draft()).then(|| existing.edited(&draft, None).ok()).flatten())
+    }
+
+    /// Adds to a publication the changes that its files make to descriptions. Reads the disk.
+    pub(in crate::publish) fn follow_files(
+        &self,
+        statements: &mut Vec<Statement>,
+    ) -> Result<(), PublishError> {
+        let lists = statements.iter().filter(|statement| statement.kind == RecordKind::Editions);
+        let lists: Vec<_> = lists.filter_map(|list| Editions::decode(&list.body).ok()).collect();
+        for editions in lists {
+            let id = editions.dataset;
+            // A guard that cannot be read is a problem of its own, and must not stop a removal.
+            if !self.guards.read(&id).is_ok_and(|guard| guard.follows_files)
+                || self.shares.keeper(&id).is_some()
+            {
+                continue;
+            }
+            let stated = statements.iter_mut().find(|one| one.entity(&self.index.own()) == id);
+            let description = match &stated {
+                Some(statement) => Description::decode(&statement.body).ok(),
+                None => self.published_entry(&id)?.map(|(_, description)| description),
+            };
+            let Some(description) = description else { continue };
+            let Some(followed) = self.follow_editions(&editions, description)? else { continue };
+            let followed = Statement::describe(RecordKind::Dataset, &followed);
+            match stated {
+                Some(statement) => *statement = followed,
+                None => statements.push(followed),
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives the agency's new details to the datasets that have its former ones.
+    pub(crate) async fn follow_agency(
+        &self,
+        before: AgencyValues,
+        after: AgencyValues,
+    ) -> Result<(), PublishError> {
+        let turn = self.turn().await?;
+        let find = move |this: &Self| {
+            let mut statements = Vec::new();
+            for record in
+                this.index.reader().records_of_kind(&this.index.own(), RecordKind::Dataset)
+            {
+                statements.extend(this.with_details(record?.entity(), &before, &after)?);
+            }
+            Ok(statements)
+        };
+        let statements = self.blocking(find).await?;
+        if !statements.is_empty() {
+            turn.send(statements).await?;
+        }
+        Ok(())
+    }
+
+    fn with_details(
+        &self,
+        id: EntityId,
+        before: &AgencyValues,
+        after: &AgencyValues,
+    ) -> Result<Option<Statement>, PublishError> {
+        let Some((_, description)) = self.published_entry(&id)? else { return Ok(None) };
+        let own_iri = profile_iri(&self.index.own());
+        let publisher = PublisherFields::of(&description).unwrap_or_default();
+        let is_composed_here = description.iri().starts_with("urn:dela:")
+            || publisher.reusable().is_some_and(|(iri, _)| iri == own_iri);
+        if !is_composed_here || self.shares.keeper(&id).is_some() {
+            return Ok(None);
+        }
+        let existing = Existing::read(description.clone());
+        let mut draft = existing.draft().clone();
+        publisher.fill(&mut draft);
+        let unchanged = draft.clone();
+        if !publisher.name.is_empty()
+            && !after.name.is_empty()
+            && [&before.name, &after.name].contains(&&publisher.name)
+        {
+            draft.publisher_name.clone_from(&after.name);
+            follow(&mut draft.publisher_number, &before.number, &after.number);
+            follow(&mut draft.publisher_type, &before.kind, &after.kind);
+        }
+        if !before.email.is_empty() && !after.email.is_empty() {
+            follow(&mut draft.contact_email, &before.email, &after.email);
+            // A contact without a name is named by its address.
+            follow(&mut draft.contact_name, &before.email, &after.email);
+        }
+        if !before.name.is_empty() && !after.name.is_empty() {
+            follow(&mut draft.contact_name, &before.name, &after.name);
+        }
+        if draft == unchanged {
+            return Ok(None);
+        }
+        let edited = existing
+            .edited(&draft, None)
+            .and_then(|edited| with_publisher(edited, &draft, &own_iri));
+        let edited = edited.map_err(|error| {
+            refused(format!("{}: {error}", title_of(&description)), "edit that dataset")
+        })?;
+        Ok(Some(Statement::describe(RecordKind::Dataset, &edited)))
+    }
+}
