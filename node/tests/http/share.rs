@@ -541,7 +541,7 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
         fields.filter(|(name, _)| name == "licence").map(|(_, key)| key).collect::<Vec<_>>()
     };
     let blank = browser.get("/share/dataset?lang=en").await.text();
-    assert_eq!(chosen(&blank), [""; 0], "no licence is chosen for the clerk");
+    assert_eq!(chosen(&blank), ["CC0-1.0"]);
     let (title, other) = (blank.find("name=\"title_en\""), blank.find("name=\"title_sv\""));
     assert!(title < other && blank.contains("Title in English"), "{blank}");
     let fields = [

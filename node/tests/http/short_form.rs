@@ -111,7 +111,7 @@ async fn privacy_findings_the_access_rule_and_missing_answers_are_never_folded()
     let file = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
     let form = browser.follow(&browser.begin_with_file("", "elever.csv", file).await).await.text();
     assert!(unfolded(&form).contains("har personnummer"), "{form}");
-    assert!(untouched(&form).iter().all(|(name, _)| name != "licence"), "no licence is chosen");
+    assert!(visible_fields(&form).contains(&"licence".to_owned()));
     // An agency without a name is prompted for one.
     assert!(visible_fields(&form).contains(&"publisher_name".to_owned()));
     let form = submit(&browser, &form, &[("access_rights", "NON_PUBLIC")]).await;

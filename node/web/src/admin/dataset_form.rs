@@ -363,8 +363,7 @@ fn texts(
     }
 }
 
-/// Shows the licences, with their explanations folded. A new dataset has none preselected unless the
-/// agency has used one.
+/// Shows the licences, with their explanations folded.
 fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Markup {
     let draft = &saved.draft;
     let explained = [

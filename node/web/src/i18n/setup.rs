@@ -171,3 +171,4 @@ pub(crate) const NO_PORTAL: Words = words(
 );
 pub(crate) const LICENCE_INVALID: Words =
     words("Välj ett av alternativen.", "Choose one of the options.");
+pub(crate) const UNDECIDED: Words = words("Inte bestämt än", "Not decided yet");

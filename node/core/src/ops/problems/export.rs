@@ -50,8 +50,11 @@ pub(crate) fn find(
         return Ok(None);
     }
     let export = national::export(index, index.own(), details, "https://node.example".to_owned())?;
+    // Until the agency has chosen to deliver there, that is only a suggestion.
+    if !export.is_cc0 {
+        return Ok(None);
+    }
     let missing = [
-        (!export.is_cc0).then(|| say.of("kataloglicens", "catalogue licence")),
         export.number.is_none().then(|| say.of("organisationsnummer", "organisation number")),
         export.agency.kind.is_none().then(|| say.of("typ av organisation", "type of organisation")),
     ];

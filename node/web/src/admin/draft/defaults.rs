@@ -1,7 +1,7 @@
 //! The values that a new dataset starts with: its publisher and its licence.
 //!
 //! Invariant: every default comes from the agency's details or from its published datasets. A value
-//! that is not known stays empty.
+//! that is not known stays empty, except the first licence.
 
 use dela_catalogue::compose::draft::{Draft, Issuer, LICENCES_OFFERED, PublisherFields};
 use dela_catalogue::vocabulary::{PUBLISHER_TYPES, publisher_type_iri};
@@ -16,6 +16,9 @@ use dela_search::{Filters, Term};
 /// How many of the agency's records are searched for its publisher. Agencies that describe their
 /// publisher at all do so in every dataset.
 const RECORDS_SEARCHED_MAX: usize = 500;
+
+/// The licence of an agency's first dataset, which sets no conditions.
+const FIRST_LICENCE: &str = "CC0-1.0";
 
 /// Fills in the publisher and the licence of a new dataset. Reads the disk.
 pub(super) fn fill(index: &Index, draft: &mut Draft) -> Result<(), ApiError> {
@@ -121,6 +124,8 @@ fn usual_licence(index: &Index) -> String {
     };
     // The form also works while the index is being built.
     let found = index.search(&request).map(|found| found.datasets).unwrap_or_default();
+    let is_first = found.is_empty();
     let mut used = found.into_iter().flat_map(|dataset| dataset.licences);
-    used.find(|key| LICENCES_OFFERED.contains(&key.as_str())).unwrap_or_default()
+    used.find(|key| LICENCES_OFFERED.contains(&key.as_str()))
+        .unwrap_or_else(|| if is_first { FIRST_LICENCE.to_owned() } else { String::new() })
 }

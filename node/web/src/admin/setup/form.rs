@@ -17,8 +17,8 @@ use crate::i18n::{general, setup as msg};
 pub(super) const REMOVE_LOGO: &str = "remove-logo";
 pub(super) const FROM_GUIDE: &str = "guide";
 
-/// The fields that the first steps fold away.
-const FOLDED: [Field; 3] = [Field::Kind, Field::Contact, Field::Domain];
+/// The fields that the first steps leave for later.
+const LATER: [Field; 5] = [Field::Licence, Field::Logo, Field::Kind, Field::Contact, Field::Domain];
 
 /// The form, with the values and errors to show.
 pub(in crate::admin) struct DetailsForm<'a> {
@@ -33,20 +33,14 @@ pub(in crate::admin) struct DetailsForm<'a> {
 impl DetailsForm<'_> {
     pub(in crate::admin) fn markup(&self) -> Markup {
         let ui = self.ui;
-        let more = html! { @for field in FOLDED { (self.field(field)) } };
+
         html! {
             form #agency-form method="post" enctype="multipart/form-data" action=(ui.path(PATH)) {
                 (ui.csrf_field())
                 @if self.is_in_guide { input type="hidden" name=(FROM_GUIDE) value="yes"; }
                 (self.field(Field::Name))
                 div.pair { (self.field(Field::OrganisationNumber)) (self.field(Field::Email)) }
-                (self.field(Field::Licence))
-                (self.field(Field::Logo))
-                @if self.is_in_guide && self.faults.is_empty() {
-                    details { summary { (ui.text(general::MORE_DETAILS)) } (more) }
-                } @else {
-                    (more)
-                }
+                @if !self.is_in_guide { @for field in LATER { (self.field(field)) } }
                 p { button.button #save-agency type="submit" { (ui.text(general::SAVE)) } }
             }
         }
@@ -87,7 +81,8 @@ impl DetailsForm<'_> {
                     (self.present_logo())
                 } @else if field == Field::Licence {
                     select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
-                        option value=(national::CC0) selected[value != national::NO_PORTAL] { (ui.text(msg::CC0)) }
+                        @if value.is_empty() { option value="" { (ui.text(msg::UNDECIDED)) } }
+                        option value=(national::CC0) selected[value == national::CC0] { (ui.text(msg::CC0)) }
                         option value=(national::NO_PORTAL) selected[value == national::NO_PORTAL] { (ui.text(msg::NO_PORTAL)) }
                     }
                 } @else if field == Field::Kind {
