@@ -1,3 +1,4 @@
 //! Harvesting: scheduled imports of remote catalogues.
 
+pub mod identify;
 pub mod source;

@@ -219,7 +219,9 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
 async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
-    assert!(browser.get("/share?lang=sv").await.text().contains("Jag har en fil"));
+    assert!(
+        browser.get("/share?lang=sv").await.text().contains("Publicera eller uppdatera en fil")
+    );
     let sent = browser.begin_with_file("", "badvatten_2024.csv", SAMPLES).await;
     let page = browser.follow(&sent).await.text();
     assert!(page.contains("value=\"Badvatten 2024\"") && page.contains("Åviken</td>"), "{page}");

@@ -250,7 +250,7 @@ async fn public_submissions_wait_for_moderation() {
 
     let desk = Browser::sign_in(&node).await;
     let home = desk.get("/share?lang=sv").await.text();
-    assert!(home.contains("Väntar på ert svar: 1"), "{home}");
+    assert!(home.contains("Fråga</span> Sjödjup"), "{home}");
     let page = desk.get("/share/notes?lang=sv").await.text();
     assert!(page.contains("&lt;b&gt;Till&lt;/b&gt; rodden"), "{page}");
     let id = address.trim_start_matches("/ask/").split('?').next().unwrap();

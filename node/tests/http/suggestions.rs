@@ -52,7 +52,7 @@ async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
     other_signs(&node, &[profile(&node.other, "Aby kommun")]);
     let shown = open(&browser, OVERVIEW).await;
     assert_has(&shown[0], &["Share “&lt;b&gt;Beaches”", "One other municipality shares"]);
-    assert_has(&shown[1], &["raises the quality score"]);
+    assert_has(&shown[1], &["Read the files that you link to"]);
     let start = browser.get(&between(&shown[0], "href=\"", "\"").replace("&amp;", "&")).await;
     assert_has(&start.text(), &["template.xlsx", "type=\"file\"", "/share/jobs"]);
 
@@ -76,7 +76,7 @@ async fn only_open_requests_that_concern_the_agency_are_suggested() {
     ];
     sign(&node, false, &requests);
     let shown = open(&browser, ALL).await;
-    assert_eq!(shown.len(), 3, "{shown:?}");
+    assert_eq!(shown.len(), 5, "{shown:?}");
     assert_has(&shown[0], &["Answer “Ours”", "addressed to you"]);
     assert_has(&shown[2], &["Answer “Noise”", "in its theme"]);
     sign(&node, true, &[answer("yes", &requests[0], Some(RequestState::Planned))]);
@@ -118,7 +118,10 @@ async fn an_overdue_dataset_is_on_the_overview_once() {
         &format!("dct:modified \"2020-01-01\" ; dct:accrualPeriodicity {monthly}"),
     )
     .await;
-    assert_has(&open(&browser, ALL).await[0], &["is overdue", &format!("/dataset/{id}")]);
+    assert_has(
+        &open(&browser, ALL).await[0],
+        &["is overdue", &format!("/share/files?dataset={id}")],
+    );
     assert_eq!(browser.get(OVERVIEW).await.text().matches("is overdue").count(), 1);
 }
 

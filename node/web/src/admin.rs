@@ -35,6 +35,7 @@ mod field;
 mod files;
 mod findings;
 mod govern;
+mod guide;
 mod health;
 mod held;
 mod import;
@@ -45,6 +46,7 @@ mod links;
 mod notes;
 mod overview;
 mod placement;
+mod places;
 mod preview;
 mod removal;
 mod replicas;
@@ -190,6 +192,7 @@ pub(crate) fn routes() -> Router<App> {
         .route(notes::edit::WITHDRAW_PATH, post(notes::edit::withdraw))
         .route("/share/note", get(notes::form).post(notes::submit))
         .merge(ask::routes())
+        .route(guide::PATH, get(guide::page))
         .merge(jobs::routes())
         .route(links::FETCH_PATH, post(links::fetch))
         .route(links::PATH, get(links::list).post(links::set_link_checking))
@@ -213,6 +216,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route("/share/trash/restore", post(trash::restore))
         .route(editions::CURRENT_PATH, post(editions::make_current))
         .route(updating::PATH, get(updating::page).post(updating::choose))
+        .route(jobs::address::PATH, post(jobs::address::identify))
         .merge(held::routes())
         .merge(contract::routes())
         .route(health::MAIL_PATH, post(health::test_mail))

@@ -11,6 +11,7 @@ pub(super) mod federation;
 pub(super) mod files;
 pub(super) mod general;
 pub(super) mod groups;
+pub(super) mod guide;
 pub(super) mod insight;
 pub(super) mod inventory;
 pub(super) mod jobs;

@@ -13,7 +13,7 @@ use dela_protocol::api::{
 use dela_protocol::dcat::{Distribution, Resource};
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
-use dela_protocol::id::AgencyId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind};
 use dela_search::Tally;
 
@@ -52,6 +52,21 @@ impl Index {
             high_value: high_value(&tally, language),
             trend: self.parts.history.of(agency),
         })
+    }
+
+    /// Returns this agency's datasets that miss an indicator, the latest changed first.
+    pub(crate) fn own_missing(&self, indicator: &str) -> Result<Vec<EntityId>, IndexError> {
+        let Some(bit) = Indicator::bit(indicator) else { return Ok(Vec::new()) };
+        let own = self.own();
+        let mut found = Vec::new();
+        let visited = self.parts.search.visit_facts(&mut |entry| {
+            if entry.agency == own && entry.note.is_none() && entry.marks >> bit & 1 == 0 {
+                found.push((entry.signed_at, entry.id));
+            }
+        });
+        visited.map_err(IndexError::Search)?;
+        found.sort_unstable();
+        Ok(found.into_iter().rev().map(|(_, id)| id).collect())
     }
 
     /// Returns the score of one dataset. Services, series and catalogues are not scored.

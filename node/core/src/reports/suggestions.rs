@@ -8,16 +8,21 @@ use core::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io;
 
+use dela_catalogue::check::plain;
 use dela_catalogue::language::{Language, words};
+use dela_catalogue::links::{LeadsTo, links as links_of};
+use dela_catalogue::quality::{INDICATORS, Indicator};
 use dela_protocol::api::{CampaignSummary, NodeProblem, NoteSummary};
-use dela_protocol::dcat::Text;
+use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::RecordKind;
 
 use super::health::HealthReporter;
 use crate::ops::health::Localiser;
 use crate::ops::problems::{day, links, overdue, quoted};
 use crate::query::opportunities::{Opportunities, PeerGroup, Unfollowed};
 use crate::query::{Index, IndexError};
+use crate::site::details::Field;
 
 mod dismissed;
 
@@ -40,6 +45,7 @@ pub struct Suggestion {
     pub problem: Option<String>,
     /// Whether staff have dismissed it.
     pub is_dismissed: bool,
+
     /// The member whose record it comes from.
     member: Option<AgencyId>,
 }
@@ -54,8 +60,12 @@ pub enum Action {
     Answer(EntityId),
     /// Update or correct this dataset.
     Update(EntityId),
-    /// Read the quality report.
-    Improve,
+    /// Fill in the field that the quality indicator with this name checks.
+    Improve(&'static str),
+    /// Turn on the reading of linked files.
+    ReadLinks,
+    /// Decide whether to deliver to the national portal.
+    Deliver,
     /// Import a catalogue or an inventory.
     Import,
     /// Describe a new dataset.
@@ -78,7 +88,10 @@ impl HealthReporter<'_> {
         let found = self.index.opportunities()?;
         let say = Localiser(language);
         let own = if found.has_datasets {
-            correction(self.index, say)?.into_iter().collect()
+            [unread_links(self.index, say)?, self.correction(say)?, self.delivery(say)]
+                .into_iter()
+                .flatten()
+                .collect()
         } else {
             first_datasets(say)
         };
@@ -86,6 +99,7 @@ impl HealthReporter<'_> {
         let covered: Vec<_> = campaigns.iter().map(|campaign| campaign.action).collect();
         let is_free =
             |candidate: &Unfollowed| !covered.contains(&Action::Follow(candidate.specification.id));
+
         let kinds = [
             repairs(problems, links::KIND, &say.of("Laga en länk", "Repair a link")),
             requests(
@@ -109,6 +123,63 @@ impl HealthReporter<'_> {
             Vec::new()
         });
         Ok(interleave(kinds.into(), &dismissed))
+    }
+
+    /// Returns the datasets that miss a quality indicator, and that staff can edit here.
+    pub fn lacking(&self, indicator: &str) -> Result<Vec<EntityId>, IndexError> {
+        let mut datasets = self.index.own_missing(indicator)?;
+        datasets.retain(|dataset| self.publisher.shares().keeper(dataset).is_none());
+        Ok(datasets)
+    }
+
+    /// Returns the field of the form that adds most to the quality score, if it adds a whole point.
+    fn correction(&self, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
+        let mut shares = self.index.quality(Some(&self.index.own()), say.0)?.indicators;
+        shares.retain(|share| {
+            // Another format or address needs another file, which no field gives.
+            let field = plain::Field::of(&share.name);
+            let is_typed =
+                !matches!(field, None | Some(plain::Field::Format | plain::Field::DownloadUrl));
+            is_typed && share.checked && share.gain() >= 1.0
+        });
+        shares.sort_by(|one, other| other.gain().total_cmp(&one.gain()));
+        let indicators =
+            shares.iter().filter_map(|share| INDICATORS.iter().find(|one| one.name == share.name));
+        for Indicator { name, label, .. } in indicators {
+            let count = self.lacking(name)?.len();
+            if count > 0 {
+                let label = label.text(say.0);
+                let title = say.of(
+                    format!("Förbättra beskrivningarna: {label}"),
+                    format!("Improve the descriptions: {label}"),
+                );
+                let reason = say.of(
+                    format!("Uppgiften saknas i {count} av era datamängder."),
+                    format!("This is missing from {count} of your datasets."),
+                );
+                return Ok(Some(Suggestion::new(
+                    format!("quality-{name}"),
+                    Action::Improve(name),
+                    title,
+                    reason,
+                )));
+            }
+        }
+        Ok(None)
+    }
+
+    fn delivery(&self, say: Localiser) -> Option<Suggestion> {
+        self.details?.current().get(Field::Licence).is_none().then(|| {
+            Suggestion::new(
+                "national-portal".to_owned(),
+                Action::Deliver,
+                say.of("Visa era data på dataportal.se", "Show your data at dataportal.se"),
+                say.of(
+                    "Ni har inte valt om beskrivningarna ska lämnas dit.",
+                    "You have not chosen whether to deliver the descriptions there.",
+                ),
+            )
+        })
     }
 
     /// Dismisses a suggestion for all staff, or brings it back.
@@ -280,32 +351,33 @@ fn repairs(problems: &[NodeProblem], kind: &str, title: &str) -> Vec<Suggestion>
     problems.iter().filter(|problem| problem.kind == kind).filter_map(repair).collect()
 }
 
-/// Returns the correction that adds most to the quality score, if it adds a whole point.
-fn correction(index: &Index, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
-    let indicators = index.quality(Some(&index.own()), say.0)?.indicators.into_iter();
-    let useful = indicators
-        .filter(|indicator| indicator.checked && indicator.missed() > 0 && indicator.gain() >= 1.0);
-    Ok(useful.min_by(|one, other| other.gain().total_cmp(&one.gain())).map(|indicator| {
-        let label = &indicator.label;
-        let gain = indicator.gain();
-        let missed = indicator.missed();
-        let total = indicator.total;
-        let title = say.of(
-            format!("Förbättra beskrivningarna: {label}"),
-            format!("Improve the descriptions: {label}"),
-        );
-        let reason = say.of(
-            format!(
-                "{missed} av {total} klarar inte kontrollen. \
-                 Rättelsen höjer kvalitetspoängen med ungefär {gain:.0}."
-            ),
-            format!(
-                "The check fails for {missed} of {total}. \
-                 The correction raises the quality score by about {gain:.0}."
-            ),
-        );
-        Suggestion::new(format!("quality-{}", indicator.name), Action::Improve, title, reason)
-    }))
+/// Suggests reading the linked files, if the first datasets have any and that is turned off.
+fn unread_links(index: &Index, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
+    /// A catalogue of links has them in most datasets.
+    const EXAMINED_MAX: usize = 30;
+    if index.links().is_on() {
+        return Ok(None);
+    }
+    for record in
+        index.reader().records_of_kind(&index.own(), RecordKind::Dataset).take(EXAMINED_MAX)
+    {
+        let Ok(Some(description)) = record?.description() else { continue };
+        if links_of(&Resource::of(&description))
+            .iter()
+            .any(|link| link.leads_to != LeadsTo::Service)
+        {
+            return Ok(Some(Suggestion::new(
+                "read-links".to_owned(),
+                Action::ReadLinks,
+                say.of("Läs filerna som ni länkar till", "Read the files that you link to"),
+                say.of(
+                    "Då får besökarna tabeller och diagram.",
+                    "Visitors then get tables and charts.",
+                ),
+            )));
+        }
+    }
+    Ok(None)
 }
 
 fn first_datasets(say: Localiser) -> Vec<Suggestion> {

@@ -248,6 +248,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "requested|request a fetch of links",
     ),
     // Jobs and e-mail
+    (&["POST /share/jobs/address"], "undersökte|undersöka en webbadress", "examined|examine a URL"),
     (
         &["POST /share/jobs/new"],
         "hämtade|hämta data till ett nytt jobb för {file}",

@@ -48,7 +48,7 @@ impl From<Suggestion> for ListedSuggestion {
             Action::Follow(id) => ("follow", Some(id)),
             Action::Answer(id) => ("answer", Some(id)),
             Action::Update(id) => ("update", Some(id)),
-            Action::Improve => ("improve", None),
+            Action::Improve(_) | Action::ReadLinks | Action::Deliver => ("improve", None),
             Action::Import => ("import", None),
             _ => ("share", None),
         };

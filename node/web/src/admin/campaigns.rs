@@ -19,7 +19,7 @@ use crate::page::{PageResult, with_status};
 use crate::public::campaigns::link;
 use crate::public::table::cut;
 
-const PATH: &str = "/share/campaigns";
+pub(super) const PATH: &str = "/share/campaigns";
 const WITHDRAW_PATH: &str = "/share/campaigns/withdraw";
 
 pub(super) fn routes() -> Router<App> {

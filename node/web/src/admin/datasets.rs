@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::response::Response;
+use dela_catalogue::language::Words;
 use dela_core::publish::Withdrawals;
 use dela_core::publish::descriptions::postponed::{Postponed, PostponedState};
 use dela_core::query::specifications::Specification;
@@ -18,7 +19,7 @@ use maud::{Markup, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
-use super::findings::technical;
+use super::findings::{field_for, technical};
 use super::joining::combined_link;
 use super::layout::redirect;
 use crate::i18n::language::Localised as _;
@@ -36,6 +37,9 @@ pub(super) const REASON_CHARS_MAX: usize = 1_000;
 
 /// Lists the agency's datasets and its pending withdrawals.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
+    if let Some((field, label)) = field_for(signed.language(), &signed.param("lacks")) {
+        return lacking(app, signed, field, label).await;
+    }
     let (words, after) = (signed.param("q"), signed.param("after"));
     let (done, id) = (signed.param("done"), signed.param("id"));
     let waiting = app.withdrawals.as_ref().map(Withdrawals::list).unwrap_or_default();
@@ -63,6 +67,28 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
             Ok(page(ui, &DatasetsView { words, done, id, followed, campaigns, waiting, found }))
         })
         .await
+}
+
+/// Lists the datasets in which a field is empty, each with a link to that field.
+async fn lacking(app: App, signed: SignedIn, field: String, label: Words) -> Response {
+    let indicator = signed.param("lacks");
+    let shown = signed.show(app.clone(), move |index, ui| {
+        let datasets = app.reporter().lacking(&indicator)?;
+        let title = format!("{}: {}", ui.text(msg::TO_FILL_IN), ui.text(label));
+        let main = html! {
+            h1 { (title) }
+            p.count { (ui.text(msg::FOUND)) " " (datasets.len()) }
+            ul.own { @for id in datasets.iter().take(LISTED_MAX).map(EntityId::to_string) { li {
+                @let name = own_entry(index, &id)?.1;
+                @let form = ui.path_with("/share/dataset", [("of", &*id), ("open", &field)]);
+                div { (name) }
+                (ui.link_button(&format!("{form}#{field}"), msg::CHANGE, &name))
+            } } }
+            @if datasets.len() > LISTED_MAX { p { (ui.text(super::held::MORE)) } }
+        };
+        Ok(ui.around(&title, "/share/datasets", &main))
+    });
+    shown.await
 }
 
 struct DatasetsView {
@@ -133,19 +159,24 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup 
     let waits = waiting.iter().any(|one| one.id == hit.id);
     let action =
         |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
+    let has_page = hit.kind == DatasetKind::Dataset && ui.may_open(super::files::PATH);
+    let href = if has_page {
+        ui.path_with(super::files::PATH, [("dataset", &*id)])
+    } else {
+        ui.path(&format!("/dataset/{id}"))
+    };
     html! {
         div {
-            a href=(ui.path(&format!("/dataset/{id}"))) lang=[lang] { (title) }
+            a href=(href) lang=[lang] { (title) }
             div.quiet {
                 (language.kind(hit.kind)) " · " (ui.text(general::UPDATED)) " " (date(&hit.modified))
             }
         }
         div.actions {
-            @if hit.kind == DatasetKind::Dataset {
+            @if has_page {
+                (action("/share/files", "dataset", files::UPDATE_DATA))
                 (action("/share/dataset", "of", msg::CHANGE))
-                (action("/share/files", "dataset", general::FILES))
-            }
-            @if !waits {
+            } @else if !waits && ui.may_open("/share/withdraw") {
                 (action("/share/withdraw", "id", msg::WITHDRAW))
             }
         }
@@ -165,7 +196,7 @@ fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Markup {
 }
 
 fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Markup {
-    let button = |path: &str, name: dela_catalogue::language::Words, class: &str| {
+    let button = |path: &str, name: Words, class: &str| {
         ui.form(path, &[("id", &one.id)], &html! {
             button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (one.title) } }
         })

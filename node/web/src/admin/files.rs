@@ -6,6 +6,7 @@
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_LENGTH;
+use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::files::uploads::UploadError;
 use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
@@ -14,6 +15,7 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::{run_to_completion, upload};
 use dela_http::session::Secret;
+use dela_os::clock::now;
 use dela_protocol::api::{DatasetFiles, DatasetView, NewJob};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
@@ -34,6 +36,7 @@ use crate::i18n::language::Language;
 use crate::i18n::{admin, files as msg, general, joining, replicas, review as correct};
 use crate::page::{PageResult, Rejection};
 use crate::public::dataset::files::{self, rows};
+use crate::public::statistics::usage_link;
 
 pub(super) const PATH: &str = "/share/files";
 
@@ -102,13 +105,13 @@ pub(super) fn chooser_for(
     }
 }
 
-/// Lets a signed-in publisher review or add files from the page of a dataset.
+/// Lets a signed-in publisher update or edit a dataset from its public page.
 pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
     let dataset = view.summary.id.to_string();
-    let files = [("dataset", dataset.as_str()), ("lang", frame.language.tag())];
     html! {
-        @if files::first_table(view).is_some() {
-            p { a href=(dela_http::url::with_query(PATH, files)) { (frame.text(correct::CORRECT)) } }
+        p.actions {
+            a.button.second href=(frame.url(PATH, [("dataset", &*dataset)])) { (frame.text(msg::UPDATE_DATA)) }
+            a.button.second href=(frame.url("/share/dataset", [("of", &*dataset)])) { (frame.text(msg::EDIT_DESCRIPTION)) }
         }
         details.offer {
             summary { (frame.text(msg::SHARE_FILE)) }
@@ -117,13 +120,14 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
     }
 }
 
-/// Shows the page of a dataset's files.
+/// Shows a dataset's page for staff, with its files, jobs, contracts and use.
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let (dataset, done) = (signed.param("dataset"), signed.param("done"));
     let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
     let following =
         Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref()).await?;
     let publisher = app.publisher.clone();
+    let all_jobs = app.jobs().map(|jobs| jobs.list().jobs).unwrap_or_default();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
         let is_from_source = publisher.shares().keeper(&view.summary.id).is_some();
@@ -133,9 +137,36 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let unredacted =
             view.files.iter().map(|file| publisher.less_redacted_editions(view.summary.id, file));
         let unredacted = unredacted.collect::<Result<Vec<_>, _>>()?;
-        Ok(shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher))
+        let id = view.summary.id;
+        let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
+        let main = html! {
+            (heading(ui, &view, waiting.is_some()))
+            (shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher))
+            @if waiting.is_none() {
+                (jobs::of_dataset(ui, &all_jobs, id))
+                (editions.guard)
+                (membership.section(ui))
+                h2 { (ui.text(crate::i18n::uses::TITLE)) }
+                @if used.uses.total() == 0 { p { (ui.text(msg::NOT_USED)) } }
+                @else { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
+            }
+        };
+        Ok(ui.around(ui.frame.title(&view.summary.title).0, "/share/datasets", &main))
     };
     Ok(signed.show(app, make).await)
+}
+
+fn heading(ui: &AdminUi<'_>, view: &DatasetView, is_in_review: bool) -> Markup {
+    let (title, lang) = ui.frame.title(&view.summary.title);
+    let id = view.summary.id.to_string();
+    html! {
+        h1 lang=[lang] { (title) }
+        @if !is_in_review { p.actions {
+            a.button.second href=(ui.path_with("/share/dataset", [("of", &*id)])) { (ui.text(msg::EDIT_DESCRIPTION)) }
+            a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(msg::AS_VISITOR)) }
+            a.button.second href=(ui.path_with("/share/withdraw", [("id", &*id)])) { (ui.text(admin::WITHDRAW)) }
+        } }
+    }
 }
 
 fn shown(
@@ -146,7 +177,6 @@ fn shown(
     unredacted: &[Vec<FileId>],
     publisher: &Publisher,
 ) -> Markup {
-    let (title, lang) = ui.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
     let address = ui.path(&format!("/dataset/{id}"));
     let notice = match done {
@@ -162,57 +192,54 @@ fn shown(
         "left" => Some(joining::HAS_LEFT),
         _ => None,
     };
-    let main = html! {
-        p.by { a href=(address) lang=[lang] { (title) } }
-        h1 { (ui.text(general::FILES)) }
-        @if let Some(notice) = notice {
-            p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
-        }
-        @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
-            @for one in &membership.followed { p { (combined_link(ui, one)) } }
-        }
-        @if matches!(done, "taken-back" | "edition-deleted") {
-            p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
-        }
-        (removal::notices(ui, publisher, view, done))
-        @if done == "corrected" && unredacted.iter().all(Vec::is_empty) { (removal::offer_after_correction(ui, view)) }
-        @for (file, unredacted) in view.files.iter().zip(unredacted) {
-            (removal::offer_after_redaction(ui, &id, &file.name, unredacted))
-            @for edition in earlier_with_findings(publisher.files(), file).into_iter().filter(|hash| !unredacted.contains(hash)) {
-                div.errors role="alert" {
-                    p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
-                    (take_back_form(ui, &id, file, Some(edition)))
-                }
+    html! {
+    @if let Some(notice) = notice {
+        p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
+    }
+    @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
+        @for one in &membership.followed { p { (combined_link(ui, one)) } }
+    }
+    @if matches!(done, "taken-back" | "edition-deleted") {
+        p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
+    }
+    (removal::notices(ui, publisher, view, done))
+    @if done == "corrected" && unredacted.iter().all(Vec::is_empty) { (removal::offer_after_correction(ui, view)) }
+    @for (file, unredacted) in view.files.iter().zip(unredacted) {
+        (removal::offer_after_redaction(ui, &id, &file.name, unredacted))
+        @for edition in earlier_with_findings(publisher.files(), file).into_iter().filter(|hash| !unredacted.contains(hash)) {
+            div.errors role="alert" {
+                p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
+                (take_back_form(ui, &id, file, Some(edition)))
             }
         }
-        @if let Some(file) = waiting { (decide(ui, (&id, &view.files), file, done)) }
-        @else { (editions.pending) }
-        @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
-            ul.own { @for file in &view.files { li {
-                div {
-                    a href=(files::address(view, file)) { (file.name) }
-                    @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
-                        div.quiet { (rows(ui.frame, table.rows)) }
-                    }
+    }
+    @if let Some(file) = waiting { (decide(ui, (&id, &view.files), file, done)) }
+    @else { (editions.pending) }
+    section {
+        h2 { (ui.text(msg::UPDATE_DATA)) }
+        (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
+    }
+    h2 { (ui.text(general::FILES)) }
+    @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
+        ul.own { @for file in &view.files { li {
+            div {
+                a href=(files::address(view, file)) { (file.name) }
+                @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
+                    div.quiet { (rows(ui.frame, table.rows)) }
                 }
-                (review_form(ui, &id, file))
-                (super::editions::earlier(ui, view, file))
-                details {
-                    summary { (ui.text(msg::TAKE_BACK)) span.hidden { " " (file.name) } }
-                    p { (ui.text(msg::TAKE_BACK_TEXT)) }
-                    (take_back_form(ui, &id, file, None))
-                }
-                (removal::editions(ui, view, file))
-                (removal::personal_data(ui, &id, &file.name))
-            } } }
-        }
-        section {
-            h2 { (ui.text(msg::SHARE_FILE)) }
-            (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
-        }
-        @if waiting.is_none() { (membership.section(ui)) (editions.guard) }
-    };
-    ui.around(ui.text(general::FILES), "/share/datasets", &main)
+            }
+            (review_form(ui, &id, file))
+            (super::editions::earlier(ui, view, file))
+            details {
+                summary { (ui.text(msg::TAKE_BACK)) span.hidden { " " (file.name) } }
+                p { (ui.text(msg::TAKE_BACK_TEXT)) }
+                (take_back_form(ui, &id, file, None))
+            }
+            (removal::editions(ui, view, file))
+            (removal::personal_data(ui, &id, &file.name))
+        } } }
+    }
+    }
 }
 
 /// The button that starts the review of a shared file, if it has a table.

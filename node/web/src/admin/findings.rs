@@ -46,11 +46,16 @@ pub(super) struct Form<'a> {
 impl Form<'_> {
     /// Returns the id and the label of the editable field that fixes a rule or an indicator.
     fn field(&self, language: Language, rule_or_indicator: &str) -> Option<(String, Words)> {
-        let (field, label) = anchor(Field::of(rule_or_indicator)?);
-        let is_in_a_language = field.ends_with('_');
-        let field = format!("{field}{}", if is_in_a_language { language.tag() } else { "" });
+        let (field, label) = field_for(language, rule_or_indicator)?;
         (!self.read_only.has(&field)).then_some((field, label))
     }
+}
+
+/// Returns the id and the label of the field that fixes a rule or an indicator.
+pub(super) fn field_for(language: Language, rule_or_indicator: &str) -> Option<(String, Words)> {
+    let (field, label) = anchor(Field::of(rule_or_indicator)?);
+    let is_in_a_language = field.ends_with('_');
+    Some((format!("{field}{}", if is_in_a_language { language.tag() } else { "" }), label))
 }
 
 /// Shows a dataset's findings and its quality score.

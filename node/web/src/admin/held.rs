@@ -30,7 +30,7 @@ const LISTED: usize = 50;
 pub(super) const NAME: Words = words("Utgåvor att granska", "Editions to review");
 const NONE: Words =
     words("Ingen utgåva väntar på granskning.", "No edition is waiting for review.");
-const MORE: Words = words(
+pub(super) const MORE: Words = words(
     "Fler visas när de här är hanterade.",
     "More will be shown when these have been dealt with.",
 );

@@ -10,12 +10,12 @@ use dela_http::App;
 use dela_protocol::api::{
     Job, JobChange, JobFile, JobLog, JobOutcome, JobProgress, JobRun, JobState, NewJob,
 };
+use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::auth::{self, SignedIn, Submitted, run_blocking};
 use super::field::{Fields, Line};
-use super::files::Chosen;
 use super::findings::technical;
 use super::health::problems::plain;
 use super::layout::redirect;
@@ -27,6 +27,7 @@ use crate::page::{PageResult, with_status};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::size;
 
+pub(super) mod address;
 pub(super) mod connect;
 
 pub(super) const PATH: &str = "/share/jobs";
@@ -66,20 +67,37 @@ async fn page(app: App, signed: SignedIn) -> PageResult {
 fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
     let next = first.saturating_add(LISTED);
     let main = html! {
-        h1 { (ui.text(msg::NAME)) }
+        h1 { (ui.text(super::places::FETCHING)) }
+        @if ui.may_open(connect::PATH) { (address::form(ui)) }
+        h2 { (ui.text(msg::NAME)) }
         p { (ui.text(msg::TEXT)) }
-        @if ui.may_open(connect::PATH) { p { (connect::link(ui.frame, Chosen::Draft(""), None)) } }
         @if jobs.is_empty() { p { (ui.text(msg::NONE)) } } @else {
-            ul.own { @for job in jobs.iter().skip(first).take(LISTED) { li {
-                div { (summary(ui, job)) }
-                (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.definition.label()))
-            } } }
+            ul.own { @for job in jobs.iter().skip(first).take(LISTED) { (row(ui, job)) } }
         }
         @if jobs.len() > next {
             p { a href=(ui.path_with(PATH, [("from", &*next.to_string())])) { (ui.text(msg::MORE)) } }
         }
     };
     ui.around(ui.text(msg::NAME), PATH, &main)
+}
+
+fn row(ui: &AdminUi<'_>, job: &Job) -> Markup {
+    html! { li {
+        div { (summary(ui, job)) }
+        (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.definition.label()))
+    } }
+}
+
+/// Lists the jobs of one dataset, if it has any.
+pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Markup {
+    let dataset = dataset.to_string();
+    let own: Vec<_> = all.iter().filter(|job| job.definition.dataset == dataset).collect();
+    html! {
+        @if !own.is_empty() {
+            h2 { (ui.text(msg::NAME)) }
+            ul.own { @for job in own { (row(ui, job)) } }
+        }
+    }
 }
 
 fn time(at: Timestamp) -> Markup {

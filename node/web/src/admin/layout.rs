@@ -13,11 +13,11 @@ use dela_http::url;
 use dela_protocol::api::Role;
 use maud::{Markup, Render, html};
 
+use super::{guide, places};
 use crate::components::layout;
 use crate::components::layout::Frame;
+use crate::i18n::admin as msg;
 use crate::i18n::language::Language;
-use crate::i18n::notes::moderation;
-use crate::i18n::{admin as msg, general, links};
 use crate::page::{PageResult, Rejection, respond};
 
 /// The context for rendering an admin page: the layout, the user and the CSRF token.
@@ -135,33 +135,18 @@ impl AdminUi<'_> {
     /// Wraps content in the admin menu and the site layout. `here` is the path of the current menu
     /// item.
     pub(super) fn around(&self, title: &str, here: &str, main: &Markup) -> Markup {
-        let tasks = [
-            ("/share", general::OVERVIEW),
-            ("/share/dataset", general::NEW_DATASET),
-            ("/share/datasets", msg::OWN),
-            ("/share/import", msg::IMPORT),
-            ("/share/sources", msg::SOURCES),
-            (super::jobs::PATH, crate::i18n::jobs::NAME),
-            (super::links::PATH, links::LINKS),
-            (super::notes::PATH, moderation::NAME),
-            ("/share/federation", general::FEDERATION),
-        ];
         let whole = html! {
             div.wide.share {
                 div.tools {
-                    nav aria-label=(self.text(msg::MENU)) {
-                        @for (path, name) in tasks.into_iter().filter(|(path, _)| self.may_open(path)) {
-                            a href=(self.path(path)) aria-current=[(path == here).then_some("page")] {
-                                (self.text(name))
-                            }
-                        }
-                    }
+                    (places::menu(self, here))
                     form method="post" action=(self.path("/share/sign-out")) {
                         (self.csrf_field())
+                        a href=(self.path(guide::PATH)) { (self.text(guide::NAME)) }
                         @if self.holder.name != OPERATOR { span.quiet { (self.holder.name) } " " }
                         button.plain type="submit" { (self.text(msg::SIGN_OUT)) }
                     }
                 }
+                (places::pages(self, here))
                 @if self.holder.role == Role::Read { p.warning role="note" { (self.text(msg::ONLY_READS)) } }
                 (main)
             }

@@ -21,6 +21,7 @@ use super::field::{Fields as Form, Line};
 use super::findings::technical;
 use super::layout::redirect;
 use super::{AdminUi, findings};
+use crate::i18n::language::Localised as _;
 use crate::i18n::notes as words;
 use crate::i18n::notes::moderation as msg;
 use crate::page::PageResult;
@@ -131,10 +132,15 @@ fn note_form(
         "" => None,
         name => Some(index.subject_of(&index.subject_named(name)?)?),
     };
+    let asked = answered.as_ref().and_then(|subject| subject.id.as_ref()?.parse().ok());
+    let asked = asked.and_then(|name| index.note(&name).ok());
+    let question =
+        asked.as_ref().and_then(|view| ui.language().choose_text(&view.summary.note.text));
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let main = html! {
         h1 { (text(if answered.is_some() { msg::ANSWER } else { msg::WRITE })) }
         @if let Some(answered) = &answered { p { (subject(ui.frame, answered)) } }
+        @if let Some((text, lang)) = question { p.description lang=[lang] { (text) } }
         p { (text(msg::IS_PUBLIC)) }
         (refusal(ui, why))
         (ui.form("/share/note", &[], &html! {

@@ -1,28 +1,36 @@
-//! The overview at `/share`: problems, pending decisions, the first steps of a new node,
-//! suggestions and all tasks.
+//! The to-do list at `/share`: problems, decisions, questions and suggestions.
+//!
+//! Invariant: each row links to the control that completes it, and a list that is cut says so.
 
 use axum::response::Response;
-use dela_catalogue::language::Words;
-use dela_core::federation::council::Council;
+use dela_catalogue::language::{Words, words};
+use dela_core::query::NotesRequest;
 use dela_http::app::App;
-use dela_protocol::api::{CouncilReport, HealthState, MotionProgress};
+use dela_protocol::agency::profile_iri;
+use dela_protocol::api::{CouncilReport, MotionProgress};
+use dela_protocol::note::NoteKind;
 use maud::{Markup, html};
 
 use super::auth::SignedIn;
 use super::files::{Chosen, chooser};
-use super::{
-    AdminUi, govern, health, links, notes, replicas, setup, sign_in, specifications, suggestions,
-    tokens, trash,
-};
-use crate::i18n::jobs;
+use super::{AdminUi, govern, health, notes, places, setup, sign_in, suggestions, tokens};
+use crate::components::text::shorten_trimmed;
 use crate::i18n::notes::moderation;
-use crate::i18n::{
-    admin as msg, council, files as words, general, links as linked,
-    own_specifications as specified, replicas as copies, setup as steps, year,
-};
+use crate::i18n::{council, files, setup as steps};
 use crate::page::{PageRequest, PageResult};
 
 mod first_steps;
+
+/// The most rows of the list and the most questions among them, so that it fits in two screens.
+const ROWS_MAX: usize = 8;
+const QUESTIONS_MAX: usize = 3;
+/// The most characters of a question's title, which a stranger has written.
+const TITLE_CHARS_MAX: usize = 90;
+
+const NOTHING: Words = words("Inget väntar på er.", "Nothing is waiting for you.");
+const QUESTION: Words = words("Fråga", "Question");
+const DECISION: Words = words("Beslut", "Decision");
+const DECIDE: Words = words("Ta ställning", "Decide");
 
 /// Shows the overview, or the sign-in page.
 pub(super) async fn page(
@@ -38,55 +46,105 @@ pub(super) async fn page(
 
 fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
     let council = app.council.as_ref().filter(|_| ui.may_open(govern::PATH));
+    let council = council.map(|council| (council, council.report()));
     let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
-    let steps = details.and_then(|it| it.first_steps(app.reporter().sources_status().total > 0));
-    let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
+    let has_sources = app.reporter().sources_status().total > 0;
+    let steps = details.and_then(|details| details.first_steps(has_sources));
     let file = chooser(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
-    let problems = app.reporter().problems(ui.language());
-    let found: &[_] = problems.as_ref().map_or(&[], |it| &it.list);
-    let suggested = suggestions::first(app, ui, found);
-    let suggests_first = steps.is_none() && found.iter().all(|it| it.state != HealthState::Bad);
+    let problems = app.reporter().problems(ui.language()).ok().map(|found| found.list);
+    let found = problems.as_deref().unwrap_or_default();
+    let mut waiting = council
+        .as_ref()
+        .map(|(council, report)| decisions(ui, report, council.awaiting_own()))
+        .unwrap_or_default();
+    let questions = questions(app, ui);
+    let shown = questions.len();
+    waiting.extend(questions);
+    let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
+    let rows = waiting.len() + found.len().min(health::problems::ON_OVERVIEW_MAX);
+    // Until there is data, the first steps come first and have the file chooser.
+    let is_new = steps.is_some_and(|steps| !steps.has_data);
+    let guide = details
+        .zip(steps)
+        .map(|(details, steps)| first_steps::guide(ui, details, steps, &file))
+        .unwrap_or_default();
     let main = html! {
-        h1 { (ui.text(msg::NAME)) }
+        h1 { (ui.text(places::TO_DO)) }
         (tokens::reminder(ui))
         @if done == setup::DONE { (ui.success(steps::SAVED)) }
-        @if let Some(council) = council { (federation(ui, council)) }
-        @if unanswered > 0 && ui.may_open(notes::PATH) {
-            p.warning { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
-        }
-        @if suggests_first { (suggested) }
-        (health::problems::first(ui, problems.as_ref().ok().map(|it| it.list.as_slice())))
-        @if let Some((details, steps)) = details.zip(steps) {
-            (first_steps::guide(ui, details, steps, &file))
-        }
-        @if !suggests_first { (suggested) }
-        // Until there is data, the first steps have the file chooser.
-        @if ui.may_open("/share/dataset") && steps.is_none_or(|steps| steps.has_data) {
-            section.first {
-                h2 { (ui.text(words::I_HAVE_A_FILE)) }
-                p { (ui.text(words::I_HAVE_A_FILE_TEXT)) }
-                (file)
+        @if let Some((council, report)) = &council { (govern::join::progress(ui, council, report)) }
+        div.desk.new[is_new] {
+            @if is_new { (guide) }
+            div.to-do {
+                @if rows + unanswered == 0 && problems.is_some() && !is_new { (ui.success(NOTHING)) }
+                (health::problems::first(ui, problems.as_deref()))
+                @if !waiting.is_empty() { ul.own #waiting { @for row in &waiting { (row) } } }
+                @if unanswered > shown {
+                    p { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
+                }
+                (suggestions::first(app, ui, found, ROWS_MAX.saturating_sub(rows)))
+                @if let Some((_, report)) = &council { (membership(ui, report)) }
             }
-        }
-        (tasks(ui))
-        p {
-            a href=(ui.path(&format!("/agency/{}/year", app.index.own()))) { (ui.text(year::LINK)) }
+            @if !is_new { div {
+                @if ui.may_open("/share/dataset") {
+                    section.first { h2 { (ui.text(files::I_HAVE_A_FILE)) } (file) }
+                }
+                (guide)
+            } }
         }
     };
-    ui.around(ui.text(msg::NAME), "/share", &main)
+    ui.around(ui.text(places::TO_DO), "/share", &main)
 }
 
-/// Announces applications and motions, and the state of the agency's own application.
-fn federation(ui: &AdminUi<'_>, council: &Council) -> Markup {
-    let report = council.report();
-    let notice = |id: &str, fragment: &str, text: Words, count: usize| {
-        let href = ui.path(&format!("{}#{fragment}", govern::PATH));
-        html! { @if count > 0 { p.warning id=(id) { a href=(href) { (ui.text(text)) ": " (count) } } } }
+/// Returns the first messages from the public, and then the newest published question to the
+/// agency. Published requests are among the suggestions, where the members take turns.
+fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Markup> {
+    let messages = app.reporter().submissions_for(ui.holder.role);
+    let messages = messages
+        .iter()
+        .map(|message| (&*message.letter.title, ui.path_with(notes::PATH, [("id", &*message.id)])));
+    // While the index is unavailable, that is among the problems.
+    let wanted =
+        NotesRequest::newest(&[NoteKind::Question], 1).about([profile_iri(&app.index.own())]);
+    let asked = app.index.notes(&wanted.unanswered()).map(|list| list.notes).unwrap_or_default();
+    let asked = asked.iter().map(|one| {
+        (
+            ui.frame.title(&one.note.title).0,
+            ui.path_with("/share/note", [("answers", &*one.id.to_string())]),
+        )
+    });
+    let row = |(title, href): (&str, String)| {
+        let title = shorten_trimmed(title, TITLE_CHARS_MAX);
+        html! { li {
+            div { span.tag { (ui.text(QUESTION)) } " " (title) }
+            @if ui.may_open("/share/note") { (ui.link_button(&href, moderation::ANSWER, &title)) }
+        } }
     };
+    messages.chain(asked).take(QUESTIONS_MAX).map(row).collect()
+}
+
+/// Returns the rows for applications, and for the motions that await the agency's vote.
+fn decisions(ui: &AdminUi<'_>, report: &CouncilReport, motions: usize) -> Vec<Markup> {
+    let kinds = [
+        (
+            "applications-waiting",
+            "applications",
+            council::APPLICATIONS_WAITING,
+            new_applications(report),
+        ),
+        ("votes-waiting", "motions", council::AWAITING_OWN, motions),
+    ];
+    let row = |(id, fragment, text, count): (&str, &str, Words, usize)| {
+        html! { li id=(id) {
+            div { span.tag { (ui.text(DECISION)) } " " (ui.text(text)) ": " (count) }
+            (ui.link_button(&ui.path(&format!("{}#{fragment}", govern::PATH)), DECIDE, &ui.text(text)))
+        } }
+    };
+    kinds.into_iter().filter(|(.., count)| *count > 0).map(row).collect()
+}
+
+fn membership(ui: &AdminUi<'_>, report: &CouncilReport) -> Markup {
     html! {
-        (notice("applications-waiting", "applications", council::APPLICATIONS_WAITING, new_applications(&report)))
-        (notice("votes-waiting", "motions", council::AWAITING_OWN, council.awaiting_own()))
-        (govern::join::progress(ui, council, &report))
         @if report.own.is_member && report.members.len() > 1 {
             p.quiet #membership {
                 (ui.text(council::MEMBER_OF)) " "
@@ -104,33 +162,4 @@ fn new_applications(report: &CouncilReport) -> usize {
     };
     let waiting = report.applications.iter().filter(|_| report.own.has_seat);
     waiting.filter(|one| one.refused.is_none() && !has_motion(one.agency)).count()
-}
-
-fn tasks(ui: &AdminUi<'_>) -> Markup {
-    let tasks = [
-        ("/share/dataset", general::NEW_DATASET, msg::NEW_TEXT),
-        ("/share/datasets", msg::OWN, msg::OWN_TEXT),
-        ("/share/import", msg::IMPORT, msg::IMPORT_TEXT),
-        ("/share/sources", msg::SOURCES, msg::SOURCES_TEXT),
-        (super::jobs::PATH, jobs::NAME, jobs::TEXT),
-        (specifications::PATH, specified::NAME, specified::TEXT),
-        (links::PATH, linked::LINKS, linked::LINKS_TEXT),
-        (trash::PATH, trash::NAME, trash::TEXT),
-        (replicas::PATH, general::COPIES_OF_FILES, copies::TEXT),
-        (notes::PATH, moderation::NAME, moderation::NAME_TEXT),
-        (govern::PATH, general::FEDERATION, council::GOVERN_TASK),
-        (setup::PATH, steps::TITLE, steps::TASK),
-        (health::PATH, health::NAME, health::TEXT),
-        (tokens::PATH, tokens::NAME, tokens::TEXT),
-    ];
-    html! {
-        ul.tasks {
-            @for (path, name, text) in tasks.into_iter().filter(|(path, ..)| ui.may_open(path)) {
-                li {
-                    h2 { a href=(ui.path(path)) { (ui.text(name)) } }
-                    p { (ui.text(text)) }
-                }
-            }
-        }
-    }
 }

@@ -67,24 +67,29 @@ fn page(
         p { (text(msg::SOURCES_LEAD)) }
         @if sources.is_empty() { p { (text(msg::NO_SOURCES)) } }
         @for (source, is_incomplete) in sources { (one(ui, source, *is_incomplete)) }
-        section {
-            h2 { (text(msg::ADD_SOURCE)) }
-            (ui.form(PATH, &[], &html! {
-                (ui.field("address", msg::ADDRESS, Some(msg::ADDRESS_HINT), &html! {
-                    input #address inputmode="url" name="address" value=(typed.address) autocomplete="off"
-                        aria-describedby="address-hint"
-                        aria-invalid=[(fault == "address").then_some("true")];
-                }))
-                (ui.field("owner", msg::SOURCE_OWNER, Some(msg::SOURCE_OWNER_HINT), &html! {
-                    input #owner name="owner" value=(typed.owner) autocomplete="off"
-                        aria-describedby="owner-hint";
-                }))
-                (times(ui, "new", or(&typed.every, "360"), or(&typed.grace, "72")))
-                p { button.button type="submit" { (text(msg::ADD)) } }
-            }))
+        details open[wrong.is_some()] {
+            summary { (text(msg::ADD_SOURCE)) }
+            (form(ui, typed, fault))
         }
     };
     ui.around(text(msg::SOURCES), PATH, &main)
+}
+
+/// Returns the form that adds a source.
+pub(super) fn form(ui: &AdminUi<'_>, typed: &RejectedInput, fault: &str) -> Markup {
+    ui.form(PATH, &[], &html! {
+        (ui.field("address", msg::ADDRESS, Some(msg::ADDRESS_HINT), &html! {
+            input #address inputmode="url" name="address" value=(typed.address) autocomplete="off"
+                aria-describedby="address-hint"
+                aria-invalid=[(fault == "address").then_some("true")];
+        }))
+        (ui.field("owner", msg::SOURCE_OWNER, Some(msg::SOURCE_OWNER_HINT), &html! {
+            input #owner name="owner" value=(typed.owner) autocomplete="off"
+                aria-describedby="owner-hint";
+        }))
+        (times(ui, "new", or(&typed.every, "360"), or(&typed.grace, "72")))
+        p { button.button type="submit" { (ui.text(msg::ADD)) } }
+    })
 }
 
 fn or<'a>(typed: &'a str, usual: &'a str) -> &'a str {

@@ -12,14 +12,15 @@ use maud::{Markup, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
-use super::files::{Chosen, chooser_for};
+use super::files::{self, Chosen, chooser_for};
 use super::health::problems;
 use super::joining::{combined_link, template_link};
 use super::layout::redirect;
-use crate::i18n::{admin, general, network};
+use crate::i18n::notes::moderation;
+use crate::i18n::{admin, general};
 use crate::page::PageResult;
 
-const PATH: &str = "/share/suggestions";
+pub(super) const PATH: &str = "/share/suggestions";
 pub(super) const START_PATH: &str = "/share/suggestions/start";
 const DISMISS_PATH: &str = "/share/suggestions/dismiss";
 const RESTORE_PATH: &str = "/share/suggestions/restore";
@@ -28,12 +29,13 @@ const ON_OVERVIEW: usize = 3;
 const PER_PAGE: usize = 20;
 
 const TITLE: Words = words("Att göra härnäst", "What to do next");
+const KIND: Words = words("Förslag", "Suggestion");
 const ALL: Words = words("Alla förslag", "All suggestions");
 const MORE: Words = words("Fler förslag", "More suggestions");
 const NONE: Words =
     words("Det finns inga förslag just nu.", "There are no suggestions at the moment.");
-const DISMISS: Words = words("Avfärda", "Dismiss");
-const DISMISSED: Words = words("Avfärdade förslag", "Dismissed suggestions");
+const DISMISS: Words = words("Dölj", "Dismiss");
+const DISMISSED: Words = words("Dolda förslag", "Dismissed suggestions");
 const RESTORE: Words = words("Föreslå igen", "Suggest again");
 const HOW: Words = words(
     "Fyll i mallen eller använd en fil som ni redan har. I nästa steg visar du vilka av era \
@@ -51,23 +53,18 @@ pub(super) fn routes() -> Router<App> {
 }
 
 /// Shows the first suggestions, apart from those that the overview already lists as problems.
-pub(super) fn first(app: &App, ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Markup {
+pub(super) fn first(app: &App, ui: &AdminUi<'_>, problems: &[NodeProblem], room: usize) -> Markup {
     // The page of all suggestions explains a failure.
     let all = app.reporter().suggestions(problems, ui.language()).unwrap_or_default();
     let is_listed =
         |id: &String| problems.iter().take(problems::ON_OVERVIEW_MAX).any(|it| it.id == *id);
     let open =
-        all.iter().filter(|it| !it.is_dismissed && !it.problem.as_ref().is_some_and(is_listed));
+        all.iter().filter(|one| !one.is_dismissed && !one.problem.as_ref().is_some_and(is_listed));
     html! {
-        section #suggestions {
-            h2 { (ui.text(TITLE)) }
-            ul.own { @for suggestion in open.take(ON_OVERVIEW) { (item(app, ui, suggestion, "/share")) } }
-            p {
-                a href=(ui.path(PATH)) { (ui.text(ALL)) } " · "
-                a href=(ui.path("/campaigns")) { (ui.text(network::CAMPAIGNS)) } " · "
-                a href=(ui.path("/report")) { (ui.text(network::REPORT)) }
-            }
+        ul.own #suggestions {
+            @for suggestion in open.take(ON_OVERVIEW.min(room)) { (item(ui, suggestion, "/share")) }
         }
+        p { a href=(ui.path(PATH)) { (ui.text(ALL)) } }
     }
 }
 
@@ -85,10 +82,10 @@ async fn list(app: App, signed: SignedIn) -> Response {
         let main = html! {
             h1 { (ui.text(TITLE)) }
             @if all.iter().all(|it| it.is_dismissed) { p { (ui.text(NONE)) } }
-            ul.own #suggestions { @for suggestion in open { (item(&app, ui, suggestion, PATH)) } }
+            ul.own #suggestions { @for suggestion in open { (item(ui, suggestion, PATH)) } }
             @if !dismissed.is_empty() {
                 h2 { (ui.text(DISMISSED)) }
-                ul.own #dismissed { @for suggestion in dismissed { (item(&app, ui, suggestion, PATH)) } }
+                ul.own #dismissed { @for suggestion in dismissed { (item(ui, suggestion, PATH)) } }
             }
             @if next < all.len() {
                 p { a href=(ui.path_with(PATH, [("from", &*next.to_string())])) { (ui.text(MORE)) } }
@@ -99,7 +96,7 @@ async fn list(app: App, signed: SignedIn) -> Response {
     shown.await
 }
 
-fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
+fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
     let Suggestion { id, title, reason, .. } = suggestion;
     // Screen readers announce this with each button, and repairs share their title.
     let subject = if suggestion.problem.is_some() { reason } else { title };
@@ -109,13 +106,16 @@ fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Mar
             words("Börja dela", "Start sharing"),
         ),
         Action::Answer(id) => {
-            (ui.path(&format!("/note/{id}")), words("Läs önskemålet", "Read the request"))
+            (ui.path_with("/share/note", [("answers", &*id.to_string())]), moderation::ANSWER)
         }
-        Action::Update(id) => (ui.path(&format!("/dataset/{id}")), problems::DATASET),
-        Action::Improve => (
-            ui.path_with("/quality", [("agency", &*app.index.own().to_string())]),
-            words("Se hur", "See how"),
-        ),
+        Action::Update(id) => {
+            (ui.path_with(files::PATH, [("dataset", &*id.to_string())]), problems::DATASET)
+        }
+        Action::Improve(indicator) => {
+            (ui.path_with("/share/datasets", [("lacks", indicator)]), words("Fyll i", "Fill in"))
+        }
+        Action::ReadLinks => (ui.path(super::links::PATH), general::CONTINUE),
+        Action::Deliver => (ui.path(super::setup::PATH), general::CONTINUE),
         Action::Import => (ui.path("/share/import"), admin::IMPORT),
         _ => (ui.path("/share/dataset"), general::NEW_DATASET),
     };
@@ -123,7 +123,7 @@ fn item(app: &App, ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Mar
         if suggestion.is_dismissed { (RESTORE_PATH, RESTORE) } else { (DISMISS_PATH, DISMISS) };
     html! {
         li {
-            div { strong { (title) } div.quiet { (reason) } }
+            div { span.tag { (ui.text(KIND)) } " " strong { (title) } div.quiet { (reason) } }
             @if ui.may_open(path) {
                 (ui.link_button(&href, label, subject))
                 (ui.form(path, &[("suggestion", id), ("back", &back)], &html! {

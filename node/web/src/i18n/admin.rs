@@ -12,7 +12,7 @@ pub(crate) mod form;
 
 pub(crate) const NAME: Words = words("Dela data", "Share data");
 pub(crate) const MENU: Words = words("Meny för Dela data", "Share data menu");
-pub(crate) const OWN: Words = words("Våra datamängder", "Our datasets");
+pub(crate) const OWN: Words = words("Våra data", "Our data");
 pub(crate) const IMPORT: Words = words("Läs in en katalog", "Import a catalogue");
 pub(crate) const SOURCES: Words = words("Källor", "Sources");
 pub(crate) const SIGN_OUT: Words = words("Logga ut", "Sign out");
@@ -341,3 +341,4 @@ pub(crate) const REST: Words = words(
     "poäng kan formuläret inte ge. De beror på hur filer och format beskrivs",
     "points cannot be gained in the form. They depend on how files and formats are described",
 );
+pub(crate) const TO_FILL_IN: Words = words("Att fylla i", "To fill in");

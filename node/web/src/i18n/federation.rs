@@ -177,3 +177,4 @@ pub(crate) const HEAD: Words =
     words("Senaste signerade version (huvud)", "Latest signed version (head)");
 pub(crate) const AS_DATA: Words =
     words("Hela katalogen i andra format", "The whole catalogue in other formats");
+pub(crate) const MEMBERSHIP: Words = words("Medlemskap och råd", "Membership and council");

@@ -54,7 +54,8 @@ pub(crate) const NO_FILES: Words = words(
     "Datamängden delar inga filer än. Beskrivningen säger var data finns.",
     "This dataset has no shared files yet. Its description says where to find the data.",
 );
-pub(crate) const I_HAVE_A_FILE: Words = words("Jag har en fil", "I have a file");
+pub(crate) const I_HAVE_A_FILE: Words =
+    words("Publicera eller uppdatera en fil", "Publish or update a file");
 pub(crate) const I_HAVE_A_FILE_TEXT: Words = words(
     "Ladda upp filen, så får du förslag på titel och beskrivning.",
     "Upload the file to get a suggested title and description.",
@@ -171,3 +172,8 @@ pub(crate) const LIVE_QGIS: Words = words(
     "I QGIS: välj Lägg till vektorlager, och källtypen Protokoll.",
     "In QGIS, choose Add Vector Layer, and the source type Protocol.",
 );
+pub(crate) const UPDATE_DATA: Words = words("Uppdatera data", "Update the data");
+pub(crate) const EDIT_DESCRIPTION: Words = words("Ändra beskrivningen", "Edit the description");
+pub(crate) const AS_VISITOR: Words = words("Visa som besökare", "View as a visitor");
+pub(crate) const NOT_USED: Words =
+    words("Ingen användning är räknad än.", "No use has been counted yet.");

@@ -5,18 +5,20 @@ use dela_core::ops::problems::remedy_page;
 use dela_protocol::api::{HealthState, NodeProblem};
 use maud::{Markup, html};
 
-use super::{PATH, SEE, page_for};
+use super::{PATH, page_for};
 use crate::admin::findings::technical;
-use crate::admin::{AdminUi, govern, held, jobs, links, setup};
+use crate::admin::{AdminUi, files, govern, held, jobs, links, setup};
 use crate::i18n;
 use crate::i18n::admin::failures;
 use crate::public::dataset::date;
 
 /// The most problems on the overview, which must leave room for the tasks.
-pub(in crate::admin) const ON_OVERVIEW_MAX: usize = 5;
+pub(in crate::admin) const ON_OVERVIEW_MAX: usize = 3;
 
 const TITLE: Words = words("Problem att åtgärda", "Problems to resolve");
-const URGENT: Words = words("Brådskande:", "Urgent:");
+const URGENT: Words = words("Brådskande", "Urgent");
+const PROBLEM: Words = words("Problem", "Problem");
+const REVIEW: Words = words("Granska", "Review");
 const SINCE: Words = words("Sedan", "Since");
 pub(in crate::admin) const DATASET: Words = words("Öppna datamängden", "Open the dataset");
 const SHOW_ALL: Words = words("Visa alla problem", "Show all problems");
@@ -26,7 +28,8 @@ const UNKNOWN: Words = words(
 );
 
 /// The names of the pages with remedies.
-const PAGES: [(&str, Words); 6] = [
+const PAGES: [(&str, Words); 7] = [
+    ("/share/datasets", i18n::admin::OWN),
     (held::PATH, held::NAME),
     (jobs::PATH, i18n::jobs::NAME),
     (links::PATH, i18n::links::LINKS),
@@ -41,9 +44,13 @@ pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>
         return html! { p.warning { a href=(ui.path(PATH)) { (ui.text(UNKNOWN)) } } };
     };
     html! {
-        (all(ui, problems.get(..ON_OVERVIEW_MAX).unwrap_or(problems)))
+        @if !problems.is_empty() {
+            ul.own.problems #problems {
+                @for problem in problems.iter().take(ON_OVERVIEW_MAX) { (item(ui, problem)) }
+            }
+        }
         @if problems.len() > ON_OVERVIEW_MAX {
-            p { a href=(ui.path(PATH)) { (ui.text(SHOW_ALL)) } }
+            p { a href=(ui.path(PATH)) { (ui.text(SHOW_ALL)) " (" (problems.len()) ")" } }
         }
     }
 }
@@ -54,9 +61,26 @@ pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Markup {
         @if !problems.is_empty() {
             section #problems {
                 h2 { (ui.text(TITLE)) }
-                ul.problems { @for problem in problems { (item(ui, problem)) } }
+                ul.own.problems { @for problem in problems { (item(ui, problem)) } }
             }
         }
+    }
+}
+
+/// Returns the URL and the label of the control that resolves a problem, if the user may use it.
+fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
+    let page = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
+    let page = page.or_else(|| page_for(problem.id.strip_prefix("health-")?));
+    let dataset = problem.dataset.filter(|_| ui.may_open(files::PATH));
+    let of_dataset = dataset.map(|id| ui.path_with(files::PATH, [("dataset", &*id.to_string())]));
+    match (page, of_dataset) {
+        (Some((held::PATH, _)), Some(href)) => Some((href, REVIEW)),
+        (Some((jobs::PATH, _)), Some(_)) => Some((
+            ui.path_with(jobs::PATH, [("id", problem.id.split('-').nth(1)?)]),
+            i18n::jobs::OPEN,
+        )),
+        (None, Some(href)) => Some((href, DATASET)),
+        _ => page.filter(|(path, _)| ui.may_open(path)).map(|(path, name)| (ui.path(path), name)),
     }
 }
 
@@ -66,30 +90,25 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
     let check = problem.id.strip_prefix("health-");
     let cause = plain(&problem.cause);
     let remedy = if check.is_some() { String::new() } else { plain(&problem.remedy) };
-    let page = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
-    let page = page.or_else(|| page_for(check?));
+    let control = control(ui, problem);
     let folded = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
     let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
     html! {
         li.urgent[is_urgent] {
-            p { @if is_urgent { strong.bad { (ui.text(URGENT)) } " " } (cause) }
-            p.quiet {
-                (ui.text(SINCE)) " " (date(&problem.since.to_string())) ". " (remedy)
-                @if let Some((path, name)) = page.filter(|(path, _)| ui.may_open(path)) {
-                    " " (ui.text(SEE)) " " a href=(ui.path(path)) { (ui.text(name)) } "."
+            div {
+                p { span.tag.stale { (ui.text(if is_urgent { URGENT } else { PROBLEM })) } " " (cause) }
+                p.quiet {
+                    (ui.text(SINCE)) " " (date(&problem.since.to_string())) ". " (remedy)
+                    @if control.is_none() && !folded.is_empty() { " " (ui.text(failures::ASK_IT)) }
                 }
-                @if let Some(dataset) = problem.dataset {
-                    " " a href=(ui.path(&format!("/dataset/{dataset}"))) { (ui.text(DATASET)) } "."
-                } @else if page.is_none() && !folded.is_empty() {
-                    " " (ui.text(failures::ASK_IT))
+                @if !folded.is_empty() || problem.detail.is_some() {
+                    (technical::folded(ui.language(), &html! {
+                        @for (_, whole) in &folded { (technical::with_code(whole)) }
+                        @if let Some(detail) = &problem.detail { div lang="en" { (technical::with_code(detail)) } }
+                    }))
                 }
             }
-            @if !folded.is_empty() || problem.detail.is_some() {
-                (technical::folded(ui.language(), &html! {
-                    @for (_, whole) in &folded { (technical::with_code(whole)) }
-                    @if let Some(detail) = &problem.detail { div lang="en" { (technical::with_code(detail)) } }
-                }))
-            }
+            @if let Some((href, label)) = &control { a.button.second href=(href) { (ui.text(*label)) } }
         }
     }
 }

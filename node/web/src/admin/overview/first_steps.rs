@@ -36,7 +36,7 @@ pub(super) fn guide(
         } @else {
             p { (ui.text(msg::DATA_TEXT)) }
             (file)
-            p #connect-catalogue { (ui.text(msg::HAS_CATALOGUE)) " " (link("/share/sources", msg::CONNECT)) }
+            p #connect-catalogue { (ui.text(msg::HAS_CATALOGUE)) " " (link("/share/jobs", msg::CONNECT)) }
         }
     };
     let colleagues = html! {
