@@ -9,6 +9,7 @@ pub(crate) mod council;
 pub(crate) mod dataset;
 pub(crate) mod federation;
 pub(crate) mod handlers;
+pub(crate) mod members;
 pub(crate) mod network_report;
 pub(crate) mod notes;
 pub(crate) mod quality;

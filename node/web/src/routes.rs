@@ -7,7 +7,7 @@ use dela_core::site::OwnPage;
 use dela_http::{App, WebUi};
 
 use crate::page::{PageRequest, not_found};
-use crate::public::{campaigns, handlers, network_report};
+use crate::public::{campaigns, handlers, members, network_report};
 use crate::{admin, assets, error_page, quote, specification_page, sql_page, table_page};
 
 /// Returns the router of the whole server: the web UI, the APIs and the feeds.
@@ -22,6 +22,8 @@ pub fn router(app: App) -> Router {
 }
 
 fn pages() -> Router<App> {
+    let moved =
+        |path: &'static str| get(async move |request: PageRequest| handlers::moved(path, &request));
     let about = |page: OwnPage| get(move |app, request| handlers::about_site(app, request, page));
     Router::new()
         .route("/", get(handlers::start))
@@ -37,19 +39,19 @@ fn pages() -> Router<App> {
         .route("/sql", get(sql_page::page))
         .route("/notes", get(handlers::notes))
         .route("/note/{id}", get(handlers::note))
-        .route("/agencies", get(handlers::agency_list))
+        .route("/agencies", get(members::page))
         .route("/agency/{id}", get(handlers::agency))
         .route("/agency/{id}/year", get(handlers::annual_report))
         .route("/agency/{id}/year.svg", get(handlers::annual_report_chart))
         .route("/federation", get(handlers::federation))
         .route("/federation/council", get(handlers::council))
         .route("/insight", get(handlers::statistics))
-        .route("/insight/agencies", get(handlers::agency_comparison))
+        .route("/insight/agencies", moved("/agencies"))
         .route("/insight/uses", get(handlers::uses))
         .route("/insight/sought", get(handlers::failed_searches))
         .route("/report", get(network_report::page))
         .route("/report/{figure}", get(network_report::entries))
-        .route("/campaigns", get(campaigns::list))
+        .route("/campaigns", moved("/specifications"))
         .route("/campaign/{id}", get(campaigns::page))
         .route("/quality", get(handlers::quality))
         .route("/sources", get(handlers::sources))

@@ -25,11 +25,11 @@ use super::table_page::{Opened, cached_page, contents};
 use super::{PageRequest, respond};
 
 /// Serves the list of specifications.
-pub(crate) async fn all(app: App, request: PageRequest) -> Response {
-    let after = after(&request);
-    request
-        .show_parsed(app, after, |index, frame, after| Ok(list::page(frame, index, after)?))
-        .await
+pub(crate) async fn all(app: App, request: PageRequest) -> PageResult {
+    let after = after(&request)?;
+    let campaigns =
+        request.parse(|query| query.parsed("campaigns", "a number"))?.unwrap_or_default();
+    Ok(request.show(app, move |index, frame| Ok(list::page(frame, index, after, campaigns)?)).await)
 }
 
 /// Serves the rows and the map of a combined table.

@@ -270,7 +270,7 @@ impl Comparison<'_> {
         let say = Localiser(self.language);
         let count = self.after.overview.members;
         let label = say.of("Medlemmar som delar data", "Members that share data");
-        let sharing = self.share("sharing", &label, "/insight/agencies".to_owned(), |totals| {
+        let sharing = self.share("sharing", &label, "/agencies".to_owned(), |totals| {
             Some(totals.get(Figure::Datasets)? > 0)
         });
         let mut all = row("members", &say.of("Medlemmar", "Members"), Some(count));

@@ -24,7 +24,7 @@ impl App {
             ApiError::new(
                 Kind::NotFound,
                 format!("there is no campaign {}", shown(name)),
-                "it may have been withdrawn; /campaigns and `dela campaign` list the others",
+                "it may have been withdrawn; /specifications and `dela campaign` list the others",
             )
         })
     }

@@ -37,7 +37,7 @@ const PLACES: [(Words, &[Page]); 5] = [
         ],
     ),
     (
-        general::FEDERATION,
+        general::NETWORK,
         &[
             (govern::PATH, i18n::federation::MEMBERSHIP),
             (specifications::PATH, i18n::own_specifications::NAME),

@@ -20,10 +20,22 @@ use maud::{DOCTYPE, Markup, Render, html};
 
 use crate::components::text::{capitalised, shorten_trimmed};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{about, admin, federation, general, insight, notes, specification, start};
+use crate::i18n::{about, admin, general, specification, start};
 use crate::page::PageRequest;
 use crate::public::dataset::reading;
 use crate::public::sources;
+
+/// The four places for the public: the path, the name, and the first segments of its pages' paths.
+const MENU: [(&str, Words, &[&str]); 4] = [
+    ("/search", general::DATASETS_SHORT, &["search", "dataset", "sql"]),
+    ("/specifications", specification::TITLE, &["specifications", "specification", "campaign"]),
+    (
+        "/report",
+        general::NETWORK,
+        &["report", "agencies", "agency", "federation", "insight", "quality"],
+    ),
+    ("/notes", general::NOTES_SHORT, &["notes", "note", "ask"]),
+];
 
 /// The id of the search results. A page that contains it gets a second skip link.
 const RESULTS: &str = "id=\"results\"";
@@ -296,16 +308,9 @@ impl Masthead {
 
     fn header(&self, name: &str, has_search: bool) -> Markup {
         let language = self.language;
-        // Some items have a shorter name, so that the menu is one row on a phone.
-        let menu = [
-            ("/search", general::DATASETS, Some(general::DATASETS_SHORT)),
-            ("/agencies", general::AGENCIES, None),
-            ("/insight", insight::TITLE, None),
-            ("/notes", notes::TITLE, Some(general::NOTES_SHORT)),
-            ("/share", admin::NAME, None),
-        ];
+
         let here = self.here.as_deref().unwrap_or_default();
-        let here = here.split('?').next().unwrap_or_default();
+        let section = here.split(['/', '?']).nth(1).unwrap_or_default();
         html! {
             header.site {
                 div.wide {
@@ -316,6 +321,7 @@ impl Masthead {
                         }
                         span { (name) }
                     }
+                    a.staff href=(self.path("/share")) { (admin::NAME.text(language)) }
                     @if let Some(here) = &self.here {
                         @let other = language.other().tag();
                         a.language href=(url::in_language(here, other)) lang=(other) hreflang=(other) {
@@ -324,14 +330,9 @@ impl Masthead {
                     }
                     div.menu {
                         nav aria-label=(general::MAIN_NAVIGATION.text(language)) {
-                            @for (path, name, short) in menu {
-                                @let name = name.text(language);
-                                a href=(self.path(path)) aria-current=[(path == here).then_some("page")] {
-                                    @if let Some(short) = short {
-                                        span.full-name { (name) } span.short-name { (short.text(language)) }
-                                    } @else {
-                                        (name)
-                                    }
+                            @for (path, name, sections) in MENU {
+                                a href=(self.path(path)) aria-current=[sections.contains(&section).then_some("true")] {
+                                    (name.text(language))
                                 }
                             }
                         }
@@ -349,8 +350,6 @@ impl Masthead {
             ("/privacy", about::PRIVACY),
             ("/about#contact", general::CONTACT),
             ("/about#api", about::API),
-            ("/specifications", specification::TITLE),
-            ("/federation", federation::MENU),
         ];
         html! {
             footer.site {

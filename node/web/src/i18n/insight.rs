@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const TITLE: Words = words("Statistik", "Statistics");
+pub(crate) const TITLE: Words = words("Katalogens innehåll", "Contents of the catalogue");
 pub(crate) const LEDE: Words = words(
     "Vad som finns, hur öppet det är och hur det förändras. Den här webbplatsen räknar själv, \
      utifrån de signerade beskrivningar den har.",

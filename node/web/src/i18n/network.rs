@@ -31,8 +31,6 @@ pub(crate) const CAMPAIGNS_TEXT: Words = words(
     "I en kampanj ber en medlem de andra att dela samma slags data senast ett visst datum.",
     "In a campaign, a member asks the others to share the same kind of data by a date.",
 );
-pub(crate) const NO_CAMPAIGNS: Words =
-    words("Det finns inga kampanjer.", "There are no campaigns.");
 pub(crate) const ANNOUNCE: Words = words("Utlys en kampanj", "Announce a campaign");
 pub(crate) const ANNOUNCED_BY: Words = words("Utlyst av", "Announced by");
 pub(crate) const DEADLINE: Words = words("Sista dag", "Deadline");
@@ -83,3 +81,8 @@ pub(crate) const CHART_VALUES: Words = words("Diagrammets siffror", "The chart's
 pub(crate) const DESCRIBING: Words =
     words("Har en beskrivning, men delar inga rader än", "Described, but sharing no rows yet");
 pub(crate) const CARRIED: Words = words("från en tidigare månad", "from an earlier month");
+pub(crate) const REPORT_SHORT: Words = words("Rapport", "Report");
+pub(crate) const MEMBERS: Words = words("Medlemmar", "Members");
+pub(crate) const COUNCIL: Words = words("Rådet", "Council");
+pub(crate) const STATUS: Words = words("Driftläge", "Status");
+pub(crate) const FORMER: Words = words("tidigare medlem", "former member");

@@ -4,7 +4,7 @@ use dela_catalogue::language::{Words, words};
 
 // The list, and links from other pages
 
-pub(crate) const TITLE: Words = words("Samma data från många", "The same data from many");
+pub(crate) const TITLE: Words = words("Jämför kommuner", "Compare municipalities");
 pub(crate) const INTRODUCTION: Words = words(
     "När flera organisationer publicerar data enligt samma specifikation blir deras filer en enda \
      tabell. Du kan söka i den, jämföra utgivarna och ladda ner allt på en gång.",

@@ -3,11 +3,10 @@
 use dela_catalogue::language::{Words, words};
 
 pub(crate) const TITLE: Words = words("Vårt år", "Our year");
-pub(crate) const LINK: Words = words("Vårt år på en sida", "Our year on one page");
 pub(crate) const PRINT: Words = words("Skriv ut eller spara som PDF", "Print or save as PDF");
 pub(crate) const HINT: Words = words(
-    "Sidan är gjord för ett A4. Skriv ut den från webbläsaren, eller spara den som PDF därifrån.",
-    "This page fits on one sheet of A4. Use your browser to print it or save it as a PDF.",
+    "Om du skriver ut sidan får du Vårt år på ett A4.",
+    "If you print this page, you get Our year on one sheet of A4.",
 );
 pub(crate) const NUMBERS: Words = words("Siffrorna som CSV", "Figures as CSV");
 pub(crate) const THEMES: Words = words("Ämnena som CSV", "Themes as CSV");

@@ -1,69 +1,27 @@
-//! The agency list and the agency page, which shows an agency's profile, its datasets and whether
-//! its catalogue is complete and up to date.
+//! An agency's page: its profile, its year on a printable sheet, and the state of its catalogue.
 
 use dela_catalogue::calendar::Day;
-use dela_catalogue::quality::Rating;
 use dela_core::query::UsageTotals;
 use dela_core::query::statistics::history::Churn;
+use dela_core::reports::annual::AnnualReport;
 use dela_http::url;
-use dela_protocol::api::{
-    AgencyList, AgencyProfile, AgencyState, AgencySummary, InsightReport, KnownNode, NoteList,
-    SearchPage, ValueCount,
-};
+use dela_protocol::api::{AgencyProfile, AgencyState, AgencySummary, KnownNode, NoteList};
 use dela_protocol::dcat::Contact;
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
-use super::dataset::{beginning, date, updated};
-use super::federation::{meaning, paging};
+use super::dataset::beginning;
+use super::federation::meaning;
 use super::notes;
-use super::quality::decimal;
-use super::statistics::{found, usage_link, values};
+use super::statistics::usage_link;
 use crate::components::external_link;
-use crate::components::headings::Heading::{Number, Optional, Plain};
-use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
-use crate::i18n::{federation as msg, general, insight, uses, year};
-
-/// How many licences and formats the summary shows.
-const VALUES_SHOWN: usize = 5;
+use crate::i18n::{federation as msg, general, uses};
 
 /// How many of an agency's nodes are shown. It has one, or two during a migration.
 const NODES_SHOWN: usize = 3;
-
-/// Returns a page of the list of agencies, by name.
-pub(crate) fn list(frame: &Frame, list: &AgencyList, is_first_page: bool) -> Markup {
-    let page = |after: Option<&str>| frame.url("/agencies", after.map(|id| ("after", id)));
-    let main = html! {
-        div.wide {
-            h1 { (frame.text(general::AGENCIES)) }
-            (scrolling_table(frame, [
-                Plain(general::NAME),
-                Number(general::DATASETS),
-                Plain(general::STATE),
-                Optional(general::CONFIRMED),
-            ], &html! {
-                @for agency in &list.agencies {
-                    tr {
-                        th scope="row" {
-                            a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                            @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
-                        }
-                        td.number { (frame.language.number(agency.datasets)) }
-                        td { (state(frame, agency.state)) }
-                        td.later {
-                            @if let Some(at) = agency.confirmed_at { (date(&at.to_string())) }
-                        }
-                    }
-                }
-            }))
-            (paging(frame, is_first_page, list.next.as_deref(), page))
-        }
-    };
-    frame.around(frame.text(general::AGENCIES), &html! {}, &main)
-}
 
 /// Shows a catalogue's state with a symbol, so that it is not conveyed by colour alone.
 pub(crate) fn state(frame: &Frame, state: AgencyState) -> Markup {
@@ -95,10 +53,7 @@ pub(crate) fn in_words(language: Language, day: Day, today: Day) -> String {
 
 /// The content of an agency's page.
 pub(crate) struct AgencyView {
-    pub(crate) agency: AgencySummary,
-    pub(crate) insight: InsightReport,
-    /// Its most recently changed datasets.
-    pub(crate) newest: SearchPage,
+    pub(crate) year: AnnualReport,
     /// Its changes in the last 30 days.
     pub(crate) recent_changes: Churn,
     /// The first day on which changes were counted.
@@ -115,7 +70,7 @@ pub(crate) struct AgencyView {
 
 /// Returns the page of an agency.
 pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
-    let agency = &shown.agency;
+    let agency = &shown.year.agency;
     let id = agency.id.to_string();
     let none = AgencyProfile::default();
     let profile = agency.profile.as_ref().unwrap_or(&none);
@@ -131,7 +86,7 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
     let main = html! {
         div.wide.dataset {
             article {
-                p.by { a href=(frame.path("/agencies")) { (frame.text(general::AGENCIES)) } }
+                p.by { a href=(frame.path("/agencies")) { (frame.text(crate::i18n::network::MEMBERS)) } }
                 h1 lang=[lang] { (name) }
                 p.tags {
                     (state(frame, agency.state))
@@ -141,10 +96,15 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup 
                     p.warning role="note" { (frame.text(meaning(agency.state))) }
                 }
                 (description(frame, profile))
-                (newest(frame, &id, shown))
+                p.actions {
+                    a.button href=(frame.url("/search", [("agency", &*id)])) {
+                        (frame.text(msg::SHOW_ALL)) " (" (frame.language.number(agency.datasets)) ")"
+                    }
+                    a.button.second href=(frame.url("/report", [("agency", &*id)])) { (frame.text(msg::MORE_INSIGHT)) }
+                }
+                (super::annual_report::sheet(frame, &shown.year))
                 (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.requests))
                 (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.published))
-                (at_a_glance(frame, &id, &shown.insight))
                 p { a href=(feed) rel="nofollow" { (frame.text(general::FOLLOW_AGENCY)) } }
                 (for_checkers(frame, &id, agency))
             }
@@ -172,93 +132,9 @@ fn description(frame: &Frame, profile: &AgencyProfile) -> Markup {
 /// How much of a catalogue's description is shown, which is usually a paragraph or two.
 const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
-fn newest(frame: &Frame, id: &str, shown: &AgencyView) -> Markup {
-    let all = frame.url("/search", [("agency", id)]);
-    html! {
-        section {
-            h2 { (frame.text(msg::NEWEST)) }
-            @if shown.newest.datasets.is_empty() {
-                p { (frame.text(msg::NO_DATASETS)) }
-            } @else {
-                ul.plain.newest {
-                    @for hit in &shown.newest.datasets {
-                        li {
-                            (frame.dataset_link(hit.id, &hit.title))
-                            " " span.quiet { (updated(frame, &hit.modified)) }
-                        }
-                    }
-                }
-                p {
-                    a.button href=(all) {
-                        (frame.text(msg::SHOW_ALL)) " (" (frame.language.number(shown.agency.datasets)) ")"
-                    }
-                }
-            }
-        }
-    }
-}
-
-fn at_a_glance(frame: &Frame, id: &str, report: &InsightReport) -> Markup {
-    if report.datasets == 0 {
-        return html! {};
-    }
-    let language = frame.language;
-    let agency = [("lang", language.tag()), ("agency", id)];
-    let first = |values: &[ValueCount]| {
-        values.get(..values.len().min(VALUES_SHOWN)).unwrap_or_default().to_vec()
-    };
-    let (licences, formats) = (first(&report.licences.values), first(&report.formats.values));
-    let points = decimal(language, report.points);
-    #[expect(
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "between 0 and 405"
-    )]
-    let rating = Rating::of(report.points.max(0.0).round() as u32).words().text(language);
-    html! {
-        section {
-            h2 { (frame.text(msg::AT_A_GLANCE)) }
-            p {
-                (frame.text(insight::QUALITY)) ": "
-                strong { (points) } " " (frame.text(general::OUT_OF)) " " (report.points_max) " "
-                (frame.text(general::POINTS)) " – " (rating)
-            }
-            p {
-                meter min="0" max=(report.points_max) value=(report.points)
-                    aria-label=(frame.text(insight::QUALITY)) {}
-            }
-            p { a href=(url::with_query("/quality", agency)) { (frame.text(msg::HOW_TO_IMPROVE)) } }
-            div.halves {
-                @if !licences.is_empty() {
-                    div {
-                        h3 { (frame.text(general::LICENCES)) }
-                        (values(frame, general::LICENCE, &licences, report.datasets, |key| {
-                            Some(found(frame, Some(id), "licence", key))
-                        }))
-                    }
-                }
-                @if !formats.is_empty() {
-                    div {
-                        h3 { (frame.text(insight::FORMATS)) }
-                        (values(frame, general::FORMAT, &formats, report.datasets, |key| {
-                            Some(found(frame, Some(id), "format", key))
-                        }))
-                    }
-                }
-            }
-            @if report.without_licence > 0 {
-                p.quiet {
-                    (frame.text(insight::NO_LICENCE)) ": " (language.number(report.without_licence))
-                }
-            }
-            p { a href=(url::with_query("/insight", agency)) { (frame.text(msg::MORE_INSIGHT)) } }
-        }
-    }
-}
-
 /// States when the catalogue was last confirmed, and when the next confirmation is due.
 fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
-    let (language, agency) = (frame.language, &shown.agency);
+    let (language, agency) = (frame.language, &shown.year.agency);
     html! {
         section {
             h2 { (frame.text(msg::FRESHNESS)) }
@@ -298,14 +174,13 @@ fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     }
 }
 
-/// Shows the usage count, and links to the annual report.
+/// Shows the usage count.
 fn used(frame: &Frame, id: &str, used: UsageTotals) -> Markup {
     html! {
-        section {
+        @if used.uses.total() > 0 { section {
             h2 { (frame.text(uses::TITLE)) }
-            @if used.uses.total() > 0 { p { (usage_link(frame, used, ("agency", id))) "." } }
-            p { a href=(frame.path(&format!("/agency/{id}/year"))) { (frame.text(year::LINK)) } }
-        }
+            p { (usage_link(frame, used, ("agency", id))) "." }
+        } }
     }
 }
 
@@ -349,7 +224,7 @@ fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Markup {
     html! {
         section {
             h2 { (frame.text(msg::ITS_NODE)) }
-            @if shown.agency.own {
+            @if shown.year.agency.own {
                 p { (frame.text(msg::NODE_OWN)) }
             } @else if shown.nodes.is_empty() {
                 p { (frame.text(msg::NODE_UNKNOWN)) }

@@ -91,20 +91,20 @@ pub(crate) fn picture(year: &AnnualReport, language: Language) -> Option<Markup>
 /// The most notes in a list for which two-line titles still fit on one printed page.
 const ROOMY_NOTES_MAX: usize = 2;
 
-/// Returns the page.
-pub(crate) fn page(frame: &Frame, year: &AnnualReport) -> Markup {
+/// Returns the sheet, which is all that is printed of the agency's page.
+pub(crate) fn sheet(frame: &Frame, year: &AnnualReport) -> Markup {
     let id = year.agency.id.to_string();
     let notes = year.known.len().max(year.asked.len());
     let picture = picture(year, frame.language);
-    let main = html! {
-        (tools(frame, year, &id, picture.is_some()))
+    let tools = tools(frame, year, &id, picture.is_some());
+    html! {
         // A report with less content gets more spacing.
         article.year.roomy[notes <= ROOMY_NOTES_MAX].few[notes == 0 && year.has_few()] {
             (head(frame, year))
             @if year.insight.datasets > 0 {
                 (figures(frame, year))
                 @if let Some((picture, (title, _))) = picture.zip(columns(year, frame.language)) {
-                    section { h2 { (frame.text(title)) } (picture) }
+                    section { h3 { (frame.text(title)) } (picture) }
                 }
                 div.pair-of-year { (themes(frame, &year.insight)) (datasets(frame, year)) }
             }
@@ -115,9 +115,8 @@ pub(crate) fn page(frame: &Frame, year: &AnnualReport) -> Markup {
                 @if year.is_used() { (frame.text(msg::COUNTED)) }
             }
         }
-    };
-    let title = format!("{} – {}", frame.text(msg::TITLE), name(frame, year).0);
-    frame.around(&title, &html! {}, &main)
+        (tools)
+    }
 }
 
 fn name<'a>(frame: &Frame, year: &'a AnnualReport) -> (&'a str, Option<&'a str>) {
@@ -125,13 +124,12 @@ fn name<'a>(frame: &Frame, year: &'a AnnualReport) -> (&'a str, Option<&'a str>)
     frame.language.choose_text(names).unwrap_or((&year.agency.name, None))
 }
 
-/// Shows the print button and the downloads above the report. They are not printed.
+/// Shows the print button and the downloads below the report. They are not printed.
 fn tools(frame: &Frame, year: &AnnualReport, id: &str, has_picture: bool) -> Markup {
     let pairs = [("lang", frame.language.tag()), ("agency", id)];
     let numbers = if year.is_used() { "uses-by-month.csv" } else { "years.csv" };
     html! {
-        div.wide.tools-of-year {
-            p { a href=(frame.path(&format!("/agency/{id}"))) { (name(frame, year).0) } }
+        div.tools-of-year {
             p { (frame.text(msg::HINT)) }
             p {
                 button.button type="button" hidden data-print { (frame.text(msg::PRINT)) } " "
@@ -163,7 +161,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         header {
             p.quiet { (frame.text(general::OPEN_DATA)) ", " (first) " – " (last) }
-            h1 { (frame.text(msg::TITLE)) }
+            h2 { (frame.text(msg::TITLE)) }
             p.lead {
                 span lang=[lang] { (name) } " "
                 @if datasets == 0 { (frame.text(msg::NO_DATASETS)) } @else {
@@ -204,7 +202,7 @@ fn themes(frame: &Frame, report: &InsightReport) -> Markup {
     html! {
         @if most > 0 {
             section {
-                h2 { (frame.text(msg::ABOUT)) }
+                h3 { (frame.text(msg::ABOUT)) }
                 ul {
                     @for one in report.themes.values.iter().take(DATASETS_SHOWN) {
                         li.theme {
@@ -235,7 +233,7 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         @if year.is_used() {
             section {
-                h2 { (frame.text(msg::MOST_USED)) }
+                h3 { (frame.text(msg::MOST_USED)) }
                 ul {
                     @for one in &year.uses.datasets {
                         (row(one.dataset.to_string(), &one.title, html! { (frame.language.number(one.uses.total())) }, &[]))
@@ -244,7 +242,7 @@ fn datasets(frame: &Frame, year: &AnnualReport) -> Markup {
             }
         } @else {
             section {
-                h2 { (frame.text(msg::NEWEST)) }
+                h3 { (frame.text(msg::NEWEST)) }
                 ul {
                     @for one in &year.newest.datasets {
                         @let about = if year.has_few() { &*one.description } else { &[] };
@@ -279,7 +277,7 @@ fn known(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         @if !year.known.is_empty() {
             section {
-                h2 { (frame.text(msg::KNOWN)) }
+                h3 { (frame.text(msg::KNOWN)) }
                 ul { @for one in &year.known { (note(frame, one, &beside(one))) } }
             }
         }
@@ -294,7 +292,7 @@ fn asked(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         @if !year.asked.is_empty() {
             section {
-                h2 { (frame.text(msg::ASKED)) }
+                h3 { (frame.text(msg::ASKED)) }
                 ul { @for (is_waiting, one) in &year.asked { (note(frame, one, &beside(*is_waiting, one))) } }
             }
         }
@@ -335,7 +333,7 @@ const fn step(recommendation: Recommendation) -> Step {
 fn next(frame: &Frame, year: &AnnualReport) -> Markup {
     html! {
         section.next {
-            h2 { (frame.text(msg::NEXT)) }
+            h3 { (frame.text(msg::NEXT)) }
             ol {
                 @for (label, why, of) in year.recommendations().into_iter().map(step) {
                     li {

@@ -8,11 +8,11 @@ use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
 use maud::{Markup, html};
 
 use super::specification::{and_more, coverage};
-use super::statistics::{View, figure, month, tabs};
+use super::statistics::{figure, month};
 use super::table::{cut, number, pages};
 use crate::components::chart::{self, Chart, Series};
 use crate::components::layout::Frame;
-use crate::components::map::{self, MapData, MapState};
+use crate::components::map::{self, MapData};
 use crate::components::ranking::{Bar, Ranking};
 use crate::i18n::{general, network as msg};
 use crate::page::{PageRequest, PageResult, PathId};
@@ -23,26 +23,22 @@ const MISSING_MAX: usize = 400;
 /// The most months in the chart.
 const MONTHS_MAX: usize = 24;
 
-pub(crate) async fn list(app: App, request: PageRequest) -> PageResult {
-    let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
-    let shown = request.show(app, move |index, frame| {
-        let all = index.campaigns()?;
-        let main = html! {
-            div.wide {
-                h1 { (frame.text(msg::CAMPAIGNS)) }
-                p.lede { (frame.text(msg::CAMPAIGNS_TEXT)) }
-                (tabs(frame, View::Campaigns, None))
-                @if all.is_empty() { p { (frame.text(msg::NO_CAMPAIGNS)) } }
-                ul.specifications { @for campaign in all.iter().skip(after).take(LISTED) {
-                    li { h2 { (link(frame, campaign)) } (facts(frame, campaign)) }
-                } }
-                (paging(frame, "/campaigns", after, all.len()))
-                p { a href=(frame.path("/share/campaigns")) { (frame.text(msg::ANNOUNCE)) } }
-            }
-        };
-        Ok(frame.around(frame.text(msg::CAMPAIGNS), &html! {}, &main))
-    });
-    Ok(shown.await)
+/// Lists the campaigns, if there are any, without the first `after`.
+pub(crate) fn list(frame: &Frame, all: &[CampaignSummary], after: usize) -> Markup {
+    let address = |after: usize| {
+        frame.url("/specifications", [("campaigns", &*after.to_string())]) + "#campaigns"
+    };
+    let shown = after.min(all.len())..after.saturating_add(LISTED).min(all.len());
+    html! {
+        @if !all.is_empty() { section #campaigns {
+            h2 { (frame.text(msg::CAMPAIGNS)) }
+            p { (frame.text(msg::CAMPAIGNS_TEXT)) }
+            ul.specifications { @for campaign in all.iter().skip(after).take(LISTED) {
+                li { h3 { (link(frame, campaign)) } (facts(frame, campaign)) }
+            } }
+            @if all.len() > LISTED { (pages(frame, shown, all.len(), LISTED, address)) }
+        } }
+    }
 }
 
 fn paging(frame: &Frame, path: &str, after: usize, total: usize) -> Markup {
@@ -87,7 +83,7 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
         .collect();
     let main = html! {
         div.wide {
-            p.by { a href=(frame.path("/campaigns")) { (frame.text(msg::CAMPAIGNS)) } }
+            p.by { a href=(frame.path("/specifications#campaigns")) { (frame.text(msg::CAMPAIGNS)) } }
             h1 { (campaign.title) }
             (facts(frame, campaign))
             @for line in campaign.description.lines().filter(|line| !line.trim().is_empty()) { p { (line) } }

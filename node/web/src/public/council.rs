@@ -13,6 +13,7 @@ use maud::{Markup, PreEscaped, html};
 use qrcode::QrCode;
 use qrcode::render::svg;
 
+use super::statistics::{View, tabs};
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
@@ -33,6 +34,7 @@ pub(crate) fn page(
     let main = html! {
         div.wide {
             h1 { (title) }
+            (tabs(frame, View::Council, None))
             (state(frame, report))
             @if let Some(charter) = &report.charter {
                 section { h2 { (frame.text(msg::CHARTER)) } (self::charter(frame, charter)) }

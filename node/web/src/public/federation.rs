@@ -3,18 +3,18 @@
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::ops::problems::hubs;
-use dela_core::query::AgencyRequest;
-use dela_http::request::lists::{AGENCY_SORTS, AGENCY_STATES};
+use dela_http::request::lists::AGENCY_STATES;
 use dela_http::url;
 use dela_protocol::api::{
-    AgencyList, AgencySort, AgencyState, AgencyStates, AgencySummary, Event, EventKind, EventList,
-    FederationReport, InsightReport, NetworkRoles,
+    AgencyState, AgencyStates, AgencySummary, Event, EventKind, EventList, FederationReport,
+    InsightReport, NetworkRoles,
 };
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::agency;
 use super::agency::when;
+use super::statistics::{View, tabs};
 use super::statistics::{figure, records_over_time};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
@@ -23,9 +23,7 @@ use crate::i18n::{council, federation as msg, general, insight};
 /// The content of the page.
 pub(crate) struct FederationView {
     pub(crate) report: FederationReport,
-    /// The requested filter, order and page of the member list.
-    pub(crate) request: AgencyRequest,
-    pub(crate) list: AgencyList,
+
     /// The agencies that have signed conflicting catalogues, now or earlier.
     pub(crate) forked: Vec<AgencySummary>,
     pub(crate) insight: InsightReport,
@@ -35,7 +33,7 @@ pub(crate) struct FederationView {
 
 /// Returns the page of the federation.
 pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
-    let title = frame.text(general::FEDERATION);
+    let title = frame.text(crate::i18n::network::STATUS);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
@@ -43,15 +41,15 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Mar
     let main = html! {
         div.wide {
             h1 { (title) }
+            (tabs(frame, View::Status, None))
             p.lede { (frame.text(msg::LEDE)) }
             (key_figures(frame, &shown.report))
-            p { a href=(frame.path("/federation/council")) { (frame.text(council::TITLE)) } }
             (roles(frame, &shown.roles))
             (forks(frame, &shown.forked))
             div.aside {
                 section #members {
                     h2 { (frame.text(msg::MEMBERS)) }
-                    (members(frame, shown, now))
+                    (states(frame, &shown.report.states))
                 }
                 section {
                     h2 { (frame.text(msg::ACTIVITY)) }
@@ -140,55 +138,16 @@ fn counts(states: &AgencyStates) -> [u64; AGENCY_STATES.len()] {
     [states.complete, states.catching_up, states.stale, states.withheld, states.conflicting]
 }
 
-/// Returns the URL of the member list with a filter, an order and a cursor.
-fn address(frame: &Frame, state: Option<&str>, sort: &str, after: Option<&str>) -> String {
-    let pairs = [("lang", frame.language.tag())].into_iter();
-    let pairs = pairs.chain(state.map(|state| ("state", state)));
-    let pairs = pairs.chain(Some(("sort", sort)).filter(|(_, sort)| *sort != "name"));
-    let address = url::with_query("/federation", pairs.chain(after.map(|id| ("after", id))));
-    format!("{address}#members")
-}
-
-fn members(frame: &Frame, shown: &FederationView, now: Timestamp) -> Markup {
-    let request = &shown.request;
-    let sort = sort_key(request.sort);
-    let state = match request.state[..] {
-        [only] => AGENCY_STATES.iter().find(|(_, state)| *state == only).map(|(key, _)| *key),
-        _ => None,
-    };
-    let counts = counts(&shown.report.states);
+/// Links to the members in each state that occurs, and explains it.
+fn states(frame: &Frame, states: &AgencyStates) -> Markup {
+    let found = AGENCY_STATES.into_iter().zip(counts(states)).filter(|(_, count)| *count > 0);
     html! {
-        nav.options aria-label=(frame.text(general::SHOW)) {
-            a href=(address(frame, None, sort, None))
-                aria-current=[request.state.is_empty().then_some("true")] {
-                (frame.text(msg::ALL)) " " (frame.language.number(shown.report.agencies))
-            }
-            @for ((key, of), count) in AGENCY_STATES.into_iter().zip(counts) {
-                @if count > 0 || state == Some(key) {
-                    a href=(address(frame, Some(key), sort, None))
-                        aria-current=[(state == Some(key)).then_some("true")] {
-                        (agency::state(frame, of)) " " (frame.language.number(count))
-                    }
-                }
-            }
-        }
-        @if shown.list.agencies.is_empty() {
-            p { (frame.text(msg::NO_MEMBERS)) }
-        } @else {
-            (member_table(frame, shown, state, now))
-        }
-        (paging(frame, request.after.is_none(), shown.list.next.as_deref(), |after| {
-            address(frame, state, sort, after)
-        }))
-        details {
-            summary { (frame.text(msg::WHAT_STATES_MEAN)) }
-            dl {
-                @for (_, of) in AGENCY_STATES {
-                    dt { (agency::state(frame, of)) }
-                    dd { (frame.text(meaning(of))) }
-                }
-            }
-        }
+        dl.terms { @for ((key, state), count) in found {
+            dt { a href=(frame.url("/agencies", [("state", key)])) {
+                (agency::state(frame, state)) ": " (frame.language.number(count))
+            } }
+            dd { (frame.text(meaning(state))) }
+        } }
     }
 }
 
@@ -200,63 +159,6 @@ pub(crate) const fn meaning(state: AgencyState) -> Words {
         AgencyState::Stale => msg::STALE_LONG,
         AgencyState::Withheld => msg::WITHHELD_LONG,
         AgencyState::Conflicting => msg::CONFLICTING_LONG,
-    }
-}
-
-fn member_table(
-    frame: &Frame,
-    shown: &FederationView,
-    state: Option<&str>,
-    now: Timestamp,
-) -> Markup {
-    let columns = [
-        (AgencySort::Name, general::AGENCY, "ascending", ""),
-        (AgencySort::State, general::STATE, "other", ""),
-        (AgencySort::Datasets, general::DATASETS, "descending", "number"),
-        (AgencySort::Confirmed, general::CONFIRMED, "descending", "later"),
-    ];
-    html! {
-        div.scroll {
-            table {
-                thead {
-                    tr {
-                        @for (sort, name, order, class) in columns {
-                            @let is_current = sort == shown.request.sort;
-                            th scope="col" class=[Some(class).filter(|class| !class.is_empty())]
-                                aria-sort=[is_current.then_some(order)] {
-                                a href=(address(frame, state, sort_key(sort), None))
-                                    title=(frame.text(general::SORT_LABEL)) { (frame.text(name)) }
-                                @if is_current { span aria-hidden="true" { " ▾" } }
-                            }
-                        }
-                    }
-                }
-                tbody { @for agency in &shown.list.agencies { (member(frame, agency, now)) } }
-            }
-        }
-    }
-}
-
-fn sort_key(sort: AgencySort) -> &'static str {
-    AGENCY_SORTS.iter().find(|(_, known)| *known == sort).map_or("name", |(key, _)| key)
-}
-
-fn member(frame: &Frame, agency: &AgencySummary, now: Timestamp) -> Markup {
-    html! {
-        tr {
-            th scope="row" {
-                a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
-                @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
-            }
-            td { (agency::state(frame, agency.state)) }
-            td.number { (frame.language.number(agency.datasets)) }
-            td.later {
-                @match agency.confirmed_at {
-                    Some(at) => (when(frame.language, at, now)),
-                    None => span.quiet { (frame.text(msg::NEVER)) },
-                }
-            }
-        }
     }
 }
 

@@ -4,11 +4,11 @@ use core::time::Duration;
 
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_catalogue::calendar::Day;
 use dela_catalogue::rdf::Format;
 use dela_core::ops::freshness::Freshness;
-use dela_core::query::{DatasetName, Index, NotesRequest, SearchRequest};
+use dela_core::query::{DatasetName, Index, NotesRequest};
 use dela_core::reports::annual::AnnualReport;
 use dela_core::reports::replicas::Coverage;
 use dela_core::site::OwnPage;
@@ -17,17 +17,16 @@ use dela_http::app::App;
 use dela_http::error::{ApiError, Kind};
 use dela_http::middleware::usage::{UsageRecorder, Use};
 use dela_http::rdf;
-use dela_http::request::lists::{INSIGHT_SORTS, NotesQuery, agency_request, search_request};
+use dela_http::request::lists::{NotesQuery, search_request};
 use dela_http::request::table::TableRequest;
 use dela_http::request::{Segment, blocking};
 use dela_http::response::conditional::ConditionalRequest;
 use dela_http::tables::Compared;
 use dela_os::clock::now;
 use dela_protocol::agency::profile_iri;
-use dela_protocol::api::{DatasetKind, Sort};
-use dela_protocol::id::AgencyId;
+use dela_protocol::api::DatasetKind;
 use dela_protocol::note::NoteKind;
-use dela_search::{Filters, Term, kind_name};
+use dela_search::Term;
 
 use super::specification::related;
 use super::{
@@ -42,12 +41,6 @@ use crate::page::{PageRequest, PageResult, PathId, Rejection};
 /// The parameters of a search, apart from its filters.
 const SEARCH_PARAMETERS: [&str; 4] = ["q", "sort", "limit", "after"];
 
-/// The page sizes of the agency list, the member list and the comparison. An agency takes about 400
-/// bytes, and a page must stay below 100 kB.
-const AGENCIES_SHOWN: usize = 100;
-const MEMBERS_SHOWN: usize = 50;
-const COMPARED_SHOWN: usize = 100;
-
 /// How many of the most used datasets are listed.
 const MOST_USED_SHOWN: usize = 25;
 
@@ -59,9 +52,6 @@ const FORKS_SHOWN: usize = 20;
 
 /// How many notes are shown with a dataset or an agency.
 const NOTES_SHOWN: usize = 5;
-
-/// How many datasets of an agency are shown on its page.
-const NEWEST_SHOWN: usize = 5;
 
 /// How long a dataset's page waits for the first check of its files' holders. Connected holders
 /// respond within this, and a visitor hardly notices it.
@@ -255,38 +245,18 @@ pub(crate) async fn council(app: App, request: PageRequest) -> Response {
         .await
 }
 
-/// Lists the agencies.
-pub(crate) async fn agency_list(app: App, request: PageRequest) -> Response {
-    let parsed = request.parse(|parameters| agency_request(parameters, AGENCIES_SHOWN));
-    request
-        .show_parsed(app, parsed, move |index, frame, list_request| {
-            Ok(agency::list(frame, &index.agencies(&list_request)?, list_request.after.is_none()))
-        })
-        .await
-}
-
 /// Shows one agency.
 pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Response {
     request
         .show_parsed(app, id, move |index, frame, Segment(id)| {
             let id = index.agency_named(&id)?;
-            let agency = index.agency(&id)?;
-            let newest = SearchRequest {
-                filters: Filters::default()
-                    .with(Term::Agency, [id.to_string()])
-                    .with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
-                sort: Sort::Modified,
-                limit: NEWEST_SHOWN,
-                ..SearchRequest::default()
-            };
+
             let nodes = index.nodes().nodes.into_iter();
             let (open_kinds, experience) = ([NoteKind::Request, NoteKind::Question], notes::KNOWN);
             let requests = NotesRequest::newest(&open_kinds, NOTES_SHOWN).about([profile_iri(&id)]);
             let published = NotesRequest::newest(&experience, NOTES_SHOWN).signed_by(&id);
             let shown = agency::AgencyView {
-                agency,
-                insight: index.insight(Some(&id), frame.language)?,
-                newest: index.search(&newest)?,
+                year: AnnualReport::new(index, &id, frame.language)?,
                 recent_changes: index.lately().get(&Some(id)).copied().unwrap_or_default(),
                 counted_since: index.counted_since(Some(&id)),
                 nodes: nodes.filter(|node| node.agency == Some(id)).collect(),
@@ -294,7 +264,7 @@ pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Respon
                 published: index.notes(&published)?,
                 used: index.used(&id, None, Day::of(now()))?,
             };
-            let about = shown.agency.profile.as_ref().map(|profile| &*profile.description);
+            let about = shown.year.agency.profile.as_ref().map(|profile| &*profile.description);
             let description = frame.language.choose_text(about.unwrap_or_default());
             let path = format!("/agency/{id}");
             let frame = frame.with_preview(description.map_or("", |(text, _)| text), &path);
@@ -303,14 +273,15 @@ pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Respon
         .await
 }
 
-/// Shows an agency's annual report.
-pub(crate) async fn annual_report(app: App, id: PathId, request: PageRequest) -> Response {
-    request
-        .show_parsed(app, id, |index, frame, Segment(id)| {
-            let id = index.agency_named(&id)?;
-            Ok(annual_report::page(frame, &AnnualReport::new(index, &id, frame.language)?))
-        })
-        .await
+/// Redirects a released URL to the page that has its content now.
+pub(crate) fn moved(path: &str, request: &PageRequest) -> Response {
+    let separator = if request.query.is_empty() { "" } else { "?" };
+    Redirect::permanent(&format!("{path}{separator}{}", request.query)).into_response()
+}
+
+/// Redirects to the agency's page, which has its annual report.
+pub(crate) async fn annual_report(Segment(id): Segment, request: PageRequest) -> Response {
+    moved(&format!("/agency/{}", dela_http::url::segment(&id)), &request)
 }
 
 /// Serves the chart of the annual report as SVG.
@@ -332,15 +303,18 @@ pub(crate) async fn annual_report_chart(
 
 /// Shows the status of the federation.
 pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
-    let parsed = request.parse(|parameters| agency_request(parameters, MEMBERS_SHOWN));
+    // Released URLs filter and sort the members here.
+    if form_urlencoded::parse(request.query.as_bytes())
+        .any(|(name, _)| ["state", "sort", "after"].contains(&&*name))
+    {
+        return moved("/agencies", &request);
+    }
     request
-        .show_parsed(app, parsed, move |index, frame, list_request| {
+        .show(app, move |index, frame| {
             let report = index.federation()?;
             // Forks are rare, so the query is usually skipped.
             let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
             let shown = federation::FederationView {
-                list: index.agencies(&list_request)?,
-                request: list_request,
                 roles: index.roles(),
                 forked,
                 insight: index.insight(None, frame.language)?,
@@ -392,22 +366,6 @@ pub(crate) async fn failed_searches(app: App, request: PageRequest) -> Response 
             Ok(statistics::failed_searches(frame, &index.sought(today)?))
         })
         .await
-}
-
-/// Compares the statistics of all agencies.
-pub(crate) async fn agency_comparison(app: App, request: PageRequest) -> PageResult {
-    let parsed = request.parse(|parameters| {
-        let sort = parameters.word("sort", &INSIGHT_SORTS)?.unwrap_or_default();
-        let after: Option<AgencyId> =
-            parameters.parsed("after", "the `next` value from the previous page")?;
-        Ok((sort, after))
-    });
-    let (sort, after) = parsed?;
-    let shown = request.show(app, move |index, frame| {
-        let list = index.insight_of_agencies(sort, COMPARED_SHOWN, after.as_ref())?;
-        Ok(statistics::agency_comparison(frame, &list, sort, after.is_none()))
-    });
-    Ok(shown.await)
 }
 
 /// Shows the metadata quality of one agency, or of all.

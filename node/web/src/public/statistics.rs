@@ -12,51 +12,59 @@ use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{general, insight as msg, network, uses as used};
 
 mod breakdown;
-mod comparison;
 mod over_time;
 mod usage;
 mod years;
 
 use breakdown::high_value;
 pub(crate) use breakdown::{found, values};
-pub(crate) use comparison::agency_comparison;
 use over_time::over_time;
 pub(crate) use over_time::records_over_time;
 pub(crate) use usage::{failed_searches, month, usage_link, uses};
 use years::years;
 
-/// One of the statistics pages.
+/// One of the pages about the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum View {
     Overview,
-    Comparison,
+    Members,
     Quality,
     Uses,
     FailedSearches,
     Report,
-    Campaigns,
+    Council,
+    Status,
 }
 
-/// Returns the tabs of the statistics pages, which keep the chosen agency.
+/// Returns the tabs of the network's pages. The parts of the report keep the chosen agency.
 pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
-    let views = [
-        (View::Overview, "/insight", general::OVERVIEW),
-        (View::Comparison, "/insight/agencies", general::AGENCIES),
+    let pages = [
+        (View::Report, "/report", network::REPORT_SHORT),
+        (View::Members, "/agencies", network::MEMBERS),
+        (View::Council, "/federation/council", network::COUNCIL),
+        (View::Status, "/federation", network::STATUS),
+    ];
+    let parts = [
+        (View::Report, "/report", general::OVERVIEW),
+        (View::Overview, "/insight", msg::TITLE),
         (View::Quality, "/quality", msg::QUALITY),
         (View::Uses, "/insight/uses", used::TITLE),
         (View::FailedSearches, "/insight/sought", used::FAILED_SEARCHES),
-        (View::Report, "/report", network::REPORT),
-        (View::Campaigns, "/campaigns", network::CAMPAIGNS),
     ];
+    let page = if parts.iter().any(|(part, ..)| *part == view) { View::Report } else { view };
     html! {
-        nav.tabs aria-label=(frame.text(msg::VIEWS)) {
-            // Some pages always cover all agencies.
-            @for (of, path, name) in views {
-                @let agency = agency.filter(|_| !matches!(of, View::Comparison | View::FailedSearches | View::Campaigns));
+        nav.tabs aria-label=(frame.text(general::NETWORK)) {
+            @for (of, path, name) in pages {
+                a href=(frame.path(path)) aria-current=[(of == page).then_some("true")] { (frame.text(name)) }
+            }
+        }
+        @if page == View::Report { nav.options aria-label=(frame.text(msg::VIEWS)) {
+            @for (of, path, name) in parts {
+                @let agency = agency.filter(|_| of != View::FailedSearches);
                 a href=(frame.url(path, agency.map(|id| ("agency", id))))
                     aria-current=[(of == view).then_some("page")] { (frame.text(name)) }
             }
-        }
+        } }
     }
 }
 

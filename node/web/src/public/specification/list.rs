@@ -18,7 +18,7 @@ use crate::i18n::specification as msg;
 use crate::public::table::{cut, pages};
 
 /// The number of specifications on a page of the list.
-const LISTED: usize = 60;
+const LISTED: usize = 50;
 
 /// The number of specifications on the start page, and among search results.
 const FEATURED: usize = 6;
@@ -54,7 +54,7 @@ fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) 
             (author(frame, specification))
         }
         @if datasets != Some(0) {
-            p.shortcuts { (link(Tab::Rows)) (link(Tab::Comparison)) (link(Tab::Coverage)) }
+            p.shortcuts { (link(Tab::Comparison)) (link(Tab::Rows)) (link(Tab::Coverage)) }
         }
     }
 }
@@ -63,8 +63,13 @@ fn title(frame: &Frame, specification: &Specification) -> Markup {
     html! { a href=(frame.path(&Tab::Rows.path(specification))) { (cut(&specification.title)) } }
 }
 
-/// Returns the page that lists the specifications, without the first `after`.
-pub(crate) fn page(frame: &Frame, index: &Index, after: usize) -> Result<Markup, IndexError> {
+/// Returns the page that lists the specifications and the campaigns, each from a position.
+pub(crate) fn page(
+    frame: &Frame,
+    index: &Index,
+    after: usize,
+    campaigns_after: usize,
+) -> Result<Markup, IndexError> {
     let all = index.specifications()?;
     let mut claims: BTreeMap<String, usize> = BTreeMap::new();
     for iri in all.iter().flat_map(|one| &one.iris) {
@@ -96,6 +101,7 @@ pub(crate) fn page(frame: &Frame, index: &Index, after: usize) -> Result<Markup,
                 }
             }
             @if all.len() > LISTED { (pages(frame, after..after + shown.len(), all.len(), LISTED, link)) }
+            (crate::public::campaigns::list(frame, &index.campaigns()?, campaigns_after))
         }
     };
     let frame = frame.with_preview(frame.text(msg::INTRODUCTION), "/specifications");

@@ -1,0 +1,146 @@
+//! The list of members, with the figures and the state of each one's catalogue.
+
+use std::collections::BTreeMap;
+
+use dela_catalogue::language::Words;
+use dela_core::query::{AgencyRequest, Index, IndexError};
+use dela_http::App;
+use dela_http::request::lists::{INSIGHT_SORTS, agency_request};
+use dela_os::clock::now;
+use dela_protocol::api::{AgencyInsight, AgencyState, AgencySummary, InsightSort};
+use maud::{Markup, html};
+
+use super::agency::{state, when};
+use super::federation::{meaning, paging};
+use super::statistics::{View, percent, tabs};
+use crate::components::headings::Heading::{Number, Plain};
+use crate::components::headings::headings;
+use crate::components::layout::Frame;
+use crate::i18n::language::Localised as _;
+use crate::i18n::{federation, general, insight as msg, network};
+use crate::page::{PageRequest, PageResult};
+use crate::public::quality::decimal;
+
+/// A member takes about 500 bytes, and a page must stay below 100 kB.
+const LISTED: usize = 100;
+
+const SORTS: [(&str, Words); 5] = [
+    ("name", msg::BY_NAME),
+    ("datasets", msg::BY_DATASETS),
+    ("points", msg::BY_POINTS),
+    ("high_value", msg::BY_HIGH_VALUE),
+    ("changes", msg::BY_CHANGES),
+];
+
+pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
+    let (sort, states) = request.parse(|query| Ok((query.one("sort")?, query.many("state"))))?;
+    let sort = sort.unwrap_or_else(|| "name".to_owned());
+    let by_figure = INSIGHT_SORTS
+        .iter()
+        .find(|(key, _)| *key == sort && states.is_empty())
+        .map(|(_, order)| *order);
+    let wanted = request.parse(|query| {
+        if by_figure.is_some() {
+            query.one("sort")?;
+        }
+        agency_request(query, LISTED)
+    })?;
+    let shown = request.show(app, move |index, frame| {
+        let (agencies, next) = select(index, &wanted, by_figure)?;
+        let address = |after: Option<&str>| {
+            let states = states.iter().map(|state| ("state", state.as_str()));
+            frame.url("/agencies", states.chain([("sort", &*sort)]).chain(after.map(|id| ("after", id))))
+        };
+        let main = html! {
+            div.wide {
+                h1 { (frame.text(network::MEMBERS)) }
+                (tabs(frame, View::Members, None))
+                @for chosen in &wanted.state { p { (state(frame, *chosen)) ". " (frame.text(meaning(*chosen))) } }
+                (sorts(frame, &sort))
+                @if agencies.is_empty() { p { (frame.text(federation::NO_MEMBERS)) } }
+                @else { (table(frame, index, &agencies)?) }
+                (paging(frame, wanted.after.is_none(), next.as_deref(), address))
+                p.quiet { (frame.text(msg::COMPARISON_NOTE)) }
+                p { a.download href=(frame.path("/insight/agencies.csv")) { (frame.text(msg::DOWNLOAD_CSV)) } }
+            }
+        };
+        Ok(frame.around(frame.text(network::MEMBERS), &html! {}, &main))
+    });
+    Ok(shown.await)
+}
+
+/// Returns one page of members, and the cursor of the next.
+fn select(
+    index: &Index,
+    wanted: &AgencyRequest,
+    by_figure: Option<InsightSort>,
+) -> Result<(Vec<AgencySummary>, Option<String>), IndexError> {
+    let Some(order) = by_figure.filter(|order| *order != InsightSort::Name) else {
+        return index.agencies(wanted).map(|list| (list.agencies, list.next));
+    };
+    let list = index.insight_of_agencies(order, LISTED, wanted.after.as_ref())?;
+    let agencies = list.agencies.iter().map(|one| index.agency(&one.id));
+    Ok((agencies.collect::<Result<_, _>>()?, list.next))
+}
+
+fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Markup, IndexError> {
+    let all = index.insight_of_agencies(InsightSort::Datasets, usize::MAX, None)?.agencies;
+    let figures: BTreeMap<_, _> = all.iter().map(|one| (one.id, one)).collect();
+    let columns = [
+        general::DATASETS,
+        msg::OPEN_LICENCE,
+        msg::MACHINE_READABLE,
+        general::HIGH_VALUE_DATASETS,
+        msg::POINTS,
+        msg::LATELY,
+    ];
+    Ok(html! {
+        div.scroll #members tabindex="0" role="region" aria-label=(frame.text(network::MEMBERS)) {
+            table {
+                (headings(frame, [Plain(general::AGENCY)].into_iter().chain(columns.map(Number))))
+                tbody { @for agency in agencies { tr {
+                    th scope="row" { (name(frame, agency, index.has_left(&agency.id))) }
+                    @if let Some(figures) = figures.get(&agency.id) { (cells(frame, figures)) }
+                } } }
+            }
+        }
+    })
+}
+
+fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Markup {
+    html! {
+        a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
+        @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
+        @if has_left { " " span.tag { (frame.text(network::FORMER)) } }
+        @else if agency.state != AgencyState::Complete { div {
+            (state(frame, agency.state))
+            @if let Some(at) = agency.confirmed_at {
+                ". " (frame.text(general::CONFIRMED)) " " (when(frame.language, at, now()))
+            }
+        } }
+    }
+}
+
+fn cells(frame: &Frame, one: &AgencyInsight) -> Markup {
+    let language = frame.language;
+    html! {
+        td.number { (language.number(one.datasets)) }
+        td.number { (percent(language, one.open_licence, one.datasets)) }
+        td.number { (percent(language, one.machine_readable, one.datasets)) }
+        td.number { (language.number(one.high_value)) }
+        td.number { @if one.datasets > 0 { (decimal(language, one.points)) } @else { "–" } }
+        td.number { (language.number(one.created + one.changed + one.withdrawn)) }
+    }
+}
+
+fn sorts(frame: &Frame, current: &str) -> Markup {
+    html! {
+        nav.options aria-label=(frame.text(general::SORT_LABEL)) {
+            span { (frame.text(general::SORT_LABEL)) ":" }
+            @for (key, name) in SORTS {
+                a href=(frame.url("/agencies", [("sort", key)]))
+                    aria-current=[(key == current).then_some("true")] { (frame.text(name)) }
+            }
+        }
+    }
+}
