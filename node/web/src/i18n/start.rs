@@ -71,3 +71,7 @@ pub(crate) const ACCESSIBILITY_LONG: Words = words(
     "Hur tillgänglig webbplatsen är, och vilka brister vi känner till.",
     "How accessible this site is, and the problems we know about.",
 );
+pub(crate) const ABOUT_FIGURE: Words =
+    words("Om urvalet och siffrorna", "About the selection and the figures");
+pub(crate) const WARNING: Words = words("varning", "warning");
+pub(crate) const WARNINGS: Words = words("varningar", "warnings");

@@ -113,7 +113,10 @@ impl Previews {
             let (figure, rows) = candidate.preview(frame, index, tables)?;
             agencies.extend(figure.as_ref().or(rows.as_ref()).map(|_| candidate.dataset.agency));
             match figure {
-                Some(figure) => cards.push(candidate.card(frame, Some(&figure), today)),
+                Some(figure) => {
+                    let figure = html! { (figure) (folded_notes(frame, &BTreeSet::new())) };
+                    cards.push(candidate.card(frame, Some(&figure), today));
+                }
                 None => plain.push((candidate, rows)),
             }
         }
@@ -121,6 +124,22 @@ impl Previews {
         let rest = plain.iter().take(PREVIEWS_MAX - cards.len());
         cards.extend(rest.map(|(candidate, rows)| candidate.card(frame, rows.as_ref(), today)));
         Ok(Self { total: found.total, cards })
+    }
+}
+
+/// Folds a card's warnings, and says how many there are. The style sheet shows the figure's own
+/// notes while this is open.
+fn folded_notes(frame: &Frame, warnings: &BTreeSet<String>) -> Markup {
+    html! {
+        details.card-notes {
+            summary {
+                (frame.text(msg::ABOUT_FIGURE))
+                @if !warnings.is_empty() {
+                    " " span.bad { "⚠ " (frame.counted(warnings.len() as u64, [msg::WARNING, msg::WARNINGS])) }
+                }
+            }
+            @for warning in warnings { p.quiet.rests { (warning) } }
+        }
     }
 }
 
@@ -157,7 +176,7 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
         h3 { a href=(page) { (title) } }
         p.by { (publishers) }
         (picture.figures.first()?.show(frame, None))
-        @for note in notes { p.quiet.rests { "⚠ " (note) } }
+        (folded_notes(frame, &notes))
         p.onward { a href=(page) { (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (title) } " (" (rows(frame, listing.total as u64)) ")" } }
     };
     Some(card).filter(fits)
