@@ -121,7 +121,7 @@ fn range_ignored() -> Warning {
 
 fn outdated_reader() -> Warning {
     let message = Sentence {
-        swedish: "Den här noden är för gammal för att läsa alla celler som utgivaren. Se \
+        swedish: "Den här webbplatsen är för gammal för att läsa alla celler som utgivaren. Se \
                   tabellen hos utgivaren."
             .to_owned(),
         english: "This node is too old to read all cells as the publisher does. See the table on \

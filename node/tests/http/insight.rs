@@ -211,7 +211,7 @@ async fn the_page_of_an_agency_shows_its_freshness_and_folds_technical_details()
     let node = node();
     let own = get(&node, &format!("/agency/{}?lang=sv", node.own)).await.text();
     assert!(own.contains("<h1>Sjöviks kommun</h1>"), "{own}");
-    assert!(own.contains("Den här webbplatsen körs på organisationens egen server."));
+    assert!(own.contains("Det är den här webbplatsen."));
     assert!(own.contains("Organisationen bekräftade katalogen senast:"));
     assert!(own.contains("1 januari 2026"), "{own}");
     assert!(own.contains("Den här webbplatsen har inte hunnit räkna ändringar än."));

@@ -54,7 +54,7 @@ async fn a_file_beyond_the_limit_is_refused_by_its_declared_length() {
         assert!(problem.detail.contains("1 GiB") && problem.hint.unwrap().contains("split"));
     }
     let browser = Browser::sign_in(&node).await;
-    for (language, reason) in [("sv", "större än 1 GiB"), ("en", "the limit of 1 GiB")] {
+    for (language, reason) in [("sv", "större än 1 GB"), ("en", "the limit of 1 GiB")] {
         let page = browser.announce_file(&dataset, language, SHARED_FILE_BYTES_MAX + 4_096).await;
         assert_eq!(page.status, StatusCode::PAYLOAD_TOO_LARGE);
         assert!(page.text().contains(reason), "{}", page.text());

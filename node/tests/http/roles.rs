@@ -189,7 +189,7 @@ async fn a_token_is_made_on_the_page_shown_once_and_its_session_ends_with_it() {
     assert!(!page.contains("POST"), "{page}");
     assert_eq!(hidden_field(&page, "name"), "Björn");
     let revoked = operator.post("/share/access/revoke", &[("name", "Björn")]).await;
-    assert!(operator.follow(&revoked).await.text().contains("inga nycklar utöver operatörens"));
+    assert!(operator.follow(&revoked).await.text().contains("inga nycklar utöver huvudnyckeln"));
     assert_eq!(reader.get("/share/sources").await.status, StatusCode::SEE_OTHER);
 }
 

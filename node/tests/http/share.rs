@@ -220,7 +220,7 @@ async fn only_the_token_signs_in_and_its_path_is_shown_only_locally() {
     let node = node();
     let page = get(&node, "/share?lang=sv").await;
     assert_eq!(page.header("cache-control"), "no-store");
-    assert!(page.text().contains("Fråga den som sköter noden"));
+    assert!(page.text().contains("Fråga den som sköter webbplatsen"));
     assert!(!page.text().contains("/var/lib/dela/token"));
     let near = Request::get("/share?lang=en")
         .extension(ClientAddress("127.0.0.1:5000".parse().unwrap()))

@@ -13,7 +13,10 @@ const REPORT_EVERY: Duration = Duration::from_secs(60);
 
 static LISTENING: Work = Work {
     id: "listeners",
-    what: words("ta emot anslutningar från andra noder", "accept connections from other nodes"),
+    what: words(
+        "ta emot anslutningar från andra webbplatser",
+        "accept connections from other nodes",
+    ),
     backoff: Backoff::NONE,
 };
 

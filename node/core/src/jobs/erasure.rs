@@ -16,7 +16,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 
 static ERASING: Work = Work {
     id: "job-logs",
-    what: words("rensa jobbens loggar", "erase removed data from the logs of its jobs"),
+    what: words("rensa hämtningarnas loggar", "erase removed data from the logs of its jobs"),
     backoff: Backoff::new(Duration::from_secs(10), Duration::from_secs(60)),
 };
 

@@ -83,11 +83,11 @@ impl Reason {
     pub const fn remedy(self) -> Words {
         match self {
             Self::NotFound => words(
-                "Öppna listan över jobb igen.",
+                "Öppna listan över hämtningar igen.",
                 "Open the list of jobs again. The command is `dela job list`.",
             ),
             Self::Exists => words(
-                "Ändra eller ta bort ett befintligt jobb, eller välj ett annat filnamn.",
+                "Ändra eller ta bort en befintlig hämtning, eller välj ett annat filnamn.",
                 "Change or remove an existing job, or choose another file name.",
             ),
             Self::Source => words(
@@ -114,7 +114,7 @@ impl Reason {
                  the account may read.",
             ),
             Self::Forbidden => words(
-                "Noden får inte läsa källan. Be IT att ge den tillgång.",
+                "Webbplatsen får inte läsa källan. Be IT att ge den tillgång.",
                 "The node may not read the source. Ask the operator to give it access. See \
                  `how-to/schedule-a-job.md`.",
             ),
@@ -155,30 +155,30 @@ impl Reason {
                 "Fetch fewer rows, such as one year for each file.",
             ),
             Self::Removed => words(
-                "Filen har tagits bort. Rätta källan och återuppta jobbet, eller ta bort det.",
+                "Filen har tagits bort. Rätta källan och återuppta hämtningen, eller ta bort den.",
                 "The file was removed. Correct the source and resume the job, or remove it. The \
                  command is `dela job set ID --resume`.",
             ),
             Self::Restored => words(
-                "Jobbet kommer från en säkerhetskopia och kan ha ändrats sedan dess. Kontrollera \
-                 källan och återuppta jobbet, eller ta bort det.",
+                "Hämtningen kommer från en säkerhetskopia och kan ha ändrats sedan dess. \
+                 Kontrollera källan och återuppta hämtningen, eller ta bort den.",
                 "The job comes from a backup, and may have been changed since. Check its source and \
                  resume it, or remove it. The command is `dela job set ID --resume`.",
             ),
             Self::Diverged => words(
-                "Efter återställningen skiljer sig filen från jobbets källa. Kör jobbet för att \
-                 granska källan, eller pausa och återuppta det för att behålla filen.",
+                "Efter återställningen skiljer sig filen från hämtningens källa. Kör hämtningen \
+                 för att granska källan, eller pausa och återuppta den för att behålla filen.",
                 "Since the restore, the file differs from the job's source. Run the job to review \
                  the source, or pause and resume it to keep the file. The commands are `dela job \
                  run ID` and `dela job set ID --resume`.",
             ),
             Self::Discarded => words(
-                "Jobbets senaste fil har kastats. Rätta källan och kör jobbet igen.",
+                "Hämtningens senaste fil har kastats. Rätta källan och kör hämtningen igen.",
                 "The job's latest file was discarded. Correct the source and run the job again. The \
                  command is `dela job run ID`.",
             ),
             Self::Dataset => words(
-                "Kontrollera att datamängden är publicerad och offentlig, eller ta bort jobbet.",
+                "Kontrollera att datamängden är publicerad och offentlig, eller ta bort hämtningen.",
                 "Check that the dataset is published and public, or remove the job.",
             ),
             Self::Full => words(
@@ -188,13 +188,13 @@ impl Reason {
                  folder, or use one dataset and one pattern for each year.",
             ),
             Self::LeftOut => words(
-                "Filen har tagits bort, men ligger kvar i mappen. Flytta den därifrån, eller rätta \
-                 den och återuppta jobbet.",
+                "Filen har tagits bort, men ligger kvar i mappen. Flytta den därifrån, eller \
+                 rätta den och återuppta hämtningen.",
                 "The file was removed, but is still in the folder. Move it out of the folder, or \
                  correct it and resume the job. The command is `dela job set ID --resume`.",
             ),
             Self::Node => words(
-                "Noden kan inte publicera just nu. Be IT att se över driftstatusen.",
+                "Webbplatsen kan inte publicera just nu. Be IT att se över driftstatusen.",
                 "The node cannot publish at the moment. Ask the operator to check its health. \
                  The command is `dela doctor`.",
             ),

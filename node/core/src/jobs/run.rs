@@ -25,7 +25,7 @@ const TICK: Duration = Duration::from_secs(5);
 /// The next run saves the job again, so there is no retry.
 static SAVING: Work = Work {
     id: "job-results",
-    what: words("spara resultaten av sina jobb", "save the results of its jobs"), // typos: svenska
+    what: words("spara resultaten av sina hämtningar", "save the results of its jobs"), // typos: svenska
     backoff: Backoff::NONE,
 };
 

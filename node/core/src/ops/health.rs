@@ -165,17 +165,17 @@ impl Examined<'_> {
     fn service(&self, say: Localiser) -> PartStatus {
         let (state, text) = match self.status.state {
             NodeState::Ready => {
-                (HealthState::Good, say.of("Noden är i gång.", "The node is up and running."))
+                (HealthState::Good, say.of("Webbplatsen är i gång.", "The node is up and running."))
             }
             NodeState::CatchingUp => (
                 HealthState::Warning,
-                say.of("Noden hämtar vad andra har publicerat.", "The node is catching up."),
+                say.of("Webbplatsen hämtar vad andra har publicerat.", "The node is catching up."),
             ),
             NodeState::Confirming => (
                 HealthState::Warning,
                 say.of(
-                    "Noden väntar på att en annan nod bekräftar organisationens katalog. Till dess \
-                     publicerar den inget.",
+                    "Webbplatsen väntar på att en annan webbplats bekräftar organisationens \
+                     katalog. Till dess publicerar den inget.",
                     "The node is waiting for a peer to confirm the agency's catalogue, and \
                      publishes nothing until then.",
                 ),
@@ -183,14 +183,14 @@ impl Examined<'_> {
             NodeState::Recovering => (
                 HealthState::Bad,
                 say.of(
-                    "Noden hämtar tillbaka organisationens egen katalog.",
+                    "Webbplatsen hämtar tillbaka organisationens egen katalog.",
                     "The node is recovering the agency's own catalogue.",
                 ),
             ),
             NodeState::Impaired => (
                 HealthState::Bad,
                 say.of(
-                    "Något hindrar noden från att göra allt den ska; se nedan.",
+                    "Något hindrar webbplatsen från att göra allt den ska; se nedan.",
                     "The node is not fully operational; see the checks below.",
                 ),
             ),
@@ -220,7 +220,7 @@ impl Examined<'_> {
         }
         if self.peers.is_empty() {
             return say.unknown(
-                "Ingen annan nod är ansluten att jämföra klockan med.",
+                "Ingen annan webbplats är ansluten att jämföra klockan med.",
                 "The clock cannot be checked, because no other node is connected.",
             );
         }
@@ -238,8 +238,8 @@ impl Examined<'_> {
 
     fn disk(&self, say: Localiser) -> PartStatus {
         let swedish = [
-            "Disken är nästan full, och noden tar inte in vad andra publicerar.",
-            "Gör plats på disken med nodens datamapp.",
+            "Disken är nästan full, och webbplatsen tar inte in vad andra publicerar.",
+            "Gör plats på disken med webbplatsens datamapp.",
         ];
         if let Some(found) = self.trouble(say, TroubleKind::Disk, swedish) {
             return found;
@@ -264,7 +264,7 @@ impl Examined<'_> {
             return (HealthState::Good, text, None);
         }
         let hint = say.of(
-            "Gör plats i tid: när disken är full tar noden inte in något nytt.",
+            "Gör plats i tid: när disken är full tar webbplatsen inte in något nytt.",
             "Free up disk space soon: the node accepts no new records when the disk is full.",
         );
         (HealthState::Warning, text, Some(hint))
@@ -272,8 +272,8 @@ impl Examined<'_> {
 
     fn peers(&self, say: Localiser) -> PartStatus {
         let swedish = [
-            "En andra nod kör med samma identitet, och vad någon av dem publicerar når kanske \
-             ingen.",
+            "En andra webbplats kör med samma identitet, och vad någon av dem publicerar når \
+             kanske ingen.",
             "Stoppa kopian men spara dess datamapp: det som publicerats där finns kanske ingen \
              annanstans och måste publiceras igen på originalet.",
         ];
@@ -281,7 +281,7 @@ impl Examined<'_> {
             return found;
         }
         let swedish = [
-            "Noden har nått gränsen för antalet organisationer. Någon kan ha skapat falska.",
+            "Webbplatsen har nått gränsen för antalet organisationer. Någon kan ha skapat falska.",
             "Ta bara emot dem du namnger (`dela federation allow`), eller gå med i en federation \
              med ett råd.",
         ];
@@ -289,11 +289,11 @@ impl Examined<'_> {
             return (HealthState::Warning, text, hint);
         }
         if self.peers.is_empty() {
-            let text = say.of("Ingen annan nod är ansluten.", "No other node is connected.");
+            let text = say.of("Ingen annan webbplats är ansluten.", "No other node is connected.");
             let hint = say.of(
-                "Ange en nod med `peers` i inställningarna, eller gå med i en federation med \
-                 `dela federation join`. Om ni redan är med: loggen visar om en brandvägg eller \
-                 proxy stoppar anslutningen.",
+                "Ange en webbplats med `peers` i inställningarna, eller gå med i ett nätverk \
+                 med `dela federation join`. Om ni redan är med: loggen visar om en brandvägg \
+                 eller proxy stoppar anslutningen.",
                 "Add a node to `peers` in the settings, or join a federation with `dela \
                  federation join`. If you have joined, the log shows whether a firewall or proxy \
                  refuses the connection.",
@@ -301,20 +301,20 @@ impl Examined<'_> {
             return (HealthState::Warning, text, Some(hint));
         }
         let count = self.peers.len();
-        say.good(format!("Anslutna noder: {count}."), format!("Connected nodes: {count}."))
+        say.good(format!("Anslutna webbplatser: {count}."), format!("Connected nodes: {count}."))
     }
 
     fn reach(&self, say: Localiser) -> PartStatus {
         let inbound = self.peers.iter().filter(|peer| !peer.outbound).count();
         if inbound > 0 {
             return say.good(
-                format!("Andra noder når den här ({inbound} har anslutit själva)."),
+                format!("Andra webbplatser når den här ({inbound} har anslutit själva)."),
                 format!("Other nodes can reach this node (inbound connections: {inbound})."),
             );
         }
         let text = say.of(
-            "Ingen ansluten nod har nått den här utifrån. Den deltar ändå, så länge den själv når \
-             någon.",
+            "Ingen ansluten webbplats har nått den här utifrån. Den deltar ändå, så länge den \
+             själv når någon.",
             "This node has no inbound connections. It still takes part as long as it can connect \
              to another node.",
         );
@@ -343,7 +343,7 @@ impl Examined<'_> {
             let ago = ago.unwrap_or_default();
             return say.good(
                 format!(
-                    "{since} av {} anslutna noder har det senaste vi publicerat; en \
+                    "{since} av {} anslutna webbplatser har det senaste vi publicerat; en \
                      bekräftade det för {ago} sedan.",
                     self.peers.len()
                 ),
@@ -357,8 +357,8 @@ impl Examined<'_> {
         let text = match ago {
             Some(ago) => say.of(
                 format!(
-                    "Ingen nod har bekräftat det senaste vi publicerat. En tidigare version \
-                     bekräftades för {ago} sedan."
+                    "Ingen webbplats har bekräftat det senaste vi publicerat. En tidigare \
+                     version bekräftades för {ago} sedan."
                 ),
                 format!(
                     "No node has confirmed the agency's latest records. An earlier version was \
@@ -366,8 +366,8 @@ impl Examined<'_> {
                 ),
             ),
             None => say.of(
-                "Ingen ansluten nod har bekräftat att den har organisationens katalog: försvinner \
-                 den här maskinen kan katalogen gå förlorad.",
+                "Ingen ansluten webbplats har bekräftat att den har organisationens katalog: \
+                 försvinner den här maskinen kan katalogen gå förlorad.",
                 "No connected node is known to have the agency's catalogue, so it may be lost if \
                  this machine fails.",
             ),
@@ -376,7 +376,7 @@ impl Examined<'_> {
             return (HealthState::Unknown, text, None);
         }
         let hint = say.of(
-            "Se till att noden är ansluten till andra. `dela peers` visar vilka.",
+            "Se till att webbplatsen är ansluten till andra. `dela peers` visar vilka.",
             "Make sure that the node is connected to other nodes. `dela peers` lists them.",
         );
         (HealthState::Warning, text, Some(hint))
@@ -449,13 +449,15 @@ impl Examined<'_> {
         let version = &self.status.version;
         if newer == 0 {
             return say.good(
-                format!("Noden kör version {version}. Ingen ansluten nod har en nyare."),
+                format!(
+                    "Webbplatsen kör version {version}. Ingen ansluten webbplats har en nyare."
+                ),
                 format!("The node runs version {version}. No connected node has a newer one."),
             );
         }
         let text = say.of(
             format!(
-                "Noden kör version {version}; {newer} av {} anslutna noder har en nyare.",
+                "Webbplatsen kör version {version}; {newer} av {} anslutna webbplatser har en nyare.",
                 self.peers.len()
             ),
             format!(
@@ -514,7 +516,7 @@ impl Examined<'_> {
             ),
         );
         let hint = say.of(
-            "Se `dela federation motions`, eller sidan Federationen under Dela data.",
+            "Se `dela federation motions`, eller sidan Nätverket under Dela data.",
             "See `dela federation motions`, or the Federation page under Share data.",
         );
         (HealthState::Warning, text, Some(hint))

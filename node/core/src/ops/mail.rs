@@ -121,7 +121,7 @@ impl Mailer {
     /// Returns a problem if the last message to some recipient failed.
     pub(crate) fn problem(&self, say: Localiser) -> Option<Problem> {
         let error = self.errors.lock().values().next()?.clone();
-        let cause = say.of("Noden kan inte skicka e-post.", "The node cannot send e-mail.");
+        let cause = say.of("Webbplatsen kan inte skicka e-post.", "The node cannot send e-mail.");
         let remedy = say.of(
             "Skicka ett testmeddelande när felet är rättat. Se inställningarna i `[mail]`.",
             "Send a test message once the fault is corrected. Check the settings in `[mail]`.",

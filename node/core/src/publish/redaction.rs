@@ -72,10 +72,9 @@ impl PlannedRules {
 /// Returns the reason that a file with lost rules cannot be published.
 pub fn lost_rules() -> Sentence {
     Sentence {
-        swedish:
-            "Filen ska maskeras, men dess regler saknas på noden eller är inaktuella. Ange alla \
-                  regler på nytt."
-                .to_owned(),
+        swedish: "Filen ska maskeras, men dess regler saknas på webbplatsen eller är \
+                  inaktuella. Ange alla regler på nytt."
+            .to_owned(),
         english:
             "The file must be redacted, but its rules are missing from this node or are outdated. \
                   State all rules again."

@@ -91,7 +91,7 @@ pub fn basis(month: &ReportMonth) -> Words {
     match month.basis.as_str() {
         "current" => words("dagens signerade poster", "today's signed records"),
         "signed" => words("signerade månadssummor", "signed monthly summaries"),
-        "local" => words("nodens lokala historik", "this node's local history"),
+        "local" => words("webbplatsens lokala historik", "this node's local history"),
         _ => words("okänt", "unknown"),
     }
 }
@@ -346,7 +346,7 @@ impl Comparison<'_> {
                 )
             },
             say.of(
-                "Användning räknas för avslutade månader, vid de noder som signerar den.",
+                "Användning räknas för avslutade månader, vid de webbplatser som signerar den.",
                 "Use is counted for months that have ended, at the nodes that sign it.",
             ),
         ];

@@ -15,7 +15,7 @@ use crate::query::IndexError;
 
 const TO_VOTE_ON: Words = words("Att rösta om", "To vote on");
 const APPLIES: Words = words("ansöker om medlemskap", "applies for membership");
-const CANNOT_WAIT: Words = words("Noden behöver dig", "The node needs attention");
+const CANNOT_WAIT: Words = words("Webbplatsen behöver dig", "The node needs attention");
 
 /// The name of a motion to admit.
 pub const ADMIT: Words = words("Anta", "Admit");

@@ -251,23 +251,27 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     (&["POST /share/jobs/address"], "undersökte|undersöka en webbadress", "examined|examine a URL"),
     (
         &["POST /share/jobs/new"],
-        "hämtade|hämta data till ett nytt jobb för {file}",
+        "hämtade|hämta data till en ny schemalagd hämtning för {file}",
         "fetched|fetch data for a new job for {file}",
     ),
-    (&["POST /api/v1/jobs"], "lade|lägga till ett jobb för {file}", "added|add a job for {file}"),
+    (
+        &["POST /api/v1/jobs"],
+        "lade|lägga till en schemalagd hämtning för {file}",
+        "added|add a job for {file}",
+    ),
     (
         &["POST /share/jobs/change", "PATCH /api/v1/jobs/{id}"],
-        "ändrade|ändra ett jobb",
+        "ändrade|ändra en schemalagd hämtning",
         "changed|change a job",
     ),
     (
         &["POST /share/jobs/remove", "DELETE /api/v1/jobs/{id}"],
-        "tog|ta bort ett jobb",
+        "tog|ta bort en schemalagd hämtning",
         "removed|remove a job",
     ),
     (
         &["POST /share/jobs/run", "POST /api/v1/jobs/{id}/run"],
-        "startade|starta ett jobb",
+        "startade|starta en schemalagd hämtning",
         "started|start a job",
     ),
     (
@@ -311,7 +315,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     // Replicas
     (
         &["POST /share/replicas/rule"],
-        "ändrade|ändra reglerna för vad noden förvarar",
+        "ändrade|ändra reglerna för vad webbplatsen förvarar",
         "changed|change the rules for replicas",
     ),
     (
@@ -373,7 +377,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/suggestions/dismiss"],
-        "avfärdade|avfärda ett förslag",
+        "dolde|dölja ett förslag",
         "dismissed|dismiss a suggestion",
     ),
     (
@@ -394,7 +398,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/federation/{deed}"],
-        "gjorde|göra en ändring som rör federationen",
+        "gjorde|göra en ändring som rör nätverket",
         "made|make a change that concerns the federation",
     ),
     (
@@ -480,17 +484,17 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/federation/{deed} join", "POST /api/v1/federation/join"],
-        "flyttade|flytta noden till en annan federation",
+        "flyttade|flytta webbplatsen till ett annat nätverk",
         "moved|move the node to another federation",
     ),
     (
         &["POST /share/federation/{deed} found", "POST /api/v1/federation/found"],
-        "grundade|grunda en federation",
+        "grundade|grunda ett nätverk",
         "founded|found a federation",
     ),
     (
         &["POST /share/federation/{deed} resign", "POST /api/v1/federation/resignation"],
-        "lämnade|lämna federationen",
+        "lämnade|lämna nätverket",
         "left|leave the federation",
     ),
     (
@@ -510,7 +514,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["PUT /api/v1/federation/policy"],
-        "ändrade|ändra vilka som noden tillåter och blockerar",
+        "ändrade|ändra vilka som webbplatsen tillåter och blockerar",
         "changed|change the node's allowlists and blocklists",
     ),
 ];

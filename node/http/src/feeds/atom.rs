@@ -210,7 +210,7 @@ async fn council(app: App, address: PublicAddress, request: ConditionalRequest) 
     .await
 }
 
-const COUNCIL: Words = words("Väntar på federationens råd", "Waiting for the federation's council");
+const COUNCIL: Words = words("Väntar på nätverkets råd", "Waiting for the federation's council");
 
 /// The extractors that every feed needs.
 type FeedRequest = (App, PublicAddress, ConditionalRequest);

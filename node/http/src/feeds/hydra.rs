@@ -234,7 +234,7 @@ fn describe_catalogue(
     document.say(whole, term::DCTERMS_PUBLISHER, iri(&publisher));
     document.say(whole, term::FOAF_HOMEPAGE, Object::Iri(here.of("/")));
     for (language, title, text) in [
-        ("sv", "Alla kataloger i Dela", "Det som alla myndigheter i federationen erbjuder."),
+        ("sv", "Alla kataloger i Dela", "Det som alla myndigheter i nätverket erbjuder."),
         ("en", "All catalogues in Dela", "The data published by all agencies in the federation."),
     ] {
         document.say(whole, term::DCTERMS_TITLE, Object::in_language(title, language));

@@ -100,7 +100,7 @@ pub const REGISTRY: &[Name] = &[
          paused links resume.",
     )
     .encoded(Checksummed)
-    .warns("Andra noder skickar tillbaka borttagningarna. Annars kan filerna delas igen."),
+    .warns("Andra webbplatser skickar tillbaka borttagningarna. Annars kan filerna delas igen."),
     Name::new(
         "removals",
         "The agency's removed files, and the holders that have confirmed",
@@ -113,7 +113,7 @@ pub const REGISTRY: &[Name] = &[
     Name::new("jobs/*", "A job and its log", "The job does not run. Add it again.")
         .sealed("dela job 1")
         .with_cells(Cells::Erased)
-        .urgent("Ett jobb körs inte. Lägg till det igen.")
+        .urgent("En schemalagd hämtning körs inte. Lägg till det igen.")
         .reviewed("jobs", "check each with `dela job list`, then `dela job set ID --resume`"),
     Name::new("command-errors", "The last error output of each job's command", NONE)
         .rebuilt()
@@ -146,7 +146,7 @@ pub const REGISTRY: &[Name] = &[
         "The seat casts no automatic votes. Give the list again.",
     )
     .sealed("dela expected members 1")
-    .warns("Noden röstar inte automatiskt på väntade medlemmar. Lämna listan igen.")
+    .warns("Webbplatsen röstar inte automatiskt på väntade medlemmar. Lämna listan igen.")
     .reviewed("automatic votes", "give the list again with `dela federation expect FILE`")
     .moving(),
     // The federation.
@@ -198,7 +198,7 @@ pub const REGISTRY: &[Name] = &[
         "The council's decisions",
         "Peers return them. Without peers, restore a backup.",
     )
-    .warns("Andra noder skickar tillbaka rådets beslut. Annars behövs en säkerhetskopia.")
+    .warns("Andra webbplatser skickar tillbaka rådets beslut. Annars behövs en säkerhetskopia.")
     .moving(),
     Name::new("applications", "Applications for membership", FROM_PEERS)
         .sealed("dela applications 1")
@@ -219,14 +219,14 @@ pub const REGISTRY: &[Name] = &[
         "Removals may not reach that federation. Contact its members if you remove a file.",
     )
     .sealed("dela departure 1")
-    .warns("Borttagningar når kanske inte en tidigare federation. Kontakta då dess medlemmar."),
+    .warns("Borttagningar når kanske inte en tidigare nätverk. Kontakta då dess medlemmar."),
     Name::new(
         "elsewhere/*/address-book",
         "The nodes of a former federation",
         "Removals may not reach that federation. Contact its members if you remove a file.",
     )
     .sealed("dela address book 1")
-    .warns("Borttagningar når kanske inte en tidigare federation. Kontakta då dess medlemmar."),
+    .warns("Borttagningar når kanske inte en tidigare nätverk. Kontakta då dess medlemmar."),
     // Settings and access.
     Name::new("delad.toml", "The settings", "Enter them again."),
     Name::new("agency-details", "The agency's details from the web UI", "Enter them again.")
@@ -268,7 +268,7 @@ pub const REGISTRY: &[Name] = &[
         .warns("Ett meddelande från allmänheten går inte att läsa."),
     Name::new("dismissed-suggestions", "Dismissed suggestions", "They are shown again.")
         .sealed("dela dismissed suggestions 1")
-        .warns("Avfärdade förslag visas igen."),
+        .warns("Dolda förslag visas igen."),
     Name::new(
         "month-ends",
         "Monthly summaries that wait to be signed",
@@ -329,7 +329,7 @@ pub const REGISTRY: &[Name] = &[
         "The records of a restored backup, until they are in the store",
         "Records that no peer has are lost. Restore another backup.",
     )
-    .urgent("Poster som ingen annan nod har saknas. Återställ en annan säkerhetskopia.")
+    .urgent("Poster som ingen annan webbplats har saknas. Återställ en annan säkerhetskopia.")
     .with_cells(Cells::Erased),
     Name::new("catalogue.ttl", "The descriptions in a restored backup", NONE).rebuilt().left_out(),
     Name::new(

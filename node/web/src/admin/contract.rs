@@ -21,8 +21,8 @@ const PATH: &str = "/share/files/contract";
 
 const NAME: Words = words("Kontrakt för", "Contract of");
 const ABOUT: Words = words(
-    "Ett jobb eller en länk publicerar en ny utgåva bara om den följer reglerna. Annars väntar den \
-     på granskning. Reglerna anpassas efter de utgåvor som godkänns.",
+    "En schemalagd hämtning eller en länk publicerar en ny utgåva bara om den följer reglerna. \
+     Annars väntar den på granskning. Reglerna anpassas efter de utgåvor som godkänns.",
     "A job or a link publishes a new edition only if it follows these rules. Otherwise the edition \
      waits for review. The rules adapt to the editions that are accepted.",
 );

@@ -21,10 +21,6 @@ pub(super) mod problems;
 pub(super) const PATH: &str = "/share/health";
 pub(super) const MAIL_PATH: &str = "/share/health/mail";
 pub(super) const NAME: Words = words("Driftstatus", "Node health");
-pub(super) const TEXT: Words = words(
-    "Se alla problem, och om klocka, disk, nycklar eller säkerhetskopior behöver åtgärdas.",
-    "See all problems, and whether the clock, disk, keys or backups need attention.",
-);
 
 const ELSEWHERE: Words = words(
     "Samma rapport ges av `dela doctor`, och som mätvärden av `/metrics`.",
@@ -172,14 +168,14 @@ fn name(part: HealthPart) -> Words {
         HealthPart::Service => words("Drift", "Service"),
         HealthPart::Clock => words("Klocka", "Clock"),
         HealthPart::Disk => words("Disk", "Disk"),
-        HealthPart::Peers => words("Andra noder", "Other nodes"),
+        HealthPart::Peers => words("Andra webbplatser", "Other nodes"),
         HealthPart::Reach => words("Nås utifrån", "Reachability"),
         HealthPart::Copies => words("Katalogen hos andra", "Replication to other nodes"),
         HealthPart::Sources => words("Källor", "Sources"),
         HealthPart::Keys => words("Nycklar", "Keys"),
         HealthPart::Backup => words("Säkerhetskopia", "Backup"),
         HealthPart::Version => words("Version", "Version"),
-        HealthPart::Council => words("Federationens råd", "Federation council"),
+        HealthPart::Council => words("Nätverkets råd", "Federation council"),
         HealthPart::Questions => words("Frågor till er", "Questions for you"),
     }
 }

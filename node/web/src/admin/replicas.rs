@@ -163,15 +163,15 @@ fn removals(ui: &AdminUi<'_>, list: &RemovalList) -> Markup {
 }
 
 const FORMER_REACHED: Words = words(
-    "En federation som ni har lämnat har fått veta det. Dess medlemmar bekräftar inte.",
+    "Ett nätverk som ni har lämnat har fått veta det. Dess medlemmar bekräftar inte.",
     "A federation that you have left has been told. Its members do not confirm.",
 );
 const FORMER_WAITING: Words = words(
-    "En federation som ni har lämnat har inte gått att nå än, och kan fortfarande visa filen.",
+    "Ett nätverk som ni har lämnat har inte gått att nå än, och kan fortfarande visa filen.",
     "A federation that you have left has not been reached yet, and may still show the file.",
 );
 const ERASURE_PENDING: Words = words(
-    "Er egen server har inte raderat filens första rader än.",
+    "Er egen webbplats har inte raderat filens första rader än.",
     "Your own server has not erased the first rows of the file yet.",
 );
 

@@ -31,10 +31,6 @@ pub(super) mod users;
 pub(super) const PATH: &str = "/share/access";
 pub(super) const REVOKE_LINKS_PATH: &str = "/share/access/revoke-links";
 pub(super) const NAME: Words = words("Vem som får göra vad", "Access and audit log");
-pub(super) const TEXT: Words = words(
-    "Ge medarbetare och program egna nycklar, och se vem som har gjort vad.",
-    "Give colleagues and programs their own tokens, and view the audit log.",
-);
 
 /// The number of audit log entries on a page, which keeps it below 100 kB.
 const ENTRIES_SHOWN: usize = 50;
@@ -163,7 +159,7 @@ fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
         }
         @if let Some(NewTokenView { name, token, until, is_own }) = &view.made {
             div.done #made role="status" {
-                p { "✓ " (text(words("Nyckeln är gjord för", "Token created for"))) " " strong { (name) } "." }
+                p { "✓ " (text(words("Nyckeln har skapats för", "Token created for"))) " " strong { (name) } "." }
                 p { code { (token.reveal()) } }
                 @if let Some(until) = until { p { (text(msg::VALID_UNTIL)) " " (until) "." } }
                 @if *is_own {
@@ -182,7 +178,7 @@ fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Markup) -> Markup {
         section {
             h2 { (text(msg::TOKENS)) }
             @if tokens.is_empty() {
-                p { (text(words("Det finns inga nycklar utöver operatörens.", "There are no tokens apart from the operator's."))) }
+                p { (text(words("Det finns inga nycklar utöver huvudnyckeln.", "There are no tokens apart from the operator's."))) }
             } @else { (table_of_tokens(ui, &tokens, view.tokens)) }
             @if view.unused_links > 0 {
                 (ui.form(REVOKE_LINKS_PATH, &[], &html! {
@@ -220,18 +216,22 @@ fn own_token_form(ui: &AdminUi<'_>, has_sign_on: bool) -> Markup {
     }
 }
 
+fn role_name(ui: &AdminUi<'_>, role: Role) -> &'static str {
+    ui.text(means(role)).split(':').next().unwrap_or_default()
+}
+
 const fn means(role: Role) -> Words {
     match role {
         Role::Read => words(
-            "read: se källor, länkar och hur noden mår",
+            "Läsare: se källor, länkar och driftläge",
             "read: view sources, links and node health",
         ),
         Role::Publish => words(
-            "publish: också lägga in, ändra och ta bort det vi publicerar",
+            "Redaktör: också lägga in, ändra och ta bort det vi publicerar",
             "publish: also add, change and withdraw what we publish",
         ),
         Role::Govern => words(
-            "govern: också rösta, byta nycklar, flytta, blockera och dela ut nycklar",
+            "Administratör: också rösta, byta nycklar, flytta, blockera och dela ut nycklar",
             "govern: also vote, replace keys, move, block and issue tokens",
         ),
     }
@@ -260,7 +260,7 @@ fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Markup {
     let text = |words| ui.text(words);
     html! {
         section #add {
-            h2 { (text(words("Gör en nyckel", "Create a token"))) }
+            h2 { (text(words("Bjud in en kollega", "Create a token"))) }
             (ui.form(PATH, &[], &html! {
                 @let label = words("För vem eller vad", "Who or what is it for?");
                 @let hint = words("Ett namn för varje person och varje program.", "Use a separate name for each person or program.");
@@ -288,7 +288,7 @@ fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Markup {
                         input #until type="date" name="until";
                     }
                 }
-                p { button.button type="submit" { (text(words("Gör en nyckel", "Create a token"))) } }
+                p { button.button type="submit" { (text(words("Bjud in en kollega", "Create a token"))) } }
             }))
         }
     }
@@ -308,7 +308,7 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
             @for one in tokens {
                 tr {
                     th scope="row" { (one.name) }
-                    td { (one.role) }
+                    td { (role_name(ui, one.role)) }
                     td {
                         (date(&one.made_at.to_string()))
                         @if let Some(who) = stored.made_by(&one.name) {

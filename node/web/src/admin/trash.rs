@@ -95,7 +95,7 @@ fn reason(file: &TrashedFile) -> Words {
              really should be shared again.",
         ),
         _ if file.dataset.is_none() => words(
-            "Noden vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
+            "Webbplatsen vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
             "The node has no record of which dataset this file belonged to. Download it and share \
              it again.",
         ),

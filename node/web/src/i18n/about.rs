@@ -45,7 +45,7 @@ pub(crate) const STATE: Words = words(
 );
 pub(crate) const COPIES_LONG: Words = words(
     "Organisationer kan förvara kopior av varandras filer, så att en fil går att hämta även när \
-     utgivarens server inte svarar. En kopia kontrolleras mot utgivarens signatur innan den \
+     utgivarens webbplats inte svarar. En kopia kontrolleras mot utgivarens signatur innan den \
      lämnas ut. På datamängdens sida står hur många andra som har filen.",
     "Agencies can hold copies of each other's files, so that a file stays available when its \
      publisher's server is down. A copy is checked against the publisher's signature before it is \
@@ -331,7 +331,7 @@ pub(crate) const NAMES_LONG: Words = words(
     "En beskrivning eller en delad fil kan innehålla personuppgifter, till exempel namnet på en \
      kontaktperson. Den som publicerar ansvarar för uppgifterna och kan ändra eller ta bort dem. \
      Beskrivningar och de första raderna i varje tabell kopieras till alla organisationer i \
-     federationen, och de kan också ha kopior av hela filer. Kopiorna raderas när de får veta att \
+     nätverket, och de kan också ha kopior av hela filer. Kopiorna raderas när de får veta att \
      något har tagits bort. Det som någon redan har laddat ner kan vi inte ta tillbaka.",
     "A description or a shared file may include personal data, such as the name of a contact. Its \
      publisher is responsible for that data and can change or remove it. Descriptions and the \

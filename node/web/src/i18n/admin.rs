@@ -40,29 +40,11 @@ pub(crate) const FOREIGN_TEXT: Words = words(
      try again.",
 );
 pub(crate) const TOO_LARGE_TEXT: Words = words(
-    "Ingenting har ändrats. En fil får vara högst 64 MiB.",
+    "Ingenting har ändrats. En fil får vara högst 64 MB.",
     "Nothing has changed. The file must be 64 MiB or smaller.",
 );
 
 // Overview
-
-pub(crate) const NEW_TEXT: Words = words(
-    "Beskriv en datamängd i ett formulär. Du behöver inte kunna något om metadata.",
-    "Describe a dataset in a form. You do not need to know anything about metadata.",
-);
-pub(crate) const OWN_TEXT: Words = words(
-    "Sök, ändra och återkalla det som organisationen har publicerat.",
-    "Search, edit and withdraw your agency's datasets.",
-);
-pub(crate) const IMPORT_TEXT: Words = words(
-    "Har ni redan en katalog, i en fil eller på en webbadress? Se vad som skulle ändras innan du \
-     läser in den.",
-    "Import an existing catalogue from a file or a web address. You can review the changes first.",
-);
-pub(crate) const SOURCES_TEXT: Words = words(
-    "Låt noden hämta katalogen själv och hålla den aktuell.",
-    "Let the node fetch your catalogue and keep it up to date.",
-);
 
 // Own datasets
 
@@ -76,7 +58,7 @@ pub(crate) const CHANGE: Words = words("Ändra", "Edit");
 pub(crate) const WITHDRAW: Words = words("Återkalla", "Withdraw");
 pub(crate) const FOUND: Words = words("Antal:", "Total:");
 pub(crate) const PUBLISHED: Words = words(
-    "Publicerad. Det brukar ta några sekunder innan den syns hos andra i federationen.",
+    "Publicerad. Det brukar ta några sekunder innan den syns hos andra i nätverket.",
     "Published. It usually takes a few seconds to reach the rest of the federation.",
 );
 pub(crate) const UNCHANGED: Words = words(
@@ -95,7 +77,7 @@ pub(crate) const KEPT_BY_SOURCE: Words = words(
 
 pub(crate) const WITHDRAW_TITLE: Words = words("Återkalla datamängden?", "Withdraw the dataset?");
 pub(crate) const WITHDRAW_TEXT: Words = words(
-    "Datamängden tas bort från den här webbplatsen och från de andra i federationen. En \
+    "Datamängden tas bort från den här webbplatsen och från de andra i nätverket. En \
      återkallelse går inte att ta tillbaka, men du kan publicera datamängden på nytt.",
     "The dataset will be removed from this site and from the others in the federation. You \
      cannot reverse a withdrawal, but you can publish the dataset again.",
@@ -128,8 +110,8 @@ pub(crate) const DUE_HINT: Words =
     words("Ladda om sidan för att se hur det gick.", "Reload the page to see the result.");
 pub(crate) const SIGNING: Words = words("Återkallas just nu.", "Being withdrawn now.");
 pub(crate) const INTERRUPTED: Words = words(
-    "Noden startades om innan återkallelsen hann gå ut. Datamängden är fortfarande publicerad. \
-     Välj om du vill behålla eller återkalla den.",
+    "Webbplatsen startades om innan återkallelsen hann gå ut. Datamängden är fortfarande \
+     publicerad. Välj om du vill behålla eller återkalla den.",
     "The node restarted before the withdrawal was sent. The dataset is still published. Choose \
      whether to keep it or withdraw it.",
 );
@@ -163,14 +145,14 @@ pub(crate) const IMPORT_LEAD: Words = words(
 pub(crate) const FROM_FILE: Words = words("Från en fil", "From a file");
 pub(crate) const FILE_HINT: Words = words(
     "Ett kalkylblad med en datamängd per rad, eller en katalog som har exporterats från ett \
-     annat system (DCAT eller CKAN). Högst 64 MiB.",
+     annat system (DCAT eller CKAN). Högst 64 MB.",
     "A spreadsheet with one dataset per row, or a catalogue exported from another system \
      (DCAT or CKAN). Maximum 64 MiB.",
 );
 pub(crate) const FROM_ADDRESS: Words = words("Från en webbadress", "From a web address");
 pub(crate) const ADDRESS: Words = words("Webbadress", "Web address");
 pub(crate) const ADDRESS_HINT: Words = words(
-    "Till exempel https://data.kommun.example/katalog.rdf. Noden hämtar den.",
+    "Till exempel https://data.kommun.example/katalog.rdf. Webbplatsen hämtar den.",
     "For example https://data.agency.example/catalogue.rdf. The node fetches it.",
 );
 pub(crate) const COMPARE: Words = words("Läs in och jämför", "Read and compare");
@@ -220,13 +202,13 @@ pub(crate) const ADD_ONLY: Words = words(
     "Add and update only, without withdrawing anything",
 );
 pub(crate) const IMPORT_KEPT: Words = words(
-    "Noden sparar jämförelsen i högst 15 minuter.",
+    "Webbplatsen sparar jämförelsen i högst 15 minuter.",
     "The node keeps this comparison for up to 15 minutes.",
 );
 pub(crate) const IMPORT_GONE: Words =
     words("Jämförelsen finns inte kvar", "The comparison has expired");
 pub(crate) const IMPORT_GONE_TEXT: Words = words(
-    "Noden sparar bara den senaste, i högst 15 minuter. Läs in katalogen igen.",
+    "Webbplatsen sparar bara den senaste, i högst 15 minuter. Läs in katalogen igen.",
     "The node only keeps the latest one, for up to 15 minutes. Import the catalogue again.",
 );
 pub(crate) const IMPORT_MOVED: Words = words(
@@ -240,9 +222,9 @@ pub(crate) const IMPORT_DONE: Words =
 // Sources
 
 pub(crate) const SOURCES_LEAD: Words = words(
-    "En källa är en adress som noden läser regelbundet. Det som är nytt där publiceras. Det som \
-     försvinner därifrån återkallas först efter en tid, så att ett tillfälligt fel inte tömmer \
-     katalogen.",
+    "En källa är en adress som webbplatsen läser regelbundet. Det som är nytt där publiceras. \
+     Det som försvinner därifrån återkallas först efter en tid, så att ett tillfälligt fel inte \
+     tömmer katalogen.",
     "A source is a web address that the node reads regularly. New entries in the source are \
      published. Entries that disappear are only withdrawn after a delay, so that a temporary fault \
      does not empty your catalogue.",

@@ -7,29 +7,29 @@ pub(crate) use dela_core::reports::notices::{ADMIT, REVOKE, SUSPEND};
 
 pub(crate) const TITLE: Words = words("Stadga och råd", "Charter and council");
 pub(crate) const LEDE: Words = words(
-    "Federationen har en stadga. Stadgan utser ett råd, och rådet röstar om vem som får vara med. \
-     Varje organisations server räknar rösterna själv.",
+    "Nätverket har en stadga. Stadgan utser ett råd, och rådet röstar om vem som får vara med. \
+     Varje organisations webbplats räknar rösterna själv.",
     "The federation has a charter. The charter appoints a council, which votes on who can take \
      part. Each agency's server counts the votes independently.",
 );
 pub(crate) const OPEN: Words = words(
-    "Den här federationen är öppen. Den har ingen stadga och inget råd: alla organisationer kan \
+    "Det här nätverket är öppet. Det har ingen stadga och inget råd: alla organisationer kan \
      vara med, och ingen har kontrollerat vilka de är.",
     "This is an open federation, with no charter or council. Any agency can take part, and nobody \
      has checked their identity.",
 );
 pub(crate) const UNKNOWN: Words = words(
-    "Stadgan har inte kommit hit än. Webbplatsen har inte nått någon server som har den.",
+    "Stadgan har inte kommit hit än. Webbplatsen har inte nått någon medlem som har den.",
     "This site has not received the charter yet, because it has not reached a server that holds \
      it.",
 );
 pub(crate) const NOT_FOUNDED: Words = words(
-    "Federationen är inte bildad än. Alla grundare måste först skriva under stadgan.",
+    "Nätverket är inte bildat än. Alla grundare måste först skriva under stadgan.",
     "The federation has not been founded yet. All founders must sign the charter first.",
 );
 pub(crate) const RIVALS: Words = words(
-    "Medlemmar i rådet har röstat för två stadgar samtidigt. Varje server håller sig till den som \
-     den såg först. Fråga de andra i rådet vad som har hänt.",
+    "Medlemmar i rådet har röstat för två stadgar samtidigt. Varje webbplats håller sig till \
+     den som den såg först. Fråga de andra i rådet vad som har hänt.",
     "Council members have voted for two charters at the same time. Each server uses the one it \
      received first. Ask the other council members what happened.",
 );
@@ -80,7 +80,7 @@ pub(crate) const NEXT_COUNCIL: Words = words("För, i det nya rådet", "For, on 
 pub(crate) const INVITE: Words = words("Bjud in", "Invite");
 pub(crate) const INVITE_TEXT: Words = words(
     "Skicka inbjudan till en organisation som har en egen Dela-webbplats. De loggar in där, \
-     väljer Federationen och klistrar in den under Gå med i en annan federation. Inbjudan är inte \
+     väljer Nätverket och klistrar in den under Gå med i ett annat nätverk. Inbjudan är inte \
      hemlig, och det är rådet som avgör vem som blir medlem.",
     "Send the invitation to an agency that has its own Dela site. They sign in there, open The \
      federation and paste it under Join another federation. The invitation is not secret, and the \
@@ -94,16 +94,12 @@ pub(crate) const GOVERN_LINK: Words = words("Rösta eller föreslå", "Vote or p
 
 // The governance page
 
-pub(crate) const GOVERN_TASK: Words = words(
-    "Bjud in andra organisationer, besvara ansökningar, rösta eller gå med i en annan federation.",
-    "Invite other agencies, answer applications, vote or join another federation.",
-);
 pub(crate) const HAS_SEAT: Words = words(
     "Ni har en plats i rådet. En röst för ett förslag går inte att ta tillbaka.",
     "Your agency has a seat on the council. You cannot withdraw a vote in favour of a proposal.",
 );
 pub(crate) const IS_MEMBER: Words = words(
-    "Ni är medlemmar, och det ni publicerar visas i hela federationen. Ni har ingen plats i rådet \
+    "Ni är medlemmar, och det ni publicerar visas i hela nätverket. Ni har ingen plats i rådet \
      och röstar därför inte.",
     "Your agency is a member, and your datasets appear throughout the federation. You have no \
      seat on the council, so you do not vote.",
@@ -115,8 +111,8 @@ pub(crate) const IS_STRANGER: Words = words(
      site until the council admits you.",
 );
 pub(crate) const HAS_LEFT: Words = words(
-    "Ni har lämnat federationen, och det ni publicerar visas bara här. Om ni vill komma tillbaka \
-     behöver rådet ett nytt organisationskort från den som sköter er server.",
+    "Ni har lämnat nätverket, och det ni publicerar visas bara här. Om ni vill komma tillbaka \
+     behöver rådet ett nytt organisationskort från den som sköter er webbplats.",
     "Your agency has left the federation. Anything you publish appears only here. To return, ask \
      whoever runs your server to send the council a new agency card.",
 );
@@ -162,13 +158,12 @@ pub(crate) const KEY_TEXT: Words = words(
      used. Make a new backup afterwards.",
 );
 pub(crate) const ROTATE: Words = words("Byt signeringsnyckel", "Replace the signing key");
-pub(crate) const ELSEWHERE: Words =
-    words("Gå med i en annan federation", "Join another federation");
+pub(crate) const ELSEWHERE: Words = words("Gå med i ett annat nätverk", "Join another federation");
 pub(crate) const ELSEWHERE_TEXT: Words = words(
-    "Webbplatsen byter federation och ansöker om medlemskap om det behövs. Det tar några \
-     sekunder, och du är fortfarande inloggad efteråt. Era publicerade datamängder och filer \
-     följer med, men påbörjade utkast försvinner. Datamängder från andra i er nuvarande \
-     federation visas inte längre här.",
+    "Webbplatsen byter nätverk och ansöker om medlemskap om det behövs. Det tar några sekunder, \
+     och du är fortfarande inloggad efteråt. Era publicerade datamängder och filer följer med, \
+     men påbörjade utkast försvinner. Datamängder från andra i ert nuvarande nätverk visas inte \
+     längre här.",
     "This site switches federation and applies for membership if needed. It takes a few seconds, \
      and you stay signed in. Your published datasets and files move with you, but unfinished \
      drafts are lost. Datasets from others in your current federation will no longer appear here.",
@@ -178,9 +173,9 @@ pub(crate) const INVITATION_HINT: Words = words(
     "Klistra in inbjudan. Det går bra att ta med hela mejlet.",
     "Paste the invitation. You can include the whole email.",
 );
-pub(crate) const JOIN: Words = words("Gå med i federationen", "Join the federation");
+pub(crate) const JOIN: Words = words("Gå med i nätverket", "Join the federation");
 pub(crate) const MOVING: Words =
-    words("Webbplatsen byter federation", "The site is switching federation");
+    words("Webbplatsen byter nätverk", "The site is switching federation");
 pub(crate) const MOVING_TEXT: Words = words(
     "Den startar om och är tillbaka om några sekunder.",
     "It is restarting and will be back in a few seconds.",
@@ -199,7 +194,7 @@ pub(crate) const ENDS: Words =
 // Confirmation pages
 
 pub(crate) const ADMIT_MEANS: Words = words(
-    "Organisationen blir medlem, och dess datamängder visas hos alla i federationen.",
+    "Organisationen blir medlem, och dess datamängder visas hos alla i nätverket.",
     "The agency will become a member, and its datasets will appear throughout the federation.",
 );
 pub(crate) const SUSPEND_MEANS: Words = words(
@@ -213,12 +208,12 @@ pub(crate) const KEEP_MEANS: Words = words(
      Its files will no longer be available.",
 );
 pub(crate) const HIDE_MEANS: Words = words(
-    "Organisationen är inte längre medlem. Det den har publicerat döljs hos alla i federationen.",
+    "Organisationen är inte längre medlem. Det den har publicerat döljs hos alla i nätverket.",
     "The agency will no longer be a member. Its records will be hidden throughout the federation.",
 );
 pub(crate) const PURGE_MEANS: Words = words(
     "Organisationen är inte längre medlem. Det den har publicerat tas bort hos alla i \
-     federationen.",
+     nätverket.",
     "The agency will no longer be a member. Its records will be deleted throughout the \
      federation.",
 );
@@ -230,9 +225,9 @@ pub(crate) const AMEND_MEANS: Words = words(
     "En ny stadga ersätter den som gäller nu. Det här ändras:",
     "A new charter will replace the current one, with these changes:",
 );
-pub(crate) const RESIGN: Words = words("Lämna federationen", "Leave the federation");
+pub(crate) const RESIGN: Words = words("Lämna nätverket", "Leave the federation");
 pub(crate) const RESIGN_TEXT: Words = words(
-    "Ni kan lämna federationen när ni vill. Ingen behöver rösta om det.",
+    "Ni kan lämna nätverket när ni vill. Ingen behöver rösta om det.",
     "You can leave the federation at any time. No vote is needed.",
 );
 pub(crate) const RESIGN_MEANS: Words = words(
@@ -248,11 +243,11 @@ pub(crate) const RESIGN_SEAT: Words = words(
      the other members can continue to make decisions. They must vote on it.",
 );
 pub(crate) const SIGN_MEANS: Words = words(
-    "Organisationen blir en av federationens grundare. Underskriften går inte att ta tillbaka.",
+    "Organisationen blir en av nätverkets grundare. Underskriften går inte att ta tillbaka.",
     "Your agency will become a founder of the federation. You cannot withdraw your signature.",
 );
 pub(crate) const FOUNDED_AT_ONCE: Words = words(
-    "Alla andra har skrivit under. Federationen bildas med er underskrift.",
+    "Alla andra har skrivit under. Nätverket bildas med er underskrift.",
     "Everyone else has signed. Your signature will found the federation.",
 );
 pub(crate) const DATASETS_GO: Words =
@@ -359,7 +354,7 @@ pub(crate) const APPLICATIONS_WAITING: Words = words(
     "Applications for membership waiting for an answer",
 );
 pub(crate) const MEMBER_OF: Words =
-    words("Ni är medlemmar i federationen", "Your agency is a member of the federation");
+    words("Ni är medlemmar i nätverket", "Your agency is a member of the federation");
 pub(crate) const GETS_SEAT: Words = words(
     "Ni är medlemmar. Ett förslag ger er en plats i rådet, och det förslaget röstar ni också om.",
     "Your agency is a member. A proposal would give you a seat on the council, and you vote on \
@@ -374,14 +369,14 @@ pub(crate) const AGENCY_ID: Words = words("organisationens id", "agency ID");
 pub(crate) const INVITE_OTHERS: Words =
     words("Bjud in andra organisationer", "Invite other agencies");
 pub(crate) const INVITE_TO: Words =
-    words("Bjud in till federationen", "Invite others to the federation");
+    words("Bjud in till nätverket", "Invite others to the federation");
 pub(crate) const COPY: Words = words("Kopiera inbjudan", "Copy the invitation");
 pub(crate) const SEND_MAIL: Words = words("Skicka med e-post", "Send by email");
 pub(crate) const MAIL_SUBJECT: Words =
-    words("Inbjudan till federationen", "Invitation to the federation");
+    words("Inbjudan till nätverket", "Invitation to the federation");
 pub(crate) const MAIL_BODY: Words = words(
-    "Välkommen att dela öppna data tillsammans med oss. Logga in på er egen Dela-webbplats, välj \
-     Federationen och klistra in det här mejlet under Gå med i en annan federation.",
+    "Välkommen att dela öppna data tillsammans med oss. Logga in på er egen Dela-webbplats, \
+     välj Nätverket och klistra in det här mejlet under Gå med i ett annat nätverk.",
     "You are welcome to share open data with us. Sign in to your own Dela site, open The \
      federation and paste this email under Join another federation.",
 );
@@ -400,16 +395,16 @@ pub(crate) const OWN_REACH_NOWHERE: Words = words(
     "The invitation has no address, so nobody can use it to reach you.",
 );
 pub(crate) const OWN_REACH_MACHINE: Words = words(
-    "Inbjudan fungerar bara på samma dator som er server.",
+    "Inbjudan fungerar bara på samma dator som er webbplats.",
     "The invitation works only on the same computer as your server.",
 );
 pub(crate) const OWN_REACH_NETWORK: Words = words(
-    "Inbjudan har bara interna adresser, så den fungerar inte utanför ert eget nätverk.",
+    "Inbjudan har bara interna adresser, så den fungerar inte utanför ert interna nät.",
     "The invitation has only internal addresses, so it does not work outside your own network.",
 );
 pub(crate) const OWN_REACH_REMEDY: Words = words(
-    "Låt en kollega bjuda in er i stället, eller be den som sköter servern att ange en publik \
-     adress i inställningen",
+    "Låt en kollega bjuda in er i stället, eller be den som sköter webbplatsen att ange en \
+     publik adress i inställningen",
     "Have a colleague invite you instead, or ask whoever runs the server to give it a public \
      address in the setting",
 );
@@ -426,54 +421,54 @@ pub(crate) const DAMAGED_INVITATION: Words = words(
      new one.",
 );
 pub(crate) const SEVERAL_INVITATIONS: Words = words(
-    "Texten innehåller inbjudningar till flera federationer. Behåll bara den som ni vill använda.",
+    "Texten innehåller inbjudningar till flera nätverk. Behåll bara den som ni vill använda.",
     "The text contains invitations to several federations. Keep only the one you want to use.",
 );
 pub(crate) const ALREADY_THERE: Words = words(
-    "Inbjudan gäller den federation som webbplatsen redan är ansluten till.",
+    "Inbjudan gäller det nätverk som webbplatsen redan är ansluten till.",
     "The invitation is for the federation that this site already belongs to.",
 );
 pub(crate) const FEDERATION_FIXED: Words = words(
-    "Serverns inställningar låser webbplatsen till den nuvarande federationen. Be den som sköter \
-     servern att ta bort inställningen ”federation”.",
+    "Inställningarna låser webbplatsen till det nuvarande nätverket. Be den som sköter \
+     webbplatsen att ta bort inställningen ”federation”.",
     "The server's settings tie this site to its current federation. Ask whoever runs the server \
      to remove the ‘federation’ setting.",
 );
 pub(crate) const STILL_MOVING: Words = words(
-    "Det förra bytet av federation är inte klart. Gå till översikten och flytta tillbaka först, \
-     så att era datamängder följer med.",
+    "Det förra bytet av nätverk är inte klart. Gå till översikten och flytta tillbaka först, så \
+     att era datamängder följer med.",
     "The previous switch has not finished. Go to the overview and move back first, so that your \
      datasets come with you.",
 );
 pub(crate) const NOT_WHOLE: Words = words(
-    "Webbplatsen väntar på att få er katalog bekräftad av de andra medlemmarna och kan inte byta \
-     federation förrän det är klart.",
+    "Webbplatsen väntar på att få er katalog bekräftad av de andra medlemmarna och kan inte \
+     byta nätverk förrän det är klart.",
     "This site is waiting for the other members to confirm your catalogue, and cannot switch \
      federation until they have.",
 );
 pub(crate) const THEIR_REACH_NOWHERE: Words = words(
-    "Inbjudan saknar adress, så webbplatsen hittar troligen inte federationen. Kontrollera att \
+    "Inbjudan saknar adress, så webbplatsen hittar troligen inte nätverket. Kontrollera att \
      hela inbjudan kom med.",
     "The invitation has no address, so this site will probably not find the federation. Check \
      that you copied all of it.",
 );
 pub(crate) const THEIR_REACH_MACHINE: Words = words(
-    "Inbjudan fungerar bara om avsändarens server körs på samma dator som er. Be annars om en \
-     inbjudan med en publik adress.",
+    "Inbjudan fungerar bara om avsändarens webbplats körs på samma dator som er. Be annars om \
+     en inbjudan med en publik adress.",
     "The invitation works only if the sender's server runs on the same computer as yours. \
      Otherwise, ask for one with a public address.",
 );
 pub(crate) const THEIR_REACH_NETWORK: Words = words(
-    "Inbjudan fungerar bara om er server finns i samma nätverk som avsändarens. Be annars om en \
-     inbjudan med en publik adress.",
+    "Inbjudan fungerar bara om er webbplats finns på samma interna nät som avsändarens. Be \
+     annars om en inbjudan med en publik adress.",
     "The invitation works only if your server is on the same network as the sender's. Otherwise, \
      ask for one with a public address.",
 );
 pub(crate) const HAS_MOVED: Words =
-    words("Webbplatsen har bytt federation.", "This site has switched federation.");
+    words("Webbplatsen har bytt nätverk.", "This site has switched federation.");
 pub(crate) const CONNECTING: Words = words(
-    "Webbplatsen försöker få kontakt med federationen. Det brukar ta några sekunder. Om det \
-     dröjer, fråga den som bjöd in er om deras server är igång och går att nå utifrån.",
+    "Webbplatsen försöker få kontakt med nätverket. Det brukar ta några sekunder. Om det \
+     dröjer, fråga den som bjöd in er om deras webbplats är igång och går att nå utifrån.",
     "This site is trying to reach the federation, which usually takes a few seconds. If it takes \
      longer, ask whoever invited you whether their server is running and reachable from outside.",
 );
@@ -486,8 +481,8 @@ pub(crate) const APPLIED_TEXT: Words = words(
      other sites.",
 );
 pub(crate) const DATASETS_WAIT: Words = words(
-    "Era datamängder och filer finns kvar, men de visas inte och ni kan inte publicera förrän den \
-     nya federationen har tagit emot er.",
+    "Era datamängder och filer finns kvar, men de visas inte och ni kan inte publicera förrän \
+     det nya nätverket har tagit emot er.",
     "Your datasets and files are safe, but they are not shown and you cannot publish until the new \
      federation has received you.",
 );
@@ -497,9 +492,9 @@ pub(crate) const NOT_LIVE: Words = words(
 );
 pub(crate) const REFRESH: Words = words("Kontrollera igen", "Check again");
 pub(crate) const MOVE_BACK: Words =
-    words("Flytta tillbaka till den förra federationen", "Move back to the previous federation");
+    words("Flytta tillbaka till det förra nätverket", "Move back to the previous federation");
 pub(crate) const MOVE_BACK_TEXT: Words = words(
-    "Webbplatsen går tillbaka till federationen som den kom från, där era datamängder och filer \
+    "Webbplatsen går tillbaka till nätverket som den kom från, där era datamängder och filer \
      finns kvar.",
     "This site returns to the federation it came from, which still has your datasets and files.",
 );

@@ -31,8 +31,8 @@ pub(crate) const COPIED: Words = words(
     "Its publisher states that this is a copy of data from",
 );
 pub(crate) const FORMER_MEMBER: Words = words(
-    "Utgivaren är inte längre medlem. Beskrivningen uppdateras inte, och \
-     federationen tillhandahåller inte filerna.",
+    "Utgivaren är inte längre medlem. Beskrivningen uppdateras inte, och nätverket \
+     tillhandahåller inte filerna.",
     "The publisher is no longer a member. The description is not updated, and \
      the federation does not serve the files.",
 );

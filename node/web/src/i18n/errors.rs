@@ -280,11 +280,11 @@ texts! {
     NO_SAY:
         words("Beslutet kan inte fattas här", "This decision cannot be made here"),
         words(
-            "Federationens regler tillåter inte att er organisation gör det här just nu.",
+            "Nätverkets regler tillåter inte att er organisation gör det här just nu.",
             "The federation's rules do not allow your agency to do this at the moment.",
         ),
         words(
-            "Se orsaken under Tekniska uppgifter, och läs stadgan på federationens sida.",
+            "Se orsaken under Tekniska uppgifter, och läs stadgan på nätverkets sida.",
             "See the cause under Technical details, and read the charter on the federation page.",
         );
     INTERNAL:
@@ -399,7 +399,7 @@ texts! {
     DISK_FULL:
         NOT_NOW,
         words(
-            "Servern kan inte spara något. Utrymmet kan vara slut.",
+            "Webbplatsen kan inte spara något. Utrymmet kan vara slut.",
             "The server cannot save anything. It may have run out of space.",
         ),
         TELL_OPERATOR;

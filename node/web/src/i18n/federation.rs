@@ -2,7 +2,6 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const MENU: Words = words("Federation", "Federation");
 pub(crate) const LEDE: Words = words(
     "Här delar organisationer öppna data direkt med varandra, utan en central server. Varje \
      organisation signerar sin egen katalog och har en kopia av alla kataloger på sin egen server. \
@@ -12,21 +11,18 @@ pub(crate) const LEDE: Words = words(
      federation as this site sees it.",
 );
 pub(crate) const RECORDS: Words = words("Signerade poster", "Signed records");
-pub(crate) const PEERS: Words = words("Anslutna servrar", "Connected servers");
+pub(crate) const PEERS: Words = words("Anslutna webbplatser", "Connected servers");
 pub(crate) const PEERS_SAME: Words =
     words("med samma innehåll som den här webbplatsen", "with the same content as this site");
 pub(crate) const PEERS_NONE: Words = words(
-    "Webbplatsen är inte ansluten till någon annan server just nu. Det som visas kan vara \
+    "Webbplatsen är inte ansluten till någon annan webbplats just nu. Det som visas kan vara \
      inaktuellt.",
     "This site is not connected to any other server at the moment. What you see may be out of \
      date.",
 );
-pub(crate) const NODES_KNOWN: Words = words("Kända servrar", "Known servers");
+pub(crate) const NODES_KNOWN: Words = words("Kända webbplatser", "Known servers");
 
-pub(crate) const ALL: Words = words("Alla", "All");
-pub(crate) const MEMBERS: Words =
-    words("Organisationer i federationen", "Agencies in the federation");
-pub(crate) const NEVER: Words = words("inte än", "not yet");
+pub(crate) const MEMBERS: Words = words("Organisationer i nätverket", "Agencies in the federation");
 pub(crate) const NO_MEMBERS: Words =
     words("Ingen organisation har den statusen.", "No agency has that status.");
 
@@ -47,17 +43,15 @@ pub(crate) const STALE_LONG: Words = words(
      of date.",
 );
 pub(crate) const WITHHELD_LONG: Words = words(
-    "Det finns nyare ändringar, men ingen av de servrar som har tillfrågats har lämnat ut dem.",
+    "Det finns nyare ändringar, men ingen av de webbplatser som har tillfrågats har lämnat ut dem.",
     "There are newer changes, but none of the servers contacted has supplied them.",
 );
 pub(crate) const CONFLICTING_LONG: Words = words(
     "Organisationen har signerat två versioner av sin katalog som säger emot varandra. Alla \
-     webbplatser i federationen visar samma version.",
+     webbplatser i nätverket visar samma version.",
     "The agency has signed two conflicting versions of its catalogue. Every site in the federation \
      shows the same version.",
 );
-pub(crate) const WHAT_STATES_MEAN: Words =
-    words("Vad betyder statusen?", "What does each status mean?");
 
 pub(crate) const FORKS: Words = words(
     "Kataloger med två versioner som säger emot varandra",
@@ -65,14 +59,14 @@ pub(crate) const FORKS: Words = words(
 );
 pub(crate) const FORK_EXPLANATION: Words = words(
     "Det beror oftast på att nyckeln används på två ställen, eller att en gammal säkerhetskopia \
-     har tagits i bruk. Alla servrar väljer samma version, så alla ser samma sak.",
+     har tagits i bruk. Alla webbplatser väljer samma version, så alla ser samma sak.",
     "This usually happens when a key is used in two places or an old backup has been restored. All \
      servers choose the same version, so everyone sees the same data.",
 );
 pub(crate) const FORK_REMEDY: Words = words(
-    "Om du arbetar på organisationen: se till att bara en server har nyckeln och publicera sedan \
-     på nytt. Då är problemet löst. Om du använder data: fråga organisationen vilken version som \
-     gäller.",
+    "Om du arbetar på organisationen: se till att bara en webbplats har nyckeln och publicera \
+     sedan på nytt. Då är problemet löst. Om du använder data: fråga organisationen vilken \
+     version som gäller.",
     "If you work at the agency, fix this by making sure only one server has the key, then \
      publishing again. If you use the data, ask the agency which version is correct.",
 );
@@ -104,15 +98,9 @@ pub(crate) const AS_LDES: Words = words("som LDES", "as LDES");
 
 // One agency.
 
-pub(crate) const NEWEST: Words = words("Senast ändrade datamängder", "Recently updated datasets");
-pub(crate) const NO_DATASETS: Words =
-    words("Organisationen har inga datamängder än.", "The agency has no datasets yet.");
 pub(crate) const SHOW_ALL: Words = words("Visa alla datamängder", "Show all datasets");
-pub(crate) const AT_A_GLANCE: Words = words("Katalogen i korthet", "The catalogue at a glance");
 pub(crate) const MORE_INSIGHT: Words =
     words("Mer statistik om katalogen", "More statistics about the catalogue");
-pub(crate) const HOW_TO_IMPROVE: Words =
-    words("Så kan beskrivningarna bli bättre", "How to improve the descriptions");
 pub(crate) const FRESHNESS: Words = words("Är katalogen aktuell?", "Is the catalogue up to date?");
 pub(crate) const CONFIRMED_AT: Words = words(
     "Organisationen bekräftade katalogen senast:",
@@ -146,29 +134,28 @@ pub(crate) const ORGANISATION_NUMBER: Words =
 pub(crate) const HOMEPAGE: Words = words("Webbplats", "Website");
 pub(crate) const LANDING_PAGE: Words = words("Katalogens webbsida", "Catalogue web page");
 
-pub(crate) const ITS_NODE: Words = words("Organisationens server", "The agency's server");
-pub(crate) const NODE_OWN: Words = words(
-    "Den här webbplatsen körs på organisationens egen server.",
-    "This site runs on the agency's own server.",
-);
+pub(crate) const ITS_NODE: Words =
+    words("Organisationens webbplats för data", "The agency's server");
+pub(crate) const NODE_OWN: Words =
+    words("Det är den här webbplatsen.", "This site runs on the agency's own server.");
 pub(crate) const NODE_CONNECTED: Words =
     words("Ansluten till den här webbplatsen just nu.", "Currently connected to this site.");
 pub(crate) const NODE_REACHED: Words = words("Svarade senast", "Last responded");
 pub(crate) const NODE_FAILED: Words = words("Svarade inte", "Did not respond");
 pub(crate) const NODE_UNREACHED: Words = words(
-    "Den här webbplatsen känner till servern men har aldrig kontaktat den. Det är vanligt: alla \
-     servrar är inte anslutna till alla.",
+    "Den här webbplatsen känner till den men har aldrig kontaktat den. Det är vanligt: alla \
+     webbplatser är inte anslutna till alla.",
     "This site knows about the server but has never contacted it. This is normal, as servers do \
      not all connect to each other.",
 );
 pub(crate) const NODE_UNKNOWN: Words = words(
-    "Okänd. Katalogen har kommit hit via andra servrar, och avsändaren är verifierad på samma \
-     sätt som annars.",
+    "Okänd. Katalogen har kommit hit via andra webbplatser, och avsändaren är verifierad på \
+     samma sätt som annars.",
     "Unknown. The catalogue arrived through other servers, and its sender is verified in the \
      usual way.",
 );
 pub(crate) const NODE_CLAIM: Words = words(
-    "Servern uppger själv vilken organisation den tillhör.",
+    "Webbplatsen uppger själv vilken organisation den tillhör.",
     "Each server declares which agency it belongs to.",
 );
 

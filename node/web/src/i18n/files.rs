@@ -56,24 +56,20 @@ pub(crate) const NO_FILES: Words = words(
 );
 pub(crate) const I_HAVE_A_FILE: Words =
     words("Publicera eller uppdatera en fil", "Publish or update a file");
-pub(crate) const I_HAVE_A_FILE_TEXT: Words = words(
-    "Ladda upp filen, så får du förslag på titel och beskrivning.",
-    "Upload the file to get a suggested title and description.",
-);
 pub(crate) const SHARE_FILE: Words = words("Dela en fil", "Share a file");
 pub(crate) const CHOOSE_OR_DROP: Words =
     words("Välj en fil, eller släpp den här", "Choose a file, or drop it here");
 pub(crate) const FILE_HINT: Words = words(
-    "Du får förhandsgranska filen. Ingen annan ser den förrän du delar den. \
-     CSV, Excel, OpenDocument, JSON, Parquet, PC-Axis, GeoJSON, GeoPackage och zippade shapefiler \
-     visas som tabell; andra filer går att ladda ner. En fil får vara högst 1 GiB.",
+    "Du får förhandsgranska filen. Ingen annan ser den förrän du delar den. CSV, Excel, \
+     OpenDocument, JSON, Parquet, PC-Axis, GeoJSON, GeoPackage och zippade shapefiler visas som \
+     tabell; andra filer går att ladda ner. En fil får vara högst 1 GB.",
     "You will see a preview of the file. Nobody else can see it until you share it. CSV, Excel, \
      OpenDocument, JSON, Parquet, PC-Axis, GeoJSON and GeoPackage files and zipped shapefiles are \
      shown as tables. Other files are offered as downloads. A file can be up to 1 GiB.",
 );
 pub(crate) const TOO_LARGE_TEXT: Words = words(
-    "Filen är större än 1 GiB, som är gränsen. Dela upp den i flera filer, till exempel en per år. \
-     Du kan också lägga den på en webbserver och ange adressen i datamängden.",
+    "Filen är större än 1 GB, som är gränsen. Dela upp den i flera filer, till exempel en per \
+     år. Du kan också lägga den på en webbserver och ange adressen i datamängden.",
     "The file is larger than the limit of 1 GiB. Split it into several files, for example one for \
      each year. You can also put it on a web server and add its URL to the dataset.",
 );
@@ -116,9 +112,9 @@ pub(crate) const LOOK_FIRST: Words =
 pub(crate) const SHARE_ANYWAY: Words = words("Ja, det ska delas", "Yes, I want to share this");
 pub(crate) const TAKE_BACK_TEXT: Words = words(
     "Filen och alla dess utgåvor raderas direkt här. Ladda ner den först om ni saknar en egen \
-     kopia. Andra organisationer raderar sina kopior när de får veta det, och under Kopior av filer \
-     ser du vilka som har bekräftat. Noder med version 0.1.0 kan inte bekräfta, och det som någon \
-     redan har laddat ner går inte att ta tillbaka.",
+     kopia. Andra organisationer raderar sina kopior när de får veta det, och under Kopior av \
+     filer ser du vilka som har bekräftat. Webbplatser med version 0.1.0 kan inte bekräfta, och \
+     det som någon redan har laddat ner går inte att ta tillbaka.",
     "The file and all its editions will be deleted from this node immediately. Download it first if \
      you do not have another copy. Other agencies delete their copies when they learn of the \
      removal, and Copies of files shows who has confirmed. Nodes of version 0.1.0 cannot confirm, \

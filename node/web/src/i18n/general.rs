@@ -32,10 +32,8 @@ pub(crate) const NONE_HAS_ALL: Words = words(
     "Ingen träff innehåller alla dina sökord. Här är de som innehåller flest, eller liknande ord.",
     "No results match all your words. These match most of them, or similar words.",
 );
-pub(crate) const SO_MANY_HAVE_ALL: Words = words(
-    "har alla dina ord och står först. Sedan följer de närmaste träffarna.",
-    "matched all your words. Full matches come first, then the closest matches.",
-);
+pub(crate) const BEST_FIRST: Words =
+    words("Bästa träffarna visas först.", "The best matches come first.");
 pub(crate) const BY_THEME: Words = words("Eller bläddra efter ämne:", "Or browse by theme:");
 pub(crate) const WITHOUT_FILTERS: Words = words("Sök utan filter", "Search without filters");
 pub(crate) const SHOW_ALL: Words = words("Visa allt", "Show everything");
@@ -111,8 +109,6 @@ pub(crate) const FOLLOW_AGENCY: Words =
 pub(crate) const FOLLOW_SEARCH: Words =
     words("Följ sökningen som flöde (Atom)", "Follow this search as a feed (Atom)");
 pub(crate) const OWN: Words = words("den här webbplatsen", "this site");
-pub(crate) const STATE: Words = words("Status", "Status");
-pub(crate) const NAME: Words = words("Namn", "Name");
 pub(crate) const RECORDS: Words = words("Poster", "Records");
 pub(crate) const AGENCY_ID: Words = words("Id", "ID");
 pub(crate) const DIGEST: Words = words("Kontrollsumma", "Digest");
@@ -144,8 +140,8 @@ pub(crate) const FROM: Words = words("från", "from");
 pub(crate) const OF: Words = words("av", "of");
 pub(crate) const DOMAIN: Words = words("Domän", "Domain");
 pub(crate) const SINCE: Words = words("sedan", "since");
-pub(crate) const FEDERATION: Words = words("Federationen", "The federation");
-pub(crate) const FEDERATION_NAME: Words = words("Federationens namn", "Name of the federation");
+pub(crate) const FEDERATION: Words = words("Nätverket", "The federation");
+pub(crate) const FEDERATION_NAME: Words = words("Nätverkets namn", "Name of the federation");
 pub(crate) const CONTINUE: Words = words("Fortsätt", "Continue");
 pub(crate) const SHOW: Words = words("Visa", "Show");
 pub(crate) const CHANGED: Words = words("Ändrad", "Changed");

@@ -3,9 +3,9 @@
 use dela_catalogue::language::{Words, words};
 use dela_protocol::api::{JobOutcome, JobState};
 
-pub(crate) const NAME: Words = words("Jobb", "Jobs");
+pub(crate) const NAME: Words = words("Schemalagda hämtningar", "Jobs");
 pub(crate) const TEXT: Words = words(
-    "Ett jobb hämtar en fil enligt ett schema. Om något ser fel ut ligger den förra utgåvan \
+    "En schemalagd hämtning håller en fil aktuell. Om något ser fel ut ligger den förra utgåvan \
      kvar.",
     "A job fetches a file on a schedule. If something looks wrong, the previous edition stays \
      public.",
@@ -13,11 +13,12 @@ pub(crate) const TEXT: Words = words(
 pub(crate) const CONNECT: Words =
     words("Hämta från en adress, databas eller mapp", "Fetch from a URL, database or folder");
 pub(crate) const LEAD: Words = words(
-    "Du får granska resultatet innan något publiceras. Sedan håller noden filen aktuell.",
+    "Du får granska resultatet innan något publiceras. Sedan håller webbplatsen filen aktuell.",
     "You review the result before anything is published. The node then keeps the file up to \
      date.",
 );
-pub(crate) const NONE: Words = words("Det finns inga jobb.", "There are no jobs.");
+pub(crate) const NONE: Words =
+    words("Det finns inga schemalagda hämtningar.", "There are no jobs.");
 pub(crate) const NO_SOURCES: Words = words(
     "Be IT att ställa in de databaser och mappar som ni vill hämta från.",
     "Ask IT to set up the databases and folders that you want to fetch from.",
@@ -53,14 +54,14 @@ pub(crate) const EVERY_FILE_HINT: Words = words(
 );
 pub(crate) const FILES: Words = words("Filer i mappen", "Files in the folder");
 pub(crate) const SCHEDULED_EVERY_FILE: Words = words(
-    "När du publicerar startar ett jobb som också publicerar alla andra filer som passar, först direkt och därefter:",
+    "När du publicerar startar en schemalagd hämtning som också publicerar alla andra filer som passar, först direkt och därefter:",
     "When you publish, a job starts that also publishes all other matching files, at once and after that:",
 );
 pub(crate) const EVERY: Words = words("Hur ofta", "How often");
 pub(crate) const MINUTES: Words = words("minuter mellan körningarna", "minutes between runs");
 pub(crate) const AT: Words = words("Klockslag i UTC (valfritt)", "Time of day in UTC (optional)");
 pub(crate) const AT_HINT: Words = words(
-    "Till exempel 05:30. Annars körs dagliga jobb mellan 03:00 och 04:00 UTC.",
+    "Till exempel 05:30. Annars körs dagliga hämtningar mellan 03:00 och 04:00 UTC.",
     "For example, 05:30. Otherwise daily jobs run between 03:00 and 04:00 UTC.",
 );
 pub(crate) const FETCH: Words = words("Hämta och granska", "Fetch and review");
@@ -68,7 +69,7 @@ pub(crate) const FETCHING: Words = words("Hämtar", "Fetching");
 pub(crate) const UPDATE: Words = words("Visa hur det går", "Show the progress");
 pub(crate) const FAILED: Words = words("Det gick inte.", "That did not work.");
 pub(crate) const SCHEDULED: Words = words(
-    "När du publicerar startar ett jobb som håller filen aktuell:",
+    "När du publicerar startar en schemalagd hämtning som håller filen aktuell:",
     "When you publish, a job starts to keep this file up to date:",
 );
 pub(crate) const NEXT: Words = words("Nästa körning", "Next run");
@@ -78,16 +79,16 @@ pub(crate) const RESUME: Words = words("Återuppta", "Resume");
 pub(crate) const OPEN: Words = words("Logg och inställningar", "Log and settings");
 pub(crate) const LOG: Words = words("Senaste körningar", "Latest runs");
 pub(crate) const SETTINGS: Words = words("Inställningar", "Settings");
-pub(crate) const REMOVE: Words = words("Ta bort jobbet", "Remove the job");
+pub(crate) const REMOVE: Words = words("Ta bort hämtningen", "Remove the job");
 pub(crate) const REMOVE_TEXT: Words = words(
     "Filen ligger kvar, men uppdateras inte längre.",
     "The file stays published, but is no longer updated.",
 );
-pub(crate) const MORE: Words = words("Fler jobb", "More jobs");
+pub(crate) const MORE: Words = words("Fler hämtningar", "More jobs");
 pub(crate) const MAIL: Words = words("E-post om problem", "E-mail about problems");
 pub(crate) const MAIL_TO: Words = words("Skickas till", "Sent to");
 pub(crate) const NO_MAIL: Words = words(
-    "Noden skickar ingen e-post. Be IT att ställa in en e-postserver och mottagare.",
+    "Webbplatsen skickar ingen e-post. Be IT att ställa in en e-postserver och mottagare.",
     "The node sends no e-mail. Ask IT to set a mail server and recipients.",
 );
 pub(crate) const TEST_MAIL: Words = words("Skicka ett testmeddelande", "Send a test message");

@@ -4,15 +4,10 @@ use dela_catalogue::language::{Words, words};
 use dela_protocol::api::LinkState;
 
 pub(crate) const LINKS: Words = words("Länkar", "Links");
-pub(crate) const LINKS_TEXT: Words = words(
-    "Låt noden läsa filerna som datamängderna länkar till, visa vad som står i dem och säga till \
-     när en länk är borta.",
-    "Let the node fetch the files your datasets link to, show their contents and report broken \
-     links.",
-);
 pub(crate) const LEAD: Words = words(
-    "Noden kan en gång om dagen läsa det som era datamängder länkar till. Filer och tabeller delas \
-     då så att alla ser vad som står i dem. Personnummer och dolt innehåll delas aldrig.",
+    "Webbplatsen kan en gång om dagen läsa det som era datamängder länkar till. Filer och \
+     tabeller delas då så att alla ser vad som står i dem. Personnummer och dolt innehåll delas \
+     aldrig.",
     "The node can check the links in your datasets once a day. It then shares the files and tables \
      it finds, so that everyone can see their contents. It never shares personal identity numbers \
      or hidden content.",
@@ -23,12 +18,12 @@ pub(crate) const TURN_ON: Words = words("Läs länkarna", "Turn on link checking
 pub(crate) const AGAIN: Words = words("Läs om dem nu", "Check the links again now");
 pub(crate) const TURN_OFF: Words = words("Sluta läsa länkarna", "Turn off link checking");
 pub(crate) const OFF_TEXT: Words = words(
-    "Filerna som noden har läst flyttas då till papperskorgen. Filer som ni själva har delat ligger kvar.",
+    "Filerna som webbplatsen har läst flyttas då till papperskorgen. Filer som ni själva har delat ligger kvar.",
     "This moves the files that the node has fetched to the trash. Files you uploaded yourselves are kept.",
 );
 pub(crate) const ROOM: Words = words("Plats på disken", "Disk space");
 pub(crate) const FULL: Words = words(
-    "Utrymmet för hämtade filer är slut. Be den som sköter servern att utöka det.",
+    "Utrymmet för hämtade filer är slut. Be den som sköter webbplatsen att utöka det.",
     "There is no space left for fetched files. Ask whoever runs the server to increase it.",
 );
 pub(crate) const FULL_SETTING: Words =
@@ -37,7 +32,7 @@ pub(crate) const LOOK: Words = words("Länkar att åtgärda", "Links that need a
 pub(crate) const ADDRESS: Words = words("Adress", "Web address");
 pub(crate) const FOUND: Words = words("Resultat", "Result");
 pub(crate) const MORE: Words = words(
-    "till visas inte här. Den som sköter servern kan ta fram hela listan.",
+    "till visas inte här. Den som sköter webbplatsen kan ta fram hela listan.",
     "more are not shown. Whoever runs the server can list them all.",
 );
 pub(crate) const VERSION_1: Words = words(
@@ -45,27 +40,27 @@ pub(crate) const VERSION_1: Words = words(
     "This URL uses version 1 of the PxWeb API, which may have closed.",
 );
 pub(crate) const VERIFIED: Words = words(
-    "Noden har kontrollerat att samma tabell finns i version 2. Byt adressen till",
+    "Webbplatsen har kontrollerat att samma tabell finns i version 2. Byt adressen till",
     "The node has verified that version 2 has the same table. Replace the URL with",
 );
 pub(crate) const UNVERIFIED: Words = words(
-    "Version 2 har en liknande tabell, men noden har inte kunnat bekräfta att det är samma. \
-     Kontrollera den innan ni byter:",
+    "Version 2 har en liknande tabell, men webbplatsen har inte kunnat bekräfta att det är \
+     samma. Kontrollera den innan ni byter:",
     "Version 2 has a similar table, but the node could not verify that it is the same one. Check it \
      before you use it:",
 );
 pub(crate) const NO_SUCCESSOR: Words = words(
-    "Noden har inte hittat tabellen i version 2. Fråga den som driver servern.",
+    "Webbplatsen har inte hittat tabellen i version 2. Fråga den som driver servern.",
     "The node has not found the table in version 2. Ask the server's operator.",
 );
 pub(crate) const ONE_SUGGESTED: Words = words(
-    "länk i katalogen leder till en fil eller tabell. Noden kan läsa den och visa vad som står i \
-     den.",
+    "länk i katalogen leder till en fil eller tabell. Webbplatsen kan läsa den och visa vad som \
+     står i den.",
     "link in the catalogue leads to a file or table. The node can fetch it and show its contents.",
 );
 pub(crate) const SUGGESTED: Words = words(
-    "länkar i katalogen leder till filer eller tabeller. Noden kan läsa dem och visa vad som står \
-     i dem.",
+    "länkar i katalogen leder till filer eller tabeller. Webbplatsen kan läsa dem och visa vad \
+     som står i dem.",
     "links in the catalogue lead to files or tables. The node can fetch them and show their \
      contents.",
 );

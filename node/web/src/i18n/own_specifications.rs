@@ -5,10 +5,6 @@ use dela_catalogue::language::{Words, words};
 // The list
 
 pub(crate) const NAME: Words = words("Specifikationer", "Specifications");
-pub(crate) const TEXT: Words = words(
-    "Gemensamma kolumner för samma slags data: de som ni följer och de som ni själva ger ut.",
-    "Shared columns for the same kind of data: those that you follow, and those that you publish.",
-);
 pub(crate) const LEAD: Words = words(
     "En specifikation beskriver kolumnerna i en tabell som många publicerar. Alla filer som \
      följer den visas i en gemensam tabell.",
@@ -124,7 +120,7 @@ pub(crate) const TOO_LARGE: Words = words(
 pub(crate) const PREVIEW_TITLE: Words =
     words("Granska specifikationen", "Review the specification");
 pub(crate) const PREVIEW_LEAD: Words = words(
-    "Inget är publicerat ännu. När du publicerar kan alla i federationen följa specifikationen.",
+    "Inget är publicerat ännu. När du publicerar kan alla i nätverket följa specifikationen.",
     "Nothing is published yet. Once you publish, everyone in the federation can follow the \
      specification.",
 );

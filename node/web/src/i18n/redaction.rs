@@ -4,8 +4,8 @@ use dela_catalogue::language::{Words, words};
 
 pub(crate) const TITLE: Words = words("Maskera eller utelämna uppgifter", "Mask or leave out data");
 pub(crate) const LEAD: Words = words(
-    "Noden skriver en ny fil och publicerar bara den. Reglerna gäller också alla senare utgåvor. Spara \
-     originalet själv, för noden behåller det inte.",
+    "Webbplatsen skriver en ny fil och publicerar bara den. Reglerna gäller också alla senare \
+     utgåvor. Spara originalet själv, för webbplatsen behåller det inte.",
     "The node writes a new file and publishes only that. The rules also apply to all later editions. \
      Keep the original yourself, because the node does not.",
 );

@@ -22,7 +22,7 @@ pub(crate) const NONE_CONFIRMED: Words = words(
 pub(crate) const AIM: Words = words("Målet är", "The aim is");
 pub(crate) const WHO: Words = words("Vilka som har en kopia", "Who keeps a copy");
 pub(crate) const WHO_TEXT: Words = words(
-    "Kopiorna gör att filen går att hämta även om utgivarens server är nere. De här \
+    "Kopiorna gör att filen går att hämta även om utgivarens webbplats är nere. De här \
      organisationerna har visat att de har en:",
     "The copies keep the file available even if its publisher's server is down. These agencies \
      have shown that they have one:",
@@ -31,12 +31,6 @@ pub(crate) const MORE: Words = words("till", "more");
 
 // The admin pages
 
-pub(crate) const TEXT: Words = words(
-    "Se om andra förvarar era filer, vilka som har raderat borttagna filer, och vad ni förvarar åt \
-     andra.",
-    "See whether others keep your files, who has deleted the files you removed, and what you keep \
-     for others.",
-);
 pub(crate) const OURS: Words = words("Era filer hos andra", "Your files at other agencies");
 pub(crate) const NO_FILES: Words = words("Ni delar inga filer.", "You share no files.");
 pub(crate) const EDITIONS: Words = words("Delade utgåvor", "Shared editions");
@@ -46,7 +40,7 @@ pub(crate) const WITHOUT: Words = words("Utan bekräftad kopia", "Without a conf
 pub(crate) const ALL_KEPT: Words =
     words("Alla filer har tillräckligt många kopior.", "Every file has enough copies.");
 pub(crate) const THE_REST: Words = words(
-    "Den som sköter servern kan ta fram hela listan.",
+    "Den som sköter webbplatsen kan ta fram hela listan.",
     "Whoever runs the server can list them all.",
 );
 pub(crate) const ASK_TO_KEEP: Words = words(
@@ -58,7 +52,7 @@ pub(crate) const ASK_FOR_SPACE: Words = words(
     "Ask other agencies to offer more space, or remove old editions.",
 );
 pub(crate) const CONTACT_UNREACHABLE: Words = words(
-    "Kontakta de organisationer som inte går att nå, och be den som sköter servern att \
+    "Kontakta de organisationer som inte går att nå, och be den som sköter webbplatsen att \
      kontrollera anslutningarna.",
     "Contact the agencies that cannot be reached, and ask whoever runs the server to check \
      the connections.",
@@ -68,9 +62,10 @@ pub(crate) const REMOVALS: Words = words("Borttagna filer", "Removed files");
 pub(crate) const NO_REMOVALS: Words =
     words("Ni har inte tagit bort någon fil nyligen.", "You have not removed any files recently.");
 pub(crate) const REMOVALS_TEXT: Words = words(
-    "Andra noder raderar sina kopior när de får veta att en fil är borttagen, och bekräftar det. \
-     Noder med version 0.1.0 kan inte bekräfta, och noder med 0.2.0 behåller de första raderna utan \
-     att visa dem. Det som besökare har laddat ner finns kvar hos dem.",
+    "Andra webbplatser raderar sina kopior när de får veta att en fil är borttagen, och \
+     bekräftar det. Webbplatser med version 0.1.0 kan inte bekräfta, och webbplatser med 0.2.0 \
+     behåller de första raderna utan att visa dem. Det som besökare har laddat ner finns kvar \
+     hos dem.",
     "Other nodes delete their copies when they learn that a file was removed, and confirm it. \
      Nodes of version 0.1.0 cannot confirm, and those of 0.2.0 keep the first rows without showing \
      them. Visitors keep whatever they have downloaded.",
@@ -89,9 +84,9 @@ pub(crate) const NOBODY_TO_ASK: Words =
 
 pub(crate) const THEIRS: Words = words("Andras filer hos er", "Other agencies' files on this node");
 pub(crate) const NO_COPIES: Words =
-    words("Noden förvarar inga kopior åt andra.", "This node holds no copies for others.");
+    words("Webbplatsen förvarar inga kopior åt andra.", "This node holds no copies for others.");
 pub(crate) const NO_ROOM: Words = words(
-    "Ni erbjuder inget utrymme åt andra. Den som sköter servern kan ändra det.",
+    "Ni erbjuder inget utrymme åt andra. Den som sköter webbplatsen kan ändra det.",
     "You offer no space to others. Whoever runs the server can change that.",
 );
 pub(crate) const ONLY_PINS: Words = words(
@@ -104,17 +99,18 @@ pub(crate) const SPACE: Words = words("Använt utrymme", "Space used");
 pub(crate) const TO_FETCH: Words = words("Att hämta", "To fetch");
 pub(crate) const LEAVING: Words = words("Väntar på att andra tar över", "Waiting for handover");
 
-pub(crate) const RULES: Words = words("Vad noden förvarar", "Pins and exclusions");
+pub(crate) const RULES: Words = words("Vad webbplatsen förvarar", "Pins and exclusions");
 pub(crate) const NO_RULES: Words = words("Det finns inga regler.", "There are no rules.");
 pub(crate) const PIN: Words = words("Förvara alltid", "Pin");
 pub(crate) const PIN_TEXT: Words = words(
-    "Noden hämtar alla filer, så långt utrymmet räcker. Andra noder kan se valet.",
+    "Webbplatsen hämtar alla filer, så långt utrymmet räcker. Andra webbplatser kan se valet.",
     "The node fetches all the files, as far as its space allows. Other nodes can see the pin.",
 );
 pub(crate) const EXCLUDE: Words = words("Förvara aldrig", "Exclude");
 pub(crate) const EXCLUDE_TEXT: Words = words(
     "Kopiorna här raderas direkt, även om de är de sista. Datamängderna visas fortfarande, och \
-     filerna mellanlagras när en besökare hämtar dem, om ni inte också döljer dem under Federationen.",
+     filerna mellanlagras när en besökare hämtar dem, om ni inte också döljer dem under \
+     Nätverket.",
     "The copies here are deleted immediately, even if they are the last ones. The datasets are \
      still shown, and their files are cached when a visitor requests them, unless you also hide \
      them on the Federation page.",
@@ -139,8 +135,8 @@ pub(crate) const SAVED: Words = words("Regeln är sparad.", "The rule has been s
 pub(crate) const UNDONE: Words = words("Regeln är borttagen.", "The rule has been removed.");
 pub(crate) const DELETED: Words = words("Raderade kopior:", "Copies deleted:");
 pub(crate) const NOT_FOUND: Words = words(
-    "Noden känner inte till någon sådan organisation eller datamängd. Kontrollera stavningen och \
-     vad regeln gäller.",
+    "Webbplatsen känner inte till någon sådan organisation eller datamängd. Kontrollera \
+     stavningen och vad regeln gäller.",
     "This node knows no such agency or dataset. Check the spelling, and what the rule applies to.",
 );
 pub(crate) const IS_OWN: Words = words(

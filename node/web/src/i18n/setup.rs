@@ -22,22 +22,18 @@ pub(crate) const HAS_CATALOGUE: Words =
 pub(crate) const CONNECT: Words = words("Anslut katalogen", "Connect your catalogue");
 pub(crate) const SEE_DATASETS: Words = words("Visa era datamängder", "Show your datasets");
 pub(crate) const COLLEAGUES_TEXT: Words = words(
-    "I en federation syns era data på de andras webbplatser, och deras hos er. Gå med i en som \
-     redan finns, eller bjud in andra till er egen.",
+    "I ett nätverk syns era data på de andras webbplatser, och deras hos er. Gå med i ett som \
+     redan finns, eller bjud in andra till ert eget.",
     "In a federation, your data appears on the other members' sites, and theirs on yours. Join an \
      existing one, or invite others to yours.",
 );
-pub(crate) const HAVE_INVITATION: Words = words("Gå med i en federation", "Join a federation");
-pub(crate) const SEE_FEDERATION: Words = words("Visa federationen", "Show the federation");
+pub(crate) const HAVE_INVITATION: Words = words("Gå med i ett nätverk", "Join a federation");
+pub(crate) const SEE_FEDERATION: Words = words("Visa nätverket", "Show the federation");
 pub(crate) const DISMISS: Words = words("Dölj guiden", "Hide this guide");
 
 // The form
 
 pub(crate) const TITLE: Words = words("Organisationens uppgifter", "Agency details");
-pub(crate) const TASK: Words = words(
-    "Ändra namn, organisationsnummer, logotyp och kontaktuppgifter.",
-    "Change your name, organisation number, logo and contact details.",
-);
 pub(crate) const LEAD: Words = words(
     "Uppgifterna är offentliga och gäller så snart du har sparat.",
     "These details are public, and take effect as soon as you save them.",
@@ -75,35 +71,35 @@ pub(crate) const CONTACT_HINT: Words = words(
     "The address of a page where visitors can contact you.",
 );
 pub(crate) const DOMAIN_HINT: Words = words(
-    "Till exempel havsvik.example. Rådet kan kontrollera den när ni ansöker till en federation.",
+    "Till exempel havsvik.example. Rådet kan kontrollera den när ni ansöker till ett nätverk.",
     "For example havsvik.example. The council can check it when you apply to a federation.",
 );
 pub(crate) const FIXED: Words = words(
-    "Går inte att ändra här. Den som sköter servern har angett inställningen",
+    "Går inte att ändra här. Den som sköter webbplatsen har angett inställningen",
     "This cannot be changed here. Whoever runs the server has given the setting",
 );
 pub(crate) const SAVED: Words =
     words("Organisationens uppgifter är sparade.", "The agency's details have been saved.");
 pub(crate) const DELAYED: Words = words(
-    "Servern kan inte publicera just nu. Ändringar av namn, nummer och typ publiceras automatiskt \
-     så snart det går.",
+    "Webbplatsen kan inte publicera just nu. Ändringar av namn, nummer och typ publiceras \
+     automatiskt så snart det går.",
     "The server cannot publish at the moment. Changes to the name, number and type will be \
      published automatically as soon as it can.",
 );
 pub(crate) const PORTAL_URL: Words = words("Adress för dataportal.se", "URL for dataportal.se");
 pub(crate) const PORTAL_URL_TEXT: Words = words(
-    "Andra når inte den här servern, så ett nav lämnar ut er katalog och era filer i ert namn. \
-     Registrera en av de här adresserna hos portalen.",
+    "Andra når inte den här webbplatsen, så ett nav lämnar ut er katalog och era filer i ert \
+     namn. Registrera en av de här adresserna hos portalen.",
     "Others cannot reach this server, so a hub serves your catalogue and files under your name. \
      Register one of these URLs with the portal.",
 );
 pub(crate) const PORTAL_URL_HUB: Words = words(
-    "Byt ut HUB mot webbadressen till ett av federationens nav.",
+    "Byt ut HUB mot webbadressen till ett av nätverkets nav.",
     "Replace HUB with the web address of one of the federation's hubs.",
 );
 pub(crate) const OUTDATED_CARD: Words = words(
-    "I federationens medlemslista står era tidigare uppgifter kvar tills rådet har godkänt de \
-     nya. Kontakta någon i rådet.",
+    "I nätverkets medlemslista står era tidigare uppgifter kvar tills rådet har godkänt de nya. \
+     Kontakta någon i rådet.",
     "The federation's member list keeps your earlier details until the council has approved the \
      new ones. Contact a council member.",
 );
@@ -153,7 +149,7 @@ pub(crate) const LOGO_TOO_LARGE: Words = words(
     "The image is larger than 200 kB. Choose a smaller version: 400 pixels wide is enough.",
 );
 pub(crate) const IS_FIXED: Words = words(
-    "Värdet bestäms av serverns inställningar och går inte att ändra här.",
+    "Värdet bestäms av webbplatsens inställningar och går inte att ändra här.",
     "The server's settings decide this value, so it cannot be changed here.",
 );
 pub(crate) const LICENCE: Words = words("Katalogens licens", "Catalogue licence");

@@ -11,7 +11,7 @@ pub(crate) const LEAD: Words = words(
 pub(crate) const SIGN_IN: Words = words("Logga in", "Sign in");
 pub(crate) const SIGNED_OUT: Words = words("Du är utloggad.", "You are signed out.");
 pub(crate) const SESSION_ENDS: Words = words(
-    "Du loggas ut om du inte gör något på fyra timmar och när noden startas om.",
+    "Du loggas ut om du inte gör något på fyra timmar och när webbplatsen startas om.",
     "You will be signed out after 4 hours of inactivity, or when the node restarts.",
 );
 pub(crate) const TOO_MANY_TRIES: Words = words("För många försök", "Too many attempts");
@@ -27,12 +27,12 @@ pub(crate) const FOR_IT: Words =
 pub(crate) const WITH_TOKEN: Words = words("Logga in med en nyckel", "Sign in with a token");
 pub(crate) const TOKEN: Words = words("Inloggningsnyckel", "Token");
 pub(crate) const TOKEN_FILE: Words = words(
-    "Klistra in din egen nyckel. Operatörens nyckel finns i den här filen på datorn:",
+    "Klistra in din egen nyckel. Huvudnyckeln finns i den här filen på datorn:",
     "Paste your own token. The operator's token is in this file on this computer:",
 );
 pub(crate) const TOKEN_ASK: Words = words(
     "Klistra in din egen nyckel, och lämna den inte vidare. Saknar du en? Fråga den som sköter \
-     noden.",
+     webbplatsen.",
     "Paste your own token, and do not share it. If you do not have one, ask the person who runs \
      the node.",
 );
@@ -49,7 +49,7 @@ pub(crate) const WRONG_TOKEN_TEXT: Words = words(
 pub(crate) const NO_TOKEN: Words =
     words("Första gången, eller utelåst?", "First time here, or locked out?");
 pub(crate) const NO_TOKEN_TEXT: Words = words(
-    "Be den som sköter noden om en engångslänk. Den skapas på servern med kommandot",
+    "Be den som sköter webbplatsen om en engångslänk. Den skapas på servern med kommandot",
     "Ask the person who runs the node for a one-time sign-in link. They create it on the server \
      with the command",
 );
@@ -65,8 +65,8 @@ pub(crate) const LINK_GONE: Words =
     words("Länken fungerar inte längre", "The link no longer works");
 pub(crate) const LINK_GONE_TEXT: Words = words(
     "En länk går att använda en gång, inom tre dygn. Kontrollera att du har öppnat hela länken. \
-     Logga annars in här nedanför, eller be den som sköter noden om en ny länk. Säg till om \
-     någon annan kan ha använt den.",
+     Logga annars in här nedanför, eller be den som sköter webbplatsen om en ny länk. Säg till \
+     om någon annan kan ha använt den.",
     "A link can be used once, within 3 days. Check that you opened the whole link. Otherwise \
      sign in below, or ask the person who runs the node for a new link. Tell them if someone \
      else may have used it.",
@@ -79,8 +79,8 @@ pub(crate) const SIGN_ON: Words =
     words("Logga in med ditt jobbkonto", "Sign in with your work account");
 pub(crate) const SIGNED_IN: Words = words("Du är inloggad", "You are signed in");
 pub(crate) const STILL_SIGNED_ON: Words = words(
-    "Ett jobbkonto är fortfarande inloggat i webbläsaren, om du använde det. Stäng webbläsaren \
-     om du delar datorn med andra.",
+    "En schemalagd hämtningkonto är fortfarande inloggat i webbläsaren, om du använde det. \
+     Stäng webbläsaren om du delar datorn med andra.",
     "If you used your work account, it is still signed in to this browser. Close the browser if \
      you share this computer.",
 );
@@ -90,7 +90,7 @@ pub(crate) const PROVIDER_DOWN: Words = words(
 );
 pub(crate) const PROVIDER_DOWN_TEXT: Words = words(
     "Försök igen om en stund, eller logga in med en nyckel. Kontakta IT-avdelningen om felet \
-     består. Orsaken står i nodens logg.",
+     består. Orsaken står i webbplatsens logg.",
     "Try again in a moment, or sign in with a token. If the problem persists, contact your IT \
      department. The cause is in the node's log.",
 );
@@ -143,12 +143,12 @@ pub(crate) const UNVERIFIED_TEXT: Words = words(
 pub(crate) const LACKS_ROLE: Words =
     words("Din behörighet räcker inte till det här", "Your role does not allow this");
 pub(crate) const TAKES_PUBLISH: Words = words(
-    "Det kräver rollen publish. Den som sköter noden kan ge dig den. Ingenting har ändrats.",
+    "Det kräver rollen redaktör. Den som sköter webbplatsen kan ge dig den. Ingenting har ändrats.",
     "You need the publish role. The person who runs the node can give it to you. Nothing has \
      changed.",
 );
 pub(crate) const TAKES_GOVERN: Words = words(
-    "Det kräver rollen govern. Den som sköter noden kan ge dig den. Ingenting har ändrats.",
+    "Det kräver rollen administratör. Den som sköter webbplatsen kan ge dig den. Ingenting har ändrats.",
     "You need the govern role. The person who runs the node can give it to you. Nothing has \
      changed.",
 );
@@ -216,7 +216,7 @@ pub(crate) const END_TOKENS_TEXT: Words = words(
     "The user's tokens are revoked for good. People and programs that use them need new ones.",
 );
 pub(crate) const END_OPERATOR_TEXT: Words =
-    words("Operatörens nyckel fortsätter att gälla.", "The operator's token stays valid.");
+    words("Huvudnyckeln fortsätter att gälla.", "The operator's token stays valid.");
 pub(crate) const END_ACCOUNT_TEXT: Words = words(
     "Be först IT-avdelningen att ta bort kontots behörighet. Annars kan personen logga in igen.",
     "First ask your IT department to remove the account's access. Otherwise the person can sign \

@@ -215,12 +215,9 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
         }
         @if let Some(all) = found.with_all_words {
             p.meant {
-                @if all == 0 { (frame.text(general::NONE_HAS_ALL)) } @else {
-                    (frame.language.number(all)) " "
-                    @if query.sort == Sort::Relevance { (frame.text(general::SO_MANY_HAVE_ALL)) } @else {
-                        (frame.text(search::HAVE_ALL))
-                    }
-                }
+                @if all == 0 { (frame.text(general::NONE_HAS_ALL)) }
+                @else if query.sort == Sort::Relevance { (frame.text(general::BEST_FIRST)) }
+                @else { (frame.language.number(all)) " " (frame.text(search::HAVE_ALL)) }
             }
         }
         h2.count {

@@ -245,7 +245,7 @@ const NOT_PUBLIC: NoticeKind = NoticeKind {
         "left out as not public in CKAN",
     ),
     why: words(
-        "allt som importeras signeras och kopieras till andra noder, där alla kan läsa det",
+        "allt som importeras signeras och kopieras till andra webbplatser, där alla kan läsa det",
         "everything imported is signed and copied to other nodes, where anyone can read it",
     ),
     remedy: words(

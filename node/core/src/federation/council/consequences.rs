@@ -54,10 +54,9 @@ impl Council {
         }
         Ok((files > 0).then(|| Sentence {
             swedish: format!(
-                "Filer från {name} som inte längre går att hämta efter beslutet: {files}. \
-                 Alla andra noder raderar sina kopior, även om beskrivningarna behålls. För \
-                 att bevara filerna låter ni en efterträdare ta över datamängderna före \
-                 beslutet."
+                "Filer från {name} som inte längre går att hämta efter beslutet: {files}. Alla \
+                 andra webbplatser raderar sina kopior, även om beskrivningarna behålls. För att \
+                 bevara filerna låter ni en efterträdare ta över datamängderna före beslutet."
             ),
             english: format!(
                 "Shared files of {name} that a revocation makes unavailable: {files}. All \

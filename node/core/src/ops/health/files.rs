@@ -88,18 +88,18 @@ fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, St
     let mut text = String::new();
     if fetched > 0 && is_recovering {
         text += &say.of(
-            " De hämtas från andra noder när katalogen har kommit tillbaka.",
+            " De hämtas från andra webbplatser när katalogen har kommit tillbaka.",
             " They will be fetched from other nodes once the catalogue has been recovered.",
         );
     } else if fetched > 0 {
         text += &say.of(
-            format!(" Återställning från andra noder pågår: {fetched} kvar."),
+            format!(" Återställning från andra webbplatser pågår: {fetched} kvar."),
             format!(" Recovery from other nodes is in progress: {fetched} left."),
         );
     }
     if nowhere > 0 {
         text += &say.of(
-            format!(" Ingen nåbar nod har en kopia av {nowhere} av dem. Noden försöker igen."),
+            format!(" Ingen nåbar webbplats har en kopia av {nowhere} av dem. Webbplatsen försöker igen."),
             format!(" No reachable node has a copy of {nowhere} of them; the node keeps trying."),
         );
     }

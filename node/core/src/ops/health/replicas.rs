@@ -74,7 +74,7 @@ pub const fn remedy(shortfall: Shortfall) -> Option<Words> {
             "If the copy is not replaced automatically, ask its holder to check their disk.",
         ),
         Shortfall::NoSource => words(
-            "Kontrollera att filerna är hela på den här noden och att andra noder når den.",
+            "Kontrollera att filerna är hela på den här webbplatsen och att andra webbplatser når den.",
             "Check that the files are intact on this node, and that other nodes can reach it.",
         ),
         _ => return None,
@@ -160,7 +160,10 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
     let ReplicaFigures { held, waiting, leaving, .. } = *figures;
     let (used, room) = (size(figures.used_bytes), size(figures.room_bytes));
     let mut sentences = vec![if held == 0 {
-        say.of("Noden förvarar inga kopior åt andra.", "This node holds no copies for others.")
+        say.of(
+            "Webbplatsen förvarar inga kopior åt andra.",
+            "This node holds no copies for others.",
+        )
     } else {
         say.of(
             format!("Kopior åt andra organisationer: {held} ({used} av {room})."),
@@ -186,12 +189,12 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
         ))
     } else if figures.used_bytes > figures.room_bytes {
         sentences.push(say.of(
-            "Kopiorna tar mer plats än noden erbjuder.",
+            "Kopiorna tar mer plats än webbplatsen erbjuder.",
             "The copies use more space than the node offers.",
         ));
         Some(say.of(
-            "En kopia raderas när noden har kontrollerat att filen finns på annat håll. `dela \
-             replicas exclude` raderar kopior direkt.",
+            "En kopia raderas när webbplatsen har kontrollerat att filen finns på annat håll. \
+             `dela replicas exclude` raderar kopior direkt.",
             "A copy is deleted once the file has been verified elsewhere. `dela replicas exclude` \
              deletes copies immediately.",
         ))
@@ -206,12 +209,12 @@ fn removals(figures: &ReplicaFigures, say: Localiser) -> PartStatus {
     let (unconfirmed, overdue) = (figures.unconfirmed_removals, figures.overdue_removals);
     if let Some(failure) = &figures.erasure_failure {
         let text = say.of(
-            format!("Noden kan inte slutföra raderingen av borttagna filer: {failure}"),
+            format!("Webbplatsen kan inte slutföra raderingen av borttagna filer: {failure}"),
             format!("This node cannot finish erasing removed files: {failure}"),
         );
         let hint = say.of(
-            "Kontrollera att datamappen är skrivbar och har plats för en andra kopia av `store`. \
-             Noden försöker igen av sig själv.",
+            "Kontrollera att datamappen är skrivbar och har plats för en andra kopia av \
+             `store`. Webbplatsen försöker igen av sig själv.",
             "Check that the data folder is writable, and has room for a second copy of `store`. \
              The node retries automatically.",
         );

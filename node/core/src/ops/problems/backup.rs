@@ -109,13 +109,13 @@ fn old_keys(
         return None;
     }
     let cause = say.of(
-        "Den senaste säkerhetskopian gjordes före nyckelbytet. En nod som återställs från den kan \
-         inte publicera.",
+        "Den senaste säkerhetskopian gjordes före nyckelbytet. En webbplats som återställs från \
+         den kan inte publicera.",
         "The latest backup was made before the key was replaced. A node that is restored from it \
          cannot publish.",
     );
     let remedy = say.of(
-        "Kör `delad backup FIL` nu, på noden som har den nya nyckeln. Förstör sedan äldre kopior.",
+        "Kör `delad backup FIL` nu, på webbplatsen som har den nya nyckeln. Förstör sedan äldre kopior.",
         "Run `delad backup FILE` now, on the node that has the new key. Then destroy older backups.",
     );
     Some(Problem::new(KIND, "old-keys", cause, remedy).urgent().since(keys.issued_at.max(made_at)))
@@ -124,7 +124,7 @@ fn old_keys(
 fn other_federation(folder: &Path, receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
     let current = CurrentFederation::of(folder).ok()??.federation.id();
     let cause = say.of(
-        "Den senaste säkerhetskopian gjordes innan noden bytte federation.",
+        "Den senaste säkerhetskopian gjordes innan webbplatsen bytte nätverk.",
         "The latest backup was made before the node moved to another federation.",
     );
     (receipt.federation? != current).then(|| Problem::new(KIND, "moved", cause, remedy(say)))

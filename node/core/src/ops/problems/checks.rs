@@ -63,7 +63,7 @@ pub(crate) fn survey(
 /// The check's own texts refer to the other checks, and its hint is a cause rather than a remedy.
 fn impaired(status: &Status, say: Localiser) -> Problem {
     let cause = say.of(
-        "Noden fungerar inte fullt ut, på grund av ett annat brådskande problem.",
+        "Webbplatsen fungerar inte fullt ut, på grund av ett annat brådskande problem.",
         "The node is not fully operational, because of another urgent problem.",
     );
     let remedy = say.of(

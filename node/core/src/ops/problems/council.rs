@@ -31,7 +31,7 @@ const RIVALS: Texts = Texts(
 const LOST_KEY: Texts = Texts(
     "lost-key",
     [
-        "Organisationen har en plats i rådet, men noden saknar platsens nyckel.",
+        "Organisationen har en plats i rådet, men webbplatsen saknar platsens nyckel.",
         "The agency has a council seat, but this node does not have the seat's key.",
     ],
     [
@@ -49,8 +49,8 @@ const FRAGILE: Texts = Texts(
         "The council needs every seat to amend its charter, so one lost key can stop it for good.",
     ],
     [
-        "Ge minst 3 organisationer en plats på sidan Federationen, och kräv inte allas röster. \
-      Se även `dela federation amend`.",
+        "Ge minst 3 organisationer en plats på sidan Nätverket, och kräv inte allas röster. Se \
+      även `dela federation amend`.",
         "Give at least three agencies a seat on the Federation page, and do not require all their \
       votes. See also `dela federation amend`.",
     ],
@@ -58,13 +58,13 @@ const FRAGILE: Texts = Texts(
 const ABSENT: Texts = Texts(
     "absent-seats",
     [
-        "Rådet har platser som inte kan väntas rösta, eftersom organisationen har lämnat federationen \
-         eller förlorat sin nyckel:",
+        "Rådet har platser som inte kan väntas rösta, eftersom organisationen har lämnat \
+         nätverket eller förlorat sin nyckel:",
         "The council has seats that cannot be expected to vote, because their agencies have left or \
          have lost their keys:",
     ],
     [
-        "Ändra rådets platser på sidan Federationen. Anta först det nya kortet från den som har ny \
+        "Ändra rådets platser på sidan Nätverket. Anta först det nya kortet från den som har ny \
          nyckel. Se även `dela federation amend`.",
         "Change the seats on the Federation page. First admit the new card of an agency that has a \
          new key. See also `dela federation amend`.",
@@ -73,7 +73,7 @@ const ABSENT: Texts = Texts(
 const LEFT_OUT: Texts = Texts(
     "records-left-out",
     [
-        "Den här noden har senare poster än de som rådet har beslutat att behålla. Det gäller",
+        "Den här webbplatsen har senare poster än de som rådet har beslutat att behålla. Det gäller",
         "This node has later records than those that the council has decided to \
          keep. They are from",
     ],
@@ -85,7 +85,7 @@ const LEFT_OUT: Texts = Texts(
     ],
 );
 const RENEW: [&str; 2] = [
-    "Förnya stadgan oförändrad på sidan Federationen. Se även `dela federation amend`.",
+    "Förnya stadgan oförändrad på sidan Nätverket. Se även `dela federation amend`.",
     "Renew the charter unchanged on the Federation page. See also `dela federation amend`.",
 ];
 const OLD_RULES: Texts = Texts(
@@ -106,15 +106,15 @@ const UNCLOSED: Texts = Texts(
       charter:",
     ],
     [
-        "Be dem starta eller uppgradera sina noder. Om de har lämnat rådet: förnya stadgan.",
+        "Be dem starta eller uppgradera sina webbplatser. Om de har lämnat rådet: förnya stadgan.",
         "Ask them to start or upgrade their nodes. If they have left the council, renew the charter.",
     ],
 );
 const OUTDATED: Texts = Texts(
     "outdated-nodes",
     [
-        "Noder med version 0.2.0 eller äldre får ett annat resultat av rådets beslut. Den här \
-      noden har mött:",
+        "Webbplatser med version 0.2.0 eller äldre får ett annat resultat av rådets beslut. Den \
+      här webbplatsen har mött:",
         "Nodes of release 0.2.0 or earlier get another result from the council's decisions. This \
       node has met:",
     ],
@@ -182,7 +182,7 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
 /// Returns the problem of a list of expected members that waits for a person after a restore.
 pub(crate) fn restored_list(say: Localiser) -> Problem {
     let cause = say.of(
-        "Noden röstar inte på väntade medlemmar, eftersom listan kommer från en säkerhetskopia.",
+        "Webbplatsen röstar inte på väntade medlemmar, eftersom listan kommer från en säkerhetskopia.",
         "The node casts no votes for expected members, because their list comes from a backup.",
     );
     let remedy = say.of(
@@ -196,7 +196,7 @@ pub(crate) fn restored_list(say: Localiser) -> Problem {
 pub(crate) fn unlisted_key(say: Localiser) -> Problem {
     let cause = say.of(
         "Medlemslistan har organisationens tidigare rådsnyckel, så ni kan varken få en plats i \
-         rådet eller lämna federationen.",
+         rådet eller lämna nätverket.",
         "The member list has the agency's previous council key, so it can neither take a seat nor \
          resign.",
     );

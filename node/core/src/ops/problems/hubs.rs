@@ -10,7 +10,7 @@ pub(crate) const KIND: &str = "hubs";
 
 /// The sentence for a federation with too few hubs.
 pub const TOO_FEW: Words = words(
-    "Federationen har för få nav, alltså servrar som de andra kan ansluta till.",
+    "Nätverket har för få nav, alltså webbplatser som de andra kan ansluta till.",
     "The federation has too few hubs, the servers that others can connect to.",
 );
 
@@ -18,15 +18,15 @@ pub const TOO_FEW: Words = words(
 pub fn role(roles: &NetworkRoles) -> Words {
     match roles.role.as_deref() {
         Some("hub") => words(
-            "Den här servern är ett nav: andra kan ansluta till den.",
+            "Den här webbplatsen är ett nav: andra kan ansluta till den.",
             "This server is a hub: others can connect to it.",
         ),
         Some(_) => words(
-            "Den här servern är ett löv: den når de andra genom nav.",
+            "Den här webbplatsen är ett löv: den når de andra genom nav.",
             "This server is a leaf: it reaches the others through hubs.",
         ),
         None => words(
-            "Ingen har ännu provat om det går att ansluta till den här servern.",
+            "Ingen har ännu provat om det går att ansluta till den här webbplatsen.",
             "No peer has tested yet whether others can connect to this server.",
         ),
     }
@@ -51,8 +51,8 @@ pub(crate) fn find(roles: &NetworkRoles, unplaced: u64, say: Localiser) -> Vec<P
     let no_room = (unplaced > 0 && roles.role.as_deref() == Some("leaf")).then(|| {
         let cause = say.of(
             format!(
-                "Filer som inget nav har plats för: {unplaced}. De går bara att hämta när den \
-                     här servern är igång."
+                "Filer som inget nav har plats för: {unplaced}. De går bara att hämta när \
+                     den här webbplatsen är igång."
             ),
             format!(
                 "Files that no hub has room for: {unplaced}. They can be downloaded only while \
@@ -73,12 +73,12 @@ pub(crate) fn find(roles: &NetworkRoles, unplaced: u64, say: Localiser) -> Vec<P
 /// Returns the problem of a node that peers cannot reach at its `external_addresses`.
 pub(crate) fn unreachable(addresses: &[String], say: Localiser) -> Option<Problem> {
     let cause = say.of(
-        "Andra noder når inte den här servern på dess offentliga adress, så den är inget nav.",
+        "Andra webbplatser når inte den här webbplatsen på dess offentliga adress, så den är inget nav.",
         "Other nodes cannot reach this server at its public address, so it is not a hub.",
     );
     let remedy = say.of(
-        "Be IT att kontrollera DNS, brandvägg och webbserver. Noden blir ett nav av sig själv när \
-         adressen fungerar. Inställningarna är `external_addresses` och `public_url`.",
+        "Be IT att kontrollera DNS, brandvägg och webbserver. Webbplatsen blir ett nav av sig \
+         själv när adressen fungerar. Inställningarna är `external_addresses` och `public_url`.",
         "Ask the operator to check DNS, the firewall and the web server. The node becomes a hub by \
          itself once the address works. The settings are `external_addresses` and `public_url`.",
     );

@@ -70,7 +70,7 @@ fn missing_export(job: &JobHealth, last: Timestamp, say: Localiser) -> Problem {
     );
     let remedy = say.of(
         "Kontrollera att exporten fortfarande körs. Om den kommer så sällan, ange datamängdens \
-         uppdateringsfrekvens. Om den har upphört, ta bort jobbet.",
+         uppdateringsfrekvens. Om den har upphört, ta bort hämtningen.",
         "Check that the export still runs. If it comes this rarely, state the dataset's update \
          frequency. If it has ended, remove the job.",
     );
@@ -81,7 +81,7 @@ fn problem(job: &JobHealth, subject: &str, name: &str, fault: &Fault, say: Local
     let name = quoted(name);
     let title = quoted(&job.title);
     let cause = say.of(
-        format!("{name} i ”{title}” uppdateras inte av sitt jobb."),
+        format!("{name} i ”{title}” uppdateras inte av sin schemalagda hämtning."),
         format!("{name} in \"{title}\" is not being updated by its job."),
     );
     let is_left_out = job.is_series && fault.reason == Reason::Removed;

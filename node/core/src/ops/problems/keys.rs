@@ -32,8 +32,8 @@ pub(crate) fn find(folder: &Path, known: Option<&Agency>, say: Localiser) -> Vec
 
 fn replaced(known: &Agency, say: Localiser) -> Problem {
     let cause = say.of(
-        "Organisationen har bytt nyckel, och den här noden har bara den gamla. Den kan varken \
-         publicera eller dra tillbaka något.",
+        "Organisationen har bytt nyckel, och den här webbplatsen har bara den gamla. Den kan \
+         varken publicera eller dra tillbaka något.",
         "The agency has replaced its key, and this node has only the old one. It can neither \
          publish nor withdraw anything.",
     );
@@ -54,8 +54,8 @@ fn unusable(folder: &Path, say: Localiser) -> Option<Problem> {
         "One of the agency's key files is missing, damaged or readable by others.",
     );
     let remedy = say.of(
-        "Starta inte om noden förrän filen är lagad eller hämtad från en säkerhetskopia. Se \
-         `delad keys`.",
+        "Starta inte om webbplatsen förrän filen är lagad eller hämtad från en säkerhetskopia. \
+         Se `delad keys`.",
         "Do not restart the node until the file is repaired or copied from a backup. See `delad \
          keys`.",
     );
@@ -76,7 +76,7 @@ fn unencrypted(folder: &Path, say: Localiser) -> Option<Problem> {
         format!("Some of the agency's keys are not encrypted: {names}."),
     );
     let remedy = say.of(
-        "Stoppa noden och kör `delad keys encrypt`, eller radera kopior som inte behövs.",
+        "Stoppa webbplatsen och kör `delad keys encrypt`, eller radera kopior som inte behövs.",
         "Stop the node and run `delad keys encrypt`, or delete any copies that are not needed.",
     );
     Some(Problem::new(KIND, "unencrypted", cause, remedy))

@@ -105,8 +105,8 @@ fn broken((address, title): (String, String), say: Localiser) -> (String, String
         format!("The link {address} in \"{title}\" is broken."),
     );
     let remedy = say.of(
-        "Rätta adressen i datamängden, eller be den som sköter servern laga den. Kontrollera \
-         sedan länkarna igen. Kommandot är `dela links on`.",
+        "Rätta adressen i datamängden, eller be den som sköter webbplatsen laga den. \
+         Kontrollera sedan länkarna igen. Kommandot är `dela links on`.",
         "Correct the address in the dataset, or ask whoever runs the server to repair it. Then \
          check the links again. The command is `dela links on`.",
     );

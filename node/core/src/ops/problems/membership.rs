@@ -23,7 +23,7 @@ pub(crate) fn find(index: &Index, say: Localiser) -> Option<Problem> {
         Standing::Suspended => (
             "suspended",
             say.of(
-                "Federationens råd har stängt av organisationen, så nya och ändrade datamängder \
+                "Nätverkets råd har stängt av organisationen, så nya och ändrade datamängder \
                  når inte de andra medlemmarna.",
                 "The federation's council has suspended the agency, so new and changed datasets do \
                  not reach the other members.",
@@ -32,13 +32,13 @@ pub(crate) fn find(index: &Index, say: Localiser) -> Option<Problem> {
         Standing::Revoked { .. } => (
             "expelled",
             say.of(
-                "Federationens råd har uteslutit organisationen.",
+                "Nätverkets råd har uteslutit organisationen.",
                 "The federation's council has expelled the agency.",
             ),
         ),
     };
     let remedy = say.of(
-        "Läs rådets skäl på sidan Federationen, och be rådet att anta er igen. Se även `dela \
+        "Läs rådets skäl på sidan Nätverket, och be rådet att anta er igen. Se även `dela \
          federation motions`.",
         "Read the council's reason on the Federation page, and ask the council to readmit you. See \
          also `dela federation motions`.",
@@ -55,8 +55,8 @@ pub(crate) fn survey_isolation(index: &Index, survey: &mut Survey, say: Localise
         return;
     }
     let cause = say.of(
-        "Noden har inte nått någon annan medlem på över en timme, så ändringar och borttagningar \
-         kommer varken ut eller in.",
+        "Webbplatsen har inte nått någon annan medlem på över en timme, så ändringar och \
+         borttagningar kommer varken ut eller in.",
         "The node has reached no other member for over an hour, so changes and removals are \
          neither sent nor received.",
     );
@@ -72,8 +72,8 @@ pub(crate) fn survey_isolation(index: &Index, survey: &mut Survey, say: Localise
 /// Returns a problem if a move has left some of the agency's records behind.
 pub(crate) fn incomplete_move(data: &Path, say: Localiser) -> Option<Problem> {
     let cause = say.of(
-        "Noden hade inte hela organisationens katalog när den bytte federation, så datamängder \
-         kan saknas.",
+        "Webbplatsen hade inte hela organisationens katalog när den bytte nätverk, så \
+         datamängder kan saknas.",
         "The node did not have the agency's whole catalogue when it moved to another federation, \
          so datasets may be missing.",
     );

@@ -89,7 +89,7 @@ impl DamageCheck {
 fn unwritable(folder: &Path, error: &std::io::Error, say: Localiser) -> Problem {
     let name = quoted(&folder.file_name().unwrap_or(folder.as_os_str()).to_string_lossy());
     let cause = say.of(
-        format!("Noden kan inte spara eller ta bort filer i mappen {name}."),
+        format!("Webbplatsen kan inte spara eller ta bort filer i mappen {name}."),
         format!("The node cannot save or delete files in its folder {name}."),
     );
     let remedy = say.of(
@@ -108,11 +108,11 @@ fn problem(damage: Damage, say: Localiser) -> Problem {
             (is_urgent, say.of(swedish_loss, damage.declaration.loss))
         }
         OnDamage::Refuse | OnDamage::Rebuild => {
-            (true, say.of("Noden kan inte starta om.", "The node cannot start again."))
+            (true, say.of("Webbplatsen kan inte starta om.", "The node cannot start again."))
         }
     };
     let cause = say.of(
-        format!("Filen {name} i nodens datamapp är skadad eller går inte att läsa."),
+        format!("Filen {name} i webbplatsens datamapp är skadad eller går inte att läsa."),
         format!("The file {name} in the node's data folder is damaged or unreadable."),
     );
     let repair = if damage.error.is_some() {
@@ -122,7 +122,7 @@ fn problem(damage: Damage, say: Localiser) -> Problem {
         )
     } else {
         say.of(
-            format!("IT kan hämta filen ur en säkerhetskopia och starta om noden. Ta till sist bort `{name}{DAMAGED}`."),
+            format!("IT kan hämta filen ur en säkerhetskopia och starta om webbplatsen. Ta till sist bort `{name}{DAMAGED}`."),
             format!("The operator can copy the file from a backup and restart the node. Finally, delete `{name}{DAMAGED}`."),
         )
     };

@@ -22,7 +22,7 @@ pub(crate) fn survey(monitor: &TaskMonitor, survey: &mut Survey, say: Localiser)
             continue;
         };
         let cause = say.of(
-            format!("Noden kan inte {}.", work.what.swedish),
+            format!("Webbplatsen kan inte {}.", work.what.swedish),
             format!("The node cannot {}.", work.what.english),
         );
         let remedy = say.of(

@@ -80,10 +80,10 @@ pub(crate) fn not_trashed(dataset: EntityId, names: &[String], language: Languag
         &dataset.to_string(),
         localised(
             language,
-            format!("utgåvor som saknas på noden hamnar inte i papperskorgen: {files}"),
+            format!("utgåvor som saknas på webbplatsen hamnar inte i papperskorgen: {files}"),
             format!("editions that are missing from this node do not reach the trash: {files}"),
         ),
-        words("andra noder raderar sina kopior", "other nodes delete their copies"),
+        words("andra webbplatser raderar sina kopior", "other nodes delete their copies"),
         words("spara originalen om de behövs igen", "keep the originals if you need them again"),
         language,
     )

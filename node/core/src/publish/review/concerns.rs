@@ -167,7 +167,7 @@ pub(crate) fn redaction(message: &Sentence) -> Concern {
 pub(crate) fn redacted_link() -> Concern {
     Concern::new(
         ConcernKind::Redaction,
-        "Filen ska maskeras, men datamängden länkar till originalet. Ta bort länken och använd ett jobb.",
+        "Filen ska maskeras, men datamängden länkar till originalet. Ta bort länken och använd en schemalagd hämtning.",
         "The file must be redacted, but its dataset links to the original. Remove the link, and use a job.",
     )
 }
@@ -294,8 +294,8 @@ pub(super) fn unspecified_change() -> Concern {
 pub(crate) fn overruled() -> Concern {
     Concern::new(
         ConcernKind::SharpChange,
-        "Någon har ändrat eller tagit bort filen sedan jobbet publicerade den. Den nya utgåvan \
-         kan göra ändringen ogjord.",
+        "Någon har ändrat eller tagit bort filen sedan hämtningen publicerade den. Den nya \
+         utgåvan kan göra ändringen ogjord.",
         "Somebody has changed or removed the file since its job published it. The new edition \
          may undo that.",
     )
@@ -314,7 +314,7 @@ pub(crate) fn after_personal_data() -> Concern {
 pub(crate) fn after_restore() -> Concern {
     Concern::new(
         ConcernKind::SharpChange,
-        "Jobbet kommer från en säkerhetskopia. Den nya utgåvan kan göra senare rättelser ogjorda.",
+        "Hämtningen kommer från en säkerhetskopia. Den nya utgåvan kan göra senare rättelser ogjorda.",
         "The job comes from a backup. The new edition may undo later corrections.",
     )
 }

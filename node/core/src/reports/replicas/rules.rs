@@ -27,11 +27,11 @@ const PREFIX_DIGITS_MIN: usize = 8;
 const CANDIDATES_MAX: usize = 10;
 
 const NO_ROOM: Words = words(
-    "Noden erbjuder inget utrymme, så regeln gäller först när `replicas.room_bytes` är större än 0.",
+    "Webbplatsen erbjuder inget utrymme, så regeln gäller först när `replicas.room_bytes` är större än 0.",
     "This node offers no space, so the pin has no effect until `replicas.room_bytes` is above 0.",
 );
 const HIDDEN: Words = words(
-    "Datamängden är dold på den här noden, så dess filer förvaras inte.",
+    "Datamängden är dold på den här webbplatsen, så dess filer förvaras inte.",
     "The dataset is hidden on this node, so its files are not held.",
 );
 const DATASET_RULES: Words = words(

@@ -3,8 +3,8 @@
 use dela_catalogue::language::{Words, words};
 
 pub(crate) const ASK_IT: Words = words(
-    "Det här behöver IT-avdelningen eller den som sköter servern se över. Skicka de tekniska \
-     uppgifterna till dem.",
+    "Det här behöver IT-avdelningen eller den som sköter webbplatsen se över. Skicka de \
+     tekniska uppgifterna till dem.",
     "This is a task for your IT department or whoever runs the server. Send them the \
      technical details.",
 );
@@ -15,7 +15,7 @@ pub(crate) const NOT_A_CATALOGUE: Words = words(
      again, or send the technical details to whoever maintains it.",
 );
 pub(crate) const SOURCE_FAILED: Words = words(
-    "Skicka de tekniska uppgifterna till den som sköter servern om felet kvarstår.",
+    "Skicka de tekniska uppgifterna till den som sköter webbplatsen om felet kvarstår.",
     "If the problem continues, send the technical details to whoever runs the server.",
 );
 pub(crate) const SOURCE_REJECTED: Words = words(

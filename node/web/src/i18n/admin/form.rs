@@ -182,7 +182,7 @@ pub(crate) const PLACE_OTHER_HINT: Words = words(
     "Enter a name, for example Sjövik, or a GeoNames link.",
 );
 pub(crate) const CONTACT_HINT: Words = words(
-    "Ange hellre en funktion än en person. Den finns kvar när någon byter jobb.",
+    "Ange hellre en funktion än en person. Den finns kvar när någon byter tjänst.",
     "Give a team rather than a person, so the details stay correct when someone changes jobs.",
 );
 pub(crate) const CONTACT_NAME: Words = words("Namn", "Name");
