@@ -69,6 +69,8 @@ fn a_stray_row_or_an_empty_amount_in_an_ordered_series_is_counted_right() {
     let request =
         table.request([("Tid__groupby", "day"), ("Belopp__sum", ""), ("Belopp__avg", "")]).unwrap();
     let batch = table.run(&request).unwrap().next_batch().unwrap().unwrap();
+    let counted: usize = expected.iter().map(|(_, count)| count).sum();
+    assert_eq!(table.tally(&request).unwrap().1.files[0].unread, 40_000 - counted as u64);
     for (day, (sum, count)) in expected.into_iter().enumerate() {
         let cells: Vec<_> = batch.table().row(day).collect();
         assert_eq!(cells[1], sum.to_string());

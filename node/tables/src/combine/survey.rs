@@ -135,6 +135,7 @@ impl Survey {
         };
         likely_totals.retain(|code| stated.binary_search(code).is_err());
         let facts = Facts {
+            gaps: None,
             role,
             is_time,
             distinct: self.values,

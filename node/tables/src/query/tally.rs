@@ -131,16 +131,15 @@ impl TableFile {
         let measure = Measure::new(summed, 0);
         conditions.extend(conditions::of_groups(self, request));
         let (unjudged, unjudged_columns) = conditions::unjudged(&scan, &parts, &conditions)?;
-        let unread = unread(&scan, request, &rows.0);
-        let files =
-            parts.iter().zip(portions(&measure, &unjudged, &parts)).map(|(part, unjudged)| {
-                FileTally {
-                    selected: rows.0.count_in(part),
-                    unread: unread.count_in(part),
-                    unjudged,
-                    ..FileTally::default()
-                }
-            });
+        let unread = unread(&scan, request, &rows.0, &parts);
+        let files = parts.iter().zip(portions(&measure, &unjudged, &parts)).zip(unread).map(
+            |((part, unjudged), unread)| FileTally {
+                selected: rows.0.count_in(part),
+                unread,
+                unjudged,
+                ..FileTally::default()
+            },
+        );
         let mut files: Vec<_> = files.collect();
         for (kind, repeated) in self.repeats(&scan, &rows.0, &mut files)? {
             for (file, portion) in files.iter_mut().zip(portions(&measure, &repeated, &parts)) {
@@ -221,16 +220,20 @@ fn portions(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Por
     parts.iter().map(portion).collect()
 }
 
-/// Returns the rows that lack a number or a date in a column that is aggregated.
-fn unread(scan: &Scan<'_>, request: &Request, rows: &Bits) -> Bits {
+/// Counts in each file the rows that lack a number or a date in a column that is aggregated.
+fn unread(scan: &Scan<'_>, request: &Request, rows: &Bits, parts: &[Range<u32>]) -> Vec<u64> {
     let mut unread = Bits::none(scan.rows);
     let computed = request.aggregates.iter().filter(|one| !conditions::is_count(one));
     let columns: BTreeSet<usize> =
         computed.filter_map(|one| scan.table.column_index(&one.column)).collect();
+    let is_whole_column = columns.len() == 1 && parts.len() == 1 && rows.count() == scan.rows;
     for cells in columns.into_iter().filter_map(|index| scan.column(index)) {
+        if let Some(gaps) = cells.gaps().filter(|_| is_whole_column) {
+            return vec![gaps];
+        }
         if cells.column.kind.has_ranks() {
             unread.union(&conditions::without_value(cells, rows.clone()));
         }
     }
-    unread
+    parts.iter().map(|part| unread.count_in(part)).collect()
 }

@@ -2,6 +2,7 @@
 //!
 //! Invariant: the facts hold for the whole column, whichever rows a query returns.
 
+use super::scan::BLOCK;
 use crate::model::codes::Codes;
 use std::collections::BTreeSet;
 
@@ -60,6 +61,9 @@ pub(crate) struct Facts {
     pub(crate) part_sum_rows: Vec<u32>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) days: Option<Box<DayIndex>>,
+    /// The number of cells without a number, if a long column of numbers has any.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) gaps: Option<u64>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -152,6 +156,15 @@ impl Field {
     }
 }
 
+/// Counts the cells without a number, where that spares a query from reading the column twice.
+fn gaps(column: &Column) -> Option<u64> {
+    let rows = column.codes.len();
+    if column.kind != Kind::Number || column.ranked == column.values.len() || rows <= BLOCK {
+        return None;
+    }
+    Some((0..rows).filter(|row| column.code(*row) >= column.ranked).count() as u64)
+}
+
 impl Facts {
     /// Derives the facts of a column. `amounts` has the amount of each ranked number.
     pub(crate) fn of(column: &Column, value_type: ValueType, amounts: &[Amount]) -> Self {
@@ -166,6 +179,7 @@ impl Facts {
             likely_totals,
             sum_row: value_type.scale().and_then(|_| sum_row(&column.codes, amounts)),
             days: DayIndex::of(column).map(Box::new),
+            gaps: gaps(column),
             ..Self::counted(column, value_type, role)
         }
     }
@@ -192,6 +206,7 @@ impl Facts {
             sum_row: None,
             part_sum_rows: Vec::new(),
             days: None,
+            gaps: None,
         }
     }
 }

@@ -396,7 +396,7 @@ impl<'s> Cells<'s> {
                 _ => codes.extend(bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes)),
             }
         }
-        if codes.iter().map(|code| u32::from(*code >= extent.values)).fold(0, u32::max) > 0 {
+        if codes.iter().fold(0, |any, code| any | u32::from(*code >= extent.values)) > 0 {
             self.scan.fail(Damaged::Content);
             codes.clear();
         }
@@ -436,6 +436,12 @@ impl<'s> Cells<'s> {
         }
         codes.resize(rows.len(), extent.rest);
         codes
+    }
+
+    /// Returns the number of cells without a number, if it is stored.
+    pub(crate) fn gaps(&self) -> Option<u64> {
+        self.extent.filter(|extent| extent.coded_rows as usize == self.scan.rows)?;
+        self.field()?.facts.gaps
     }
 
     /// Returns whether the amount in each row is stored.
@@ -547,9 +553,10 @@ fn widen<const WIDTH: usize>(
     let (stored, none) = (bytes.as_chunks().0, Amount::MIN >> (128 - 8 * WIDTH));
     let is_whole = positions.len() == stored.len()
         && positions.last().is_some_and(|last| (*last as usize) < stored.len());
-    // Without an early exit, the loop is vectorised.
-    if is_whole && stored.iter().fold(true, |all, bytes| all & (decode(*bytes) != none)) {
-        return amounts.extend(stored.iter().copied().map(decode));
+    if is_whole {
+        let decoded = stored.iter().copied().map(decode);
+        return amounts
+            .extend(decoded.map(|amount| if amount == none { NO_AMOUNT } else { amount }));
     }
     amounts.extend(positions.iter().map(|position| {
         let amount = stored.get(*position as usize).map(|bytes| decode(*bytes));

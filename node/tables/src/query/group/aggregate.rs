@@ -4,6 +4,7 @@
 //! never a zero.
 
 use super::listed::Listed;
+use core::convert::identity;
 use core::ops::Range;
 
 use super::key::read_within;
@@ -127,23 +128,28 @@ impl<'s> Accumulator<'s> {
             );
         };
         let (mut codes, mut amounts) = (Vec::new(), Vec::new());
+        let amount_of = |code: u32| *self.by_code.get(code as usize).unwrap_or(&NO_AMOUNT);
         if matches!(self.state, State::Exact(_) | State::Approximate(_)) && cells.has_amounts() {
             cells.amounts_in(block, positions, &mut amounts);
         } else {
             cells.codes_in(block, positions, &mut codes);
-            let amount = |code: &u32| *self.by_code.get(*code as usize).unwrap_or(&NO_AMOUNT);
-            amounts.extend(codes.iter().filter(|_| !self.by_code.is_empty()).map(amount));
         }
 
-        let below = |end| ids.iter().copied().zip(codes).filter(move |(_, code)| *code < end);
+        let below = |end| {
+            ids.iter().copied().zip(codes.iter().copied()).filter(move |(_, code)| *code < end)
+        };
         match &mut self.state {
             State::Count => {
                 let present = below(field.column.odd_codes().end);
                 fold(counts, &mut vec![(); groups], present, |(), _, _| {});
             }
-            State::Exact(sums) => add_exact(counts, sums, ids, &amounts),
+            State::Exact(sums) if cells.has_amounts() => {
+                add_exact(counts, sums, ids, &amounts, identity);
+            }
+            State::Exact(sums) => add_exact(counts, sums, ids, &codes, amount_of),
             State::Approximate(sums) => {
-                fold(counts, sums, with_amounts(ids, &amounts), |sum, amount, _| {
+                amounts.extend(codes.iter().copied().map(amount_of));
+                fold(counts, sums, with_amounts(ids, &amounts, identity), |sum, amount, _| {
                     sum.add(float(amount));
                 });
             }
@@ -242,15 +248,28 @@ impl<'s> Accumulator<'s> {
 }
 
 /// Returns the group and the amount of each row that has an amount.
-fn with_amounts(ids: &[u32], amounts: &[Amount]) -> impl Iterator<Item = (u32, Amount)> {
-    ids.iter().copied().zip(amounts.iter().copied()).filter(|(_, amount)| *amount != NO_AMOUNT)
+fn with_amounts<T: Copy>(
+    ids: &[u32],
+    cells: &[T],
+    amount_of: impl Fn(T) -> Amount,
+) -> impl Iterator<Item = (u32, Amount)> {
+    ids.iter()
+        .zip(cells)
+        .map(move |(id, cell)| (*id, amount_of(*cell)))
+        .filter(|(_, amount)| *amount != NO_AMOUNT)
 }
 
 /// Adds amounts to the sums of their groups. They have few enough digits for this never to wrap.
-fn add_exact(counts: &mut [u32], sums: &mut Vec<i128>, ids: &[u32], amounts: &[Amount]) {
+fn add_exact<T: Copy>(
+    counts: &mut [u32],
+    sums: &mut Vec<i128>,
+    ids: &[u32],
+    cells: &[T],
+    amount_of: impl Fn(T) -> Amount,
+) {
     sums.resize(counts.len(), 0);
-    for (ids, amounts) in ids.chunks(RUN_ROWS).zip(amounts.chunks(RUN_ROWS)) {
-        let rows = with_amounts(ids, amounts);
+    for (ids, cells) in ids.chunks(RUN_ROWS).zip(cells.chunks(RUN_ROWS)) {
+        let rows = with_amounts(ids, cells, &amount_of);
         let group =
             common(ids).and_then(|id| counts.get_mut(id as usize).zip(sums.get_mut(id as usize)));
         if let Some((count, sum)) = group {

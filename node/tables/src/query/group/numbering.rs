@@ -72,8 +72,9 @@ impl<'s> Key<'s> {
             Classes::Runs { firsts, near, shift } => {
                 let first_of = |class: u32| firsts.get(class as usize).copied();
                 let class_of = |code: u32| {
-                    let mut class = near.get((code >> shift) as usize).copied().unwrap_or_default();
-                    while first_of(class + 1).is_some_and(|next| next <= code) {
+                    let mut class =
+                        near.get(code.wrapping_shr(shift) as usize).copied().unwrap_or_default();
+                    while firsts.get(class as usize + 1).is_some_and(|next| *next <= code) {
                         class += 1;
                     }
                     class
@@ -116,13 +117,23 @@ impl Split {
                 ids.fill(self.subgroup(id, class, width));
                 continue;
             }
-            for (id, class) in ids.iter_mut().zip(classes) {
-                let known = self.direct.get(*id as usize * width + *class as usize);
-                *id = known
-                    .and_then(|slot| slot.checked_sub(1))
-                    .unwrap_or_else(|| self.subgroup(*id, *class, width));
+            let known = self.look_up(ids, classes, width);
+            for (id, class) in ids.iter_mut().zip(classes).skip(known) {
+                *id = self.subgroup(*id, *class, width);
             }
         }
+    }
+
+    /// Refines the rows up to the first one whose subgroup is not in `direct`, and counts them.
+    fn look_up(&self, ids: &mut [u32], classes: &[u32], width: usize) -> usize {
+        let direct = self.direct.as_slice();
+        for (row, (id, class)) in ids.iter_mut().zip(classes).enumerate() {
+            // A product of two 32-bit numbers does not wrap.
+            let slot = direct.get((*id as usize).wrapping_mul(width).wrapping_add(*class as usize));
+            let Some(subgroup) = slot.and_then(|slot| slot.checked_sub(1)) else { return row };
+            *id = subgroup;
+        }
+        ids.len()
     }
 
     /// Returns the number of a group's subgroup, which is added if it is new.
