@@ -530,3 +530,24 @@ async fn the_webhook_gets_a_weekly_reminder_of_a_held_edition() {
         assert_eq!(program.bodies().iter().filter(is_reminder).count(), expected, "day {day}");
     }
 }
+
+#[tokio::test]
+async fn one_field_tells_a_catalogue_from_a_file_and_publishes_neither() {
+    let Steward { mut node, site, jobs, dataset, id, tasks: _tasks } = Steward::new().await;
+    node.router = dela_node::http::router(node.app.clone().with_jobs(jobs));
+    site.serve("/catalogue", "text/turtle", super::fixture::OWN);
+    let clerk = super::share::Browser::sign_in(&node).await;
+    let position = node.index.own_position().unwrap();
+    let send = async |address: &str| {
+        clerk.post("/share/jobs/address?lang=en", &[("address", address)]).await
+    };
+    assert!(send(&site.address("/catalogue")).await.text().contains("leads to a catalogue"));
+    assert_eq!(
+        send(&site.address("/export")).await.header("location"),
+        "/share/jobs/fetching?lang=en"
+    );
+    assert_eq!(send("").await.status, 422);
+    assert_eq!(node.index.own_position().unwrap(), position);
+    let page = clerk.get(&format!("/share/files?dataset={dataset}")).await.text();
+    assert!(page.contains(&format!("/share/jobs?id={id}")), "{page}");
+}

@@ -41,7 +41,7 @@ fn visible_fields(page: &str) -> Vec<String> {
 }
 
 /// Submits the form of a page as a browser would, with some fields changed.
-async fn submit(browser: &Browser<'_>, page: &str, changes: &[(&str, &str)]) -> String {
+pub(super) async fn submit(browser: &Browser<'_>, page: &str, changes: &[(&str, &str)]) -> String {
     let all = untouched(page);
     let all = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let kept = all.filter(|(name, _)| changes.iter().all(|(changed, _)| changed != name));

@@ -55,7 +55,6 @@ pub(crate) const LATEST_LISTED: Words =
 pub(crate) const LACKS: Words = words("innehåller inte", "does not contain");
 pub(crate) const STARTS_WITH: Words = words("börjar med", "starts with");
 pub(crate) const ENDS_WITH: Words = words("slutar med", "ends with");
-pub(crate) const IS_ONE_OF: Words = words("är något av", "is one of");
 pub(crate) const IS_NONE_OF: Words = words("är inget av", "is none of");
 pub(crate) const MATCHES: Words = words("matchar", "matches");
 pub(crate) const IS_EMPTY: Words = words("saknar värde", "is empty");

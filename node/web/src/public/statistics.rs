@@ -17,7 +17,6 @@ mod usage;
 mod years;
 
 use breakdown::high_value;
-pub(crate) use breakdown::{found, values};
 use over_time::over_time;
 pub(crate) use over_time::records_over_time;
 pub(crate) use usage::{failed_searches, month, usage_link, uses};

@@ -62,7 +62,7 @@ fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Markup {
             @for (place, session) in user.sessions.iter().enumerate() {
                 @if place > 0 { br; }
                 (text(msg::SIGNED_IN_AT)) " " (moment(session.started_at)) " "
-                (text(msg::WITH_ROLE)) " " (session.role) ", "
+                (text(msg::WITH_ROLE)) " " (super::role_name(ui, session.role)) ", "
                 (text(msg::LAST_ACTIVE)) " " (moment(session.used_at)) "."
             }
             @if !user.tokens.is_empty() { br; (text(msg::TOKENS)) ": " (user.tokens.join(", ")) }

@@ -324,7 +324,19 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
         Comparison::NotContains => msg::LACKS.text(language),
         Comparison::StartsWith => msg::STARTS_WITH.text(language),
         Comparison::EndsWith => msg::ENDS_WITH.text(language),
-        Comparison::In => msg::IS_ONE_OF.text(language),
+        Comparison::In => {
+            let separator = if filter.value.contains(BETWEEN) { BETWEEN } else { ',' };
+            let values = filter.value.trim_matches(BETWEEN);
+            let listed = match values.rsplit_once(separator) {
+                Some((first, last)) => format!(
+                    "{} {} {last}",
+                    first.replace(separator, ", "),
+                    general::AND.text(language)
+                ),
+                None => values.to_owned(),
+            };
+            return format!("{column}: {}", name(&listed));
+        }
         Comparison::NotIn => msg::IS_NONE_OF.text(language),
         Comparison::Matches => msg::MATCHES.text(language),
         Comparison::IsNull => return format!("{column} {}", msg::IS_EMPTY.text(language)),

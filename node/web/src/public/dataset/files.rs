@@ -17,7 +17,6 @@ use dela_http::error::ApiError;
 use dela_http::tables::citation;
 use dela_protocol::api::{DatasetView, FileReplicas};
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
-use dela_protocol::id::FileId;
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
 use dela_tables::{Chart, Table};
@@ -59,12 +58,6 @@ pub(crate) fn table_page(frame: &Frame, view: &DatasetView, name: &str, table: u
     let number = table.to_string();
     let pairs = [("_file", name)].into_iter().chain((table > 0).then_some(("_table", &*number)));
     frame.url(&format!("/dataset/{}/table", view.summary.id), pairs)
-}
-
-/// Returns the file with the first table.
-pub(crate) fn first_table(view: &DatasetView) -> Option<FileId> {
-    let mut editions = view.files.iter().filter_map(DataFile::newest);
-    editions.find(|edition| !edition.tables.is_empty()).map(|edition| edition.file)
 }
 
 /// The signed schemas and the holders of the files on a dataset's page, and its main table if that

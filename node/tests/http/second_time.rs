@@ -1,0 +1,111 @@
+//! Next month's file, a corrected name, and a file that a suggestion asked for.
+
+use dela_protocol::api::DatasetView;
+use dela_protocol::dcat::Resource;
+
+use super::fixture::{Node, empty_node};
+use super::get;
+use super::requests::{assert_has, between};
+use super::share::{Browser, hidden_field};
+use super::short_form::submit;
+use super::specifications::add;
+
+fn visits(months: core::ops::RangeInclusive<u32>) -> String {
+    let rows = months.map(|month| format!("2025-{month:02}-01;Pool;{}\n", 300 + month));
+    format!("Day;Place;Visits\n{}", rows.collect::<Vec<_>>().concat())
+}
+
+async fn save_details(node: &Node, clerk: &Browser<'_>, fields: &[(&str, &str)]) {
+    clerk.follow(&clerk.send_files("/share/setup", fields, &[]).await).await;
+    node.app.own_details.as_ref().unwrap().update_datasets(&node.publisher).await.unwrap();
+}
+
+async fn named(node: &Node) -> Browser<'_> {
+    let clerk = Browser::sign_in(node).await;
+    save_details(node, &clerk, &[("name", "Porvby kommun"), ("email", "a@provby.example")]).await;
+    clerk
+}
+
+/// Publishes a file as a new dataset, with some of the form's fields changed.
+async fn publish(clerk: &Browser<'_>, name: &str, file: &str, changes: &[(&str, &str)]) -> String {
+    let form = clerk.follow(&clerk.begin_with_file("", name, file).await).await.text();
+    let preview = submit(clerk, &form, changes).await;
+    let [draft, shown] = ["draft", "shown"].map(|name| hidden_field(&preview, name));
+    let done = clerk.post("/share/dataset/publish", &[("draft", &draft), ("shown", &shown)]).await;
+    between(done.header("location"), "id=", "&").to_owned()
+}
+
+/// Drops a file on the first page, takes it for an update, and accepts it.
+async fn update(clerk: &Browser<'_>, name: &str, file: &str, replaces: &str) {
+    let question = clerk.follow(&clerk.begin_with_file("", name, file).await).await.text();
+    assert_has(&question, &[&format!("name=\"replaces\" value=\"{replaces}\"")]);
+    let [draft, dataset] = ["draft", "dataset"].map(|name| hidden_field(&question, name));
+    let answer = [("draft", &*draft), ("dataset", &dataset), ("replaces", replaces)];
+    let review = clerk.follow(&clerk.post("/share/files/update", &answer).await).await.text();
+    let shown = hidden_field(&review, "shown");
+    let done = clerk.post("/share/files/share", &[("dataset", &dataset), ("shown", &shown)]).await;
+    assert_has(done.header("location"), &["done=shared"]);
+}
+
+async fn described(node: &Node, id: &str) -> Resource {
+    get(node, &format!("/api/v1/datasets/{id}")).await.json::<DatasetView>().resource
+}
+
+async fn title_and_end(node: &Node, id: &str) -> [String; 2] {
+    let mut resource = described(node, id).await;
+    [resource.title.remove(0).text, resource.temporal.remove(0).end.unwrap()]
+}
+
+#[tokio::test]
+async fn the_title_and_the_period_follow_next_months_file() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "visits oct 2025.csv", &visits(1..=10), &[]).await;
+    update(&clerk, "visits nov 2025.csv", &visits(1..=11), "visits oct 2025.csv").await;
+    assert_eq!(title_and_end(&node, &id).await, ["Visits nov 2025", "2025-11-01"]);
+    let december = visits(1..=11).replace("-01;", ";").replace("2025-", "2025-12-");
+    update(&clerk, "visits dec 2025.csv", &december, "").await;
+    assert_eq!(title_and_end(&node, &id).await, ["Visits 2025", "2025-12-11"]);
+    clerk
+        .post("/share/files/take-back", &[("dataset", &id), ("name", "visits dec 2025.csv")])
+        .await;
+    assert_eq!(title_and_end(&node, &id).await, ["Visits nov 2025", "2025-11-01"]);
+}
+
+#[tokio::test]
+async fn a_typed_value_stays_and_a_meaningless_name_becomes_no_title() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "visits.csv", &visits(1..=10), &[("period_end", "2025-12-31")]).await;
+    update(&clerk, "export (3).csv", &visits(1..=11), "visits.csv").await;
+    assert_eq!(title_and_end(&node, &id).await, ["Visits", "2025-12-31"]);
+}
+
+#[tokio::test]
+async fn corrected_details_reach_the_datasets_that_were_given_the_former_ones() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let own = publish(&clerk, "visits.csv", &visits(1..=10), &[]).await;
+    let typed = [("publisher_name", "Provbolaget AB"), ("contact_email", "ab@provby.example")];
+    let other = publish(&clerk, "parks.csv", "Park;Trees\nNorth;4\nSouth;9\n", &typed).await;
+    let before = described(&node, &other).await;
+    let details =
+        [("name", "Provby kommun"), ("number", "999999-9999"), ("email", "b@provby.example")];
+    save_details(&node, &clerk, &details).await;
+
+    let turtle = get(&node, &format!("/dataset/{own}.ttl")).await.text();
+    assert_has(&turtle, &["Provby kommun", "9999999999", "b@provby.example"]);
+    assert!(!turtle.contains("Porvby") && !turtle.contains("a@provby"), "{turtle}");
+    assert_eq!(described(&node, &other).await, before);
+}
+
+#[tokio::test]
+async fn a_file_for_a_suggestion_goes_straight_to_the_mapping() {
+    let node = empty_node();
+    let specification = add(&node).await;
+    let clerk = named(&node).await;
+    let page = clerk.get(&format!("/share/suggestions/start?id={specification}")).await.text();
+    let action = between(&page, "multipart/form-data\" action=\"", "\"").replace("&amp;", "&");
+    let sent = clerk.send_files(&action, &[("draft", "")], &[("file", &visits(1..=3))]).await;
+    assert_has(sent.header("location"), &["/share/files/specification?", &specification]);
+}
