@@ -179,10 +179,10 @@ async fn the_annual_report_shows_only_known_figures() {
     let node = node();
     let id = EntityId::of(&node.own, "https://data.sjovik.example/bad");
     let sheet = async |agency| {
-        let page = get(&node, &format!("/agency/{agency}/year?lang=sv")).await;
+        let page = get(&node, &format!("/agency/{agency}?lang=sv")).await;
         assert_eq!(page.status, StatusCode::OK, "{}", page.text());
         let page = page.text();
-        let begin = page.find("<article").unwrap();
+        let begin = page.find("<article class=\"year").unwrap();
         page[begin..page.find("</article>").unwrap()].to_owned()
     };
     let before = sheet(node.own).await;

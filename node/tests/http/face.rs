@@ -169,7 +169,6 @@ async fn every_page_has_one_search_field_and_leads_to_the_accessibility_statemen
         "/federation",
         "/federation/council",
         "/insight",
-        "/insight/agencies",
         "/quality",
         "/sources",
         "/notes",

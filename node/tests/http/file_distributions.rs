@@ -158,7 +158,7 @@ async fn the_search_page_marks_tables_and_offers_the_filter() {
 async fn an_uploaded_table_is_machine_readable_in_scores_statistics_and_the_annual_report() {
     let node = empty_node();
     let id = publish_bare(&node, "folk").await;
-    let report = format!("/agency/{}/year?lang=sv", node.own);
+    let report = format!("/agency/{}?lang=sv", node.own);
     let advice = "Dela uppgifterna som tabeller";
     assert!(get(&node, &report).await.text().contains(advice));
 
@@ -398,7 +398,7 @@ async fn the_annual_report_and_the_health_report_count_every_unanswered_question
         Note { title: text.clone(), text, about: vec![about], ..note }.statement().unwrap()
     };
     let assert_waiting = async |count: usize| {
-        let report = get(&node, &format!("/agency/{}/year?lang=sv", node.own)).await.text();
+        let report = get(&node, &format!("/agency/{}?lang=sv", node.own)).await.text();
         assert!(report.contains(&format!("Väntar: {count}.")), "{report}");
         let health: HealthReport = write(&node, "GET", "/api/v1/health", "", "").await.json();
         let part = health.parts.iter().find(|one| one.part == HealthPart::Questions).unwrap();

@@ -197,12 +197,16 @@ async fn the_page_of_the_federation_filters_orders_and_shows_no_addresses() {
     assert!(page.contains("data-events=\"/api/v1/events?after="));
     assert!(!page.contains("/ip4/") && !page.contains("192.0.2.7") && !page.contains("12D3KooW"));
     let rows = |page: &str| page.matches("<th scope=\"row\">").count();
-    let stale = get(&node, "/federation?lang=en&state=stale&sort=datasets").await.text();
-    assert!(stale.contains("aria-sort=\"descending\"") && stale.contains("Confirmation overdue"));
+    assert!(page.contains("/agencies?lang=sv&amp;state=stale"));
+    let page = get(&node, "/agencies").await.text();
+    let stale = get(&node, "/agencies?lang=en&state=stale&sort=datasets").await.text();
+    assert!(
+        stale.contains("sort=datasets\" aria-current") && stale.contains("Confirmation overdue")
+    );
     assert_eq!((rows(&page), rows(&stale)), (2, 1));
-    let none = get(&node, "/federation?state=withheld&lang=sv").await.text();
+    let none = get(&node, "/agencies?state=withheld&lang=sv").await.text();
     assert!(none.contains("Ingen organisation har den statusen."));
-    let refused = get(&node, "/federation?sort=best").await;
+    let refused = get(&node, "/agencies?sort=best").await;
     assert_eq!(refused.status, StatusCode::BAD_REQUEST);
 }
 
@@ -235,7 +239,7 @@ async fn the_pages_are_small_and_bring_no_style_or_script_of_their_own() {
             node.world.lock().unwrap().other_publishes(&dataset("ny", "Ny <b>& farlig</b>"));
             record_history(&node, "2026-05-01");
         }
-        for path in ["/insight", "/insight/agencies", "/quality", "/federation"] {
+        for path in ["/insight", "/agencies", "/quality", "/federation"] {
             for language in ["sv", "en"] {
                 let page = get(&node, &format!("{path}?lang={language}")).await;
                 assert_eq!(page.status, StatusCode::OK, "{path}");

@@ -73,7 +73,7 @@ async fn ledger() -> (Node, String, String) {
 fn link(page: &str, text: &str) -> String {
     let mut links = page.split("<a ").skip(1).filter_map(|tag| tag.split_once('>'));
     let (tag, _) = links
-        .find(|(_, rest)| rest.starts_with(text))
+        .find(|(_, rest)| rest.starts_with(text) && !rest.starts_with("Compare municipalities"))
         .unwrap_or_else(|| panic!("no link {text}: {page}"));
     let (_, url) = tag.split_once("href=\"").unwrap();
     url.split('"').next().unwrap().replace("&amp;", "&")

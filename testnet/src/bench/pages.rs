@@ -239,7 +239,7 @@ fn pages(example: &ExampleIds) -> Vec<(&'static str, String)> {
         ("federation page", "/federation".to_owned()),
         ("statistics", "/insight".to_owned()),
         ("statistics of an agency", format!("/insight?agency={agency}")),
-        ("agency comparison", "/insight/agencies".to_owned()),
+        ("agency comparison", "/agencies?sort=points".to_owned()),
         ("quality", "/quality".to_owned()),
         ("quality of an agency", format!("/quality?agency={agency}")),
         ("source list", "/sources".to_owned()),

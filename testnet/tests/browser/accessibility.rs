@@ -77,7 +77,7 @@ fn axe_finds_nothing_wrong_in_either_language_or_colour_scheme() {
         let light = background();
         browser.prefer_colours("dark");
         // The annual report is a light sheet in both schemes.
-        assert!(background() != light || path.contains("/year"), "{path} did not become dark");
+        assert!(background() != light, "{path} did not become dark");
         let found = run_axe(&browser, COLOUR_RULES).into_iter();
         wrong.extend(found.map(|one| format!("{path} in dark colours: {one}")));
         browser.prefer_colours("light");
@@ -116,7 +116,7 @@ fn the_year_of_an_agency_is_one_sheet_of_paper() {
     for language in ["sv", "en"] {
         // Chromium sometimes fails to print in a tab that has printed an earlier page.
         let browser = Browser::of(DESK);
-        browser.go(&format!("{}/agency/{}/year?lang={language}", site.first(), site.agency()));
+        browser.go(&format!("{}/agency/{}?lang={language}", site.first(), site.agency()));
         assert_eq!(browser.sheets(), 1, "{language}");
     }
 }

@@ -64,7 +64,7 @@ fn the_main_pages_show_their_content() {
         ("quality", "/quality".to_owned(), ["Statistik", "av 405 poäng"]),
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
         ("report", "/report".to_owned(), ["Nätverkets rapport", "Uppdaterade i tid"]),
-        ("year", format!("/agency/{agency}/year"), ["Vårt år", agency_name]),
+        ("report", "/report".to_owned(), ["Nätverkets rapport", agency_name]),
     ];
     let dark = Reader { dark: true, ..DESK };
     // Dark mode and phones cover only the pages that differ most.

@@ -1,6 +1,6 @@
 //! The page layout (head, header, menu and footer).
 //!
-//! Invariant: every page, including error pages, names the site, has one search field and links to
+//! Invariant: every public page, including error pages, names the site, has one search field and links to
 //! the accessibility statement.
 
 use std::sync::Arc;
@@ -42,6 +42,9 @@ const RESULTS: &str = "id=\"results\"";
 
 /// The attribute of a search form. The header has none if the page has its own.
 const SEARCH_FORM: &str = "role=\"search\"";
+
+/// The beginning of a page with the menu for staff, which replaces that of the public.
+const STAFF_MENU: &str = "<div class=\"wide share\"><div class=\"tools\">";
 
 /// The longest description in a link preview, which is about as much as search engines show.
 const PREVIEW_CHARS_MAX: usize = 200;
@@ -249,7 +252,7 @@ impl Masthead {
                     @if page.main.0.contains(RESULTS) {
                         a.skip href="#results" { (start::SKIP_TO_RESULTS.text(self.language)) }
                     }
-                    (self.header(page.name, !page.main.0.contains(SEARCH_FORM)))
+                    (self.header(page.name, page.main))
                     main #main tabindex="-1" { (page.main) }
                     (self.footer(page))
                 }
@@ -306,11 +309,15 @@ impl Masthead {
         }
     }
 
-    fn header(&self, name: &str, has_search: bool) -> Markup {
+    fn header(&self, name: &str, main: &Markup) -> Markup {
+        let has_search = !main.0.contains(SEARCH_FORM);
+        let is_for_staff = main.0.starts_with(STAFF_MENU);
         let language = self.language;
 
         let here = self.here.as_deref().unwrap_or_default();
         let section = here.split(['/', '?']).nth(1).unwrap_or_default();
+        let (other_side, label) =
+            if is_for_staff { ("/", general::PUBLIC_SITE) } else { ("/share", admin::NAME) };
         html! {
             header.site {
                 div.wide {
@@ -321,14 +328,14 @@ impl Masthead {
                         }
                         span { (name) }
                     }
-                    a.staff href=(self.path("/share")) { (admin::NAME.text(language)) }
+                    a.staff href=(self.path(other_side)) { (label.text(language)) }
                     @if let Some(here) = &self.here {
                         @let other = language.other().tag();
                         a.language href=(url::in_language(here, other)) lang=(other) hreflang=(other) {
                             (general::OTHER_LANGUAGE.text(language))
                         }
                     }
-                    div.menu {
+                    @if !is_for_staff { div.menu {
                         nav aria-label=(general::MAIN_NAVIGATION.text(language)) {
                             @for (path, name, sections) in MENU {
                                 a href=(self.path(path)) aria-current=[sections.contains(&section).then_some("true")] {
@@ -337,7 +344,7 @@ impl Masthead {
                             }
                         }
                         @if has_search { (search_form(language, "")) }
-                    }
+                    } }
                 }
             }
         }

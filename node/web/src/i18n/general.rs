@@ -170,3 +170,4 @@ pub(crate) const AT_LEAST: Words = words("minst", "at least");
 pub(crate) const OTHER_AGENCIES: Words = words("andra organisationer", "other agencies");
 pub(crate) const OPEN_DATA: Words = words("Öppna data", "Open data");
 pub(crate) const NETWORK: Words = words("Nätverket", "Network");
+pub(crate) const PUBLIC_SITE: Words = words("Startsidan", "Home page");
