@@ -91,4 +91,7 @@ async fn a_published_message_is_corrected_and_taken_down_with_its_answer() {
     assert_eq!(get(&node, published.header("location")).await.status, StatusCode::GONE);
     assert_has(&public_notes(&node).await, &["\"notes\":[]"]);
     assert_has(&receipt(&node, &id).await, &["no longer published", "For you"]);
+    assert_has(&desk.get(INBOX).await.text(), &[&id]);
+    desk.post(INBOX, &[("id", &id), ("answer", "Corrected")]).await;
+    assert_has(&receipt(&node, &id).await, &["no longer published", "Corrected"]);
 }

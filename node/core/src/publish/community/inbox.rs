@@ -126,7 +126,7 @@ pub struct Received {
     pub outcome: Option<Outcome>,
     /// Its origin, which is cleared once it has been handled.
     from: Origin,
-    /// The private answer that it had before it was published.
+    /// The private answer of a message that is also published.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     earlier_answer: Option<String>,
 }
@@ -288,7 +288,7 @@ impl Inbox {
     /// Returns the submissions that were answered privately, the latest first.
     #[doc(hidden)]
     pub fn answered(&self) -> Vec<Received> {
-        let is_answered = |one: &&Received| matches!(one.outcome, Some(Outcome::PassedOver(_)));
+        let is_answered = |one: &&Received| one.private_answer().is_some();
         let mut answered: Vec<_> = self.letters().values().filter(is_answered).cloned().collect();
         answered.sort_by_key(|one| core::cmp::Reverse(one.at));
         answered
@@ -303,16 +303,22 @@ impl Inbox {
     pub fn settle(&self, id: &str, outcome: Outcome, now: Timestamp) -> io::Result<()> {
         let mut letters = self.letters();
         let Some(received) = letters.get_mut(id) else { return Ok(()) };
-        let Submission { kind, title, language, .. } = received.letter.clone();
+        let Submission { kind, title, language, about, .. } = received.letter.clone();
+        let (outcome, earlier_answer) = match (received.outcome.clone(), outcome) {
+            (Some(published @ Outcome::Published(_)), Outcome::PassedOver(answer)) => {
+                (published, Some(answer))
+            }
+            (_, published @ Outcome::Published(_)) => {
+                (published, received.private_answer().map(str::to_owned))
+            }
+            (_, outcome) => (outcome, None),
+        };
         let (text, creator, page) = Default::default();
         let settled = Received {
             id: id.to_owned(),
             at: self.inner.clock.bounds(now).latest,
-            letter: Submission { kind, title, language, text, creator, page, about: Vec::new() },
-            earlier_answer: received
-                .private_answer()
-                .filter(|_| matches!(outcome, Outcome::Published(_)))
-                .map(str::to_owned),
+            letter: Submission { kind, title, text, creator, page, about, language },
+            earlier_answer,
             outcome: Some(outcome),
             from: Origin::default(),
         };
