@@ -323,6 +323,17 @@ impl Jobs {
         Ok(job)
     }
 
+    /// Removes the job that fetches a file from an address, so that another can take its place. A
+    /// job with a query stays, since it may have the only copy of that.
+    #[doc(hidden)]
+    pub fn remove_replaced(&self, dataset: EntityId, name: &str) -> Result<(), JobError> {
+        let is_replaced = |job: &&JobEntry| {
+            job.dataset == dataset && job.definition.file == name && job.definition.query.is_none()
+        };
+        let id = self.0.entries.lock().values().find(is_replaced).map(|job| job.id.clone());
+        id.map_or(Ok(()), |id| self.remove(&id).map(drop))
+    }
+
     fn cancel(&self, id: &str) {
         if let Some(run) = self.0.running.lock().get(id) {
             run.stop.cancel();

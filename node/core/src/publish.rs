@@ -64,6 +64,7 @@ pub mod storage;
 mod transaction;
 
 pub use community::notes::NoteOutcome;
+pub use descriptions::filled_in::follow_other_file;
 pub(crate) use descriptions::plan::is_marked;
 pub use descriptions::plan::{Held, ImportScope, UploadPolicy, Withdraw, title_of};
 pub use descriptions::postponed::Withdrawals;

@@ -227,10 +227,10 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     assert!(page.contains("value=\"Badvatten 2024\"") && page.contains("Åviken</td>"), "{page}");
     assert!(page.contains("value=\"2026-06-01\""), "the period is known: {page}");
     let draft = hidden_field(&page, "draft");
-    // Replacing the file keeps the typed fields.
+    // The title was not typed, so it follows the other file.
     let found = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
     let sent = browser.begin_with_file(&draft, "prover.csv", found).await;
-    assert!(browser.follow(&sent).await.text().contains("value=\"Badvatten 2024\""));
+    assert!(browser.follow(&sent).await.text().contains("value=\"Prover\""));
 
     let mut fields = cycles();
     fields.retain(|(name, _)| !name.starts_with("d0."));

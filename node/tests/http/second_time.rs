@@ -109,3 +109,39 @@ async fn a_file_for_a_suggestion_goes_straight_to_the_mapping() {
     let sent = clerk.send_files(&action, &[("draft", "")], &[("file", &visits(1..=3))]).await;
     assert_has(sent.header("location"), &["/share/files/specification?", &specification]);
 }
+
+async fn newest_file(node: &Node, id: &str) -> dela_protocol::edition::DataFile {
+    get(node, &format!("/api/v1/datasets/{id}")).await.json::<DatasetView>().files.remove(0)
+}
+
+#[tokio::test]
+async fn an_earlier_edition_comes_back_with_its_name_title_and_period() {
+    for (path, place) in [("/share/files/current", 1), ("/share/files/take-back", 0)] {
+        let node = empty_node();
+        let clerk = named(&node).await;
+        let id = publish(&clerk, "visits oct.csv", &visits(1..=10), &[]).await;
+        update(&clerk, "visits nov.csv", &visits(1..=11), "visits oct.csv").await;
+        let edition = newest_file(&node, &id).await.editions[place].file.to_string();
+        let fields = [("dataset", &*id), ("name", "visits nov.csv"), ("edition", &edition)];
+        clerk.follow(&clerk.post(path, &fields).await).await;
+        assert_eq!(newest_file(&node, &id).await.name, "visits oct.csv", "{path}");
+        assert_eq!(title_and_end(&node, &id).await, ["Visits oct", "2025-10-01"], "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_title_keeps_no_period_that_its_file_has_lost() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let mut former = "PM10 Q1 2025.csv";
+    let id = publish(&clerk, former, &visits(1..=8), &[]).await;
+    for (name, months, title) in [
+        ("PM10 Q1 2025 corrected.csv", 9, "PM10 Q1 2025"),
+        ("PM10 Q2 2025.csv", 10, "PM10 Q2 2025"),
+        ("export.csv", 11, "PM10"),
+    ] {
+        update(&clerk, name, &visits(1..=months), former).await;
+        assert_eq!(title_and_end(&node, &id).await[0], title);
+        former = name;
+    }
+}

@@ -17,6 +17,7 @@ use crate::query::DatasetName;
 
 pub(super) mod commit;
 pub(super) mod file_warnings;
+mod going_back;
 pub(super) mod linked;
 pub(super) mod mappings;
 pub(super) mod prepare;

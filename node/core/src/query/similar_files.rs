@@ -44,6 +44,12 @@ fn stem(file: &DataFile) -> Vec<String> {
     lasting_words(file.name.rsplit_once('.').map_or(&file.name, |(stem, _)| stem))
 }
 
+fn name_words(file: &DataFile) -> BTreeSet<String> {
+    let stem = file.name.rsplit_once('.').map_or(&*file.name, |(stem, _)| stem);
+    let words = stem.split(|letter: char| !letter.is_alphanumeric());
+    words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
 fn columns(file: &DataFile) -> BTreeSet<String> {
     let table = file.newest().and_then(|edition| edition.tables.first());
     table
@@ -53,11 +59,33 @@ fn columns(file: &DataFile) -> BTreeSet<String> {
         .collect()
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum NameLikeness {
+    Different,
+    OtherPeriod,
+    /// The upload only adds to the name, as "april corrected" does to "april".
+    Extended,
+    Same,
+}
+
+impl NameLikeness {
+    fn between(upload: &DataFile, published: &DataFile) -> Self {
+        if upload.name == published.name {
+            Self::Same
+        } else if name_words(published).is_subset(&name_words(upload)) {
+            Self::Extended
+        } else if stem(upload) == stem(published) {
+            Self::OtherPeriod
+        } else {
+            Self::Different
+        }
+    }
+}
+
 /// How much two files resemble each other. The fields are in order of weight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Likeness {
-    has_same_name: bool,
-    has_same_stem: bool,
+    name: NameLikeness,
     has_same_columns: bool,
     shared_columns: usize,
 }
@@ -72,8 +100,7 @@ impl Likeness {
         // Extra columns in the upload do not count against it, since a redaction may leave them out.
         let has_like_columns = shared_columns >= 2 && shared_columns * 4 >= old.len() * 3;
         (has_like_name || has_like_columns).then_some(Self {
-            has_same_name: upload.name == published.name,
-            has_same_stem,
+            name: NameLikeness::between(upload, published),
             has_same_columns: shared_columns > 0 && new == old,
             shared_columns,
         })

@@ -9,6 +9,7 @@ use axum::http::header::CONTENT_LENGTH;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::files::uploads::UploadError;
+use dela_core::publish::follow_other_file;
 use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
 use dela_core::query::{DatasetName, Index};
 use dela_http::App;
@@ -486,7 +487,14 @@ async fn begin_with(
     mut file: WaitingFile,
 ) -> PageResult<String> {
     let language = signed.language();
-    let saved = if let Some(saved) = find_draft(app, signed, id) {
+    let saved = if let Some(mut saved) = find_draft(app, signed, id) {
+        if let Some(first) = &saved.file {
+            follow_other_file(
+                &mut saved.draft,
+                &first.read.contents.about,
+                &file.read.contents.about,
+            );
+        }
         forget_other(app, saved.file.as_ref(), &file);
         file.joins = file.joins.or_else(|| saved.file.as_ref()?.joins.clone());
         SavedDraft { file: Some(file), ..saved }
@@ -540,10 +548,17 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
         return back("unsaid", "anyway");
     }
     let (node, job) = (app.clone(), file.job().cloned());
+    let placement = file.placement.clone();
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
     let publish = async move {
         let report = node.publisher.commit(*plan).await?;
+        if job.is_some()
+            && let Placement::Replaces(name) = placement
+        {
+            let (jobs, dataset) = (node.jobs()?, report.dataset);
+            run_blocking(move || Ok(jobs.remove_replaced(dataset, &name)?)).await?;
+        }
         jobs::connect::schedule(&node, job, report.dataset).await.map(|()| report)
     };
     match run_to_completion(publish).await? {

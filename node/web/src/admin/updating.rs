@@ -43,6 +43,18 @@ const SAME_NAME: Words = words(
     "Om båda filerna ska finnas kvar, ge den nya ett annat namn och välj den igen.",
     "To keep both files, give the new one another name and choose it again.",
 );
+const REPLACES_JOB: Words = words(
+    "Den publicerade filen hämtas automatiskt. Om du ersätter den hämtas den från den nya \
+     adressen i fortsättningen.",
+    "The published file is fetched automatically. If you replace it, it will be fetched from \
+     the new address from now on.",
+);
+const HAS_JOB: Words = words(
+    "Den publicerade filen hämtas automatiskt. Ändra helst i källan. Om du ersätter filen här \
+     kan hämtningen stanna.",
+    "The published file is fetched automatically. It is best to change its source. If you \
+     replace the file here, the fetching may stop.",
+);
 const IS_NEW: Words = words("Nej, det är en ny datamängd", "No, it is a new dataset");
 
 fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile> {
@@ -55,6 +67,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let draft = signed.param("draft");
     let file = waiting(&app, &signed, &draft)?;
     let stored = app.publisher.files().clone();
+    let jobs = app.jobs().ok();
+    let about_job = if file.job().is_some() { REPLACES_JOB } else { HAS_JOB };
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let upload = file.listed();
         let (path, pairs) = files::first_step(index, Chosen::Draft(&draft), &file)?;
@@ -66,7 +80,9 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             @for similar in index.similar_files(&upload)? {
                 // Without it, only the period is missing.
                 @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
-                (choice(ui, &draft, &upload, &similar, contents.as_ref().map(|read| &read.about)))
+                @let about = contents.as_ref().map(|read| &read.about);
+                @let job = jobs.as_ref().filter(|jobs| jobs.has_file(similar.dataset, &similar.file.name));
+                (choice(ui, &draft, &upload, &similar, about, job.map(|_| about_job)))
             }
             p.buttons { a.button.second #as-new href=(as_new) { (ui.text(IS_NEW)) } }
         };
@@ -93,6 +109,7 @@ fn choice(
     upload: &DataFile,
     similar: &SimilarFile,
     about: Option<&About>,
+    notice: Option<Words>,
 ) -> Markup {
     let (title, lang) = ui.frame.title(&similar.title);
     let answer = |replaces: &str, label, hint| {
@@ -111,6 +128,7 @@ fn choice(
             h2 lang=[lang] { (title) }
             p { (ui.text(PUBLISHED)) " " (facts(ui, &similar.file, about)) }
             @if upload.has_table() && !similar.has_same_columns { p { (ui.text(OTHER_COLUMNS)) } }
+            @if let Some(notice) = notice { p { strong { (ui.text(notice)) } } }
             (ui.form(PATH, &[("draft", &draft), ("dataset", &similar.dataset)], &html! {
                 ul.own {
                     (answer(&similar.file.name, REPLACE, REPLACE_HINT))

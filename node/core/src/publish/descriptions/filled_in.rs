@@ -4,7 +4,10 @@
 //! Invariants: a value changes only while it equals what its source gave before, so a person's own
 //! value stays. A dataset that a harvest source owns is never changed.
 
+use std::collections::BTreeSet;
+
 use dela_catalogue::compose::draft::{Draft, Existing, PublisherFields, with_publisher};
+use dela_os::{atomic_file, disk};
 use dela_protocol::agency::profile_iri;
 use dela_protocol::description::Description;
 use dela_protocol::edition::{DataFile, Editions};
@@ -46,26 +49,100 @@ fn in_common(mut all: About, other: &About) -> About {
     all
 }
 
-fn follow_files(draft: &mut Draft, before: &About, after: &About) {
-    // Only the period in a title follows, since the next file may be called "export (3)".
-    if !after.title.is_empty() && lasting_words(&before.title) == lasting_words(&after.title) {
-        for title in
-            [&mut draft.title_sv, &mut draft.title_en].into_iter().filter(|title| !title.is_empty())
-        {
-            follow(title, &before.title, &after.title);
+/// The hashes of the values that were filled in. A hash keeps no text of a removed file.
+type FilledIn = BTreeSet<String>;
+
+fn mark(field: &str, value: &str) -> String {
+    blake3::hash(format!("{field}:{value}").as_bytes()).to_string()
+}
+
+fn marks(about: &About) -> FilledIn {
+    let (start, end) = about.period.clone().unwrap_or_default();
+    let Sentence { swedish, english } = &about.description;
+    let values = [
+        ("title", &about.title),
+        ("text", swedish),
+        ("text", english),
+        ("start", &start),
+        ("end", &end),
+    ];
+    values.into_iter().map(|(field, value)| mark(field, value)).collect()
+}
+
+/// Returns whether a word of a title names a period, as "oct", "2026" and "Q1" do.
+fn is_period(word: &str, title: &str) -> bool {
+    let has_year = title
+        .split(|letter: char| !letter.is_ascii_digit())
+        .any(|number| number.len() >= 4 && (number.starts_with("19") || number.starts_with("20")));
+    let has_digit = word.contains(|letter: char| letter.is_ascii_digit());
+    match lasting_words(word).as_slice() {
+        [] => word.contains(char::is_alphabetic) || has_digit && has_year,
+        [unit] => has_digit && ["q", "k", "kv", "h", "t", "v", "w", "ht", "vt"].contains(&&**unit),
+        _ => false,
+    }
+}
+
+/// Returns a title with the period of the one that the files give, or else without a period that
+/// they no longer name. Its other words stay, since the next file may be called "export (3)".
+fn next_title(title: &str, of_files: &str) -> String {
+    let holds =
+        |word: &&str| !is_period(word, title) || of_files.split(' ').any(|other| other == *word);
+    let kept = title.split(' ').filter(holds).collect::<Vec<_>>().join(" ");
+    if !of_files.is_empty() && (kept.is_empty() || lasting_words(title) == lasting_words(of_files))
+    {
+        of_files.to_owned()
+    } else {
+        kept
+    }
+}
+
+/// Updates the values that were filled in. Returns the hashes of both the old and the new ones, so
+/// that they still follow if the publication fails.
+fn follow_files(draft: &mut Draft, filled_in: &FilledIn, files: &About) -> FilledIn {
+    let (start, end) = files.period.clone().unwrap_or_default();
+    let mut next = FilledIn::new();
+    for (field, new, value) in [
+        ("title", next_title(&draft.title_sv, &files.title), &mut draft.title_sv),
+        ("title", next_title(&draft.title_en, &files.title), &mut draft.title_en),
+        ("text", files.description.swedish.clone(), &mut draft.description_sv),
+        ("text", files.description.english.clone(), &mut draft.description_en),
+        ("start", start, &mut draft.period_start),
+        ("end", end, &mut draft.period_end),
+    ] {
+        if !value.is_empty() && filled_in.contains(&mark(field, value)) {
+            next.extend([mark(field, value), mark(field, &new)]);
+            if !new.is_empty() {
+                *value = new;
+            }
         }
     }
-    if !before.description.english.is_empty() && !after.description.english.is_empty() {
-        follow(&mut draft.description_sv, &before.description.swedish, &after.description.swedish);
-        follow(&mut draft.description_en, &before.description.english, &after.description.english);
-    }
-    if let Some((before, after)) = before.period.as_ref().zip(after.period.as_ref()) {
-        follow(&mut draft.period_start, &before.0, &after.0);
-        follow(&mut draft.period_end, &before.1, &after.1);
+    next
+}
+
+/// Gives a draft the values of another file, where it still has those of the one chosen first.
+#[doc(hidden)]
+pub fn follow_other_file(draft: &mut Draft, before: &About, after: &About) {
+    let [old, new] = [before, after].map(|about| about.period.clone().unwrap_or_default());
+    follow(&mut draft.period_start, &old.0, &new.0);
+    follow(&mut draft.period_end, &old.1, &new.1);
+    for (value, before, after) in [
+        (&mut draft.title_sv, &before.title, &after.title),
+        (&mut draft.title_en, &before.title, &after.title),
+        (&mut draft.description_sv, &before.description.swedish, &after.description.swedish),
+        (&mut draft.description_en, &before.description.english, &after.description.english),
+    ] {
+        if !value.is_empty() {
+            follow(value, before, after);
+        }
     }
 }
 
 impl Publisher {
+    /// Returns the hashes of the values that a dataset's files give. Reads the disk.
+    pub(super) fn values_of_files(&self, id: &EntityId) -> Result<FilledIn, PublishError> {
+        Ok(self.about_files(&self.own_files.signed(id)?).as_ref().map(marks).unwrap_or_default())
+    }
+
     /// Returns the values that some files give, unless one of them has not been read here.
     fn about_files(&self, files: &[DataFile]) -> Option<About> {
         let tables = files.iter().filter(|file| file.has_table());
@@ -78,18 +155,21 @@ impl Publisher {
         &self,
         editions: &Editions,
         description: Description,
+        filled_in: &FilledIn,
     ) -> Result<Option<Description>, PublishError> {
-        let signed = self.own_files.signed(&editions.dataset)?;
-        let Some((before, after)) =
-            self.about_files(&signed).zip(self.about_files(&editions.files))
-        else {
-            return Ok(None);
-        };
+        let Some(files) = self.about_files(&editions.files) else { return Ok(None) };
         let existing = Existing::read(description);
         let mut draft = existing.draft().clone();
-        follow_files(&mut draft, &before, &after);
+        let next = follow_files(&mut draft, filled_in, &files);
+        if draft == *existing.draft() {
+            return Ok(None);
+        }
+        let store =
+            || self.guards.update(&editions.dataset, |guard| guard.filled_in.clone_from(&next));
+        // A removal must also work on a full disk.
+        disk::with_reserve(atomic_file::folder_of(&self.guards.0), store)?;
         // A person's own value may contradict the new one, as a period that would end before it begins.
-        Ok((draft != *existing.draft()).then(|| existing.edited(&draft, None).ok()).flatten())
+        Ok(existing.edited(&draft, None).ok())
     }
 
     /// Adds to a publication the changes that its files make to descriptions. Reads the disk.
@@ -102,9 +182,8 @@ impl Publisher {
         for editions in lists {
             let id = editions.dataset;
             // A guard that cannot be read is a problem of its own, and must not stop a removal.
-            if !self.guards.read(&id).is_ok_and(|guard| guard.follows_files)
-                || self.shares.keeper(&id).is_some()
-            {
+            let filled_in = self.guards.read(&id).unwrap_or_default().filled_in;
+            if filled_in.is_empty() || self.shares.keeper(&id).is_some() {
                 continue;
             }
             let stated = statements.iter_mut().find(|one| one.entity(&self.index.own()) == id);
@@ -113,7 +192,9 @@ impl Publisher {
                 None => self.published_entry(&id)?.map(|(_, description)| description),
             };
             let Some(description) = description else { continue };
-            let Some(followed) = self.follow_editions(&editions, description)? else { continue };
+            let Some(followed) = self.follow_editions(&editions, description, &filled_in)? else {
+                continue;
+            };
             let followed = Statement::describe(RecordKind::Dataset, &followed);
             match stated {
                 Some(statement) => *statement = followed,

@@ -315,11 +315,15 @@ impl Publisher {
         hash: Option<String>,
         follows_files: bool,
     ) -> Result<(), PublishError> {
-        let change = move |guard: &mut Guard| {
-            guard.last_fields = hash;
-            guard.follows_files = follows_files;
-        };
-        self.blocking(move |this| Ok(this.guards.update(&id, change)?)).await
+        self.blocking(move |this| {
+            let filled_in = follows_files.then(|| this.values_of_files(&id)).transpose()?;
+            let change = |guard: &mut Guard| {
+                guard.last_fields = hash;
+                guard.filled_in = filled_in.unwrap_or_default();
+            };
+            Ok(this.guards.update(&id, change)?)
+        })
+        .await
     }
 
     /// Returns whether the dataset's last request with fields and a file had the same fields.

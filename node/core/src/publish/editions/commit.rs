@@ -306,7 +306,9 @@ impl PublishGuard {
         let publisher = self.publisher.clone();
         let bytes = if is_accepted_link { publisher.bytes_of(dataset, &name).await? } else { 0 };
         let finish = move || {
+            let files = publisher.own_files.signed(&dataset).map_err(std::io::Error::other)?;
             publisher.guards.update(&dataset, |guard| {
+                guard.note_names(&files, &name, former.as_ref().filter(|_| is_seen));
                 guard.doubtful.remove(former.as_ref().unwrap_or(&name));
                 guard.doubtful.extend(doubtful.map(|doubtful| (name.clone(), doubtful)));
             })?;

@@ -211,7 +211,10 @@ impl Publisher {
             EditionSource::Current => Box::pin(self.read_current(published()?, &options)).await?,
             EditionSource::Earlier(hash) => {
                 let rules = Box::new(self.planned_rules(&options).await?);
-                ReadFile { rules, ..Box::pin(self.read_earlier(published()?, name, hash)).await? }
+                ReadFile {
+                    rules,
+                    ..Box::pin(self.read_earlier(published()?, &options, hash)).await?
+                }
             }
         };
         self.plan(file, options, is_submitted).await
@@ -292,10 +295,11 @@ impl Publisher {
     async fn read_earlier(
         &self,
         dataset: EntityId,
-        name: &str,
+        options: &EditionOptions,
         hash: FileId,
     ) -> Result<ReadFile, PublishError> {
-        let wanted = name.to_owned();
+        let (name, replaces) = (options.name.as_str(), options.file.replaces.clone());
+        let wanted = replaces.clone().unwrap_or_else(|| name.to_owned());
         let found = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?.into_iter();
             let mut editions =
@@ -308,7 +312,7 @@ impl Publisher {
         if !is_redacted(&schemas) {
             schemas.retain(|schema| schema.status != Status::Inferred);
         }
-        let options = FileOptions { schemas: Some(schemas), replaces: None };
+        let options = FileOptions { schemas: Some(schemas), replaces };
         let received = self.stored_bytes(name, hash).await?;
         let kind = (name, Some(media_type.as_str()));
         let mut file = self.read_for(received, kind, Some(dataset), &options).await?;

@@ -273,7 +273,10 @@ impl Publisher {
         let is_revert = !plan.is_submitted && !plan.comparison.is_same && rewrites.is_none();
         if is_revert
             && self
-                .less_redacted_editions(dataset, &self.signed_file(dataset, &file.name)?)?
+                .less_redacted_editions(
+                    dataset,
+                    &self.signed_file(dataset, file.replaces.as_ref().unwrap_or(&file.name))?,
+                )?
                 .contains(&file.edition.file)
         {
             return Err(refused(

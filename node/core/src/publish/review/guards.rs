@@ -2,7 +2,7 @@
 //!
 //! Invariant: the state has no content of a file, so a removed file leaves no cell here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 
@@ -61,12 +61,31 @@ pub(crate) struct Guard {
     /// The IRI of the access rights that restricted the dataset when it was last withdrawn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) withdrawn_rights: Option<String>,
-    /// Whether the dataset's description was filled in from a file.
-    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
-    pub(crate) follows_files: bool,
+    /// The hashes of the values that the files gave the dataset's description.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) filled_in: BTreeSet<String>,
+    /// The names that editions had until a person replaced them with a file of another name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) former_names: BTreeMap<FileId, String>,
 }
 
 impl Guard {
+    /// Updates the former names after a file has got an edition, and perhaps lost a name.
+    pub(crate) fn note_names(&mut self, files: &[DataFile], name: &str, former: Option<&String>) {
+        let listed: BTreeSet<_> =
+            files.iter().flat_map(|file| &file.editions).map(|edition| edition.file).collect();
+        self.former_names.retain(|edition, _| listed.contains(edition));
+        let mut editions =
+            files.iter().filter(|file| file.name == name).flat_map(|file| &file.editions);
+        let Some(newest) = editions.next() else { return };
+        if let Some(former) = former {
+            for edition in editions {
+                self.former_names.entry(edition.file).or_insert_with(|| former.clone());
+            }
+        }
+        self.former_names.remove(&newest.file);
+    }
+
     /// Returns a file's baseline, unless its edition was removed.
     pub(crate) fn baseline(&self, file: &DataFile) -> Option<&Baseline> {
         let baseline = self.doubtful.get(&file.name)?.baseline.as_ref()?;

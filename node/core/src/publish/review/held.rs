@@ -20,7 +20,7 @@ use crate::links::entry::LinkEntry;
 use crate::publish::storage::dataset_state;
 use crate::publish::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
-    Publisher, RedactionChange, Submitter, UploadReport, blocking, refused, title_of,
+    Publisher, RedactionChange, Submitter, blocking, refused, title_of,
 };
 use crate::query::{DatasetName, IndexError};
 
@@ -301,19 +301,6 @@ impl Publisher {
             }
         }
         Ok(pending)
-    }
-
-    /// Publishes an earlier edition of a file again, as its newest.
-    #[doc(hidden)]
-    pub async fn make_current(
-        &self,
-        dataset: EntityId,
-        name: &str,
-        edition: FileId,
-        language: Language,
-    ) -> Result<UploadReport, CommitError> {
-        let options = EditionOptions::new(Some(dataset), name, Submitter::Reviewer, language);
-        self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
     }
 
     /// Returns whether a file has a held edition. Reads the disk.

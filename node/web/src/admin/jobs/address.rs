@@ -16,13 +16,13 @@ use crate::page::PageResult;
 pub(in crate::admin) const PATH: &str = "/share/jobs/address";
 
 const HINT: Words = words(
-    "Klistra in adressen till en fil, ett API eller en hel katalog. Du får se vad som finns \
+    "Klistra in adressen till en fil, ett API eller en katalog. Du får se vad som finns \
      där innan något publiceras.",
     "Paste the URL of a file, an API or a whole catalogue. You will see what is there before \
      anything is published.",
 );
 const MORE: Words =
-    words("Databas, mapp eller eget schema", "Database, folder or your own schedule");
+    words("Databas, mapp eller eget schema", "Database, folder or your own schedule"); // typos: svenska
 const IS_CATALOGUE: Words = words("Adressen leder till en katalog", "The URL leads to a catalogue");
 const COUNT: Words = words("Antal datamängder:", "Number of datasets:");
 const EFFECT: Words = words(
