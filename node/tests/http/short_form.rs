@@ -120,7 +120,7 @@ async fn privacy_findings_the_access_rule_and_missing_answers_are_never_folded()
     {
         assert!(unfolded(&form).contains(text), "{text}: {form}");
     }
-    let typed = [("publisher_name", "Ekby"), ("access_rights", "PUBLIC")];
+    let typed = [("publisher_name", "Ekby"), ("access_rights", "PUBLIC"), ("licence", "")];
     let preview = unfolded(&submit(&browser, &form, &typed).await);
     for text in ["Du har inte valt någon licens", "har personnummer", "name=\"anyway\""] {
         assert!(preview.contains(text), "{text}: {preview}");

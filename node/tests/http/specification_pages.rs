@@ -226,7 +226,7 @@ async fn the_start_page_the_list_and_datasets_link_to_the_table() {
 
     specify(&node, "Inköp", &["https://specs.example/other", IRI], schema()).await;
     let list = page(&node, "/specifications?lang=en").await;
-    for text in ["3 datasets take part", "Specification by", "uses the same address"] {
+    for text in ["3 datasets", "Specification by", "uses the same address"] {
         assert_eq!(list.matches(text).count(), 2, "{text}: {list}");
     }
 }

@@ -78,7 +78,7 @@ async fn only_open_requests_that_concern_the_agency_are_suggested() {
     let shown = open(&browser, ALL).await;
     assert_eq!(shown.len(), 5, "{shown:?}");
     assert_has(&shown[0], &["Answer “Ours”", "addressed to you"]);
-    assert_has(&shown[2], &["Answer “Noise”", "in its theme"]);
+    assert_has(&shown[3], &["Answer “Noise”", "in its theme"]);
     sign(&node, true, &[answer("yes", &requests[0], Some(RequestState::Planned))]);
     assert_eq!(count(&browser, "Ours").await, 0);
 }

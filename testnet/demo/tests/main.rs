@@ -103,7 +103,7 @@ mod showcase {
     fn check_compliance(node: &str) {
         let total = fetch_json(&format!("{node}/api/v1/status"))["datasets"].take();
         let report = fetch(&format!("{node}/api/v1/report"));
-        let expected = format!(r#""Compliant with DCAT-AP","value":{total},"of":{total},"#);
+        let expected = format!(r#""With all that DCAT-AP requires","value":{total},"of":{total},"#);
         assert!(report.contains(&expected), "{report}");
     }
 

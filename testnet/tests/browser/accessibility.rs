@@ -76,7 +76,7 @@ fn axe_finds_nothing_wrong_in_either_language_or_colour_scheme() {
         }
         let light = background();
         browser.prefer_colours("dark");
-        // The annual report is a light sheet in both schemes.
+
         assert!(background() != light, "{path} did not become dark");
         let found = run_axe(&browser, COLOUR_RULES).into_iter();
         wrong.extend(found.map(|one| format!("{path} in dark colours: {one}")));

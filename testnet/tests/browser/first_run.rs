@@ -173,7 +173,8 @@ impl Clerk {
         let script = "return [document.documentElement.scrollWidth, innerWidth]";
         let widths = self.browser.run(script, &[]);
         assert!(widths[0].as_u64() <= widths[1].as_u64(), "{url}: {widths}");
-        let text = self.browser.text("main");
+        // "Delad" is also Swedish for "shared".
+        let text = self.browser.text("main").replace("inte delad ", "");
         for command in ["delad ", "dela federation", "dela import", "dela put"] {
             assert!(!text.contains(command), "{url} shows {command:?}: {text}");
         }
@@ -336,4 +337,27 @@ fn a_clerk_schedules_a_dataset_from_a_configured_source() {
     clerk.follow("form[action^='/share/jobs/run'] button");
     clerk.wait_for(&clerk.browser.address(), "main li time");
     clerk.expect("main", "Oförändrad");
+}
+
+#[test]
+fn next_months_file_is_published_with_two_clicks_after_it_is_dropped() {
+    let node = NewNode::start();
+    let clerk = Clerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
+    publish(&clerk, &node.sign_in_link());
+    let drop_file = |name: &str, months: u32| {
+        let rows = (1..=months).map(|month| format!("2025-{month:02}-01;{}\n", 300 + month));
+        let path = node.folder.path().join(name);
+        fs::write(&path, format!("Dag;Badande\n{}", rows.collect::<Vec<_>>().concat())).unwrap();
+        clerk.browser.go(&format!("{}/share", node.http));
+        clerk.choose_file(&path);
+    };
+    drop_file("bad okt.csv", 10);
+    clerk.follow(".dataset-form .buttons button");
+    clerk.follow("form[action^='/share/dataset/publish'] button");
+
+    drop_file("bad nov.csv", 11);
+    clerk.follow("button[name=replaces][value='bad okt.csv']");
+    clerk.follow("form[action^='/share/files/share'] .buttons button");
+    assert!(clerk.browser.has("p.done"), "{}", clerk.browser.text("main"));
+    clerk.expect("main", "Bad nov");
 }

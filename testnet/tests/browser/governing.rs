@@ -58,7 +58,7 @@ fn two_agencies_form_a_federation_in_the_web_ui() {
     browser.follow("#check-invitation");
     browser.follow("#confirm");
     // The restarted node responds, and the session has survived.
-    assert!(browser.text("p.done").contains("har bytt federation"), "{}", browser.text("main"));
+    assert!(browser.text("p.done").contains("har bytt nätverk"), "{}", browser.text("main"));
     assert!(browser.has("#own-application"), "{}", browser.text("main"));
     cluster
         .wait_for_council(1, "the charter to come", |report| {

@@ -16,6 +16,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     let (site, axe, browser) = (Site::start(), axe(), Browser::of(PHONE));
     let check = || check_expanded(&browser, &axe);
     sign_in(&browser, &site);
+    browser.follow(".tools a[href^='/share/federation']");
     browser.follow_text("Specifikationer");
     browser.follow_text("Ny specifikation"); // typos: svenska
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples/specifications");
@@ -39,8 +40,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     browser.follow("#suggestions a[href^='/share/suggestions/start']");
     assert!(check().contains("Fyll i mallen"));
     browser.choose_file(&file);
-    assert!(check().contains("Filen liknar specifikationen Badplatser"));
-    browser.follow(".suggestion button");
+    assert!(check().contains("Badplatser"));
     browser.click("#t7 option[value='7']");
     browser.follow("button[value=map]");
     let result = check();
@@ -58,7 +58,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
 }
 
 #[test]
-fn a_clerk_joins_a_campaign_in_eight_clicks() {
+fn a_clerk_joins_a_campaign_in_seven_clicks() {
     let mut agencies = sample::agencies(2);
     // Only a real municipality has a place on the map.
     "Habo kommun".clone_into(&mut agencies[0].name);
@@ -93,7 +93,7 @@ fn a_clerk_joins_a_campaign_in_eight_clicks() {
     assert!(check().contains("Kampanj: Bad i hela landet"));
     browser.follow("#suggestions a[href^='/share/suggestions/start']");
     browser.choose_file(&file);
-    browser.follow(".suggestion button");
+
     browser.follow("button[value=follow]");
     browser.follow(".dataset-form .buttons button");
     browser.follow("form[action^='/share/dataset/publish'] button");

@@ -58,13 +58,12 @@ fn the_main_pages_show_their_content() {
         ("search", "/search?q=vatten".to_owned(), ["Sök öppna data", "Badvattenprover"]),
         ("dataset", format!("/dataset/{dataset}"), ["Badvattenprover", "Norrviken"]),
         ("table", table, ["Badvattenprover", "Klippan"]),
-        ("agency", format!("/agency/{agency}"), [agency_name, "Senast ändrade datamängder"]),
-        ("federation", "/federation".to_owned(), ["Federationen", "Tallmarkstrafiken"]),
-        ("statistics", "/insight".to_owned(), ["Statistik", "Öppen licens"]),
-        ("quality", "/quality".to_owned(), ["Statistik", "av 405 poäng"]),
+        ("agency", format!("/agency/{agency}"), [agency_name, "Senast uppdaterade"]),
+        ("federation", "/federation".to_owned(), ["Driftläge", "Tallmarkstrafiken"]),
+        ("statistics", "/insight".to_owned(), ["Katalogens innehåll", "Öppen licens"]),
+        ("quality", "/quality".to_owned(), ["Katalogens innehåll", "av 405 poäng"]),
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
         ("report", "/report".to_owned(), ["Nätverkets rapport", "Uppdaterade i tid"]),
-        ("report", "/report".to_owned(), ["Nätverkets rapport", agency_name]),
     ];
     let dark = Reader { dark: true, ..DESK };
     // Dark mode and phones cover only the pages that differ most.
@@ -81,7 +80,12 @@ fn the_main_pages_show_their_content() {
         }
         if wanted("share") {
             sign_in(&browser, &site);
-            check(&browser, "share", &url("/share"), ["Dela data", "Läs in en katalog"]);
+            check(
+                &browser,
+                "share",
+                &url("/share"),
+                ["Att göra", "Publicera eller uppdatera en fil"],
+            );
         }
     }
 }
@@ -105,7 +109,7 @@ fn the_pages_of_a_new_node_show_their_content() {
     let (node, browser) = (NewNode::start(), Browser::of(DESK));
     browser.go(&node.sign_in_link());
     browser.follow("main form button");
-    check_open(&browser, "first-steps", ["Dela data", "Berätta vilka ni är"]);
+    check_open(&browser, "first-steps", ["Att göra", "Berätta vilka ni är"]);
     browser.type_into("#agency-name", &agency_details());
     browser.follow("#save-agency");
     browser.choose_file(&workbook());
