@@ -104,6 +104,8 @@ impl<'a, 'w> Merger<'a, 'w> {
                 }
 
                 odd_cells += codes.iter().filter(|code| odd.contains(code)).count();
+                *survey.unranked_cells.get_or_insert(0) +=
+                    codes.iter().filter(|code| **code >= odd.start).count() as u64;
                 if let Some(keys) = &mut keys {
                     keys.add_codes(&part.source, &codes)?;
                 }

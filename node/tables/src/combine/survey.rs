@@ -10,7 +10,7 @@ use crate::model::column::{Column, Values, first_where};
 use crate::model::role::{Contents, Likeness, likeness};
 use crate::model::value::ValueType;
 use crate::store::day_index::DayIndexer;
-use crate::store::field::{Facts, SEARCHED_AT_WORD, TOTAL_WORDS};
+use crate::store::field::{Facts, SEARCHED_AT_WORD, TOTAL_WORDS, stores_gaps};
 use crate::store::format::amount_width;
 use crate::text::kind::Kind;
 use crate::text::order;
@@ -19,6 +19,8 @@ use crate::text::order;
 pub(super) struct Survey {
     /// The heading, the type, and the counts of ranked and odd values.
     pub(super) column: Column,
+    /// The number of cells without a ranked value, if they were counted.
+    pub(super) unranked_cells: Option<u64>,
     values: u32,
     profile: Profile,
     /// `None` before the first ranked value.
@@ -66,6 +68,7 @@ impl Survey {
         };
         Self {
             column: blank.with_cells(Values::default(), Vec::new(), (0, 0)),
+            unranked_cells: None,
             values: 0,
             profile,
             value_type: None,
@@ -135,7 +138,9 @@ impl Survey {
         };
         likely_totals.retain(|code| stated.binary_search(code).is_err());
         let facts = Facts {
-            gaps: None,
+            gaps: self
+                .unranked_cells
+                .filter(|_| stores_gaps(&self.column, self.values, self.profile.rows)),
             role,
             is_time,
             distinct: self.values,

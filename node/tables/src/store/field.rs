@@ -156,13 +156,15 @@ impl Field {
     }
 }
 
-/// Counts the cells without a number, where that spares a query from reading the column twice.
+/// Returns whether a count of the cells without a number spares a query from reading them twice.
+pub(crate) fn stores_gaps(column: &Column, distinct: u32, rows: usize) -> bool {
+    column.kind == Kind::Number && column.ranked < distinct && rows > BLOCK
+}
+
 fn gaps(column: &Column) -> Option<u64> {
     let rows = column.codes.len();
-    if column.kind != Kind::Number || column.ranked == column.values.len() || rows <= BLOCK {
-        return None;
-    }
-    Some((0..rows).filter(|row| column.code(*row) >= column.ranked).count() as u64)
+    stores_gaps(column, column.values.len(), rows)
+        .then(|| (0..rows).filter(|row| column.code(*row) >= column.ranked).count() as u64)
 }
 
 impl Facts {
