@@ -73,7 +73,7 @@ pub(super) const MOVED_MODULES: &[(&str, &str)] = &[
     ("http::page::federation", "dela_web::public::federation"),
     ("http::page::insight", "dela_web::public::statistics"),
     ("http::page::insight::division", "dela_web::public::statistics::breakdown"),
-    ("http::page::insight::side_by_side", "dela_web::public::statistics::comparison"),
+    ("http::page::insight::side_by_side", "dela_web::public::members"),
     ("http::page::insight::uses", "dela_web::public::statistics::usage"),
     ("http::page::language", "dela_web::i18n::language"),
     ("http::page::layout", "dela_web::components::layout"),
