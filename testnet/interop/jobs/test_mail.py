@@ -88,7 +88,7 @@ def test_a_failure_and_its_end_are_mailed_once_in_each_language(trial, box, sett
     trial.wait_for(
         "a failure is mailed with a link", lambda: box.count("en@", "by its job", "/share/jobs")
     )
-    trial.wait_for("the Swedish message", lambda: box.count("sv@", "av sitt jobb"))
+    trial.wait_for("the Swedish message", lambda: box.count("sv@", "av sin schemalagda"))
     trial.wait_for(
         "the record of both",
         lambda: (node.data / "mailed").read_bytes().count(job.id.encode()) == 2,

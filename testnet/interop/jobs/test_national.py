@@ -12,14 +12,14 @@ from publisher import ROWS, Job, Publisher, as_csv
 from trial import HERE, require
 
 
-def set_up(node: Publisher) -> None:
+def set_up(node: Publisher, number: str = "412000-1070") -> None:
     """Submits the setup form."""
     origin, form = f"http://127.0.0.1:{node.port}", "application/x-www-form-urlencoded"
     signed = node.request("/share/sign-in", f"token={node.token}", Origin=origin, Content_Type=form)
     cookie = signed.headers["Set-Cookie"].split(";")[0]
     page = node.request("/share/setup", Cookie=cookie).read().decode()
     fields = {"secret": re.findall('name="secret" value="([^"]+)', page)[0], "name": node.name}
-    fields |= {"number": "412000-1070", "email": "data@provby.example"}
+    fields |= {"number": number, "email": "data@provby.example"}
     fields |= {"kind": "LocalAuthority", "licence": "CC0-1.0"}
     part = '--X\r\nContent-Disposition: form-data; name="{}"\r\n\r\n{}\r\n'
     body = "".join(part.format(*it) for it in fields.items()) + "--X--\r\n"
@@ -34,8 +34,11 @@ def start_with_one_upload(trial):
     return node
 
 
-def test_missing_agency_details_are_a_problem(trial):
-    assert len(start_with_one_upload(trial).problems("export")) == 1
+def test_missing_agency_details_are_a_problem_once_it_chooses_to_deliver(trial):
+    node = start_with_one_upload(trial)
+    assert not node.problems("export")
+    set_up(node, number="")
+    assert len(node.problems("export")) == 1
 
 
 @pytest.fixture(scope="module")
