@@ -239,7 +239,7 @@ fn the_data_folder_and_the_backup_of_0_3_0_open_whole() {
         for (command, expected) in [
             (&["report", "2026-11", "--csv"][..], "2026-11,signed,datasets,datasets,Datasets,1,,1"),
             (&["report", "2026-11"], "signed monthly summaries, for 1 of 1 members"),
-            (&["report", "--maturity"], "Machine-readable: 1 of 1"),
+            (&["report", "--maturity"], "In an open, machine-readable format: 1 of 1"),
             (&["campaign"], "Alla delar sina besök"),
             (&["held"], "besok.csv"),
             (&["job", "list"], "folder:ut"),

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use dela_node::storage::SledStore;
 use dela_protocol::api::{CampaignProgress, NetworkReport};
 use dela_protocol::record::{Position, Record};
@@ -96,9 +96,13 @@ fn check(model: &Model, report: &NetworkReport, first: usize, last: usize) -> an
     let own = usize::from(last == NOW);
     let (all, new) =
         (members(last).count() + own, members(last).filter(|it| it.joined >= first).count() + own);
-    let (improved, sections) = report.sections.split_last().context("there are no sections")?;
+    let [sections @ .., improved, participants] = &*report.sections else {
+        bail!("sections are missing")
+    };
+    let today = (last == NOW).then(|| count("follows", 1).0);
+    ensure!(participants.figures.iter().map(|it| it.value).eq(today), "{participants:?}");
     let figures: Vec<_> = sections.iter().flat_map(|it| &it.figures).collect();
-    ensure!(figures.len() == 26 && report.new_members.len() == new, "{report:?}");
+    ensure!(figures.len() == 29 && report.new_members.len() == new, "{report:?}");
     for figure in figures {
         let of_members = Some((counted().count() + own) as u64);
         let expected = match &*figure.name {

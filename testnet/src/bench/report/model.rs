@@ -10,7 +10,8 @@ use dela_protocol::campaign::CampaignBody;
 use dela_protocol::counts::{Counts, Uses};
 use dela_protocol::dcat::term;
 use dela_protocol::description::{Description, Node, Object};
-use dela_protocol::id::EntityId;
+use dela_protocol::edition::{DataFile, Edition, Editions, TableOutline};
+use dela_protocol::id::{EntityId, FileId, Sha256};
 use dela_protocol::note::{Note, NoteKind, RequestState};
 use dela_protocol::record::{RecordKind, Statement};
 use dela_protocol::specification::SpecificationBody;
@@ -28,7 +29,8 @@ pub(super) const NOW: usize = 25;
 /// The figures of a summary, as the protocol reference lists them.
 const SIGNED: &str = "datasets open machine_readable open_and_machine_readable scheduled fresh \
     licensed dcat_ap download_url access_url high_value geospatial environment meteorological \
-    statistics companies mobility reuses requests_answered requests_waiting";
+    statistics companies mobility reuses requests_answered requests_waiting dcat_ap_mandatory \
+    download_or_api open_format";
 
 /// The first three codes are parts of their categories.
 const CATEGORIES: [(&str, &str); 6] = [
@@ -76,14 +78,11 @@ impl Agency {
         let (request, is_answered) = (note(NoteKind::Request), number.is_multiple_of(3));
         let answer = Note {
             about: vec![request.iri.clone()],
-            state: is_answered.then_some(RequestState::Planned),
+            state: number.is_multiple_of(2).then_some(RequestState::Planned),
             ..note(NoteKind::Answer)
         };
-        self.statements.extend([
-            request.statement()?,
-            answer.statement()?,
-            note(NoteKind::Use).statement()?,
-        ]);
+        self.statements.extend([request.statement()?, note(NoteKind::Use).statement()?]);
+        self.statements.extend(is_answered.then_some(answer.statement()?));
         let state = if is_answered { "requests_answered" } else { "requests_waiting" };
         self.entries.push((self.joined.midpoint(NOW), vec![state, "reuses"]));
         Ok(())
@@ -132,7 +131,9 @@ impl Model {
             // The sizes range from none to twice the mean.
             for place in 0..datasets.div_ceil(count) * ((number + 1) % 5) / 2 {
                 let (statement, figures) = dataset(next, place == 0 && number % 7 != 1, today)?;
+                let id = statement.entity(&agency.publisher.id());
                 agency.statements.push(statement);
+                agency.statements.extend(figures.contains(&"follows").then(|| shared_table(id)));
                 agency.entries.push((joined + next * 13 % (NOW + 1 - joined), figures));
                 next += 1;
             }
@@ -160,6 +161,24 @@ impl Model {
     }
 }
 
+/// Announces a table, without which a dataset takes no part in a specification.
+fn shared_table(dataset: EntityId) -> Statement {
+    let edition = Edition {
+        file: FileId::from_bytes([1; 32]),
+        sha256: Sha256::from_bytes([1; 32]),
+        bytes: 100,
+        media_type: "text/csv".to_owned(),
+        // Older than the description, whose date then decides whether the dataset is overdue.
+        issued_at: Timestamp::from_millis(0),
+        tables: vec![TableOutline { rows: 1, ..TableOutline::default() }],
+    };
+    Editions {
+        dataset,
+        files: vec![DataFile { name: "ledger.csv".to_owned(), editions: vec![edition] }],
+    }
+    .statement()
+}
+
 /// Returns a dataset, and the figures that its properties should add to.
 fn dataset(
     number: usize,
@@ -178,31 +197,31 @@ fn dataset(
     add(&own, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Dataset"), &["datasets"]);
     add(&own, term::DCTERMS_TITLE, Object::in_language(format!("Mätning {number}"), "sv"), &[]);
     if !every(17) {
-        add(&own, term::DCTERMS_DESCRIPTION, Object::in_language("Påhittad.", "sv"), &["dcat_ap"]);
+        add(
+            &own,
+            term::DCTERMS_DESCRIPTION,
+            Object::in_language("Påhittad.", "sv"),
+            &["dcat_ap", "dcat_ap_mandatory"],
+        );
     }
     if follows {
         add(&own, term::DCTERMS_CONFORMS_TO, iri(LEDGER.iri), &["follows"]);
     }
-    if !every(11) {
+    // A dataset that follows the specification shares a CSV file.
+    if follows || !every(11) {
         add(&own, term::DCAT_DISTRIBUTION, iri(&file), &[]);
         add(&file, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Distribution"), &[]);
         add(&file, term::DCAT_ACCESS_URL, iri("https://data.example/"), &["access_url"]);
-        if every(2) {
-            add(
-                &file,
-                term::DCAT_DOWNLOAD_URL,
-                iri("https://data.example/file"),
-                &["download_url"],
-            );
+        if follows || every(2) {
+            let counted = ["download_url", "download_or_api"];
+            add(&file, term::DCAT_DOWNLOAD_URL, iri("https://data.example/file"), &counted);
         }
-        let (format, counted) =
-            if every(3) { ("PDF", None) } else { ("CSV", Some("machine_readable")) };
-        add(
-            &file,
-            term::DCTERMS_FORMAT,
-            iri(&format!("{AUTHORITY}/file-type/{format}")),
-            counted.as_slice(),
-        );
+        let (format, counted) = if every(3) && !follows {
+            ("PDF", vec![])
+        } else {
+            ("CSV", vec!["machine_readable", "open_format"])
+        };
+        add(&file, term::DCTERMS_FORMAT, iri(&format!("{AUTHORITY}/file-type/{format}")), &counted);
         if !every(5) {
             add(&file, term::DCTERMS_LICENSE, iri(CC0), &["open", "licensed"]);
         } else if every(2) {
