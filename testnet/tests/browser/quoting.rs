@@ -75,6 +75,23 @@ fn data_comes_first_and_one_line_is_embedded_in_five_taps() {
 }
 
 #[test]
+fn bars_fit_a_narrow_embed_and_a_map_fills_a_wide_page() {
+    let (_site, [_, _, places, ledger]) = start();
+    let browser = Browser::of(PHONE);
+    let width = |selector: &str| {
+        let script =
+            format!("return document.querySelector('{selector}').getBoundingClientRect().width");
+        browser.run(&script, &[]).as_f64().unwrap()
+    };
+    browser.go(&format!("{ledger}/compare/embed?_view=chart"));
+    assert!(width(".bar .part") >= 100.0, "{}", width(".bar .part"));
+    browser.resize((1280, 800));
+    browser.go(&places);
+    assert!(width(".map-box") >= 1000.0, "{}", width(".map-box"));
+    check_expanded(&browser, &axe());
+}
+
+#[test]
 fn figures_are_accessible_and_follow_keys_and_fingers() {
     let ((_site, [population, ice, places, ledger]), axe) = (start(), axe());
     let browser = Browser::of(PHONE);

@@ -87,7 +87,7 @@
     const release = ({ pointerId }) => {
       if (!pointers.delete(pointerId) || pointers.size > 0 || !isMoved) return;
       isLoading = true;
-      const address = movedView(box.dataset.view, x / box.clientWidth, y / box.clientWidth, scale);
+      const address = movedView(box.dataset.view, x / map.clientWidth, y / map.clientWidth, scale);
       load(address).catch(() => location.assign(address));
     };
     box.classList.add("movable");

@@ -102,7 +102,7 @@ fn land(view: &View) -> Markup {
         return html! {};
     }
     // A small map has a smaller share of the page's size.
-    let share = usize::try_from(whole(view.size.0 / 35.0)).unwrap_or(1);
+    let share = usize::try_from(whole(view.size.0 / 35.0)).unwrap_or(1).min(12);
     let layer = |name: &str, vertices_max: usize| {
         let lines = SHAPES.iter().filter(|(layer, _)| *layer == name).map(|(_, line)| line);
         Path::new(view, lines, share * vertices_max).data

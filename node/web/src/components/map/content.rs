@@ -53,6 +53,10 @@ pub(crate) struct MapData {
     /// The view that shows every place.
     pub(super) whole: Option<View>,
     pub(super) markers: Vec<Marker>,
+    /// The markers to the left and right of the view, which only a wide screen shows.
+    pub(super) sides: [Vec<Marker>; 2],
+    /// How many of the places are outside those sides too.
+    pub(super) outside_sides: usize,
     pub(super) specks: Vec<Point>,
     pub(super) polygons: Path,
     pub(super) lines: Path,
@@ -149,9 +153,13 @@ impl MapData {
         };
         let Some(view) = data.view else { return Ok(data) };
         let area = view.area();
-        data.outside = spots.iter().filter(|at| !area.contains(**at)).count()
-            + shapes.iter().filter(|shape| !area.meets(shape.area)).count();
-        data.add_shapes(&view, &shapes, &mut points);
+        let outside = |area: Area| {
+            spots.iter().filter(|at| !area.contains(**at)).count()
+                + shapes.iter().filter(|shape| !area.meets(shape.area)).count()
+        };
+        data.outside = outside(area);
+        data.outside_sides = outside(view.with_sides().area());
+        data.add_shapes(&view.with_sides(), &shapes, &mut points);
 
         let count_max = MARKERS_MAX.min(MARKERS_BYTES_MAX / (MARKER_BYTES + state.query_bytes));
         let cells = clusters::cells(&view, clusters::spots(&mut points));
@@ -161,6 +169,14 @@ impl MapData {
         }
         let markers = joined.iter().map(|cluster| marker(locator, &view, cluster));
         data.markers = markers.collect::<Result<_, _>>()?;
+        for (side, markers) in view.sides().iter().zip(&mut data.sides) {
+            if data.outside > data.outside_sides {
+                let cells = clusters::cells(side, clusters::spots(&mut points));
+                for cluster in clusters::join(&cells, count_max.div_ceil(5)) {
+                    markers.push(marker(locator, side, &cluster)?);
+                }
+            }
+        }
         if !data.is_chosen && data.outside > 0 {
             let strays = clusters::spots(&mut points).filter(|spot| !area.contains(spot.at));
             for spot in strays.take(STRAYS_MAX.min(count_max)) {

@@ -13,7 +13,7 @@ use super::content::{MapData, Marker, Target};
 use super::labels::{Labels, Style};
 use super::links::Links;
 use super::path::UNITS;
-use super::view::{Area, View, ZOOM_MAX, percentages, whole};
+use super::view::{Area, SIDE, SIZE, View, ZOOM_MAX, percentages, whole};
 use super::{basemap, notes};
 use crate::components::layout::Frame;
 use crate::i18n::map as msg;
@@ -131,21 +131,64 @@ fn drawing(
     links: Option<&Links>,
     tiles: Option<&Tiles>,
 ) -> Markup {
-    let mut labels = Labels::new(view.size);
     if let Some(regions) = &data.regions {
+        let mut labels = Labels::new(view.size);
         basemap::add_names(view, &mut labels, 0);
         return html! { (basemap::scaled(view, &regions.shapes(view))) (labels.markup()) };
     }
-    for marker in &data.markers {
+    let wide = view.with_sides();
+    let mut specks = String::new();
+    for (x, y) in &data.specks {
+        let x = x + view.size.0 * SIDE;
+        write!(specks, "M{} {}h0", whole(x * UNITS), whole(y * UNITS)).ok();
+    }
+    let paths =
+        [("polygons", &data.polygons.data), ("strokes", &data.lines.data), ("specks", &specks)];
+    let shapes = html! {
+        @for (class, path) in paths { @if !path.is_empty() { path class=(class) d=(path) {} } }
+    };
+    let percent = |part: f64| format!("{:.0}%", 100.0 * part);
+    html! {
+        @if links.is_none() { (basemap::background(view, tiles)) }
+        svg x=(percent(-SIDE)) width=(percent(1.0 + 2.0 * SIDE)) {
+            @if links.is_some() { (basemap::background(&wide, tiles)) }
+            (basemap::scaled(&wide, &shapes))
+        }
+        (places(frame, view, &data.markers, links, tiles))
+        @if links.is_some() {
+            @for ((side, markers), x) in view.sides().iter().zip(&data.sides).zip([-SIDE, 1.0]) {
+                svg.with-sides x=(percent(x)) width=(percent(SIDE)) {
+                    (places(frame, side, markers, links, tiles))
+                }
+            }
+        }
+    }
+}
+
+/// Draws the markers and the names of a view, or of one of its sides.
+fn places(
+    frame: &Frame,
+    view: &View,
+    markers: &[Marker],
+    links: Option<&Links>,
+    tiles: Option<&Tiles>,
+) -> Markup {
+    let is_side = view.size.0 < SIZE.0;
+    let mut labels = Labels::new(view.size);
+    for marker in markers {
         let radius = if marker.places > 1 { TARGET_RADIUS } else { DOT_RADIUS + 1.0 };
         labels.add_marker(Area::at(marker.pixel).widened(radius));
     }
-    let scale = scale(view, &mut labels);
+    let scale = if is_side {
+        html! {}
+    } else {
+        scale(view, &mut labels)
+    };
     // Tiles have their own names. Otherwise a few towns come first, to find one's way by.
     if tiles.is_none() {
         basemap::add_towns(view, &mut labels, 3);
     }
-    for marker in data.markers.iter().filter(|it| it.places == 1) {
+    for marker in markers.iter().filter(|marker| marker.places == 1) {
         if let Target::Rows { name, .. } = &marker.target
             && !name.is_empty()
         {
@@ -153,23 +196,12 @@ fn drawing(
         }
     }
     if tiles.is_none() {
-        basemap::add_names(view, &mut labels, 12);
+        basemap::add_names(view, &mut labels, if is_side { 5 } else { 12 });
     }
-    let mut specks = String::new();
-    for (x, y) in &data.specks {
-        write!(specks, "M{} {}h0", whole(x * UNITS), whole(y * UNITS)).ok();
-    }
-    let shapes = html! {
-        @for (class, path) in [("polygons", &data.polygons.data), ("strokes", &data.lines.data), ("specks", &specks)] {
-            @if !path.is_empty() { path class=(class) d=(path) {} }
-        }
-    };
     html! {
-        (basemap::background(view, tiles))
-        (basemap::scaled(view, &shapes))
         (labels.markup())
         (scale)
-        g.markers { @for one in &data.markers { (marker(frame, view, one, links)) } }
+        g.markers { @for one in markers { (marker(frame, view, one, links)) } }
     }
 }
 

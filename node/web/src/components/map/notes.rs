@@ -115,17 +115,23 @@ pub(super) fn street_links(frame: &Frame, data: &MapData, view: &View, links: &L
 
 /// States how many places are outside the view, and lists the strays.
 pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> Markup {
+    let text = if data.is_chosen { msg::OUTSIDE } else { msg::STRAYS };
+    let counts = if links.is_some() && data.outside_sides < data.outside {
+        vec![(data.outside, "rests without-sides"), (data.outside_sides, "rests with-sides")]
+    } else {
+        vec![(data.outside, "rests")]
+    };
     html! {
-        @if data.outside > 0 {
-            p.rests {
-                (counted(frame, data.outside, if data.is_chosen { msg::OUTSIDE } else { msg::STRAYS }))
+        @for (count, class) in counts.into_iter().filter(|(count, _)| *count > 0) {
+            p class=(class) {
+                (counted(frame, count, text))
                 @if let Some(links) = links {
                     " " a href=(links.view(data.whole)) rel="nofollow" { (frame.text(msg::SHOW_ALL)) }
                 }
             }
         }
         @if !data.strays.is_empty() {
-            ul.strays {
+            ul.strays.without-sides[data.outside_sides < data.outside] {
                 @for stray in &data.strays {
                     li {
                         @if let Some(links) = links {

@@ -134,3 +134,12 @@ fn names_do_not_overlap() {
         assert!(!texts[..index].iter().any(|other| other.meets(*text)));
     }
 }
+
+#[test]
+fn the_sides_of_a_wide_map_count_every_place_once() {
+    let (data, _) = map(&country(), "_map=8.5,58.5,14.5");
+    assert!(data.sides.iter().all(|markers| !markers.is_empty()));
+    let markers = data.sides.iter().flatten().chain(&data.markers);
+    let counted: usize = markers.map(|marker| marker.places).sum();
+    assert_eq!(counted + data.outside_sides, data.places);
+}

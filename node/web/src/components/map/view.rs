@@ -10,6 +10,9 @@ use dela_tables::Position;
 /// The size of a map of rows, which fills a screen of 390 pixels.
 pub(super) const SIZE: (f64, f64) = (350.0, 400.0);
 
+/// How much a wide screen adds to each side of that map, as a part of its width.
+pub(super) const SIDE: f64 = 0.4;
+
 /// The closest zoom level, where a marker is about a metre wide.
 pub(super) const ZOOM_MAX: f64 = 21.0;
 
@@ -168,6 +171,21 @@ impl View {
 
     pub(super) fn zoomed(&self, levels: f64) -> Self {
         Self::new(self.centre, self.zoom + levels, self.size)
+    }
+
+    /// Returns the view with both its sides.
+    pub(super) fn with_sides(&self) -> Self {
+        Self { size: (self.size.0 * (1.0 + 2.0 * SIDE), self.size.1), ..*self }
+    }
+
+    /// Returns the views to its left and right.
+    pub(super) fn sides(&self) -> [Self; 2] {
+        let distance = self.area().size().0 * (0.5 + SIDE / 2.0);
+        [-distance, distance].map(|offset| Self {
+            centre: (self.centre.0 + offset, self.centre.1),
+            size: (self.size.0 * SIDE, self.size.1),
+            ..*self
+        })
     }
 
     /// Moves it by parts of its width and height.
