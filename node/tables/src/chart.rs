@@ -27,6 +27,7 @@ use crate::limits::{
     CHART_BARS_MAX, CHART_FIXED_MAX, CHART_LINES_MAX, CHART_STEP_BYTES_MAX, CHART_STEPS_MAX,
     CHART_TEXT_BYTES_MAX,
 };
+use crate::model::reserved_columns;
 use crate::model::role::are_years;
 use crate::model::table::Table;
 use crate::query::RowSet;
@@ -339,7 +340,9 @@ impl Chart {
 
 /// Returns the lines above a table, and the short ones below it. They have its title and unit.
 fn file_lines(table: &Table) -> Vec<String> {
-    let title = table.title().filter(|_| table.source.is_empty());
+    let is_combined =
+        table.columns().iter().any(|column| column.key() == reserved_columns::EDITION);
+    let title = table.title().filter(|_| table.source.is_empty() && !is_combined);
     let below = lines_around(table, BELOW).into_iter().filter(|line| line.len() <= 60);
     let lines = title.into_iter().chain(lines_around(table, ABOVE)).chain(below);
     lines.filter(|line| !line.ends_with(" more lines.")).take(FILE_LINES_MAX).map(excerpt).collect()

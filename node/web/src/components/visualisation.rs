@@ -148,13 +148,24 @@ fn spacing(chart: &Chart) -> Spacing<'_> {
     Spacing::Irregular { positions: &chart.positions, gaps }
 }
 
+/// States the last value of a single line, which readers most often look for.
+fn last_value(caption: &Caption) -> Markup {
+    let [line] = caption.chart.series.as_slice() else { return html! {} };
+    let last = caption.chart.labels.iter().zip(&line.values).rfind(|(_, value)| value.is_some());
+    html! {
+        @if let Some((label, value)) = last {
+            p.last-value { (caption.label(label)) ": " strong { (caption.value(*value)) } }
+        }
+    }
+}
+
 fn lines(frame: &Frame, caption: &Caption) -> Markup {
     let (title, details) = (&caption.title(), caption.details());
     // A page may have several charts.
     let mut hasher = DefaultHasher::new();
     (title, &details, &caption.chart.labels).hash(&mut hasher);
-    let (id, details) =
-        (&format!("chart-{:x}", hasher.finish()), &html! { p.quiet.rests { (details) } });
+    let id = &format!("chart-{:x}", hasher.finish());
+    let details = &html! { p.quiet.rests { (details) } (last_value(caption)) };
     let chart = &caption.chart;
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let drawing = line_chart(caption, id, title, &names);

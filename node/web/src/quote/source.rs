@@ -129,7 +129,7 @@ impl Source {
             "{} {}. BLAKE3 {}",
             frame.text(msg::FILE),
             shared.name,
-            edition.file
+            edition.file.short()
         ));
         let parts = edition.tables.get(index).and_then(|it| extract(frame, it));
         self.warnings.extend(parts.map(|it| format!("{}: {it}.", frame.text(links::PART))));

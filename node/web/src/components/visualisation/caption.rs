@@ -4,9 +4,11 @@
 //! that is left out, so that the chart can be quoted without its page.
 
 use crate::components::ranking::{Bar, Ranking};
+use crate::i18n::quote;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_tables::schema::Operation;
+use dela_tables::specification::columns;
 use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
 
 use crate::components::chart::{Mark, amount, thinned};
@@ -312,6 +314,10 @@ fn heading(key: &str) -> Option<String> {
 
 /// Describes a filter, such as "Amount ≥ 100".
 pub(crate) fn condition(language: Language, filter: &Filter) -> String {
+    // A marker on the map of a combined table selects its row by the hash of its edition.
+    if filter.column == columns::EDITION && filter.comparison == Comparison::Exact {
+        return format!("{} {:.8}", quote::EDITION.text(language), filter.value);
+    }
     let column = name(&filter.column);
     let relation = match filter.comparison {
         Comparison::Exact => "=",
