@@ -90,11 +90,14 @@ fn axe_finds_nothing_wrong_in_either_language_or_colour_scheme() {
 }
 
 #[test]
-fn no_page_is_wider_than_a_phone_or_a_window_at_twice_the_size() {
+fn no_page_is_over_100_kb_or_wider_than_a_phone_or_a_window_at_twice_the_size() {
     let site = Site::start();
     let browser = Browser::of(PHONE);
     let look = |path: &str| {
         browser.go(&format!("{}{path}", site.first()));
+        let bytes = browser
+            .run("return performance.getEntriesByType('navigation')[0].decodedBodySize", &[]);
+        assert!((1..100_000).contains(&bytes.as_u64().unwrap()), "{path}: {bytes} bytes");
         // A window of 1280 pixels at 200% zoom has the same room as one of 640.
         for window in [(640, 450), PHONE.window] {
             browser.resize(window);
@@ -108,6 +111,35 @@ fn no_page_is_wider_than_a_phone_or_a_window_at_twice_the_size() {
     for path in closed_pages(&browser, &site) {
         look(&path);
     }
+}
+
+#[test]
+fn a_message_is_answered_published_and_taken_down_on_accessible_pages() {
+    let site = Site::start();
+    let axe = axe();
+    let browser = Browser::of(PHONE);
+    browser.go(&format!("{}/ask?lang=sv&kind=question", site.first()));
+    browser.type_into("#title", "Vem äger bryggan?");
+    // The node takes a form that is filled in faster than this for a robot's.
+    browser.wait_until(
+        "performance.now() > performance.getEntriesByType('navigation')[0].responseEnd + 5000",
+    );
+    browser.follow("form[action^='/ask'] button");
+    check_expanded(&browser, &axe);
+    super::site::sign_in(&browser, &site);
+    browser.follow("#waiting a[href^='/share/notes']");
+    browser.type_into("main textarea", "Kommunen.");
+    for next in [
+        "button[value=review]",
+        "main .buttons button",
+        "a[href^='/share/note/edit']",
+        "form[action^='/share/note/withdraw'] button",
+    ] {
+        check_expanded(&browser, &axe);
+        browser.follow(next);
+    }
+    let notes = site.cluster.members[0].client.notes(&[("q", "bryggan")]).unwrap().value.notes;
+    assert_eq!(notes, []);
 }
 
 #[test]

@@ -116,6 +116,8 @@ impl Site {
             "/".to_owned(),
             "/about".to_owned(),
             "/api".to_owned(),
+            "/api?operation=make_edition_current".to_owned(),
+            "/api?type=Job".to_owned(),
             "/accessibility".to_owned(),
             "/privacy".to_owned(),
             "/search?q=data".to_owned(),
@@ -147,8 +149,10 @@ impl Site {
 }
 
 /// The paths of the signed-in pages.
-const TASKS: [&str; 19] = [
+const TASKS: [&str; 21] = [
     "/share",
+    "/share/jobs",
+    "/share/campaigns",
     "/share/setup",
     "/share/federation/invite",
     "/share/dataset",
@@ -175,6 +179,8 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
     sign_in(browser, site);
     let mut paths: Vec<String> = TASKS.map(str::to_owned).into();
     paths.push(format!("/share/withdraw?id={}", site.id_of("")));
+    let notes = site.cluster.members[0].client.notes(&[("limit", "1")]).unwrap().value.notes;
+    paths.extend(notes.iter().map(|note| format!("/share/note/edit?id={}", note.id)));
     paths.push(format!("/share/files?dataset={}", site.id_of("")));
     browser.go(&format!("{}/share/dataset?lang=sv", site.first()));
     super::journey::fill_in(browser, site);

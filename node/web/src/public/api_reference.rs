@@ -14,15 +14,25 @@ use serde_json::Value;
 
 use crate::PageRequest;
 
-/// The part of the page that is the same on every node.
-static REFERENCE: LazyLock<Markup> = LazyLock::new(|| {
-    reference(&serde_json::to_value(dela_http::api_description()).unwrap_or_default())
-});
+static DOCUMENT: LazyLock<Value> =
+    LazyLock::new(|| serde_json::to_value(dela_http::api_description()).unwrap_or_default());
 
-/// Serves the page.
+/// Serves the overview, or the entry that `operation` or `type` names.
 pub(crate) async fn page(app: App, request: PageRequest) -> Response {
     let has_sql = app.sql.check_available().is_ok();
+    let entry = form_urlencoded::parse(request.query.as_bytes())
+        .find_map(|(kind, name)| entry(&kind, &name));
     let shown = request.show(app, move |index, frame| {
+        if let Some((title, entry)) = entry {
+            let main = html! {
+                div.wide.api lang="en" {
+                    p { a href=(frame.path("/api")) { "HTTP API" } }
+                    h1 { (title) }
+                    (entry)
+                }
+            };
+            return Ok(frame.around(&title, &html! {}, &main));
+        }
         let main = html! {
             div.wide.api lang="en" {
                 h1 { "HTTP API" }
@@ -31,7 +41,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> Response {
                     "use the " a href="/api/v1/openapi.json" { "OpenAPI document" } "."
                 }
                 (examples::section(index, frame, has_sql))
-                (*REFERENCE)
+                (reference(&DOCUMENT))
             }
         };
         Ok(frame.around("HTTP API", &html! {}, &main))
@@ -64,13 +74,44 @@ fn prose(description: &Value) -> Markup {
     }
 }
 
+/// Returns each operation, after its method and path.
+fn operations(document: &Value) -> impl Iterator<Item = (String, &Value)> {
+    fields(&document["paths"]).flat_map(|(path, methods)| {
+        fields(methods).map(move |(method, described)| {
+            (format!("{} {path}", method.to_uppercase()), described)
+        })
+    })
+}
+
+fn summary(operation: &Value) -> String {
+    text(&operation["summary"]).replace('`', "")
+}
+
+/// Returns the title and the content of one operation or type.
+fn entry(kind: &str, name: &str) -> Option<(String, Markup)> {
+    match kind {
+        "operation" => {
+            let (route, found) =
+                operations(&DOCUMENT).find(|(_, described)| described["operationId"] == name)?;
+            Some((summary(found), operation(&route, found)))
+        }
+        "type" => {
+            let schema = DOCUMENT.pointer("/components/schemas")?.get(name)?;
+            Some((name.to_owned(), html! { (prose(&schema["description"])) (definition(schema)) }))
+        }
+        _ => None,
+    }
+}
+
 fn reference(document: &Value) -> Markup {
     let mut by_tag: BTreeMap<&str, Vec<Markup>> = BTreeMap::new();
-    for (path, methods) in fields(&document["paths"]) {
-        for (method, described) in fields(methods) {
-            let operations = by_tag.entry(text(&described["tags"][0])).or_default();
-            operations.push(operation(method, path, described));
-        }
+    for (route, described) in operations(document) {
+        let id = text(&described["operationId"]);
+        by_tag.entry(text(&described["tags"][0])).or_default().push(html! {
+            li id={ "op-" (id) } {
+                a href={ "/api?operation=" (id) } { code { (route) } } " " (summary(described))
+            }
+        });
     }
     html! {
         h2 { "Reference" }
@@ -81,30 +122,28 @@ fn reference(document: &Value) -> Markup {
         }
         @for (tag, operations) in &by_tag {
             h3.topic id={ "tag-" (tag) } { (tag) }
-            @for operation in operations { (operation) }
+            ul.entries { @for operation in operations { (operation) } }
         }
         h3 #types { "Types" }
-        @for (name, schema) in fields(&document["components"]["schemas"]) {
-            details {
-                summary { code { (name) } }
-                // A link to an element inside opens the details.
-                div id={ "type-" (name) } { (prose(&schema["description"])) (definition(schema)) }
+        ul.entries.types {
+            @for (name, _) in fields(&document["components"]["schemas"]) {
+                li id={ "type-" (name) } { a href={ "/api?type=" (name) } { (name) } }
             }
         }
     }
 }
 
-fn operation(method: &str, path: &str, operation: &Value) -> Markup {
+fn operation(route: &str, operation: &Value) -> Markup {
     let parameters = items(&operation["parameters"]);
     html! {
-        details id={ "op-" (text(&operation["operationId"])) } {
-            summary { code { (method.to_uppercase()) " " (path) } " " span { (text(&operation["summary"]).replace('`', "")) } }
+        section {
+            pre.line { (route) }
             (prose(&operation["description"]))
             @if let Some(role) = operation["security"][0]["token"][0].as_str() {
                 p { "It needs a token with the role " code { (role) } "." }
             }
             @if !parameters.is_empty() {
-                h4 { "Parameters" }
+                h2 { "Parameters" }
                 dl {
                     @for parameter in parameters {
                         dt {
@@ -116,8 +155,8 @@ fn operation(method: &str, path: &str, operation: &Value) -> Markup {
                     }
                 }
             }
-            @if let Some(body) = operation.get("requestBody") { h4 { "Request body" } (content(body)) }
-            h4 { "Responses" }
+            @if let Some(body) = operation.get("requestBody") { h2 { "Request body" } (content(body)) }
+            h2 { "Responses" }
             dl {
                 @for (status, response) in fields(&operation["responses"]) {
                     dt { code { (status) } }
@@ -174,7 +213,7 @@ fn type_name(schema: &Value) -> Markup {
     };
     html! {
         @if let Some((_, name)) = text(&schema["$ref"]).rsplit_once('/') {
-            a href={ "#type-" (name) } { (name) }
+            a href={ "/api?type=" (name) } { (name) }
         } @else if let Some(item) = schema.get("items") {
             "list of " (type_name(item))
         } @else if schema["additionalProperties"].is_object() {
