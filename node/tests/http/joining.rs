@@ -186,6 +186,12 @@ async fn the_mapping_of_an_accepted_file_applies_to_the_next_edition_and_to_simi
     assert_has(&review, &["Mapped columns: 5 of 5.", "Row 3: "]);
     clerk.put(&id, "june.csv", MORE).await;
     assert!(clerk.depths().await.contains(&"b1=7.5".to_owned()));
+    let wider = MORE.replace("b1", "c1").replace('\n', ";Extra\n");
+    clerk.put(&id, "july.csv", &wider).await;
+    assert!(
+        clerk.depths().await.contains(&"c1=7.5".to_owned()),
+        "one more column keeps the mapping"
+    );
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Carries the publisher's mapping of columns to a specification over to later files.
 //!
 //! A confirmed schema carries its mapping with it. This module covers the other cases: a new
-//! edition whose schema is inferred, and a new file with the same columns as one that is shared.
+//! edition whose schema is inferred, and a new file with all the columns of one that is shared.
 //!
 //! Invariant: carrying a mapping changes neither how a file is read nor the status of its schema.
 
@@ -45,7 +45,7 @@ impl Publisher {
                 let Some(old) = signed.and_then(|schema| schema.tables.into_iter().next()) else {
                     continue;
                 };
-                if (previous.is_some() || headers(&old) == headers(&main))
+                if (previous.is_some() || headers(&old).is_subset(&headers(&main)))
                     && let Some(mapped) = with_mapping(&main, &old)
                 {
                     let others = tables.iter().skip(1).map(stated_part);
