@@ -22,8 +22,9 @@ use crate::tidy::root;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
-/// handover has a sequence of its own.
-const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over";
+/// handover and the renaming have sequences of their own.
+const UNSUITED: &str =
+    "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency";
 
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
@@ -209,6 +210,13 @@ fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
 fn data_outlive_an_agency_that_hands_them_over_and_closes() {
     let file = root().join("testnet/model/handover-and-keep.txt");
     assert!(model_after(&fs::read_to_string(&file).unwrap()).nodes[1].is_kept);
+    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
+fn datasets_follow_a_renamed_agency_through_a_restore() {
+    let file = root().join("testnet/model/renamed-agency.txt");
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }

@@ -109,6 +109,8 @@ pub enum Kind {
     Move,
     /// Rotate the agency's key
     Rotate,
+    /// Restart with another name for the agency, which its datasets must follow
+    RenameAgency,
     /// Fill a disk until the node stops replicating
     LowDisk,
     /// Fill a disk completely
@@ -184,6 +186,7 @@ impl Kind {
         matches!(
             self,
             Self::Start
+                | Self::RenameAgency
                 | Self::SeparateStore
                 | Self::NoSwap
                 | Self::DamageCaches

@@ -34,6 +34,7 @@ impl Model {
             Kind::DamageHeld => is_idle && matches!(node.local.held, Some(Held::Waiting(_))),
             Kind::DamageSource => is_idle && node.local.source == Some(Source::Intact),
             Kind::Ask => is_idle && node.local.submissions.len() < SUBMISSIONS_MAX,
+            Kind::RenameAgency => self.is_calm() && node.standing == Standing::Member,
             Kind::NextHour => self.is_calm(),
             Kind::HandOver => self.is_calm() && self.allows_handover(operation),
             Kind::NextMonth | Kind::WrongMonth => self.is_calm() && !self.has_changed_month,

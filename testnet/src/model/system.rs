@@ -174,6 +174,7 @@ impl System {
             Kind::Start => self.launch(node, step.after)?,
             Kind::Suspend | Kind::Readmit | Kind::Revoke => self.change_standing(step)?,
             Kind::Move => self.move_away(node)?,
+            Kind::RenameAgency => self.rename_agency(step)?,
             Kind::Rotate => self.rotate(node)?,
             Kind::LowDisk | Kind::FullDisk | Kind::FreeDisk => self.change_disk(step)?,
             Kind::SeparateStore

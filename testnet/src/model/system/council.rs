@@ -61,7 +61,20 @@ impl System {
                 let disposition = step.after.disposition();
                 let motion =
                     json!({"kind": "revoke", "agency": agency, "disposition": disposition});
-                self.decide(leaf, &motion, "revoked")
+                self.decide(leaf, &motion, "revoked")?;
+                // The hub and the other leaf remain, whether or not the records are kept.
+                self.wait(|| {
+                    let report = self.apis[HUB].read("/api/v1/report")?;
+                    let mut figures = items(&report["sections"])
+                        .iter()
+                        .flat_map(|section| items(&section["figures"]));
+                    let members = figures.find(|figure| figure["name"] == "members");
+                    ensure!(
+                        members.is_some_and(|figure| figure["value"] == 2),
+                        "the report has {members:?}"
+                    );
+                    Ok(())
+                })
             }
         }
     }

@@ -1,6 +1,7 @@
 //! The operations of staff and visitors on datasets, files and submissions.
 
 use anyhow::{Context as _, ensure};
+use dela_protocol::agency::profile_iri;
 use serde_json::{Value, json};
 
 use super::catalogues::{SPECIFICATION, describe, title};
@@ -63,11 +64,16 @@ impl System {
         let node = step.operation.node;
         let index = step.operation.dataset;
         let dataset = &step.after.nodes[node].catalogue.datasets[index];
+        let profile = profile_iri(&self.agencies[node].parse()?);
+        let name = &self.cluster.members[node].sample.name;
+        let publisher = format!("<{profile}> <http://xmlns.com/foaf/0.1/name> \"{name}\" .");
         let description = |access: &str| {
             let more = format!(
-                "dct:conformsTo <{SPECIFICATION}> ; dct:accessRights <{ACCESS_RIGHTS}/{access}> ;"
+                "dct:conformsTo <{SPECIFICATION}> ; dct:accessRights <{ACCESS_RIGHTS}/{access}> ; \
+                 dct:publisher <{profile}> ;"
             );
             describe(dataset.origin.unwrap_or(node), DATASETS[index], dataset.title, &more)
+                + &publisher
         };
         match step.operation.kind {
             Kind::Withdraw => self.take_away(step, "DELETE", &self.dataset_path(step), ""),
@@ -85,6 +91,27 @@ impl System {
                 Ok(())
             }
         }
+    }
+
+    /// Renames an agency, and waits until none of its datasets has the former name.
+    pub(super) fn rename_agency(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        self.wait_until_ready(node)?;
+        self.stop(node, step.before)?;
+        let name = format!("Provverket {}", step.after.serial);
+        let former = std::mem::replace(&mut self.cluster.members[node].sample.name, name);
+        self.launch(node, step.after)?;
+        let datasets = step.after.nodes[node].catalogue.datasets.iter().enumerate();
+        for (index, _) in datasets.filter(|(_, dataset)| dataset.is_listed()) {
+            let path = format!("/api/v1/datasets/{}", self.datasets[&(node, index)]);
+            self.wait(|| {
+                let dataset = self.apis[node].read(&path)?;
+                let publisher = &dataset["resource"]["publisher"][0]["name"][0]["text"];
+                ensure!(*publisher != former, "{} still has the name {former}", DATASETS[index]);
+                Ok(())
+            })?;
+        }
+        Ok(())
     }
 
     pub(super) fn hand_over(&mut self, step: Step<'_>) -> anyhow::Result<()> {

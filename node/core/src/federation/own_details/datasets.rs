@@ -5,6 +5,7 @@ use core::time::Duration;
 use dela_catalogue::language::words;
 use dela_os::state_file::StateFile;
 use dela_protocol::federation::card;
+use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use super::OwnDetails;
@@ -14,9 +15,24 @@ use crate::site::details::Field;
 use crate::tasks::{Backoff, Work};
 
 const FILE_NAME: &str = "filled-in";
-const FILE: StateFile<AgencyValues> = StateFile::declared(FILE_NAME);
+const FILE: StateFile<Progress> = StateFile::declared(FILE_NAME);
 
 const RETRY_MIN: Duration = Duration::from_secs(5);
+
+/// The most unfinished changes that are remembered. Each is a save or a start without a network.
+const UNFINISHED_MAX: usize = 8;
+
+/// The details that the datasets may have.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+struct Progress {
+    /// Those that were last passed on to all of them.
+    #[serde(flatten)]
+    finished: AgencyValues,
+    /// Those that the agency has had since, the latest first. Datasets may have them after a crash
+    /// or a restore.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    unfinished: Vec<AgencyValues>,
+}
 
 static UPDATING: Work = Work {
     id: "dataset-details",
@@ -66,11 +82,24 @@ impl OwnDetails {
         };
         let path = self.folder().join(FILE_NAME);
         let stored = path.clone();
-        match blocking(move || Ok(FILE.read(&stored)?.present())).await? {
-            Some(before) if before == after => return Ok(()),
-            Some(before) => Box::pin(publisher.follow_agency(before, after.clone())).await?,
-            None => {}
+        let save = |progress: Progress| {
+            let path = path.clone();
+            blocking(move || Ok(FILE.write(&path, &progress)?))
+        };
+        if let Some(mut progress) = blocking(move || Ok(FILE.read(&stored)?.present())).await? {
+            if progress.finished == after && progress.unfinished.is_empty() {
+                return Ok(());
+            }
+            if !progress.unfinished.contains(&after) {
+                progress.unfinished.insert(0, after.clone());
+                progress.unfinished.truncate(UNFINISHED_MAX);
+                save(progress.clone()).await?;
+            }
+            let former = progress.unfinished.into_iter().chain([progress.finished]);
+            for before in former.filter(|before| *before != after) {
+                Box::pin(publisher.follow_agency(before, after.clone())).await?;
+            }
         }
-        blocking(move || Ok(FILE.write(&path, &after)?)).await
+        save(Progress { finished: after, unfinished: Vec::new() }).await
     }
 }

@@ -253,7 +253,12 @@ impl Publisher {
             follow(&mut draft.publisher_number, &before.number, &after.number);
             follow(&mut draft.publisher_type, &before.kind, &after.kind);
         }
-        if !before.email.is_empty() && !after.email.is_empty() {
+        // A contact that is only the agency's address also comes and goes with that.
+        let is_only_address = draft.publisher_name == after.name
+            && draft.contact_email == before.email
+            && draft.contact_telephone.is_empty()
+            && ["", &before.email].contains(&&*draft.contact_name);
+        if is_only_address || !before.email.is_empty() && !after.email.is_empty() {
             follow(&mut draft.contact_email, &before.email, &after.email);
             // A contact without a name is named by its address.
             follow(&mut draft.contact_name, &before.email, &after.email);
