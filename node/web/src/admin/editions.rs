@@ -54,7 +54,7 @@ pub(super) async fn make_current(app: App, Submitted { signed, fields }: Submitt
     let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;
     let name = fields.one("name").to_owned();
-    let work = async move { app.publisher.make_current(id, &name, edition, language).await };
+    let work = async move { app.publisher.go_back(id, &name, edition, language).await };
     run_to_completion(Box::pin(work)).await?;
     redirect(language, PATH, [("dataset", dataset), ("done", "current")], "")
 }

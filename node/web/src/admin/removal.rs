@@ -5,7 +5,6 @@ use dela_catalogue::language::{Words, words};
 use dela_core::publish::{Publisher, RemovalRequest};
 use dela_core::query::DatasetName;
 use dela_http::App;
-use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::DataFile;
@@ -229,19 +228,14 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
             .take_if(|(of, file)| of == dataset && file.name() == name && file.upload().is_none());
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
-    let with_earlier = dataset.parse().ok().filter(|_| edition.is_some());
+
     let remove = async move {
         for other in others {
             app.publisher
                 .remove(RemovalRequest { edition: Some(other), ..request.clone() })
                 .await?;
         }
-        let name = request.name.clone();
-        let report = app.publisher.remove(request).await?;
-        if let Some(dataset) = with_earlier.filter(|_| !report.is_pending) {
-            Box::pin(app.publisher.restore_name(dataset, &name, language)).await?;
-        }
-        Ok::<_, ApiError>(report)
+        Box::pin(app.publisher.remove_and_go_back(request, language)).await
     };
     let done = match run_to_completion(remove).await? {
         report if report.is_pending => "removal-pending",

@@ -1,19 +1,37 @@
 //! Makes an earlier edition of a file the current one.
 //!
 //! Invariant: an edition that a person replaced with a file of another name gets its own name back,
-//! so that last year's rows are not shown under this year's name.
+//! so that last year's rows are not shown under this year's name. Only a person's request renames a
+//! file, because a program goes on addressing it by the name that it knows.
 
 use dela_catalogue::language::Language;
+use dela_protocol::api::RemovalReport;
 use dela_protocol::id::{EntityId, FileId};
 
+use crate::publish::RemovalRequest;
 use crate::publish::{
     CommitError, EditionOptions, EditionSource, PublishError, Publisher, Submitter, UploadReport,
+    refused,
 };
+use crate::query::DatasetName;
 
 impl Publisher {
     /// Publishes an earlier edition of a file again, as its newest.
     #[doc(hidden)]
     pub async fn make_current(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        edition: FileId,
+        language: Language,
+    ) -> Result<UploadReport, CommitError> {
+        let options = EditionOptions::new(Some(dataset), name, Submitter::Reviewer, language);
+        self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
+    }
+
+    /// Like [`Self::make_current`], for a person: the edition also gets its name back.
+    #[doc(hidden)]
+    pub async fn go_back(
         &self,
         dataset: EntityId,
         name: &str,
@@ -27,9 +45,34 @@ impl Publisher {
         self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
     }
 
-    /// Gives a file the name of the edition that a removal has made its newest.
+    /// Removes a file or an edition for a person. An edition that becomes the newest gets its name
+    /// back.
     #[doc(hidden)]
-    pub async fn restore_name(
+    pub async fn remove_and_go_back(
+        &self,
+        request: RemovalRequest,
+        language: Language,
+    ) -> Result<RemovalReport, PublishError> {
+        let report = self.remove(request.clone()).await?;
+        if let DatasetName::Id(dataset) = request.dataset
+            && request.edition.is_some()
+            && !report.is_pending
+        {
+            Box::pin(self.restore_name(dataset, &request.name, language)).await.map_err(
+                |error| {
+                    refused(
+                        format!(
+                            "the edition was deleted, but the file still has its name: {error}"
+                        ),
+                        "upload the earlier file again under its own name",
+                    )
+                },
+            )?;
+        }
+        Ok(report)
+    }
+
+    async fn restore_name(
         &self,
         dataset: EntityId,
         name: &str,
@@ -40,7 +83,7 @@ impl Publisher {
             files.iter().find(|file| file.name == name).and_then(|file| file.newest())
             && self.former_name(dataset, newest.file).await?.is_some()
         {
-            Box::pin(self.make_current(dataset, name, newest.file, language)).await?;
+            Box::pin(self.go_back(dataset, name, newest.file, language)).await?;
         }
         Ok(())
     }
