@@ -184,21 +184,40 @@ impl Jobs {
 
     /// Validates a new job. `dataset` is `None` for one that is yet to be published.
     pub fn check(&self, new: &NewJob, dataset: Option<EntityId>) -> Result<(), JobError> {
+        self.check_in_place_of(new, dataset, None).map(drop)
+    }
+
+    /// Validates a new job whose file replaces the file `former`. Returns the id of that file's job.
+    #[doc(hidden)]
+    pub fn check_in_place_of(
+        &self,
+        new: &NewJob,
+        dataset: Option<EntityId>,
+        former: Option<&str>,
+    ) -> Result<Option<String>, JobError> {
+        let is_replaced =
+            |job: &JobEntry| Some(job.dataset) == dataset && Some(&*job.definition.file) == former;
+        // A job may have the only copy of its query.
+        self.refuse_rival(|job| {
+            is_replaced(job) && job.definition.query.is_some() && job.definition.query != new.query
+        })?;
         Source::parse(new, &self.0.access)?;
         if let Some(dataset) = dataset {
             self.refuse_rival(|other| {
                 let is_twin = other.dataset == dataset
                     && other.definition.file == new.file
                     && other.definition.from == new.from;
-                is_twin || other.publishes(dataset, &new.file)
+                !is_replaced(other) && (is_twin || other.publishes(dataset, &new.file))
             })?;
         }
-        if self.0.entries.lock().len() >= JOBS_MAX {
+        let entries = self.0.entries.lock();
+        let replaced = entries.values().find(|job| is_replaced(job)).map(|job| job.id.clone());
+        if replaced.is_none() && entries.len() >= JOBS_MAX {
             return Err(
                 Reason::Exists.because(format!("the node has {JOBS_MAX} jobs, which is the limit"))
             );
         }
-        Ok(())
+        Ok(replaced)
     }
 
     /// Adds a job. It runs at once, unless its only file `is_published` after a review.
@@ -207,6 +226,18 @@ impl Jobs {
         new: NewJob,
         dataset: EntityId,
         is_published: bool,
+    ) -> Result<Job, JobError> {
+        self.add_in_place_of(new, dataset, is_published, None).await
+    }
+
+    /// Like [`Self::add`]. If the file `former` has a job, one write replaces that with the new one.
+    #[doc(hidden)]
+    pub async fn add_in_place_of(
+        &self,
+        new: NewJob,
+        dataset: EntityId,
+        is_published: bool,
+        former: Option<String>,
     ) -> Result<Job, JobError> {
         if self.0.publisher.is_restricted(dataset).await? {
             return Err(
@@ -217,8 +248,9 @@ impl Jobs {
         blocking(move || {
             let _saving = jobs.0.saving.lock();
             let publisher = &jobs.0.publisher;
-            jobs.check(&new, Some(dataset))?;
+            let replaced = jobs.check_in_place_of(&new, Some(dataset), former.as_deref())?;
             let mut entry = JobEntry::new(new, dataset, publisher.dataset_title(dataset))?;
+            entry.id = replaced.unwrap_or(entry.id);
             entry.next_at = now();
             if let Some(mut target) = entry.only_target() {
                 jobs.acknowledge_removals(&mut target);
@@ -238,8 +270,14 @@ impl Jobs {
             if is_published && let Some(series) = &mut entry.series {
                 series.known_removal = Some(publisher.latest_removal());
             }
-            JOB.write(&jobs.0.folder.join(&entry.id), &entry)?;
-            Ok(jobs.insert(entry))
+            let path = jobs.0.folder.join(&entry.id);
+            JOB.write(&path, &entry)?;
+            let job = jobs.insert(entry);
+            if former.is_some() {
+                jobs.cancel(&job.id);
+                review::end(&path)?;
+            }
+            Ok(job)
         })
         .await
     }
@@ -321,17 +359,6 @@ impl Jobs {
         self.0.entries.lock().remove(id);
         self.cancel(id);
         Ok(job)
-    }
-
-    /// Removes the job that fetches a file from an address, so that another can take its place. A
-    /// job with a query stays, since it may have the only copy of that.
-    #[doc(hidden)]
-    pub fn remove_replaced(&self, dataset: EntityId, name: &str) -> Result<(), JobError> {
-        let is_replaced = |job: &&JobEntry| {
-            job.dataset == dataset && job.definition.file == name && job.definition.query.is_none()
-        };
-        let id = self.0.entries.lock().values().find(is_replaced).map(|job| job.id.clone());
-        id.map_or(Ok(()), |id| self.remove(&id).map(drop))
     }
 
     fn cancel(&self, id: &str) {

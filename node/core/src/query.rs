@@ -63,6 +63,8 @@ pub mod similar_files;
 pub mod specifications;
 mod start_page;
 pub mod statistics;
+#[doc(hidden)]
+pub mod upload_names;
 mod versioned_cache;
 mod visible;
 

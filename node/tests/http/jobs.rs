@@ -20,6 +20,7 @@ use super::{get, write};
 mod contracts;
 mod freshness;
 mod redaction;
+mod replacing;
 mod series;
 
 /// Only a failing test waits this long.

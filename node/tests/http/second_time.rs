@@ -36,10 +36,14 @@ async fn publish(clerk: &Browser<'_>, name: &str, file: &str, changes: &[(&str, 
 }
 
 /// Drops a file on the first page, takes it for an update, and accepts it.
-async fn update(clerk: &Browser<'_>, name: &str, file: &str, replaces: &str) {
+pub(super) async fn update(clerk: &Browser<'_>, name: &str, file: &str, replaces: &str) {
     let question = clerk.follow(&clerk.begin_with_file("", name, file).await).await.text();
-    assert_has(&question, &[&format!("name=\"replaces\" value=\"{replaces}\"")]);
-    let [draft, dataset] = ["draft", "dataset"].map(|name| hidden_field(&question, name));
+    answer_and_accept(clerk, &question, replaces).await;
+}
+
+pub(super) async fn answer_and_accept(clerk: &Browser<'_>, question: &str, replaces: &str) {
+    assert_has(question, &[&format!("name=\"replaces\" value=\"{replaces}\"")]);
+    let [draft, dataset] = ["draft", "dataset"].map(|name| hidden_field(question, name));
     let answer = [("draft", &*draft), ("dataset", &dataset), ("replaces", replaces)];
     let review = clerk.follow(&clerk.post("/share/files/update", &answer).await).await.text();
     let shown = hidden_field(&review, "shown");
@@ -144,4 +148,73 @@ async fn a_title_keeps_no_period_that_its_file_has_lost() {
         assert_eq!(title_and_end(&node, &id).await[0], title);
         former = name;
     }
+}
+
+fn month(number: u32) -> String {
+    let rows = (1..=28).map(|day| format!("2025-{number:02}-{day:02};Pool;{}\n", 300 + day));
+    format!("Day;Place;Visits\n{}", rows.collect::<Vec<_>>().concat())
+}
+
+async fn download(node: &Node, id: &str, name: &str) -> String {
+    get(node, &format!("/dataset/{id}/file/{}", name.replace(' ', "%20"))).await.text()
+}
+
+#[tokio::test]
+async fn monthly_files_with_one_name_are_added_and_corrected_by_their_month() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "export.csv", &month(4), &[]).await;
+    update(&clerk, "export.csv", &month(5), "").await;
+    update(&clerk, "export.csv", &month(6), "").await;
+    let corrected = month(5).replace(";304", ";305");
+    update(&clerk, "export.csv", &corrected, "export 2025-05.csv").await;
+    assert_eq!(download(&node, &id, "export.csv").await, month(4));
+    assert_eq!(download(&node, &id, "export 2025-05.csv").await, corrected);
+    assert_eq!(download(&node, &id, "export 2025-06.csv").await, month(6));
+}
+
+#[tokio::test]
+async fn a_correction_is_matched_with_the_older_file_whose_name_it_extends() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "visits april.csv", &month(4), &[]).await;
+    update(&clerk, "visits may.csv", &month(5), "").await;
+    let corrected = month(4).replace(";304", ";305");
+    update(&clerk, "visits april new.csv", &corrected, "visits april.csv").await;
+    assert_eq!(download(&node, &id, "visits may.csv").await, month(5));
+}
+
+#[tokio::test]
+async fn an_upload_is_on_the_to_do_list_until_it_is_published() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    publish(&clerk, "visits april.csv", &month(4), &[]).await;
+    let sent = clerk.begin_with_file("", "visits may.csv", &month(5)).await;
+    assert_has(&clerk.get("/share?lang=en").await.text(), &["Not published", "visits may.csv"]);
+    answer_and_accept(&clerk, &clerk.follow(&sent).await.text(), "").await;
+    assert!(!clerk.get("/share?lang=en").await.text().contains("Not published"));
+}
+
+#[tokio::test]
+async fn the_contact_follows_an_address_that_is_cleared_and_set_again() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "visits.csv", &month(4), &[]).await;
+    save_details(&node, &clerk, &[("name", "Provby kommun"), ("email", "")]).await;
+    assert_eq!(described(&node, &id).await.contact_point, []);
+    save_details(&node, &clerk, &[("name", "Provby kommun"), ("email", "b@provby.example")]).await;
+    assert_eq!(described(&node, &id).await.contact_point[0].email, ["b@provby.example"]);
+}
+
+#[tokio::test]
+async fn a_program_that_goes_back_still_finds_the_file_by_the_name_that_it_knows() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "oct.csv", &visits(1..=10), &[]).await;
+    update(&clerk, "nov.csv", &visits(1..=11), "oct.csv").await;
+    let edition = newest_file(&node, &id).await.editions[1].file;
+    let path = format!("/api/v1/datasets/{id}/files/current?name=nov.csv&edition={edition}");
+    assert_eq!(super::requests::call(&node, "POST", &path).await.status, 200);
+    assert_eq!(newest_file(&node, &id).await.name, "nov.csv");
+    assert_eq!(download(&node, &id, "nov.csv").await, visits(1..=10));
 }

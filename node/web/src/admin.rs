@@ -89,7 +89,28 @@ struct Workspace {
     replica_rule: replicas::rules::Outcome,
 }
 
+/// A file that was uploaded for a dataset or a draft, and neither published nor discarded.
+struct UnfinishedUpload {
+    name: String,
+    dataset: String,
+    draft: String,
+}
+
 impl Workspace {
+    /// Returns the upload for a published dataset, and the latest one for a new dataset.
+    fn uploads(&self) -> Vec<UnfinishedUpload> {
+        let update = self.file.as_ref().map(|(dataset, file)| (dataset.as_str(), "", file));
+        let new = self.drafts.latest_file().map(|(draft, file)| ("", draft, file));
+        let uploads = update.into_iter().chain(new).filter(|(.., file)| file.upload().is_some());
+        uploads
+            .map(|(dataset, draft, file)| UnfinishedUpload {
+                name: file.name().to_owned(),
+                dataset: dataset.to_owned(),
+                draft: draft.to_owned(),
+            })
+            .collect()
+    }
+
     /// Returns the file that is under review for a dataset or a draft.
     fn waiting(&mut self, target: Chosen<'_>) -> Option<&mut WaitingFile> {
         match target {

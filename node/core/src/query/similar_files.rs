@@ -9,8 +9,10 @@ use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
+use dela_tables::About;
 
 use super::{Index, IndexError};
+use crate::query::upload_names::dated_name;
 
 /// The names of the months in file names. The abbreviations are last, since they begin the others.
 pub(crate) const MONTHS: &str = "january januari february februari march mars april may maj june juni july \
@@ -66,6 +68,7 @@ enum NameLikeness {
     /// The upload only adds to the name, as "april corrected" does to "april".
     Extended,
     Same,
+    SamePeriod,
 }
 
 impl NameLikeness {
@@ -111,13 +114,23 @@ impl Index {
     /// Returns the closest file of each of the agency's datasets that has one like `upload`, the
     /// closest first. Reads the disk.
     #[doc(hidden)]
-    pub fn similar_files(&self, upload: &DataFile) -> Result<Vec<SimilarFile>, IndexError> {
+    pub fn similar_files(
+        &self,
+        upload: &DataFile,
+        about: &About,
+    ) -> Result<Vec<SimilarFile>, IndexError> {
         let own = self.own();
+        // An earlier upload with this name and period was published under that name.
+        let dated = dated_name(&upload.name, about);
         let mut found = Vec::new();
         for record in self.reader().records_of_kind(&own, RecordKind::Editions) {
             let Ok(Editions { dataset, .. }) = Editions::decode(record?.body()) else { continue };
             let ranked = self.public_files(&own, &dataset)?.into_iter().filter_map(|file| {
-                Some(((Likeness::between(upload, &file)?, file.newest()?.issued_at), file))
+                let mut likeness = Likeness::between(upload, &file)?;
+                if dated.as_ref() == Some(&file.name) {
+                    likeness.name = NameLikeness::SamePeriod;
+                }
+                Some(((likeness, file.newest()?.issued_at), file))
             });
             let Some((rank, file)) = ranked.max_by_key(|(rank, _)| *rank) else { continue };
             let Some(description) = self.visible_dataset(&own, &dataset)? else { continue };

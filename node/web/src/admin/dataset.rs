@@ -242,7 +242,7 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let report = run_to_completion(async move {
         let change = EntryChange::Replace(RecordKind::Dataset, *description);
         let report = Box::pin(node.publisher.write_entry(change, options, file)).await?.report;
-        super::jobs::connect::schedule(&node, job, report.id).await.map(|()| report)
+        super::jobs::connect::schedule(&node, job, report.id, None).await.map(|()| report)
     })
     .await?;
     app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(&draft));

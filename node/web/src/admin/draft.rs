@@ -110,6 +110,11 @@ impl SavedDrafts {
         self.0.iter().find(|known| known.id == id).cloned()
     }
 
+    /// Returns the id and the file of the latest draft that has a file.
+    pub(super) fn latest_file(&self) -> Option<(&str, &WaitingFile)> {
+        self.0.iter().rev().find_map(|saved| Some((saved.id.as_str(), saved.file.as_ref()?)))
+    }
+
     /// Returns the file of a draft.
     pub(super) fn file_mut(&mut self, id: &str) -> Option<&mut WaitingFile> {
         self.0.iter_mut().find(|known| known.id == id)?.file.as_mut()

@@ -440,7 +440,9 @@ pub(super) async fn show_review(
         matches!(target, Chosen::Draft("")) && !file.job().is_some_and(NewJob::is_every_file);
     let index = app.index.clone();
     let next = run_blocking(move || {
-        if is_unplaced && !index.similar_files(&file.listed())?.is_empty() {
+        if is_unplaced
+            && !index.similar_files(&file.listed(), &file.read.contents.about)?.is_empty()
+        {
             return Ok((updating::PATH, vec![("draft", draft)]));
         }
         first_step(&index, Chosen::from_fields(&dataset, &draft), &file)
@@ -527,7 +529,7 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
         app.publisher.uploads().forget(upload);
         return finish("given-up");
     }
-    own_dataset(&app, dataset, language).await?;
+    let id = own_dataset(&app, dataset, language).await?;
     if file.placement == Placement::Undecided {
         return back("unanswered", "waiting");
     } else if file.is_misfit() {
@@ -547,19 +549,17 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     if plan.verdict().is_err() {
         return back("unsaid", "anyway");
     }
-    let (node, job) = (app.clone(), file.job().cloned());
-    let placement = file.placement.clone();
+    let node = app.clone();
+    let job = file.job().cloned();
+    let former = file.placement.replaced();
+    if let Some(job) = &job {
+        app.jobs()?.check_in_place_of(job, Some(id), former.as_deref())?;
+    }
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
     let publish = async move {
         let report = node.publisher.commit(*plan).await?;
-        if job.is_some()
-            && let Placement::Replaces(name) = placement
-        {
-            let (jobs, dataset) = (node.jobs()?, report.dataset);
-            run_blocking(move || Ok(jobs.remove_replaced(dataset, &name)?)).await?;
-        }
-        jobs::connect::schedule(&node, job, report.dataset).await.map(|()| report)
+        jobs::connect::schedule(&node, job, id, former).await.map(|()| report)
     };
     match run_to_completion(publish).await? {
         report if report.is_new && deletes_text => finish("corrected"),

@@ -14,7 +14,9 @@ use maud::{Markup, html};
 use super::auth::SignedIn;
 use super::files::{Chosen, chooser};
 use super::{AdminUi, govern, health, notes, places, setup, sign_in, suggestions, tokens};
+use super::{UnfinishedUpload, Workspaces as _, review};
 use crate::components::text::shorten_trimmed;
+use crate::i18n::general;
 use crate::i18n::notes::moderation;
 use crate::i18n::{council, files, setup as steps};
 use crate::page::{PageRequest, PageResult};
@@ -29,6 +31,7 @@ const TITLE_CHARS_MAX: usize = 90;
 
 const NOTHING: Words = words("Inget väntar på er.", "Nothing is waiting for you.");
 const QUESTION: Words = words("Fråga", "Question");
+const UNPUBLISHED: Words = words("Inte publicerad", "Not published");
 const DECISION: Words = words("Beslut", "Decision");
 const DECIDE: Words = words("Ta ställning", "Decide");
 
@@ -40,11 +43,13 @@ pub(super) async fn page(
     request: PageRequest,
 ) -> Response {
     let Ok(signed) = signed else { return sign_in::page(app, request, place, None).await };
-    let (done, shown) = (signed.param("done"), app.clone());
-    signed.show(app, move |_, ui| Ok(overview(&shown, ui, &done))).await
+    let done = signed.param("done");
+    let uploads =
+        app.with_workspace(&signed.key, |workspace| workspace.uploads()).unwrap_or_default();
+    signed.show(app.clone(), move |_, ui| Ok(overview(&app, ui, &uploads, &done))).await
 }
 
-fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
+fn overview(app: &App, ui: &AdminUi<'_>, uploads: &[UnfinishedUpload], done: &str) -> Markup {
     let council = app.council.as_ref().filter(|_| ui.may_open(govern::PATH));
     let council = council.map(|council| (council, council.report()));
     let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
@@ -57,6 +62,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
         .as_ref()
         .map(|(council, report)| decisions(ui, report, council.awaiting_own()))
         .unwrap_or_default();
+    waiting.extend(uploads.iter().map(|upload| unfinished(ui, upload)));
     let questions = questions(app, ui);
     let shown = questions.len();
     waiting.extend(questions);
@@ -94,6 +100,14 @@ fn overview(app: &App, ui: &AdminUi<'_>, done: &str) -> Markup {
         }
     };
     ui.around(ui.text(places::TO_DO), "/share", &main)
+}
+
+fn unfinished(ui: &AdminUi<'_>, upload: &UnfinishedUpload) -> Markup {
+    let href = review::back(ui, Chosen::from_fields(&upload.dataset, &upload.draft));
+    html! { li {
+        div { span.tag { (ui.text(UNPUBLISHED)) } " " (upload.name) }
+        (ui.link_button(&href, general::CONTINUE, &upload.name))
+    } }
 }
 
 /// Returns the first messages from the public, and then the newest published question to the

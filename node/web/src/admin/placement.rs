@@ -33,7 +33,7 @@ pub(super) fn question(
     file: &WaitingFile,
     is_unanswered: bool,
 ) -> Markup {
-    let (answer, was_asked) = match &file.placement {
+    let (answer, can_change) = match &file.placement {
         _ if file.upload().is_none() || others.is_empty() => return html! {},
         Placement::Undecided => (choices(ui, file.name(), others, is_unanswered), false),
         Placement::Adds => (html! { p { strong { (ui.text(msg::ADDS)) } } }, true),
@@ -41,14 +41,14 @@ pub(super) fn question(
             let text = html! {
                 p { strong { (ui.text(msg::REPLACES)) " " (name) "." } " " (ui.text(msg::REPLACES_HINT)) }
             };
-            (text, name != file.name())
+            (text, name != file.name() || file.job().is_none())
         }
     };
     html! {
         form.placement method="post" action=(ui.path(review::PATH)) {
             (review::hidden_fields(ui, Chosen::Dataset(dataset), file))
             (answer)
-            @if was_asked {
+            @if can_change {
                 button.plain type="submit" name="do" value="ask-again" { (ui.text(msg::CHANGE_ANSWER)) }
             }
         }

@@ -229,7 +229,7 @@ pub(super) fn consent(ui: &AdminUi<'_>, file: &WaitingFile, is_unsaid: bool) -> 
 }
 
 /// Returns the page on which the file is accepted, or its draft is edited.
-fn back(ui: &AdminUi<'_>, target: Chosen<'_>) -> String {
+pub(super) fn back(ui: &AdminUi<'_>, target: Chosen<'_>) -> String {
     match target {
         Chosen::Dataset(_) => {
             format!("{}#waiting", ui.path_with(super::files::PATH, [target.pair()]))
@@ -246,8 +246,9 @@ pub(super) fn find(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Option<W
 /// Stores a new reading of the file under review, unless another file has taken its place.
 pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: WaitingFile) {
     app.with_workspace(&signed.key, |workspace| {
-        let is_same =
-            |old: &&mut WaitingFile| old.upload() == file.upload() && old.name() == file.name();
+        let is_same = |old: &&mut WaitingFile| {
+            old.upload() == file.upload() && (file.upload().is_some() || old.name() == file.name())
+        };
         if let Some(old) = workspace.waiting(target).filter(is_same) {
             *old = file;
         }

@@ -50,10 +50,10 @@ const REPLACES_JOB: Words = words(
      the new address from now on.",
 );
 const HAS_JOB: Words = words(
-    "Den publicerade filen hämtas automatiskt. Ändra helst i källan. Om du ersätter filen här \
-     kan hämtningen stanna.",
-    "The published file is fetched automatically. It is best to change its source. If you \
-     replace the file here, the fetching may stop.",
+    "Den publicerade filen hämtas automatiskt, så rätta också källan. Nästa fil därifrån \
+     väntar på din granskning. Om du byter filformat stannar hämtningen.",
+    "The published file is fetched automatically, so correct its source too. The next file \
+     from there will wait for your review. If you change the file format, the fetching stops.",
 );
 const IS_NEW: Words = words("Nej, det är en ny datamängd", "No, it is a new dataset");
 
@@ -77,12 +77,12 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             h1 { (ui.text(TITLE)) }
             p { (ui.text(LEAD)) }
             p { (ui.text(NEW_FILE)) " " (facts(ui, &upload, Some(&file.read.contents.about))) }
-            @for similar in index.similar_files(&upload)? {
+            @for similar in index.similar_files(&upload, &file.read.contents.about)? {
                 // Without it, only the period is missing.
                 @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
                 @let about = contents.as_ref().map(|read| &read.about);
                 @let job = jobs.as_ref().filter(|jobs| jobs.has_file(similar.dataset, &similar.file.name));
-                (choice(ui, &draft, &upload, &similar, about, job.map(|_| about_job)))
+                (choice(ui, &draft, &file, &similar, about, job.map(|_| about_job)))
             }
             p.buttons { a.button.second #as-new href=(as_new) { (ui.text(IS_NEW)) } }
         };
@@ -106,7 +106,7 @@ fn facts(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Markup {
 fn choice(
     ui: &AdminUi<'_>,
     draft: &str,
-    upload: &DataFile,
+    file: &WaitingFile,
     similar: &SimilarFile,
     about: Option<&About>,
     notice: Option<Words>,
@@ -122,7 +122,9 @@ fn choice(
             }
         }
     };
-    let is_namesake = similar.file.name == upload.name;
+    let upload = file.listed();
+    // A job's file has the name that the job states.
+    let is_namesake = similar.file.name == upload.name && file.job().is_some();
     html! {
         section.preview {
             h2 lang=[lang] { (title) }

@@ -12,6 +12,7 @@ use dela_core::publish::{
     ReadFile, RedactionChange, Submitter, blocking,
 };
 use dela_core::query::similar_files::predecessor;
+use dela_core::query::upload_names::{name_of_addition, name_of_replacement};
 use dela_files::Received;
 use dela_http::App;
 use dela_protocol::api::NewJob;
@@ -26,8 +27,8 @@ use super::joining::check::ReportCache;
 /// Where the bytes of a file under review are.
 #[derive(Debug, Clone)]
 enum Origin {
-    /// They were uploaded for a published dataset, or for a new one.
-    Upload { upload: UploadId, about: Box<Arrival>, dataset: Option<EntityId> },
+    /// They were uploaded for a published dataset, or for a new one, under this name.
+    Upload { upload: UploadId, name: String, about: Box<Arrival>, dataset: Option<EntityId> },
     /// They are the newest edition of a file that this dataset shares.
     Shared(EntityId),
 }
@@ -108,10 +109,11 @@ impl WaitingFile {
         options.file.replaces = placement.replaced();
         let plan = publisher.prepare(EditionSource::New(received), options).await?;
         let uploads = publisher.uploads().clone();
+        let name = name.to_owned();
         blocking(move || {
             let upload = uploads.hold(plan.file.submitted())?;
             Ok(Self::new(
-                Origin::Upload { upload, about: Box::new(about), dataset },
+                Origin::Upload { upload, name, about: Box::new(about), dataset },
                 placement,
                 None,
                 plan,
@@ -344,7 +346,23 @@ impl WaitingFile {
             about.series = series;
         }
         self.placement = placement;
-        self.reread(&app.publisher, self.corrections.clone()).await
+        let mut options = self.options(self.corrections.clone(), Language::English);
+        options.name = self.name_among(app, target, &files);
+        self.reviewing(self.prepare(&app.publisher, options).await?, self.corrections.clone()).await
+    }
+
+    /// Returns the name that its placement gives it among a dataset's files.
+    fn name_among(&self, app: &App, dataset: EntityId, files: &[DataFile]) -> String {
+        let Origin::Upload { name, .. } = &self.origin else { return self.name().to_owned() };
+        match &self.placement {
+            _ if self.job().is_some() => name.clone(),
+            Placement::Undecided => name.clone(),
+            Placement::Adds => name_of_addition(name, &self.read.contents.about, files),
+            Placement::Replaces(former) => {
+                let has_job = app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, former));
+                name_of_replacement(name, former, has_job, files)
+            }
+        }
     }
 
     /// Reads the file by the schema that confirms the table and the chart that were shown.
@@ -457,7 +475,7 @@ impl WaitingFile {
 
 impl Placement {
     /// Returns the name of the file that the upload replaces.
-    fn replaced(&self) -> Option<String> {
+    pub(super) fn replaced(&self) -> Option<String> {
         match self {
             Self::Replaces(name) => Some(name.clone()),
             Self::Adds | Self::Undecided => None,

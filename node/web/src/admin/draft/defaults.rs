@@ -124,7 +124,9 @@ fn usual_licence(index: &Index) -> String {
     };
     // The form also works while the index is being built.
     let found = index.search(&request).map(|found| found.datasets).unwrap_or_default();
-    let is_first = found.is_empty();
+    // An imported description without a licence shows no choice.
+    let is_first =
+        found.iter().all(|last| last.licences.is_empty() && !last.iri.starts_with("urn:dela:"));
     let mut used = found.into_iter().flat_map(|dataset| dataset.licences);
     used.find(|key| LICENCES_OFFERED.contains(&key.as_str()))
         .unwrap_or_else(|| if is_first { FIRST_LICENCE.to_owned() } else { String::new() })

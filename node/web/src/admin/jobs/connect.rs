@@ -149,7 +149,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     signed.about.file(job.label());
     let (dataset, placement) =
         destination(&app, target(&fields), &job.file, signed.language()).await?;
-    if let Err(error) = jobs.check(&job, dataset) {
+    if let Err(error) = jobs.check_in_place_of(&job, dataset, placement.replaced().as_deref()) {
         return show_form(app, signed, fields, Some(error)).await;
     }
     let ((sender, result), handle) = (watch::channel(None), jobs.handle());
@@ -204,14 +204,15 @@ pub(super) async fn wait(app: App, signed: SignedIn) -> PageResult {
     }
 }
 
-/// Adds the job of a file that has just been published.
+/// Adds the job of a file that has just been published, in place of that of the file `former`.
 pub(in crate::admin) async fn schedule(
     app: &App,
     job: Option<NewJob>,
     dataset: EntityId,
+    former: Option<String>,
 ) -> Result<(), ApiError> {
     if let Some(job) = job {
-        app.jobs()?.add(job, dataset, true).await?;
+        app.jobs()?.add_in_place_of(job, dataset, true, former).await?;
     }
     Ok(())
 }
