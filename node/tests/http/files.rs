@@ -237,7 +237,7 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     fields.push(("draft", &draft));
     let sent = browser.post("/share/dataset?lang=sv", &fields).await;
     let preview = browser.follow(&sent).await.text();
-    assert!(preview.contains("har personnummer i 1 rader"), "{preview}");
+    assert!(preview.contains("har personnummer i 1 rad"), "{preview}");
     let publish = [("draft", draft.as_str()), ("anyway", "yes")];
     let unsaid = browser.post("/share/dataset/publish?lang=sv", &publish[..1]).await;
     assert!(browser.follow(&unsaid).await.text().contains("Kryssa i att det ska delas"));

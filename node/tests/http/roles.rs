@@ -179,8 +179,8 @@ async fn a_token_is_made_on_the_page_shown_once_and_its_session_ends_with_it() {
 
     let page = operator.get("/share/access?lang=sv").await.text();
     for sentence in [
-        "Nodens operatör skapade nyckeln ”Björn” med rollen read.",
-        "Nodens operatör försökte skapa nyckeln ”Björn” med rollen read, men inget ändrades.",
+        "Driftansvarig skapade nyckeln ”Björn” med rollen read.",
+        "Driftansvarig försökte skapa nyckeln ”Björn” med rollen read, men inget ändrades.",
         "Björn (nyckel) loggade in.",
         "Björn (nyckel) försökte ändra inställningen för länkkontroll, men nekades.",
     ] {

@@ -239,7 +239,7 @@ impl Comparison<'_> {
             ("use", words("Användning", "Use"), self.uses()),
             (
                 "requests",
-                words("Önskemål om data", "Requests for data"),
+                words("Publicerade önskemål om data", "Published requests for data"),
                 self.figures(Figure::Answered, Figure::Waiting),
             ),
             (

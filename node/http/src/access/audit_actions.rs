@@ -114,7 +114,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/files/contract", "PATCH /api/v1/datasets/{id}/contract"],
-        "ändrade|ändra kontraktet för {file} i {dataset}",
+        "ändrade|ändra kontrollerna av {file} i {dataset}",
         "changed|change the contract of {file} in {dataset}",
     ),
     (

@@ -215,7 +215,7 @@ fn quote(name: &str, language: Language) -> String {
 pub fn actor(who: &str, language: Language) -> String {
     let text = |swedish, english| words(swedish, english).text(language);
     match Actor::parse(who) {
-        Actor::Operator => text("Nodens operatör", "The node's operator").to_owned(),
+        Actor::Operator => text("Driftansvarig", "The node's operator").to_owned(),
         Actor::Token(name) => format!("{name} ({})", text("nyckel", "token")),
         Actor::Person { name, .. } => format!("{name} ({})", text("jobbkonto", "work account")),
         Actor::Link(id) => {

@@ -77,7 +77,7 @@ pub const REGISTRY: &[Name] = &[
     )
     .sealed("dela contract 1")
     .with_cells(Cells::Erased)
-    .warns("Kontraktet lärs in igen från de sparade utgåvorna. Se över dess regler och enheter."),
+    .warns("Kontrollerna lärs in igen från de sparade utgåvorna. Se över regler och enheter."),
     Name::new(
         "redactions/*",
         "A file's redaction rules",

@@ -124,13 +124,14 @@ fn persons(
     let count = column.codes.iter().filter(|code| is_one(*code)).count();
     let key = mask_identity_numbers(column.key());
     let name = excerpt(&key);
+    let (swedish, english) = if count == 1 { ("rad", "row") } else { ("rader", "rows") };
     Some(Finding {
         table,
         column: Some(key),
         message: sentence!(
-            "Kolumnen ”{name}” har personnummer i {count} rader, den första är rad {first}.",
-            "The column “{name}” has personal identity numbers in {count} rows, starting at row \
-             {first}."
+            "Kolumnen ”{name}” har personnummer i {count} {swedish}, den första är rad {first}.",
+            "The column “{name}” has personal identity numbers in {count} {english}, starting at \
+             row {first}."
         ),
         remedy: say(
             "Maskera eller ta bort numren. En enskild firma har ägarens personnummer som organisationsnummer.",

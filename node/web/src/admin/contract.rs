@@ -19,7 +19,7 @@ use crate::page::PageResult;
 
 const PATH: &str = "/share/files/contract";
 
-const NAME: Words = words("Kontrakt för", "Contract of");
+const NAME: Words = words("Kontroller av", "Contract of");
 const ABOUT: Words = words(
     "En schemalagd hämtning eller en länk publicerar en ny utgåva bara om den följer reglerna. \
      Annars väntar den på granskning. Reglerna anpassas efter de utgåvor som godkänns.",
@@ -37,7 +37,7 @@ const BY_GUARD: Words = words(
 );
 const SAVE: Words = words("Spara", "Save");
 const SAVED: Words = words(
-    "Kontraktet är sparat och gäller från nästa utgåva.",
+    "Kontrollerna är sparade och gäller från nästa utgåva.",
     "The contract is saved, and applies from the next edition.",
 );
 

@@ -27,7 +27,7 @@ use crate::i18n::network;
 use crate::i18n::{admin as msg, files, general};
 use crate::page::PageResult;
 use crate::public::campaigns;
-use crate::public::dataset::date;
+use crate::public::dataset::updated;
 
 /// How many datasets one page lists.
 const LISTED_MAX: usize = 50;
@@ -169,7 +169,7 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup 
         div {
             a href=(href) lang=[lang] { (title) }
             div.quiet {
-                (language.kind(hit.kind)) " · " (ui.text(general::UPDATED)) " " (date(&hit.modified))
+                (language.kind(hit.kind)) " · " (updated(ui.frame, &hit.modified))
             }
         }
         div.actions {

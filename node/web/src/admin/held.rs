@@ -64,7 +64,7 @@ const SUPERSEDED: Words = words(
 );
 const GUARD: Words = words("Kontroll av nya utgåvor", "Checks on new editions");
 const GUARD_TEXT: Words = words(
-    "En fil från en schemalagd hämtning eller en länk stoppas om den bryter mot sitt kontrakt.",
+    "En fil från en schemalagd hämtning eller en länk stoppas om den inte klarar kontrollerna.",
     "A file from a job or a link is held if it breaks its contract.",
 );
 const HOLD_UPLOADS: Words = words(

@@ -61,7 +61,8 @@ pub(crate) const EVERY: Words = words("Hur ofta", "How often");
 pub(crate) const MINUTES: Words = words("minuter mellan körningarna", "minutes between runs");
 pub(crate) const AT: Words = words("Klockslag i UTC (valfritt)", "Time of day in UTC (optional)");
 pub(crate) const AT_HINT: Words = words(
-    "Till exempel 05:30. Annars körs dagliga hämtningar mellan 03:00 och 04:00 UTC.",
+    "UTC är en timme efter svensk tid, och två på sommaren. Skriv till exempel 05:30. Annars \
+     körs dagliga hämtningar mellan 03:00 och 04:00 UTC.",
     "For example, 05:30. Otherwise daily jobs run between 03:00 and 04:00 UTC.",
 );
 pub(crate) const FETCH: Words = words("Hämta och granska", "Fetch and review");

@@ -19,8 +19,8 @@ pub(crate) const DATASETS: Words =
     words("datamängder med alla som har nytta av dem.", "datasets with anyone who can use them.");
 pub(crate) const USED: Words = words("De har använts minst", "They were used at least");
 pub(crate) const USED_ONE: Words = words("Den har använts minst", "It was used at least");
-pub(crate) const TIMES: Words = words("gånger på ett år.", "times in a year.");
-pub(crate) const ONCE: Words = words("gång på ett år.", "time in a year.");
+pub(crate) const TIMES: Words = words("gånger på ett år", "times in a year");
+pub(crate) const ONCE: Words = words("gång på ett år", "time in a year");
 pub(crate) const NO_DATASETS: Words =
     words("har inte delat några data än.", "has not shared any data yet.");
 

@@ -160,7 +160,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Markup {
     };
     html! {
         header {
-            p.quiet { (frame.text(general::OPEN_DATA)) ", " (first) " – " (last) }
+            p.quiet { (frame.text(general::OPEN_DATA)) ", " (year.today.long(language)) }
             h2 { (frame.text(msg::TITLE)) }
             p.lead {
                 span lang=[lang] { (name) } " "
@@ -171,6 +171,7 @@ fn head(frame: &Frame, year: &AnnualReport) -> Markup {
                 @if datasets > 0 && uses > 0 {
                     " " (frame.text(used)) " " strong { (language.number(uses)) } " "
                     (frame.text(if uses == 1 { msg::ONCE } else { msg::TIMES }))
+                    " (" (first) " – " (last) ")."
                 }
             }
         }

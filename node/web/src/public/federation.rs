@@ -198,8 +198,7 @@ fn event_item(frame: &Frame, event: &Event, now: Timestamp) -> Markup {
         (EventKind::Published, true) => ("+", msg::CREATED),
         (EventKind::Published, false) => ("±", general::CHANGED),
     };
-    let title = [&event.title, &event.iri].into_iter().find(|text| !text.is_empty());
-    let title = title.map_or(frame.text(general::UNTITLED), String::as_str);
+    let title = if event.title.is_empty() { frame.text(general::UNTITLED) } else { &event.title };
     html! {
         li data-event=(event.number) {
             span.tag { span aria-hidden="true" { (sign) " " } (frame.text(label)) } " "

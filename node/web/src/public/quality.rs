@@ -18,7 +18,7 @@ use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
 use crate::components::text::with_code;
 use crate::i18n::general;
-use crate::i18n::insight::{CHART_POINTS, DOWNLOAD_CSV, NO_HIGH_VALUE, NOT_TESTED, QUALITY, TITLE};
+use crate::i18n::insight::{CHART_POINTS, DOWNLOAD_CSV, NO_HIGH_VALUE, NOT_TESTED, QUALITY};
 use crate::i18n::language::{Language, Localised as _};
 
 /// How many of the most valuable improvements are listed.
@@ -31,7 +31,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Markup 
     let agency = id.as_deref().map(|id| ("agency", id));
     let main = html! {
         div.wide {
-            (heading(frame, TITLE, id.as_deref().zip(report.agency_name.as_deref())))
+            (heading(frame, QUALITY, id.as_deref().zip(report.agency_name.as_deref())))
             (tabs(frame, View::Quality, id.as_deref()))
             div.measure {
                 (summary(frame, report))
@@ -106,14 +106,26 @@ fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Markup {
             ol {
                 @for one in best.iter().take(BEST_SHOWN) {
                     li {
-                        strong { "+" (decimal(language, one.gain())) } " " (one.label) ": " (with_code(&one.remedy))
-                        " " span.quiet {
-                            "(" (language.number(one.missed())) " " (pick("av", "of")) " "
+                        strong { "+" (decimal(language, one.gain())) } " " (one.label) " "
+                        span.quiet {
+                            "(" (pick("saknas i", "missing in")) " "
+                            (language.number(one.missed())) " " (pick("av", "of")) " "
                             (counted(language, one.total, &one.of)) ")"
                         }
                     }
                 }
             }
+            (remedies(frame, best.iter().take(BEST_SHOWN).map(|one| (&one.label, &one.remedy))))
+        }
+    }
+}
+
+/// Lists indicators with their remedies. It is folded, since these name RDF properties.
+fn remedies<'a>(frame: &Frame, all: impl Iterator<Item = (&'a String, &'a String)>) -> Markup {
+    html! {
+        details.technical {
+            summary { (frame.text(general::TECHNICAL)) }
+            ul { @for (label, remedy) in all { li { (label) ": " (with_code(remedy)) } } }
         }
     }
 }
@@ -134,7 +146,7 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
     };
     html! {
         h2 { (words("Poäng", "Points").text(language)) }
-        table {
+        table.points {
             tbody {
                 @for one in &report.dimensions {
                     @let untested = untested(&one.name);
@@ -145,8 +157,12 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Markup {
                             meter min="0" max=(tested) value=(one.points)
                                 aria-label=(label(&one.name)) {}
                         }
-                        td.number { (decimal(language, one.points)) " / " (decimal(language, tested)) }
-                        td.quiet { @if untested >= 0.1 { (decimal(language, untested)) " " (frame.text(NOT_TESTED)) } }
+                        td.number {
+                            (decimal(language, one.points)) " / " (decimal(language, tested))
+                            @if untested >= 0.1 {
+                                div.quiet { (decimal(language, untested)) " " (frame.text(NOT_TESTED)) }
+                            }
+                        }
                     }
                 }
             }
@@ -276,11 +292,8 @@ pub(crate) fn of_dataset(frame: &Frame, quality: &DatasetQuality) -> Markup {
             @if !missed.is_empty() {
                 details {
                     summary { (pick("Det här saknas", "What is missing")) " (" (missed.len()) ")" }
-                    ul {
-                        @for one in missed {
-                            li { "+" (one.points) " " (one.label) ": " (with_code(&one.remedy)) }
-                        }
-                    }
+                    ul { @for one in &missed { li { "+" (one.points) " " (one.label) } } }
+                    (remedies(frame, missed.iter().map(|one| (&one.label, &one.remedy))))
                 }
             }
         }

@@ -18,7 +18,7 @@ struct Texts(&'static str, [&'static str; 2], [&'static str; 2]);
 const RIVALS: Texts = Texts(
     "rivals",
     [
-        "Rådet har antagit två olika stadgar, och noderna kan följa var sin.",
+        "Rådet har antagit två olika stadgar, och medlemmarna kan följa var sin.",
         "The council has passed two rival charters, and nodes may follow either.",
     ],
     [

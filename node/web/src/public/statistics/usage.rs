@@ -14,7 +14,7 @@ use crate::components::headings::Heading::{Number, Plain};
 use crate::components::headings::headings;
 use crate::components::layout::Frame;
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{general, insight, uses as msg};
+use crate::i18n::{general, uses as msg};
 
 /// Formats a usage count as a lower bound: "Minst 12 gånger på tolv månader".
 pub(crate) fn at_least(frame: &Frame, uses: Uses) -> String {
@@ -56,7 +56,7 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
     let is_of_one = report.dataset.is_some();
     let main = html! {
         div.wide {
-            (heading(frame, insight::TITLE, id.as_deref().zip(agency_name)))
+            (heading(frame, msg::TITLE, id.as_deref().zip(agency_name)))
             p.lede { (frame.text(msg::LEDE)) }
             (tabs(frame, View::Uses, id.as_deref()))
             @if let Some(one) = report.datasets.first().filter(|_| is_of_one) {
