@@ -148,3 +148,31 @@ async fn a_url_is_compared_and_a_source_is_harvested_and_its_shrinking_confirmed
     let nothing = browser.post("/share/sources/accept", &[("id", &id)]).await;
     assert_eq!(nothing.status, StatusCode::UNPROCESSABLE_ENTITY);
 }
+
+#[tokio::test]
+async fn a_source_is_removed_with_the_datasets_that_no_other_source_has() {
+    let node = empty_node();
+    let site = Site::start();
+    let browser = Browser::sign_in(&node).await;
+    let dataset = |number: u32| {
+        format!(
+            "<urn:x:{number}> a <http://www.w3.org/ns/dcat#Dataset> ; \
+             <http://purl.org/dc/terms/title> \"Nummer {number}\"@sv .\n"
+        )
+    };
+    for (path, numbers) in [("/a", [1, 2]), ("/b", [2, 3])] {
+        site.serve(path, "text/turtle", numbers.map(dataset).concat());
+        let address = site.address(path);
+        browser
+            .post("/share/sources", &[("address", &address), ("every", "360"), ("grace", "72")])
+            .await;
+        node.keeper.run(&address, false).await.unwrap();
+    }
+    let form = [("id", &*site.address("/a")), ("sure", "yes"), ("withdraw", "yes")];
+    browser.post("/share/sources/remove", &form).await;
+    let left = get(&node, "/api/v1/datasets?sort=id").await.text();
+    assert_eq!(
+        ["Nummer 1", "Nummer 2", "Nummer 3"].map(|title| left.contains(title)),
+        [false, true, true]
+    );
+}

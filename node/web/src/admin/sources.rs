@@ -5,6 +5,7 @@ use dela_catalogue::compose::address_meant;
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
 use dela_core::harvest::source::{Scheduler, SourceFault};
 use dela_http::App;
+use dela_http::request::run_to_completion;
 use dela_os::clock::now;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError, SourceFiles};
 use maud::{Markup, html};
@@ -204,6 +205,7 @@ fn settings(ui: &AdminUi<'_>, source: &Source) -> Markup {
             }))
             (ui.form("/share/sources/remove", &[("id", &source.id)], &html! {
                 p { (text(msg::REMOVE_TEXT)) }
+                (ui.checkbox(&format!("withdraw-{}", source.id), "withdraw", msg::WITHDRAW_TOO, false))
                 div.choice {
                     input id=(sure) type="checkbox" name="sure" value="yes" required;
                     label for=(sure) { (text(msg::REMOVE_SURE)) }
@@ -289,6 +291,11 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
         return redirect(signed.language(), PATH, [], "");
     }
     let id = fields.one("id").to_owned();
+    if fields.one("withdraw") == "yes" {
+        let source = app.scheduler()?.sources().cancel(&id)?.id;
+        let publisher = app.publisher.clone();
+        run_to_completion(Box::pin(async move { publisher.withdraw_share(source).await })).await?;
+    }
     let removed = run_blocking(move || Ok(app.scheduler()?.sources().remove(&id)));
     redirect_to_list(&signed, removed.await?, "removed")
 }

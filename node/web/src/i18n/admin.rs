@@ -268,8 +268,8 @@ pub(crate) const PAUSED: Words =
     words("Läs inte källan automatiskt", "Do not read the source automatically");
 pub(crate) const REMOVE: Words = words("Ta bort källan", "Remove the source");
 pub(crate) const REMOVE_TEXT: Words = words(
-    "Det som har kommit från källan ligger kvar, som om ni hade lagt in det själva.",
-    "Datasets from this source will stay published, as if you had added them yourselves.",
+    "Det som har kommit från källan ligger kvar, om du inte återkallar det.",
+    "Datasets from this source will stay published, unless you withdraw them.",
 );
 pub(crate) const REMOVE_SURE: Words = words("Ja, ta bort den", "Yes, remove it");
 pub(crate) const SOURCE_ADDED: Words = words(
@@ -281,6 +281,11 @@ pub(crate) const SOURCE_RUNS: Words = words(
     "The source is being read. Reload the page in a moment.",
 );
 pub(crate) const SOURCE_SAVED: Words = words("Sparat.", "Saved.");
+pub(crate) const WITHDRAW_TOO: Words = words(
+    "Återkalla också källans datamängder. Filer som ni har laddat upp till dem hamnar i \
+     papperskorgen.",
+    "Withdraw its datasets too. Files that you have uploaded to them go to the trash.",
+);
 pub(crate) const SOURCE_REMOVED: Words =
     words("Källan är borttagen.", "The source has been removed.");
 pub(crate) const SOURCE_SETTINGS: Words = words("Ändra eller ta bort", "Change or remove");

@@ -10,7 +10,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use dela_protocol::id::EntityId;
+use dela_protocol::record::Statement;
 use parking_lot::RwLock;
+
+use crate::publish::{PublishError, Publisher};
 
 /// The entries that each source owns, in the order in which the sources were added. Clones share
 /// their state.
@@ -70,6 +73,30 @@ impl Shares {
     fn matching(&self, mut wanted: impl FnMut(&Share) -> bool) -> Vec<Arc<BTreeSet<EntityId>>> {
         let of = self.of.read();
         of.iter().filter(|share| wanted(share)).map(|share| Arc::clone(&share.entities)).collect()
+    }
+}
+
+impl Publisher {
+    /// Withdraws the entries that only this source owns, in one publication.
+    #[doc(hidden)]
+    pub async fn withdraw_share(&self, source: String) -> Result<(), PublishError> {
+        let turn = self.turn().await?;
+        let find = move |this: &Self| {
+            let others = this.shares.beside(&source);
+            let own = this.shares.matching(|share| share.source == source);
+            let mut statements = Vec::new();
+            for id in own.iter().flat_map(|ids| ids.iter()).filter(|id| !others.contains(id)) {
+                if let Some((_, description)) = this.published_entry(id)? {
+                    statements.push(Statement::withdraw(description.iri(), ""));
+                }
+            }
+            Ok(statements)
+        };
+        let statements = self.blocking(find).await?;
+        if !statements.is_empty() {
+            turn.send(statements).await?;
+        }
+        Ok(())
     }
 }
 
