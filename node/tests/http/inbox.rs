@@ -95,3 +95,31 @@ async fn a_published_message_is_corrected_and_taken_down_with_its_answer() {
     desk.post(INBOX, &[("id", &id), ("answer", "Corrected")]).await;
     assert_has(&receipt(&node, &id).await, &["no longer published", "Corrected"]);
 }
+
+#[tokio::test]
+async fn a_message_that_was_taken_down_can_be_answered_and_published_again() {
+    let node = node();
+    let id = send(&node).await;
+    let desk = Browser::sign_in(&node).await;
+    let form = [("id", &*id), ("deed", "own"), ("text", "")];
+    let published = desk.post(INBOX, &form).await;
+    let note = between(published.header("location"), "/note/", "?");
+    desk.post("/share/note/withdraw", &[("id", note)]).await;
+    assert_has(&desk.get(INBOX).await.text(), &[&id]);
+    desk.post(INBOX, &[("id", &id), ("answer", "In May")]).await;
+    assert_has(&receipt(&node, &id).await, &["In May"]);
+    assert_has(&desk.follow(&desk.post(INBOX, &form).await).await.text(), &["Depths"]);
+}
+
+#[tokio::test]
+async fn a_public_answer_stops_at_contact_details() {
+    let node = node();
+    let id = send(&node).await;
+    let desk = Browser::sign_in(&node).await;
+    let published = desk.post(INBOX, &[("id", &id), ("deed", "own"), ("text", "")]).await;
+    let note = between(published.header("location"), "/note/", "?");
+    let answer = [("answers", note), ("text", "We will call 070-174 06 05")];
+    let page = desk.post("/share/note?lang=en", &answer).await.text();
+    assert_has(&page, &["confirm that it may be public"]);
+    assert!(!public_notes(&node).await.contains("070-174"));
+}

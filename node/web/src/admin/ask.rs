@@ -208,10 +208,11 @@ fn page(
 }
 
 fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Markup {
+    let event = if received.outcome.is_some() { msg::HANDLED } else { msg::RECEIVED };
     let main = html! {
         div.wide.narrow {
             h1 { (received.letter.title) }
-            p.quiet { (frame.text(msg::RECEIVED)) " " (date(&received.at.to_string())) }
+            p.quiet { (frame.text(event)) " " (date(&received.at.to_string())) }
             @match &received.outcome {
                 None => p { (frame.text(msg::WAITS)) },
                 Some(Outcome::PassedOver(_)) => p { (frame.text(msg::PASSED_OVER)) },

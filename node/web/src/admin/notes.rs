@@ -4,6 +4,7 @@ use axum::response::Response;
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Language, Words};
 use dela_core::publish::NoteOutcome;
+use dela_core::publish::community::messages::PersonalData;
 use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
@@ -62,7 +63,9 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let publisher = app.publisher.clone();
     let done = run_to_completion(async move {
         let impact = publisher.note_with_warnings(new.clone(), true).await?;
-        if (is_known(&impact) && !is_meant) || (!impact.more.warnings.is_empty() && !was_warned) {
+        let is_personal =
+            !impact.more.warnings.is_empty() || !PersonalData::in_note(&new).is_empty();
+        if (is_known(&impact) && !is_meant) || (is_personal && !was_warned) {
             return Ok::<_, ApiError>((impact, false));
         }
         Ok((publisher.note_with_warnings(new, false).await?, true))
@@ -146,9 +149,11 @@ fn note_form(
         (ui.form("/share/note", &[], &html! {
             @if let Some(known) = known {
                 input type="hidden" name="anyway" value="yes";
-                @if !known.more.warnings.is_empty() {
-                    input type="hidden" name="warned" value="yes";
-                    (findings::identity_number(ui.language()))
+                @let signs = PersonalData::in_note(&new_note(fields, ui.language()));
+                @if known.more.warnings.is_empty() { (publishing::personal_data(ui, &signs)) }
+                @else { (findings::identity_number(ui.language())) }
+                @if !known.more.warnings.is_empty() || !signs.is_empty() {
+                    (ui.checkbox("warned", "warned", msg::MAY_BE_PUBLIC, false))
                 }
                 @if is_known(known) { (similar_entries(ui, known)) }
             }

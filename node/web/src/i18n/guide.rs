@@ -69,9 +69,10 @@ pub(crate) const TASKS: &[(Words, &[Words])] = &[
         words("Svara på en fråga", "Answer a question"),
         &[
             words(
-                "Välj Svara vid frågan på sidan Att göra. Bara avsändaren ser svaret.",
+                "Välj Svara vid frågan på sidan Att göra. Bara avsändaren ser svaret, om \
+                 frågan inte redan är publicerad.",
                 "Choose Answer beside the question on the page To do. Only the sender sees \
-                 the answer.",
+                 the answer, unless the question is already public.",
             ),
             words(
                 "Om fler har nytta av svaret, välj Granska för publicering och ta bort det \

@@ -167,6 +167,7 @@ pub(crate) mod ask {
     pub(crate) const PRIVATE_ANSWER: Words = words("Vårt svar till dig", "Our answer to you");
     pub(crate) const TAKEN_DOWN: Words =
         words("Ditt meddelande är inte längre publicerat.", "Your message is no longer published.");
+    pub(crate) const HANDLED: Words = words("Hanterat", "Handled");
     pub(crate) const RECEIVED: Words = words("Skickat", "Sent");
     pub(crate) const JOIN: Words =
         words("Jag väntar också på det här", "I am waiting for this too");
@@ -268,8 +269,7 @@ pub(crate) mod moderation {
         "Svaret visas på avsändarens egen sida. Ingenting är publicerat.",
         "The answer is on the sender's own page. Nothing has been published.",
     );
-    pub(crate) const ANSWERED: Words =
-        words("Besvarade, inte publicerade", "Answered, not published");
+    pub(crate) const ANSWERED: Words = words("Hanterade meddelanden", "Handled messages");
     pub(crate) const CHANGE_ANSWER: Words = words("Ändra eller publicera", "Change or publish");
     pub(crate) const EARLIER: Words = words("Tidigare svar", "Earlier answers");
     pub(crate) const ANSWERED_MEANWHILE: Words = words(
@@ -326,8 +326,12 @@ pub(crate) mod moderation {
         "The note and your answers to it are no longer shown, here or by the other members. \
          This cannot be undone. Anyone who has already saved the text still has it.",
     );
-    pub(crate) const IS_TAKEN_DOWN: Words =
-        words("Inlägget är borttaget.", "The note has been taken down.");
+    pub(crate) const IS_TAKEN_DOWN: Words = words(
+        "Inlägget är borttaget. Om det kom från allmänheten kan du svara avsändaren under \
+         Hanterade meddelanden.",
+        "The note has been taken down. If it came from the public, you can answer the sender \
+         under Handled messages.",
+    );
     pub(crate) const OWN_ANSWER: Words = words("Ert svar", "Your answer");
     pub(crate) const OWN_ANSWER_HINT: Words = words(
         "Bara avsändaren ser svaret. När ni har svarat sparas bara rubriken och svaret.",

@@ -285,10 +285,10 @@ impl Inbox {
         waiting
     }
 
-    /// Returns the submissions that were answered privately, the latest first.
+    /// Returns the submissions that were answered or published, the latest first.
     #[doc(hidden)]
     pub fn answered(&self) -> Vec<Received> {
-        let is_answered = |one: &&Received| one.private_answer().is_some();
+        let is_answered = |one: &&Received| one.outcome.is_some();
         let mut answered: Vec<_> = self.letters().values().filter(is_answered).cloned().collect();
         answered.sort_by_key(|one| core::cmp::Reverse(one.at));
         answered

@@ -14,9 +14,10 @@ use dela_protocol::record::{RecordKind, Statement};
 use dela_tables::contract::has_contact_details;
 use dela_tables::has_identity_number;
 
-use super::inbox::{Inbox, LetterId, Outcome, Submission};
+use super::inbox::{Inbox, LetterId, Outcome, Received, Submission};
 use super::notes::plan_note;
 use crate::publish::{PublishError, Publisher, refused};
+use crate::query::{DatasetName, Index, IndexError};
 
 /// A sign of personal data in a text. Names and addresses are not recognised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,6 +30,13 @@ pub enum PersonalData {
 }
 
 impl PersonalData {
+    /// Returns the signs in the texts of a note.
+    pub fn in_note(note: &NewNote) -> Vec<Self> {
+        let texts = note.title.iter().chain(&note.text).map(|translation| &translation.text);
+        let texts = texts.chain(&note.creator).chain(&note.cost).chain(&note.page);
+        Self::find(&texts.map(String::as_str).collect::<Vec<_>>())
+    }
+
     /// Returns the signs in any of these texts.
     pub fn find(texts: &[&str]) -> Vec<Self> {
         let signs = [
@@ -107,6 +115,19 @@ impl PublicMessage {
     }
 }
 
+impl Received {
+    /// Returns whether it is published, and has not been taken down. Reads the disk.
+    #[doc(hidden)]
+    pub fn is_public(&self, index: &Index) -> Result<bool, IndexError> {
+        let Some(Outcome::Published(note)) = self.outcome else { return Ok(false) };
+        match index.note(&DatasetName::Id(note)) {
+            Ok(_) => Ok(true),
+            Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+}
+
 impl Publisher {
     /// Publishes a message of the inbox, and returns the id of its note. Returns `None`, and
     /// publishes nothing, if it has signs of personal data that nobody has confirmed.
@@ -121,8 +142,10 @@ impl Publisher {
             return Ok(None);
         }
         let turn = self.turn().await?;
-        if inbox.find(&id).is_none_or(|found| matches!(found.outcome, Some(Outcome::Published(_))))
-        {
+        let found = inbox.find(&id);
+        let is_handled =
+            move |this: &Self| Ok(found.map_or(Ok(true), |found| found.is_public(&this.index))?);
+        if self.blocking(is_handled).await? {
             return Err(refused("the message has already been handled", "open the inbox again"));
         }
         let (note, statements) = self.blocking(move |this| message.statements(this)).await?;

@@ -72,13 +72,6 @@ fn edited(mut note: Note, fields: &Fields, language: Language) -> NewNote {
     }
 }
 
-/// Returns the signs of personal data in the texts of a note.
-fn signs(note: &NewNote) -> Vec<PersonalData> {
-    let texts = note.title.iter().chain(&note.text).map(|translation| &translation.text);
-    let texts = texts.chain(&note.creator).chain(&note.cost).chain(&note.page);
-    PersonalData::find(&texts.map(String::as_str).collect::<Vec<_>>())
-}
-
 pub(in crate::admin) async fn form(app: App, signed: SignedIn) -> PageResult {
     let found = own_note(&app, &signed.param("id")).await?;
     let note = edited(found.note, &Fields::default(), signed.language());
@@ -92,7 +85,7 @@ pub(in crate::admin) async fn save(
     let found = own_note(&app, fields.one("id")).await?;
     let note = edited(found.note, &fields, signed.language());
     let mut why = None;
-    if fields.one("anyway") == "yes" || signs(&note).is_empty() {
+    if fields.one("anyway") == "yes" || PersonalData::in_note(&note).is_empty() {
         let publisher = app.publisher.clone();
         let sent = note.clone();
         let publish = async move { publisher.note_with_warnings(sent, false).await };
@@ -126,7 +119,7 @@ pub(in crate::admin) async fn withdraw(
 
 fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, why: Option<&Problem>) -> Markup {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
-    let found = signs(note);
+    let found = PersonalData::in_note(note);
     let main = html! {
         h1 { (ui.text(msg::EDIT)) }
         (refusal(ui, why))

@@ -41,7 +41,7 @@ pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
         _ => Some(msg::DONE),
     };
     let make = move |index: &Index, ui: &AdminUi<'_>| {
-        if let Some(received) = chosen.filter(is_open) {
+        if let Some(received) = chosen {
             return single(index, ui, &received, received.private_answer(), &html! {});
         }
         let own = index.own().to_string();
@@ -59,15 +59,6 @@ pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
         Ok(ui.around(ui.text(msg::NAME), PATH, &main))
     };
     signed.show(app, make).await
-}
-
-fn is_unpublished(received: &Received) -> bool {
-    !matches!(received.outcome, Some(Outcome::Published(_)))
-}
-
-/// Returns whether a message awaits an answer, or has a private one that can be corrected.
-fn is_open(received: &Received) -> bool {
-    is_unpublished(received) || received.private_answer().is_some()
 }
 
 fn waiting(index: &Index, ui: &AdminUi<'_>, all: &[Received]) -> Result<Markup, ApiError> {
@@ -144,7 +135,7 @@ fn message(
             }))
             p.actions {
                 button.button type="submit" name="deed" value="answer" { (ui.text(msg::SEND_ANSWER)) }
-                @if is_unpublished(received) {
+                @if !received.is_public(index)? {
                     button.button.second type="submit" name="deed" value="review" { (ui.text(msg::REVIEW)) }
                 }
             }
@@ -164,7 +155,7 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
     let gone =
         || reject_with(language, StatusCode::NOT_FOUND, msg::IS_HANDLED, msg::IS_HANDLED_TEXT);
     let inbox = app.inbox.clone().ok_or_else(gone)?;
-    let received = inbox.find(fields.one("id")).filter(is_open).ok_or_else(gone)?;
+    let received = inbox.find(fields.one("id")).ok_or_else(gone)?;
     let answer = match fields.one("deed") {
         "review" | "own" | "open" => {
             return Box::pin(publishing::submit(app, signed, &fields, inbox, received)).await;
