@@ -53,9 +53,11 @@ pub(in crate::admin) async fn identify(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let address = address_meant(fields.one("address"));
+    let address = address_meant(fields.sent("from").unwrap_or(fields.one("address")));
     let Some(catalogue) = Box::pin(app.scheduler()?.find_catalogue(&address)).await? else {
-        let fields = Fields::from_query(&url::query([("source", ""), ("from", &address)]));
+        let others = fields.pairs().filter(|(name, _)| !["source", "from"].contains(name));
+        let fields =
+            Fields::from_query(&url::query(others.chain([("source", ""), ("from", &address)])));
         return Box::pin(connect::begin(app, Submitted { signed, fields })).await;
     };
     let shown = signed.show(app, move |_, ui| {

@@ -82,6 +82,9 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
     };
     let from =
         |label, hint| controls(ui).line(Line::new("from", label, &job.from).hint(hint).required());
+    // A URL that is not meant for a certain dataset may lead to a whole catalogue.
+    let is_unplaced = chosen.is_empty() && id.is_empty() && specification.is_empty();
+    let action = if is_unplaced { super::address::PATH } else { PATH };
     let main = html! {
         h1 { (ui.text(msg::CONNECT)) }
         p { (ui.text(msg::LEAD)) }
@@ -94,7 +97,7 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
                 }
             }
         }
-        (ui.form(PATH, &[(field, &id), ("source", &chosen), ("specification", &specification)], &html! {
+        (ui.form(action, &[(field, &id), ("source", &chosen), ("specification", &specification)], &html! {
             @if chosen.is_empty() { (from(msg::URL, msg::URL_HINT)) }
             @if chosen.starts_with("folder:") { (from(msg::PATTERN, msg::PATTERN_HINT)) (which_files(ui, fields)) }
             @if chosen.starts_with("database:") { (query_field(ui, &job)) }
