@@ -135,7 +135,10 @@ fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Markup> {
     if resource.distribution.iter().any(is_taken) || !resource.endpoint_url.is_empty() {
         return None;
     }
-    let address = resource.landing_page.iter().find_map(|page| url::followable(page))?;
+    // Some publishers list a page for each language.
+    let segment = format!("/{}/", frame.language.tag());
+    let pages = resource.landing_page.iter().filter_map(|page| url::followable(page));
+    let address = pages.min_by_key(|page| !page.contains(&segment))?;
     let mut places = resource.distribution.iter().flat_map(|one| &one.access_url);
     let is_table = places.any(|to| vocabulary::service(to) == Some(Service::PxWeb));
     let name = if is_table { msg::OPEN_TABLE } else { msg::OPEN_PAGE };
