@@ -218,3 +218,51 @@ async fn a_program_that_goes_back_still_finds_the_file_by_the_name_that_it_knows
     assert_eq!(newest_file(&node, &id).await.name, "nov.csv");
     assert_eq!(download(&node, &id, "nov.csv").await, visits(1..=10));
 }
+
+/// Drops a file, answers that it is an addition, and returns its review.
+async fn review_of_addition(clerk: &Browser<'_>, name: &str, file: &str) -> String {
+    let question = clerk.follow(&clerk.begin_with_file("", name, file).await).await.text();
+    let [draft, dataset] = ["draft", "dataset"].map(|name| hidden_field(&question, name));
+    let answer = [("draft", &*draft), ("dataset", &dataset), ("replaces", "")];
+    clerk.follow(&clerk.post("/share/files/update?lang=en", &answer).await).await.text()
+}
+
+#[tokio::test]
+async fn an_added_file_is_compared_with_its_series_even_with_another_column() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    publish(&clerk, "april.csv", &month(4), &[]).await;
+    let scaled = month(5).replace('\n', "000;Open\n").replace("Visits000", "Visits");
+    let review = review_of_addition(&clerk, "may.csv", &scaled).await;
+    assert_has(between(&review, "role=\"alert\"", "</ul>"), &["Visits"]);
+    let corrected = month(4).replace(";3", ";4");
+    let review = review_of_addition(&clerk, "corrected.csv", &corrected).await;
+    assert_has(&review, &["“april.csv” already has rows for the same period"]);
+}
+
+#[tokio::test]
+async fn a_correction_with_any_name_is_matched_by_its_period() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    publish(&clerk, "visits april.csv", &month(4), &[]).await;
+    update(&clerk, "visits may.csv", &month(5), "").await;
+    update(&clerk, "fix.csv", &month(4).replace(";304", ";305"), "visits april.csv").await;
+}
+
+#[tokio::test]
+async fn an_unpublished_file_outlasts_other_work_and_the_session_until_it_is_discarded() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let parks = "Park;Trees\nNorth;4\nSouth;9\n";
+    let id = publish(&clerk, "april.csv", &month(4), &[]).await;
+    publish(&clerk, "parks.csv", parks, &[]).await;
+    review_of_addition(&clerk, "may.csv", &month(5)).await;
+    update(&clerk, "parks.csv", &parks.replace('4', "5"), "parks.csv").await;
+    assert_has(&clerk.get(&format!("/share/files?dataset={id}")).await.text(), &["may.csv"]);
+
+    let later = Browser::sign_in(&node).await;
+    let list = later.get("/share?lang=en").await.text();
+    assert_has(&list, &["may.csv", "Choose it again"]);
+    later.post("/share/files/discard", &[("upload", &hidden_field(&list, "upload"))]).await;
+    assert!(!later.get("/share?lang=en").await.text().contains("Not published"));
+}

@@ -58,6 +58,7 @@ mod specifications;
 mod suggestions;
 mod tokens;
 mod trash;
+mod unpublished;
 mod updating;
 mod waiting;
 
@@ -76,8 +77,9 @@ const TYPED_CHARS_MAX: usize = 2_000;
 struct Workspace {
     drafts: draft::SavedDrafts,
     import: Option<import::StagedImport>,
-    /// The file under review for a published dataset, and that dataset's name in URLs.
-    file: Option<(String, WaitingFile)>,
+    /// The files under review for published datasets, the latest first, each after its dataset's
+    /// name in URLs.
+    files: Vec<(String, WaitingFile)>,
     typed: RejectedInput,
     /// The first run of a new job, until its file is under review.
     first_run: Option<jobs::connect::FirstRun>,
@@ -89,33 +91,18 @@ struct Workspace {
     replica_rule: replicas::rules::Outcome,
 }
 
-/// A file that was uploaded for a dataset or a draft, and neither published nor discarded.
-struct UnfinishedUpload {
-    name: String,
-    dataset: String,
-    draft: String,
-}
-
 impl Workspace {
-    /// Returns the upload for a published dataset, and the latest one for a new dataset.
-    fn uploads(&self) -> Vec<UnfinishedUpload> {
-        let update = self.file.as_ref().map(|(dataset, file)| (dataset.as_str(), "", file));
-        let new = self.drafts.latest_file().map(|(draft, file)| ("", draft, file));
-        let uploads = update.into_iter().chain(new).filter(|(.., file)| file.upload().is_some());
-        uploads
-            .map(|(dataset, draft, file)| UnfinishedUpload {
-                name: file.name().to_owned(),
-                dataset: dataset.to_owned(),
-                draft: draft.to_owned(),
-            })
-            .collect()
+    /// Ends the review of a dataset's file, and returns the file.
+    fn end_review(&mut self, dataset: &str) -> Option<WaitingFile> {
+        let place = self.files.iter().position(|(of, _)| of == dataset)?;
+        Some(self.files.remove(place).1)
     }
 
     /// Returns the file that is under review for a dataset or a draft.
     fn waiting(&mut self, target: Chosen<'_>) -> Option<&mut WaitingFile> {
         match target {
             Chosen::Dataset(id) => {
-                self.file.as_mut().filter(|(of, _)| of == id).map(|(_, file)| file)
+                self.files.iter_mut().find(|(of, _)| of == id).map(|(_, file)| file)
             }
             Chosen::Draft(id) => self.drafts.file_mut(id),
         }
@@ -173,6 +160,7 @@ pub(super) fn mark_private(mut response: Response) -> Response {
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/share", get(overview::page))
+        .route(unpublished::DISCARD_PATH, post(unpublished::discard))
         .merge(sign_in::routes())
         .route(setup::DISMISS_PATH, post(setup::dismiss))
         .route("/share/dataset", get(dataset::form).post(dataset::submit))

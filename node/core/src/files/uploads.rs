@@ -32,6 +32,9 @@ use tokio_util::sync::CancellationToken;
 use crate::identity::random_bytes;
 use crate::tasks::{Backoff, Work};
 
+#[doc(hidden)]
+pub mod unpublished;
+
 /// The limit on all pending uploads. It allows several for each of the people who share an agency's
 /// data.
 const ALL: UploadQuota = UploadQuota { files: 80, bytes: 10 * SHARED_FILE_BYTES_MAX };

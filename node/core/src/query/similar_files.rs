@@ -5,6 +5,7 @@
 use core::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use dela_files::Files;
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::EntityId;
@@ -12,7 +13,6 @@ use dela_protocol::record::RecordKind;
 use dela_tables::About;
 
 use super::{Index, IndexError};
-use crate::query::upload_names::dated_name;
 
 /// The names of the months in file names. The abbreviations are last, since they begin the others.
 pub(crate) const MONTHS: &str = "january januari february februari march mars april may maj june juni july \
@@ -68,7 +68,6 @@ enum NameLikeness {
     /// The upload only adds to the name, as "april corrected" does to "april".
     Extended,
     Same,
-    SamePeriod,
 }
 
 impl NameLikeness {
@@ -118,21 +117,23 @@ impl Index {
         &self,
         upload: &DataFile,
         about: &About,
+        stored: &Files,
     ) -> Result<Vec<SimilarFile>, IndexError> {
         let own = self.own();
-        // An earlier upload with this name and period was published under that name.
-        let dated = dated_name(&upload.name, about);
+
         let mut found = Vec::new();
         for record in self.reader().records_of_kind(&own, RecordKind::Editions) {
             let Ok(Editions { dataset, .. }) = Editions::decode(record?.body()) else { continue };
             let ranked = self.public_files(&own, &dataset)?.into_iter().filter_map(|file| {
-                let mut likeness = Likeness::between(upload, &file)?;
-                if dated.as_ref() == Some(&file.name) {
-                    likeness.name = NameLikeness::SamePeriod;
-                }
-                Some(((likeness, file.newest()?.issued_at), file))
+                Some(((Likeness::between(upload, &file)?, file.newest()?.issued_at), file))
             });
-            let Some((rank, file)) = ranked.max_by_key(|(rank, _)| *rank) else { continue };
+            // Within a series, the dates in a correction tell more than its name.
+            let closest = ranked.max_by_key(|(rank, file)| {
+                let is_correction =
+                    shares_period(about.period.as_ref(), period_of(file, stored).as_ref());
+                (rank.0.name != NameLikeness::Different, is_correction, *rank)
+            });
+            let Some((rank, file)) = closest else { continue };
             let Some(description) = self.visible_dataset(&own, &dataset)? else { continue };
             let title = Resource::of(&description).title;
             found.push((
@@ -144,6 +145,32 @@ impl Index {
         }
         Ok(found.into_iter().map(|(_, similar)| similar).collect())
     }
+}
+
+/// The first and the last date in a file.
+type Period = (String, String);
+
+/// Returns the period of a shared file, if it has one and has been read here. Reads the disk.
+pub(crate) fn period_of(file: &DataFile, stored: &Files) -> Option<Period> {
+    stored.contents(&file.newest()?.file).ok()?.about.period
+}
+
+/// Returns whether one period lies within the other.
+pub(crate) fn shares_period(one: Option<&Period>, other: Option<&Period>) -> bool {
+    let contains = |outer: &Period, inner: &Period| outer.0 <= inner.0 && inner.1 <= outer.1;
+    one.zip(other).is_some_and(|(one, other)| contains(one, other) || contains(other, one))
+}
+
+/// Returns the tables that resemble `upload`: first the newest with the most columns in common.
+pub fn series_of<'a>(upload: &DataFile, files: &'a [DataFile]) -> Vec<&'a DataFile> {
+    let rank = |file: &DataFile| {
+        let likeness =
+            Likeness::between(upload, file).filter(|likeness| likeness.shared_columns > 0)?;
+        Some((likeness.has_same_columns, likeness.shared_columns, file.newest()?.issued_at))
+    };
+    let mut series: Vec<_> = files.iter().filter(|file| rank(file).is_some()).collect();
+    series.sort_by_cached_key(|file| Reverse(rank(file)));
+    series
 }
 
 /// Returns the name of the newest of these files that has the same columns as `upload`.

@@ -20,7 +20,7 @@ fn is_taken(name: &str, files: &[DataFile]) -> bool {
 }
 
 /// Returns a name with the month or the year that has all the file's rows.
-pub(crate) fn dated_name(name: &str, about: &About) -> Option<String> {
+fn dated_name(name: &str, about: &About) -> Option<String> {
     let (first, last) = about.period.as_ref()?;
     let mut periods = ["YYYY-MM", "YYYY"].into_iter().filter_map(|form| first.get(..form.len()));
     periods.find(|period| last.starts_with(period)).map(|period| with_suffix(name, period))

@@ -381,6 +381,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "dismissed|dismiss a suggestion",
     ),
     (
+        &["POST /share/files/discard"],
+        "tog|ta bort en opublicerad fil",
+        "discarded|discard an unpublished file",
+    ),
+    (
         &["POST /share/suggestions/restore"],
         "återställde|återställa ett förslag",
         "restored|restore a suggestion",

@@ -283,6 +283,13 @@ pub const REGISTRY: &[Name] = &[
     )
     .sealed("dela filled in 1")
     .warns("Datamängder kan ha kvar ett tidigare namn på organisationen."),
+    Name::new(
+        "unpublished-files",
+        "Reminders of uploads that were not published",
+        "They leave the to-do list.",
+    )
+    .sealed("dela unpublished files 1")
+    .warns("Påminnelser om opublicerade filer kan saknas."),
     // Derived data.
     Name::new("search", "The search index", REBUILT).rebuilt().left_out().moving(),
     Name::new("search.aside*", "Other files that were in the index's folder", NONE).rebuilt(),

@@ -220,6 +220,7 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let language = signed.language();
     let draft = fields.one("draft").to_owned();
     let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+    let upload = saved.file.as_ref().and_then(WaitingFile::upload).cloned();
     let file = saved.file.clone().filter(|_| fields.one("without_file") != "yes");
     let precondition = Precondition::unchanged(saved.of.map(|edited| edited.record));
     let (description, _) = validate(&app, saved, &draft, language).await?;
@@ -242,7 +243,8 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let report = run_to_completion(async move {
         let change = EntryChange::Replace(RecordKind::Dataset, *description);
         let report = Box::pin(node.publisher.write_entry(change, options, file)).await?.report;
-        super::jobs::connect::schedule(&node, job, report.id, None).await.map(|()| report)
+        super::jobs::connect::schedule(&node, job, report.id, None).await?;
+        super::unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     })
     .await?;
     app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(&draft));

@@ -110,9 +110,9 @@ impl SavedDrafts {
         self.0.iter().find(|known| known.id == id).cloned()
     }
 
-    /// Returns the id and the file of the latest draft that has a file.
-    pub(super) fn latest_file(&self) -> Option<(&str, &WaitingFile)> {
-        self.0.iter().rev().find_map(|saved| Some((saved.id.as_str(), saved.file.as_ref()?)))
+    /// Returns the id and the file of each draft that has a file.
+    pub(super) fn files(&self) -> impl Iterator<Item = (&str, &WaitingFile)> {
+        self.0.iter().filter_map(|saved| Some((saved.id.as_str(), saved.file.as_ref()?)))
     }
 
     /// Returns the file of a draft.

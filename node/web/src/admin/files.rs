@@ -28,6 +28,7 @@ use super::draft::SavedDraft;
 use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, redirect, reject_with};
+use super::unpublished;
 use super::waiting::{Acceptance, Arrival, Placement, WaitingFile};
 use super::{AdminUi, held, jobs, placement, removal, review, updating};
 use crate::admin::Workspaces as _;
@@ -43,6 +44,9 @@ pub(super) const PATH: &str = "/share/files";
 
 /// The most bytes that a browser adds to a file in the upload form: boundaries, fields and a name.
 const FORM_OVERHEAD_BYTES: u64 = 2 * 1024;
+
+/// The most datasets with a file under review in one session. An older file stays on the to-do list.
+const REVIEWS_MAX: usize = 4;
 
 /// The dataset that an upload belongs to.
 #[derive(Debug, Clone, Copy)]
@@ -439,9 +443,14 @@ pub(super) async fn show_review(
     let is_unplaced =
         matches!(target, Chosen::Draft("")) && !file.job().is_some_and(NewJob::is_every_file);
     let index = app.index.clone();
+    let publisher = app.publisher.clone();
     let next = run_blocking(move || {
-        if is_unplaced
-            && !index.similar_files(&file.listed(), &file.read.contents.about)?.is_empty()
+        if let Some(upload) = file.upload() {
+            let reminded = publisher.uploads().remind_of(upload, file.name(), &dataset);
+            reminded.map_err(|error| ApiError::internal(&error))?;
+        }
+        let about = &file.read.contents.about;
+        if is_unplaced && !index.similar_files(&file.listed(), about, publisher.files())?.is_empty()
         {
             return Ok((updating::PATH, vec![("draft", draft)]));
         }
@@ -468,8 +477,13 @@ pub(super) async fn destination(
 /// Makes a file the one under review for a published dataset, in place of any other.
 pub(super) fn begin_review(app: &App, signed: &SignedIn, dataset: &str, file: &WaitingFile) {
     let waiting = (dataset.to_owned(), file.clone());
-    let before = app.with_workspace(&signed.key, |workspace| workspace.file.replace(waiting));
-    forget_other(app, before.flatten().map(|(_, file)| file).as_ref(), file);
+    let before = app.with_workspace(&signed.key, |workspace| {
+        let before = workspace.end_review(dataset);
+        workspace.files.insert(0, waiting);
+        workspace.files.truncate(REVIEWS_MAX);
+        before
+    });
+    forget_other(app, before.flatten().as_ref(), file);
 }
 
 /// Deletes the upload of a file that has been replaced by another.
@@ -498,6 +512,7 @@ async fn begin_with(
             );
         }
         forget_other(app, saved.file.as_ref(), &file);
+        unpublished::finish(app, saved.file.as_ref().and_then(WaitingFile::upload)).await?;
         file.joins = file.joins.or_else(|| saved.file.as_ref()?.joins.clone());
         SavedDraft { file: Some(file), ..saved }
     } else {
@@ -521,12 +536,13 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     let back =
         |done, place| redirect(language, PATH, [("dataset", dataset), ("done", done)], place);
     let finish = |done| {
-        app.with_workspace(&signed.key, |workspace| workspace.file = None);
+        app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
         back(done, "")
     };
     if fields.one("do") == "give-up" {
         let Some(upload) = file.upload() else { return finish("") };
         app.publisher.uploads().forget(upload);
+        unpublished::finish(&app, Some(upload)).await?;
         return finish("given-up");
     }
     let id = own_dataset(&app, dataset, language).await?;
@@ -552,6 +568,7 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     let node = app.clone();
     let job = file.job().cloned();
     let former = file.placement.replaced();
+    let upload = file.upload().cloned();
     if let Some(job) = &job {
         app.jobs()?.check_in_place_of(job, Some(id), former.as_deref())?;
     }
@@ -559,7 +576,8 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     // Publishing continues even if the client disconnects.
     let publish = async move {
         let report = node.publisher.commit(*plan).await?;
-        jobs::connect::schedule(&node, job, id, former).await.map(|()| report)
+        jobs::connect::schedule(&node, job, id, former).await?;
+        unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     };
     match run_to_completion(publish).await? {
         report if report.is_new && deletes_text => finish("corrected"),

@@ -13,10 +13,10 @@ use maud::{Markup, html};
 
 use super::auth::SignedIn;
 use super::files::{Chosen, chooser};
+use super::unpublished;
 use super::{AdminUi, govern, health, notes, places, setup, sign_in, suggestions, tokens};
-use super::{UnfinishedUpload, Workspaces as _, review};
 use crate::components::text::shorten_trimmed;
-use crate::i18n::general;
+
 use crate::i18n::notes::moderation;
 use crate::i18n::{council, files, setup as steps};
 use crate::page::{PageRequest, PageResult};
@@ -31,7 +31,8 @@ const TITLE_CHARS_MAX: usize = 90;
 
 const NOTHING: Words = words("Inget väntar på er.", "Nothing is waiting for you.");
 const QUESTION: Words = words("Fråga", "Question");
-const UNPUBLISHED: Words = words("Inte publicerad", "Not published");
+const PUBLIC_QUESTION: Words =
+    words("Publicerad fråga, alla ser svaret", "Public question, public answer");
 const DECISION: Words = words("Beslut", "Decision");
 const DECIDE: Words = words("Ta ställning", "Decide");
 
@@ -44,12 +45,15 @@ pub(super) async fn page(
 ) -> Response {
     let Ok(signed) = signed else { return sign_in::page(app, request, place, None).await };
     let done = signed.param("done");
-    let uploads =
-        app.with_workspace(&signed.key, |workspace| workspace.uploads()).unwrap_or_default();
-    signed.show(app.clone(), move |_, ui| Ok(overview(&app, ui, &uploads, &done))).await
+    let open = unpublished::open_in(&app, &signed);
+    signed
+        .show(app.clone(), move |_, ui| {
+            Ok(overview(&app, ui, unpublished::rows(&app, ui, &open)?, &done))
+        })
+        .await
 }
 
-fn overview(app: &App, ui: &AdminUi<'_>, uploads: &[UnfinishedUpload], done: &str) -> Markup {
+fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Markup {
     let council = app.council.as_ref().filter(|_| ui.may_open(govern::PATH));
     let council = council.map(|council| (council, council.report()));
     let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
@@ -62,7 +66,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: &[UnfinishedUpload], done: &st
         .as_ref()
         .map(|(council, report)| decisions(ui, report, council.awaiting_own()))
         .unwrap_or_default();
-    waiting.extend(uploads.iter().map(|upload| unfinished(ui, upload)));
+    waiting.extend(uploads);
     let questions = questions(app, ui);
     let shown = questions.len();
     waiting.extend(questions);
@@ -102,35 +106,28 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: &[UnfinishedUpload], done: &st
     ui.around(ui.text(places::TO_DO), "/share", &main)
 }
 
-fn unfinished(ui: &AdminUi<'_>, upload: &UnfinishedUpload) -> Markup {
-    let href = review::back(ui, Chosen::from_fields(&upload.dataset, &upload.draft));
-    html! { li {
-        div { span.tag { (ui.text(UNPUBLISHED)) } " " (upload.name) }
-        (ui.link_button(&href, general::CONTINUE, &upload.name))
-    } }
-}
-
 /// Returns the first messages from the public, and then the newest published question to the
 /// agency. Published requests are among the suggestions, where the members take turns.
 fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Markup> {
     let messages = app.reporter().submissions_for(ui.holder.role);
-    let messages = messages
-        .iter()
-        .map(|message| (&*message.letter.title, ui.path_with(notes::PATH, [("id", &*message.id)])));
+    let messages = messages.iter().map(|message| {
+        (QUESTION, &*message.letter.title, ui.path_with(notes::PATH, [("id", &*message.id)]))
+    });
     // While the index is unavailable, that is among the problems.
     let wanted =
         NotesRequest::newest(&[NoteKind::Question], 1).about([profile_iri(&app.index.own())]);
     let asked = app.index.notes(&wanted.unanswered()).map(|list| list.notes).unwrap_or_default();
     let asked = asked.iter().map(|one| {
         (
+            PUBLIC_QUESTION,
             ui.frame.title(&one.note.title).0,
             ui.path_with("/share/note", [("answers", &*one.id.to_string())]),
         )
     });
-    let row = |(title, href): (&str, String)| {
+    let row = |(tag, title, href): (Words, &str, String)| {
         let title = shorten_trimmed(title, TITLE_CHARS_MAX);
         html! { li {
-            div { span.tag { (ui.text(QUESTION)) } " " (title) }
+            div { span.tag { (ui.text(tag)) } " " (title) }
             @if ui.may_open("/share/note") { (ui.link_button(&href, moderation::ANSWER, &title)) }
         } }
     };

@@ -4,6 +4,7 @@
 
 use core::cmp::Reverse;
 
+use dela_core::query::similar_files::series_of;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
@@ -36,7 +37,14 @@ pub(super) fn question(
     let (answer, can_change) = match &file.placement {
         _ if file.upload().is_none() || others.is_empty() => return html! {},
         Placement::Undecided => (choices(ui, file.name(), others, is_unanswered), false),
-        Placement::Adds => (html! { p { strong { (ui.text(msg::ADDS)) } } }, true),
+        Placement::Adds => {
+            let upload = file.listed();
+            let is_uncompared = upload.has_table() && series_of(&upload, others).is_empty();
+            let text = html! {
+                p { strong { (ui.text(msg::ADDS)) } @if is_uncompared { " " (ui.text(msg::NOTHING_LIKE_IT)) } }
+            };
+            (text, true)
+        }
         Placement::Replaces(name) => {
             let text = html! {
                 p { strong { (ui.text(msg::REPLACES)) " " (name) "." } " " (ui.text(msg::REPLACES_HINT)) }

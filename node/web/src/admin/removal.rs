@@ -224,8 +224,8 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
         workspace
-            .file
-            .take_if(|(of, file)| of == dataset && file.name() == name && file.upload().is_none());
+            .files
+            .retain(|(of, file)| of != dataset || file.name() != name || file.upload().is_some());
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
 

@@ -77,7 +77,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             h1 { (ui.text(TITLE)) }
             p { (ui.text(LEAD)) }
             p { (ui.text(NEW_FILE)) " " (facts(ui, &upload, Some(&file.read.contents.about))) }
-            @for similar in index.similar_files(&upload, &file.read.contents.about)? {
+            @for similar in index.similar_files(&upload, &file.read.contents.about, &stored)? {
                 // Without it, only the period is missing.
                 @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
                 @let about = contents.as_ref().map(|read| &read.about);

@@ -323,3 +323,7 @@ pub(crate) const WEEKS: Words = words("Veckor", "Weeks");
 pub(crate) const DAYS: Words = words("Dagar i månaden", "Days of the month");
 pub(crate) const PERIOD_IN_NAME: Words =
     words("Perioden står i kolumnens namn", "The period is in the column's name");
+pub(crate) const NOTHING_LIKE_IT: Words = words(
+    "Den liknar ingen av dem, så siffrorna har inte jämförts med något.",
+    "It resembles none of them, so its figures have not been compared with anything.",
+);

@@ -9,6 +9,7 @@ use super::content_kind::ContentKind;
 use super::contracts::FileContract;
 use super::guards::{Baseline, DoubtfulFile, Guard};
 use crate::publish::{Concern, ConcernKind, EditionPlan, PublishError, Publisher, Submitter};
+use crate::query::similar_files::{period_of, series_of, shares_period};
 
 /// The result of comparing a file with its contract and its public editions.
 #[derive(Debug, Clone, Default)]
@@ -45,8 +46,7 @@ impl Publisher {
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
         let guard = self.guards.read(&dataset)?;
         let files = self.own_files.signed(&dataset)?;
-        let find = |name: &String| files.iter().find(|file| file.name == *name);
-        let signed = find(name);
+        let signed = files.iter().find(|file| file.name == *name);
         let public = signed.and_then(DataFile::newest).map(|newest| newest.file);
         result.public = public;
         result.is_same = public == Some(plan.file.edition.file);
@@ -64,26 +64,7 @@ impl Publisher {
             result.doubtful =
                 public.filter(|_| is_doubtful).map(|public| plan.doubtful(signed, public, &guard));
         } else {
-            result.contract = self.stored_contract(dataset, name)?;
-            let inherited =
-                plan.file.redacted().and_then(|redacted| redacted.inherited_from.as_ref());
-            let previous = plan.options.series.iter().chain(inherited).find_map(find);
-            if let Some(previous) = previous.filter(|_| !result.contract.contract.has_table()) {
-                result.contract.contract =
-                    self.current_contract(dataset, previous, &guard)?.contract;
-                result.is_next_file = true;
-            }
-            result.concerns = plan.first_concerns(&result.contract);
-            if result.is_next_file {
-                result.concerns.extend(plan.deviations(
-                    Contract::check_next_file,
-                    &result.contract,
-                    &guard,
-                ));
-            } else if plan.options.submitter.is_unattended() {
-                // The file may have left with its dataset, which a job must not use to change it.
-                result.concerns.extend(plan.deviations(Contract::check, &result.contract, &guard));
-            }
+            self.compare_addition(plan, dataset, &files, &guard, &mut result)?;
         }
         if result.is_next_file || plan.options.series.is_some() {
             let others = files.iter().filter(|file| file.name != *name);
@@ -100,6 +81,61 @@ impl Publisher {
             plan.options.review.clone().or_else(|| is_overruled.then(concerns::overruled));
         result.concerns.splice(..0, result.review.clone());
         Ok(result)
+    }
+
+    /// Compares a file that has no public edition with the previous file of its series.
+    fn compare_addition(
+        &self,
+        plan: &EditionPlan,
+        dataset: EntityId,
+        files: &[DataFile],
+        guard: &Guard,
+        result: &mut Comparison,
+    ) -> Result<(), PublishError> {
+        let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
+        result.contract = self.stored_contract(dataset, name)?;
+        // A person's file belongs to the series that it resembles, even if some columns differ.
+        let upload = DataFile { name: name.clone(), editions: vec![plan.file.edition.clone()] };
+        let mut similar = series_of(&upload, files);
+        similar.retain(|_| plan.options.submitter == Submitter::Person);
+        let inherited = plan.file.redacted().and_then(|redacted| redacted.inherited_from.as_ref());
+        let find = |name: &String| files.iter().find(|file| file.name == *name);
+        let stated = plan.options.series.iter().chain(inherited).find_map(find);
+        let previous = stated.or(similar.first().copied());
+        if let Some(previous) = previous.filter(|_| !result.contract.contract.has_table()) {
+            result.contract.contract = self.current_contract(dataset, previous, guard)?.contract;
+            result.is_next_file = true;
+        }
+        result.concerns = plan.first_concerns(&result.contract);
+        if result.is_next_file {
+            result.concerns.extend(plan.deviations(
+                Contract::check_next_file,
+                &result.contract,
+                guard,
+            ));
+        } else if plan.options.submitter.is_unattended() {
+            // The file may have left with its dataset, which a job must not use to change it.
+            result.concerns.extend(plan.deviations(Contract::check, &result.contract, guard));
+        }
+        result.concerns.extend(self.repeated_period(plan, &similar));
+        Ok(())
+    }
+
+    /// Returns a concern if an added file covers the period of another in a series that is split by
+    /// period. Its rows may all differ, as in a correction.
+    fn repeated_period(&self, plan: &EditionPlan, series: &[&DataFile]) -> Option<Concern> {
+        let own = plan.file.contents.about.period.as_ref();
+        let mut dated: Vec<_> = series
+            .iter()
+            .filter_map(|file| Some((period_of(file, &self.files)?, &file.name)))
+            .collect();
+        dated.sort();
+        let mut neighbours = dated.iter().zip(dated.iter().skip(1));
+        if neighbours.any(|((one, _), (next, _))| shares_period(Some(one), Some(next))) {
+            return None;
+        }
+        let (_, name) = dated.iter().find(|(period, _)| shares_period(own, Some(period)))?;
+        Some(concerns::repeated_period(name))
     }
 
     /// Returns a concern if an edition newly repeats the rows of another file in its series.

@@ -281,6 +281,20 @@ pub(super) fn not_comparable() -> Concern {
     )
 }
 
+pub(crate) fn repeated_period(name: &str) -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        format!(
+            "”{name}” har redan rader för samma tid. Om den nya filen är en rättelse ska den \
+             ersätta den gamla, annars räknas raderna två gånger."
+        ),
+        format!(
+            "“{name}” already has rows for the same period. If the new file is a correction, it \
+             should replace the old one, or the rows will be counted twice."
+        ),
+    )
+}
+
 /// Returns the concern about a published change whose details were not kept, as in release 0.3.0.
 pub(super) fn unspecified_change() -> Concern {
     Concern::new(

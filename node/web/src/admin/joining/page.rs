@@ -238,7 +238,7 @@ async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult
     let language = signed.language();
     let mut file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
     if file.is_shared_as_shown() {
-        app.with_workspace(&signed.key, |workspace| workspace.file = None);
+        app.with_workspace(&signed.key, |workspace| workspace.end_review(target.pair().1));
         return redirect(language, files::PATH, [target.pair()], "specifications");
     }
     file.joins = None;
@@ -270,7 +270,7 @@ pub(in crate::admin) async fn save(app: App, submitted: Submitted) -> PageResult
         publishing.publisher.join(id, iris).await
     };
     run_to_completion(work).await?;
-    app.with_workspace(&signed.key, |workspace| workspace.file = None);
+    app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
     redirect(language, files::PATH, [target.pair(), ("done", "joined")], "")
 }
 

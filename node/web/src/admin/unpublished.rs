@@ -1,0 +1,98 @@
+//! The rows of the to-do list for files that were uploaded but not published.
+
+use dela_catalogue::language::{Words, words};
+use dela_core::files::uploads::UploadId;
+use dela_http::App;
+use dela_http::error::ApiError;
+use maud::{Markup, html};
+
+use super::auth::{SignedIn, Submitted, csrf_failure, run_blocking};
+use super::files::Chosen;
+use super::layout::{AdminUi, redirect};
+use super::{Workspace, Workspaces as _, review};
+use crate::i18n::general;
+use crate::page::PageResult;
+
+pub(super) const DISCARD_PATH: &str = "/share/files/discard";
+
+/// The most files that are listed at once, so that the to-do list fits in two screens.
+const LISTED: usize = 3;
+
+const UNPUBLISHED: Words = words("Inte publicerad", "Not published");
+const CHOOSE_AGAIN: Words = words("Välj filen igen", "Choose it again");
+const DISCARD: Words = words("Ta bort", "Discard");
+const MORE: Words = words(
+    "Fler opublicerade filer, som visas när de här är klara:",
+    "More unpublished files, which are shown when these are done:",
+);
+
+/// The uploads that a session can go on with, each with the id of its draft, if it has one.
+pub(super) type OpenUploads = Vec<(String, String)>;
+
+pub(super) fn open_in(app: &App, signed: &SignedIn) -> OpenUploads {
+    let list = |workspace: &mut Workspace| {
+        let updates = workspace.files.iter().map(|(_, file)| ("", file));
+        let all = updates.chain(workspace.drafts.files());
+        all.filter_map(|(draft, file)| Some((file.upload()?.to_string(), draft.to_owned())))
+            .collect()
+    };
+    app.with_workspace(&signed.key, list).unwrap_or_default()
+}
+
+/// Returns the rows. Reads the disk.
+pub(super) fn rows(
+    app: &App,
+    ui: &AdminUi<'_>,
+    open: &OpenUploads,
+) -> Result<Vec<Markup>, ApiError> {
+    let mut all =
+        app.publisher.uploads().unpublished().map_err(|error| ApiError::internal(&error))?;
+    all.retain(|_| ui.may_open(DISCARD_PATH));
+    let mut rows = Vec::new();
+    for file in all.iter().take(LISTED) {
+        let (href, label) = match open.iter().find(|(upload, _)| *upload == file.upload) {
+            Some((_, draft)) if !draft.is_empty() => {
+                (review::back(ui, Chosen::Draft(draft)), general::CONTINUE)
+            }
+            _ if file.dataset.is_empty() => ("#file".to_owned(), CHOOSE_AGAIN),
+            Some(_) => (review::back(ui, Chosen::Dataset(&file.dataset)), general::CONTINUE),
+            None => (review::back(ui, Chosen::Dataset(&file.dataset)), CHOOSE_AGAIN),
+        };
+        rows.push(html! { li {
+            div { span.tag { (ui.text(UNPUBLISHED)) } " " (file.name) }
+            (ui.link_button(&href, label, &file.name))
+            (ui.form(DISCARD_PATH, &[("upload", &file.upload)], &html! {
+                button.plain type="submit" { (ui.text(DISCARD)) span.hidden { " " (file.name) } }
+            }))
+        } });
+    }
+    if all.len() > LISTED {
+        rows.push(html! { li.quiet { (ui.text(MORE)) " " (all.len() - LISTED) } });
+    }
+    Ok(rows)
+}
+
+/// Takes an upload off the list.
+pub(super) async fn finish(app: &App, upload: Option<&UploadId>) -> Result<(), ApiError> {
+    let Some(upload) = upload.cloned() else { return Ok(()) };
+    let uploads = app.publisher.uploads().clone();
+    run_blocking(move || uploads.end_reminder(&upload).map_err(|error| ApiError::internal(&error)))
+        .await
+}
+
+/// Takes an upload off the list, and deletes it if it is this session's. A colleague may still be
+/// reviewing another.
+pub(super) async fn discard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let language = signed.language();
+    let upload: UploadId = fields.one("upload").parse().map_err(|_| csrf_failure(language))?;
+    for (_, draft) in open_in(&app, &signed).iter().filter(|(open, _)| open == fields.one("upload"))
+    {
+        app.with_workspace(&signed.key, |workspace| {
+            workspace.drafts.forget(draft);
+            workspace.files.retain(|(_, file)| file.upload() != Some(&upload));
+        });
+        app.publisher.uploads().forget(&upload);
+    }
+    finish(&app, Some(&upload)).await?;
+    redirect(language, "/share", [], "")
+}
