@@ -2,8 +2,8 @@
 //! acts.
 //!
 //! The input of [`act`] is interpreted as a sequence of steps. A step either submits raw bytes as
-//! an act, or has a key sign an arbitrary motion or vote. A fuzzer cannot guess a signature, so it
-//! would otherwise never reach the vote counting.
+//! an act, or has a key sign an arbitrary motion, vote or closing. A fuzzer cannot guess a
+//! signature, so it would otherwise never reach the vote counting.
 //!
 //! Invariant: after every step, a federation rebuilt from the acts of another evaluates to the same
 //! result, lists each act once, and keeps no more open motions per seat than the limit allows.
@@ -16,9 +16,13 @@ use super::replica::Script;
 use super::{FIXTURE, NOW, assert_canonical, envelope, open};
 use crate::agency::Agency;
 use crate::cose::{self, Domain};
+use crate::federation::act::kind;
 use crate::federation::card::{Card, CardStatement};
-use crate::federation::charter::{Charter, CharterStatement, Guests, Seat, Thresholds};
+use crate::federation::charter::{
+    Charter, CharterStatement, Guests, LASTING_RULES_MARK, Seat, Thresholds,
+};
 use crate::federation::decision::{Decision, Disposition, Motion, MotionStatement, Vote};
+use crate::federation::succession::Closing;
 use crate::federation::{Act, Federation, Progress};
 use crate::id::{FederationId, MotionId};
 use crate::key::SecretKey;
@@ -142,11 +146,12 @@ pub fn act(data: &[u8]) {
         let bytes = step(&mut script, &federation);
         act_as_sent(&bytes, &mut federation);
     }
-    let acts: Vec<Vec<u8>> = federation.acts().iter().map(Act::encode).collect();
-    let keys: BTreeSet<_> = federation.keys().into_iter().collect();
+    let acts = federation.encoded_acts(|_| true);
+    let keys: BTreeSet<_> = federation.all_keys().into_iter().collect();
     assert_eq!(keys.len(), acts.len(), "an act that is named twice, or by nothing");
     let mut again = Federation::chartered(federation.id());
-    let taken = again.take(&acts).expect("stored acts are valid");
+    let (taken, error) = again.take_encoded(&acts);
+    assert!(error.is_none(), "a stored act is invalid: {error:?}");
     assert_eq!(taken.len(), acts.len());
     assert_eq!(again.digest(), federation.digest());
     assert!(again.members().eq(federation.members()), "other members after a restart");
@@ -173,10 +178,10 @@ fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
         assert!(!matches!(&act, Act::Motion(_) | Act::Vote(_)) || !is_elsewhere(bytes));
     }
     let before = federation.digest();
-    match federation.take(&[bytes.to_vec()]) {
-        Ok(new) if !new.is_empty() => assert_ne!(federation.digest(), before),
-        Ok(_) => assert_eq!(federation.digest(), before, "changed by what is not new"),
-        Err((new, _)) => assert!(new.is_empty() && federation.digest() == before),
+    match federation.take_encoded(&[bytes.to_vec()]) {
+        (new, None) if !new.is_empty() => assert_ne!(federation.digest(), before),
+        (_, None) => assert_eq!(federation.digest(), before, "changed by what is not new"),
+        (new, Some(_)) => assert!(new.is_empty() && federation.digest() == before),
     }
 }
 
@@ -193,7 +198,7 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
     let charters: Vec<&Charter> = federation.charters().map(|(charter, _)| charter).collect();
     let motions: Vec<MotionId> =
         federation.motions().into_iter().map(|state| state.motion.id()).collect();
-    match kind % 6 {
+    match kind % 9 {
         0 => script.chunk(),
         1 => {
             let founding = MotionId::founding(&first.id());
@@ -211,6 +216,17 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
                 *byte ^= script.byte();
             }
             bytes
+        }
+        6 => {
+            let charter = script.pick(&charters).map_or(first.id(), |charter| charter.id());
+            let kept: Vec<MotionId> = script.some(&motions).into_iter().copied().collect();
+            Closing::sign(key, &id, charter, &kept)
+        }
+        7 => [&[kind::CLOSING], &*cose::sign(key, Domain::Closing, &id, &script.chunk())].concat(),
+        8 => {
+            let Some(motion) = script.pick(&motions) else { return Vec::new() };
+            let vote = Act::Vote(Vote::sign(key, &id, *motion, true, NOW));
+            [&[kind::BY_RECOVERED_KEY], &*vote.encode()].concat()
         }
         _ => {
             let Some(council) = script.pick(&charters) else { return Vec::new() };
@@ -255,6 +271,7 @@ fn decision(script: &mut Script<'_>, council: &Charter, motions: &[MotionId]) ->
                 seats,
                 founders: Vec::new(),
                 carried: script.some(motions).into_iter().copied().collect(),
+                review_by: if kind < 128 { NOW } else { NOW.after(LASTING_RULES_MARK) },
                 ..council.statement().clone()
             };
             Decision::Amend(Charter::write(&statement).unwrap_or_else(|_| first.clone()))
