@@ -10,30 +10,44 @@ use std::sync::Arc;
 
 use flate2::Crc;
 
+use crate::contract::{Approval, Contract, Profile};
 use crate::exchange;
+use crate::model::column::Column;
+use crate::model::crs::Crs;
 use crate::model::table::Table;
-use crate::privacy::check_privacy;
+use crate::privacy::{check_privacy, findings};
 use crate::query::Query;
 use crate::read::collect::{self, Api, Failure, FileFormat, PageRequest, Task};
+use crate::read::input::Input;
 use crate::read::pxweb::{self, Identity, Plan, ServerLimits};
-use crate::read::{Hint, Unreadable, read, read_with};
+use crate::read::{Hint, Unreadable, read, read_input, read_with};
+use crate::redaction::{self, Action, MASK, Rule};
 use crate::schema::TableSchema;
 use crate::specification::Definition;
+use crate::sql;
 use crate::store::TableFile;
+use crate::text::cell_range::CellRange;
+use crate::text::days::{DayRange, DaySet};
+use crate::text::period::Dated;
 use crate::write::{Csv, write_csv};
 
 /// Every target by its name, which is also the name of its fuzzer and of its corpus.
 pub const TARGETS: &[Target] = &[
     ("table_archive", table_archive),
+    ("table_contract", table_contract),
     ("table_geopackage", table_geopackage),
     ("table_json", table_json),
     ("table_markup", table_markup),
+    ("table_notation", table_notation),
     ("table_ods", table_ods),
     ("table_packed", table_packed),
     ("table_pages", table_pages),
     ("table_parquet", table_parquet),
+    ("table_pieces", table_pieces),
     ("table_px", table_px),
     ("table_pxweb", table_pxweb),
+    ("table_redaction", table_redaction),
+    ("table_request", table_request),
     ("table_schema", table_schema),
     ("table_shape", table_shape),
     ("table_specification", table_specification),
@@ -44,6 +58,12 @@ pub const TARGETS: &[Target] = &[
 
 /// A name and its function.
 pub type Target = (&'static str, fn(&[u8]));
+
+/// The file for an input that has none, with a column of each common type.
+const LEDGER: &[u8] = b"namn;orgnr;dag;period;belopp;klar\n\
+    Provby Bygg AB;556036-0793;2024-02-29;2024-02;1 200,50;ja\n\
+    Berit Zyx;121212-1212;2024-12-30;2024-12;-300,00;nej\n\
+    Provby Bygg AB;556036-0793;2025-01-02;2025-01;..;ja\n";
 
 /// Delimited text in any encoding.
 pub fn table_text(data: &[u8]) {
@@ -256,6 +276,146 @@ pub fn table_specification(data: &[u8]) {
                 assert_eq!(distinct.len(), column.different().count(), "a value is stored twice");
             }
         }
+    }
+}
+
+/// A byte that selects the size of the pieces, and rows of delimited text. Reading them in pieces
+/// gives the same table as reading them whole.
+pub fn table_pieces(data: &[u8]) {
+    let Some((size, rows)) = data.split_first() else { return };
+    let file = [b"nr;belopp;text\n", &*b"1;2,50;a\n".repeat(10), rows].concat();
+    // The dialect is stated, because such small pieces are too short to infer it from.
+    let mut schema = TableSchema::default();
+    schema.dialect.delimiter = Some(';');
+    schema.dialect.backslash_escapes = Some(size % 2 == 1);
+    let schemas = [schema];
+    let Ok(whole) = read_with(&file, Hint::default(), &schemas) else { return };
+    let input = Input::new(&file, file.len()).with_piece_bytes(32 + usize::from(size / 4));
+    assert_eq!(read_input(&input, Hint::default(), &schemas), Ok(whole));
+}
+
+/// Lines with a cell range, a coordinate system or a period. Each survives a round trip.
+pub fn table_notation(data: &[u8]) {
+    let Ok(text) = str::from_utf8(data) else { return };
+    let mut periods = Vec::new();
+    for line in text.lines().take(8) {
+        if let Some(range) = CellRange::parse(line) {
+            assert!(range.contains(range.first_row, *range.columns.start()), "an empty range");
+            assert_eq!(CellRange::parse(&range.to_string()), Some(range));
+        }
+        if let Some(crs) = Crs::parse(line) {
+            assert_eq!(Crs::parse(&crs.to_string()), Some(crs));
+        }
+        assert!(Dated::parse(line).is_none_or(|name| !name.period.is_empty()));
+        periods.extend([false, true].into_iter().filter_map(|it| DayRange::parse(line, it)));
+    }
+    for period in &periods {
+        assert!((1..=366).contains(&period.length()), "empty, or longer than a year");
+        assert_eq!(period.widened(3).overlap(*period), Some(*period), "widening loses days");
+        for (text, day) in period.iso_days().iter().zip([period.first, period.last]) {
+            assert!(DayRange::parse(text, false).is_none_or(|it| it == DayRange::new(day, day)));
+        }
+    }
+    let days = DaySet::from_iter(periods);
+    let json = serde_json::to_vec(&days).expect("a set can be stored");
+    assert_eq!(serde_json::from_slice(&json).ok().as_ref(), Some(&days));
+    assert_eq!(days.complement().complement(), days);
+    assert!(days.holes().intersection(&days).is_empty(), "a day is also a hole");
+}
+
+/// Lines of `name=value` with the parameters of a request, and a file. The result has as many rows
+/// as it announces, and no name or value gets out of its quotes in the request's SQL.
+pub fn table_request(data: &[u8]) {
+    let mut parts = parts(data);
+    let Ok(parameters) = str::from_utf8(parts.next().unwrap_or_default()) else { return };
+    for table in read(parts.next().unwrap_or(LEDGER), Hint::default()).unwrap_or_default() {
+        let file = TableFile::of(&table);
+        let parameters = parameters.lines().filter_map(|line| line.split_once('='));
+        let Ok(request) = file.request(parameters) else { continue };
+        assert_quoted(&sql::statement(&file, "t", &request));
+        let Ok(mut cursor) = file.run(&request) else { continue };
+        assert!(cursor.matching_rows() <= table.rows(), "more rows match than there are");
+        let (announced, mut rows) = (cursor.remaining(), 0);
+        while let Some(batch) = cursor.next_batch().expect("the table is not damaged") {
+            rows += batch.table().rows();
+        }
+        assert_eq!(rows, announced);
+    }
+}
+
+/// Checks that every quote is closed, and that only the first line can be a comment.
+fn assert_quoted(statement: &str) {
+    let (_, mut rest) = statement.split_once("SELECT ").expect("the statement is a query");
+    loop {
+        let (bare, quoted) = rest.split_at(rest.find(['"', '\'']).unwrap_or(rest.len()));
+        let has_mark = [";", "--", "/*", "\\", "$", "`"].iter().any(|mark| bare.contains(mark));
+        assert!(bare.is_ascii() && !has_mark, "text outside quotes: {statement}");
+        let Some((quote, quoted)) = quoted.split_at_checked(1) else { return };
+        (_, rest) = quoted.split_once(quote).expect("every quote is closed");
+    }
+}
+
+/// Editions of a file. Their contract can be stored, and then gives the same results.
+pub fn table_contract(data: &[u8]) {
+    let mut contract = Contract::default();
+    for (day, bytes) in (20_000..).zip(parts(data).take(6)) {
+        let tables = read(bytes, Hint::default()).unwrap_or_default();
+        let files: Vec<_> = tables.iter().map(TableFile::of).collect();
+        let edition = Profile::measure(&files, &findings(&tables), bytes, day)
+            .expect("the tables are not damaged");
+        let deviations = contract.check(&edition);
+        assert!(contract.has_table() || deviations.is_empty(), "a first edition deviates");
+        let approval = if deviations.is_empty() { Approval::Automatic } else { Approval::Reviewed };
+        contract.learn(&edition, approval);
+        let json = serde_json::to_vec(&contract).expect("a contract can be stored");
+        let stored: Contract = serde_json::from_slice(&json).expect("a contract can be read");
+        assert_eq!(stored.terms(), contract.terms(), "other terms after a restart");
+        assert_eq!(stored.check(&edition), contract.check(&edition));
+    }
+}
+
+/// Redaction rules as JSON, the name of the new file, and the original.
+pub fn table_redaction(data: &[u8]) {
+    let mut parts = parts(data);
+    let rules = serde_json::from_slice::<Vec<Rule>>(parts.next().unwrap_or_default());
+    let name = String::from_utf8_lossy(parts.next().unwrap_or(b"a.csv")).into_owned();
+    let original = parts.next().unwrap_or(LEDGER);
+    let mut task = redaction::Task { name, ..redaction::Task::default() };
+    if !rules.is_ok_and(|rules| task.redaction.add(&rules).is_ok()) {
+        return;
+    }
+    let run = |task: &redaction::Task| {
+        let mut file = Vec::new();
+        redaction::redact(&original.into(), task, &mut file).ok().map(|report| (report, file))
+    };
+    let Some((report, file)) = run(&task) else { return };
+    if report.misfit.is_some() {
+        return assert!(file.is_empty(), "a file was written although a rule does not fit");
+    }
+    task.redaction.rules.reverse();
+    assert!(run(&task).is_some_and(|(_, other)| other == file), "the order of the rules matters");
+    let state = serde_json::to_vec(&report.next).expect("the state can be stored");
+    assert_eq!(serde_json::from_slice(&state).ok(), Some(report.next));
+
+    let hint = Hint { name: Some(&task.name), media_type: None };
+    if let Ok([before]) = read(original, hint).as_deref()
+        && let Ok([after]) = read_with(&file, hint, &report.schemas).as_deref()
+    {
+        check_redacted(before, after, &task.redaction.rules);
+    }
+}
+
+/// Checks that a redacted table has no new row, and no cell that only left-out columns had.
+fn check_redacted(before: &Table, after: &Table, rules: &[Rule]) {
+    assert!(after.rows() <= before.rows(), "the redacted file has more rows");
+    let dropping = rules.iter().filter(|rule| rule.action == Action::DropColumns);
+    let names: Vec<&str> = dropping.flat_map(|rule| &rule.columns).map(String::as_str).collect();
+    let (dropped, kept): (Vec<_>, Vec<_>) =
+        before.columns().iter().partition(|column| names.contains(&column.key()));
+    let private: BTreeSet<&str> = dropped.iter().flat_map(|column| column.different()).collect();
+    let public: String = kept.iter().flat_map(|column| column.different()).chain([MASK]).collect();
+    for cell in after.columns().iter().flat_map(Column::different) {
+        assert!(!private.contains(cell) || public.contains(cell), "{cell:?} was published");
     }
 }
 

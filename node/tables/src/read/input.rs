@@ -48,6 +48,12 @@ impl<'a> Input<'a> {
         Self { storage: Some(storage), length, ..Self::from(&[][..]) }
     }
 
+    /// Uses smaller pieces, so that a short file is streamed.
+    #[cfg(feature = "fuzz")]
+    pub(crate) fn with_piece_bytes(self, piece_bytes: usize) -> Self {
+        Self { piece_bytes, ..self }
+    }
+
     /// Fails if a read has failed, which makes every result from this input invalid.
     pub fn finish(self) -> io::Result<()> {
         self.fault.get().map_or(Ok(()), |kind| Err(kind.into()))
