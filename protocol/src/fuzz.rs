@@ -17,6 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_bytes::{ByteArray, ByteBuf};
 
 use crate::agency::{Agency, Keys, Signer};
+use crate::campaign::CampaignBody;
 use crate::catalogue::Catalogue;
 use crate::codec::{self, CodecError};
 use crate::cose::{self, Domain};
@@ -25,6 +26,7 @@ use crate::dcat::{Agent, Resource};
 use crate::description::Description;
 use crate::edition::{Editions, is_file_name};
 use crate::file_replicas::{Offer, wire as replica_wire};
+use crate::handover::Handover;
 use crate::head::Head;
 use crate::id::{AgencyId, Digest, EntityId, FederationId, FileId, HeadId, NodeId, RecordId};
 use crate::key::SecretKey;
@@ -38,13 +40,16 @@ use crate::presence::Presence;
 use crate::record::{Position, Record, RecordKind, Statement, Withdrawal};
 use crate::removal::confirmation;
 use crate::specification::SpecificationBody;
+use crate::summary::MonthlySummary;
 use crate::time::Timestamp;
 use crate::wire::{BUCKETS, Gossip, Request, Response, encode_acts, encode_application};
 
 mod council;
+mod removals;
 mod replica;
 
 pub use council::{act, card};
+pub use removals::removals;
 pub use replica::replica;
 
 /// Every harness with its name, which is also the name of its fuzzer and its corpus.
@@ -62,9 +67,11 @@ pub const TARGETS: &[Target] = &[
     ("file_replicas", file_replicas),
     ("head", head),
     ("id", id),
+    ("later_bodies", later_bodies),
     ("pieces", pieces),
     ("presence", presence),
     ("record", record),
+    ("removals", removals),
     ("replica", replica),
     ("request", request),
     ("response", response),
@@ -159,6 +166,50 @@ pub fn specification(data: &[u8]) {
         let expected = iri.clone().filter(|iri| iri == signed_as);
         assert_eq!(record.iri(), Ok(expected), "only a body about its own entity counts");
     }
+}
+
+/// Checks the input as the body of a campaign, a monthly summary and a handover.
+pub fn later_bodies(data: &[u8]) {
+    if data.len() > DESCRIPTION_BYTES_MAX {
+        return;
+    }
+    // A body counts only under the IRI that its fields give, so they are decoded here first.
+    if let Ok((specification, title, description, deadline, is_municipal)) =
+        codec::decode(data, RECORD_BYTES_MAX)
+    {
+        let body = CampaignBody { specification, title, description, deadline, is_municipal };
+        if let Some(read) = read_signed(data, body.statement(), CampaignBody::of) {
+            assert_eq!(read, body);
+            assert_eq!(read.deadline.len(), "2027-03-31".len(), "the deadline is not a day");
+        }
+    }
+    if let Ok((month, figures, specifications)) = codec::decode(data, RECORD_BYTES_MAX) {
+        let body = MonthlySummary { month, figures, specifications };
+        let read = read_signed(data, body.statement(), MonthlySummary::of);
+        assert!(read.is_none_or(|read| read == body && read.month.len() == "2026-12".len()));
+    }
+    if let Ok((iri, other, copy, accepts)) = codec::decode(data, RECORD_BYTES_MAX) {
+        let (body, signer) = (Handover { iri, other, copy, accepts }, FIXTURE.agency.id());
+        let read = read_signed(data, body.statement(&signer), Handover::of);
+        assert_eq!(read, (other != signer).then_some(body));
+    }
+}
+
+/// Signs a statement and reads its body again. Checks that the body has one encoding and counts
+/// only for its own entity, and that the record is valid even if the body is not.
+fn read_signed<T>(data: &[u8], own: Statement, read: fn(&Record) -> Option<T>) -> Option<T> {
+    assert_canonical(data, &own.body, RECORD_BYTES_MAX);
+    let misplaced = Statement { iri: IRI.to_owned(), ..own.clone() };
+    let [own, misplaced] = [own, misplaced].map(|statement| {
+        let at = Position::START.next();
+        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, at, &statement, NOW);
+        assert_eq!(record.verify(&FIXTURE.agency, &FIXTURE.federation), Ok(()));
+        let body = read(&record);
+        assert_eq!(record.iri(), Ok(body.is_some().then_some(statement.iri)));
+        body
+    });
+    assert!(misplaced.is_none(), "a body counts for another entity");
+    own
 }
 
 /// Checks that counts have one encoding.

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use dela_protocol::api::DatasetPatch;
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::{Description, LiteralKind, Node, Object, Triple};
 use dela_protocol::id::AgencyId;
@@ -13,6 +14,7 @@ use dela_protocol::record::RecordKind;
 use oxiri::Iri;
 
 use crate::check::CheckOptions;
+use crate::compose::patch::Editor;
 use crate::export::{Document, Profile, portal};
 use crate::import::{self, Form, ImportOptions, Imported};
 use crate::rdf::{self, FINDINGS_MAX, Format};
@@ -32,6 +34,7 @@ pub const TARGETS: &[Target] = &[
     ("json_ld", json_ld),
     ("n_quads", n_quads),
     ("n_triples", n_triples),
+    ("patch", patch),
     ("rdf_xml", rdf_xml),
     ("robots", robots),
     ("trig", trig),
@@ -296,6 +299,29 @@ fn translated(description: &Description) {
                 panic!("{}: {error}\n{}", profile.name(), String::from_utf8_lossy(&bytes));
             }
         }
+    }
+}
+
+/// A change as JSON on the first line, and a catalogue in Turtle. The change gives valid
+/// descriptions, and repeating it changes nothing.
+pub fn patch(data: &[u8]) {
+    let mut parts = data.splitn(2, |byte| *byte == b'\n');
+    let (json, file) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let Ok(patch) = serde_json::from_slice::<DatasetPatch>(json) else { return };
+    let Some(found) = imported(file, Format::Turtle.into()) else { return };
+    let apply = |before: &Description| {
+        let mut editor = Editor::new(before);
+        editor.apply(&patch).ok()?;
+        editor.finish().ok()
+    };
+    for before in found.entries.iter().map(|entry| &entry.description) {
+        let Some(after) = apply(before) else { continue };
+        assert_eq!(after.iri(), before.iri());
+        assert_eq!(Description::decode(&after.encode()).as_ref(), Ok(&after));
+        after.owned_triples().for_each(|triple| assert_valid(&triple));
+        let Some(again) = apply(&after) else { continue };
+        let changes = compose::changes::between(&after, &again);
+        assert!(again == after, "repeating the change has an effect: {changes:?}");
     }
 }
 
