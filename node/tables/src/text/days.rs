@@ -27,8 +27,7 @@ pub struct DayRange {
 
 impl From<(i64, i64)> for DayRange {
     fn from((first, last): (i64, i64)) -> Self {
-        let limited = |day: i64| day.clamp(Self::ALL.first, Self::ALL.last);
-        Self::new(limited(first), limited(last))
+        Self::new(first, last).clamped()
     }
 }
 
@@ -77,6 +76,12 @@ impl DayRange {
         let is_school_year = text.contains('/') && period::is_year_span(text);
         let year = period::leading_year(text).filter(|_| is_school_year)?;
         Some(Self::of_months(year * 12 + 6, 12))
+    }
+
+    /// Moves each end that is outside [`Self::ALL`] to the nearest day in it.
+    fn clamped(self) -> Self {
+        let limited = |day: i64| day.clamp(Self::ALL.first, Self::ALL.last);
+        Self::new(limited(self.first), limited(self.last))
     }
 
     fn of_months(first: i64, count: i64) -> Self {
@@ -149,7 +154,9 @@ pub struct DaySet(Vec<DayRange>);
 
 impl FromIterator<DayRange> for DaySet {
     fn from_iter<I: IntoIterator<Item = DayRange>>(ranges: I) -> Self {
-        let mut ranges: Vec<_> = ranges.into_iter().filter(|range| range.length() > 0).collect();
+        let ranges = ranges.into_iter().filter(|range| range.length() > 0);
+        // A file can name year 0, and the last week of 9999 ends in the next year.
+        let mut ranges: Vec<_> = ranges.map(DayRange::clamped).collect();
         ranges.sort_unstable();
         ranges.dedup_by(|later, earlier| {
             let is_adjacent = later.first <= earlier.last + 1;
