@@ -14,4 +14,5 @@ pub mod postponed;
 pub(super) mod shares;
 pub(super) mod shrink;
 pub(super) mod strict;
+mod titles;
 pub(super) mod write;

@@ -16,8 +16,8 @@ use dela_protocol::record::{RecordKind, Statement};
 use dela_tables::{About, Sentence};
 use serde::{Deserialize, Serialize};
 
+use super::titles::next_title;
 use crate::publish::{PublishError, Publisher, refused, title_of};
-use crate::query::similar_files::lasting_words;
 
 /// The agency's details that new datasets start with. An unknown one is empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,33 +67,6 @@ fn marks(about: &About) -> FilledIn {
         ("end", &end),
     ];
     values.into_iter().map(|(field, value)| mark(field, value)).collect()
-}
-
-/// Returns whether a word of a title names a period, as "oct", "2026" and "Q1" do.
-fn is_period(word: &str, title: &str) -> bool {
-    let has_year = title
-        .split(|letter: char| !letter.is_ascii_digit())
-        .any(|number| number.len() >= 4 && (number.starts_with("19") || number.starts_with("20")));
-    let has_digit = word.contains(|letter: char| letter.is_ascii_digit());
-    match lasting_words(word).as_slice() {
-        [] => word.contains(char::is_alphabetic) || has_digit && has_year,
-        [unit] => has_digit && ["q", "k", "kv", "h", "t", "v", "w", "ht", "vt"].contains(&&**unit),
-        _ => false,
-    }
-}
-
-/// Returns a title with the period of the one that the files give, or else without a period that
-/// they no longer name. Its other words stay, since the next file may be called "export (3)".
-fn next_title(title: &str, of_files: &str) -> String {
-    let holds =
-        |word: &&str| !is_period(word, title) || of_files.split(' ').any(|other| other == *word);
-    let kept = title.split(' ').filter(holds).collect::<Vec<_>>().join(" ");
-    if !of_files.is_empty() && (kept.is_empty() || lasting_words(title) == lasting_words(of_files))
-    {
-        of_files.to_owned()
-    } else {
-        kept
-    }
 }
 
 /// Updates the values that were filled in. Returns the hashes of both the old and the new ones, so

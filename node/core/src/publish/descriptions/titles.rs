@@ -1,0 +1,91 @@
+//! Updates the period in a title that came from a file's name.
+//!
+//! Invariant: a title that loses its period is still true, so a doubtful period is dropped.
+
+use crate::query::similar_files::lasting_words;
+
+/// The parts of a year, other than months, that are followed by a number.
+const UNITS: [&str; 14] = [
+    "q", "k", "kv", "kvartal", "quarter", "h", "halvår", "t", "tertial", "v", "w", "vecka", "week",
+    "period",
+];
+/// The parts that need none.
+const SEASONS: [&str; 10] =
+    ["ht", "vt", "våren", "sommaren", "hösten", "vintern", "spring", "summer", "autumn", "winter"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Word {
+    /// A part of a year, such as "oct" or "Q1".
+    Part,
+    /// One of [`UNITS`], without its number.
+    Unit,
+    /// A number that begins with a year.
+    Year,
+    Number,
+    Subject,
+}
+
+impl Word {
+    fn of(word: &str) -> Self {
+        let has_digit = word.contains(|letter: char| letter.is_ascii_digit());
+        let mut numbers = word.split(|letter: char| !letter.is_ascii_digit());
+        let has_year =
+            numbers.any(|number| number.len() >= 4 && ["19", "20"].contains(&&number[..2]));
+        match lasting_words(word).as_slice() {
+            [] if word.contains(char::is_alphabetic) => Self::Part,
+            [] if has_year => Self::Year,
+            [] if has_digit => Self::Number,
+            [only] if SEASONS.contains(&only.as_str()) => Self::Part,
+            [only] if UNITS.contains(&only.as_str()) && has_digit => Self::Part,
+            [only] if UNITS.contains(&only.as_str()) => Self::Unit,
+            _ => Self::Subject,
+        }
+    }
+}
+
+/// Returns a title with the period of the one that the files give, or else without a period that
+/// they no longer name. Its other words stay, since the next file may be called "export (3)".
+pub(super) fn next_title(title: &str, of_files: &str) -> String {
+    let kinds: Vec<Word> = title.split(' ').map(Word::of).collect();
+    let names_year = of_files.split(' ').any(|word| Word::of(word) == Word::Year);
+    let mut follows_period = false;
+    let mut kept = Vec::new();
+    for (place, word) in title.split(' ').enumerate() {
+        let next = kinds.get(place + 1);
+        let is_period = match Word::of(word) {
+            Word::Part => true,
+            Word::Unit => next == Some(&Word::Number),
+            // In "Agenda 2030 indicators" and "Grade 9", the number is part of the subject.
+            Word::Year => {
+                names_year || place == 0 || follows_period || next != Some(&Word::Subject)
+            }
+            Word::Number => follows_period || word.len() == 2 && next == Some(&Word::Year),
+            Word::Subject => false,
+        };
+        if !is_period || of_files.split(' ').any(|other| other == word) {
+            kept.push(word);
+        }
+        follows_period = is_period;
+    }
+    let has_same_subject = kept.is_empty() || lasting_words(title) == lasting_words(of_files);
+    if has_same_subject && !of_files.is_empty() { of_files.to_owned() } else { kept.join(" ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::next_title;
+
+    #[test]
+    fn a_title_keeps_its_subject_and_names_no_wrong_period() {
+        for (title, of_files, expected) in [
+            ("Grades in year 9 2025", "Grades 2026", "Grades in year 9"),
+            ("Agenda 2030 indicators", "New indicators", "Agenda 2030 indicators"),
+            ("Permits spring 2026", "Permits autumn 2026", "Permits 2026"),
+            ("Pupils 2025 corrected", "Pupils 2026", "Pupils corrected"),
+            ("Trips quarter 1 2026", "Export", "Trips"),
+            ("Visits 2025 04", "Export", "Visits"),
+        ] {
+            assert_eq!(next_title(title, of_files), expected);
+        }
+    }
+}
