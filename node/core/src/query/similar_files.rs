@@ -129,8 +129,8 @@ impl Index {
             });
             // Within a series, the dates in a correction tell more than its name.
             let closest = ranked.max_by_key(|(rank, file)| {
-                let is_correction =
-                    shares_period(about.period.as_ref(), period_of(file, stored).as_ref());
+                let periods = about.period.as_ref().zip(period_of(file, stored));
+                let is_correction = periods.is_some_and(|(own, other)| are_nested(own, &other));
                 (rank.0.name != NameLikeness::Different, is_correction, *rank)
             });
             let Some((rank, file)) = closest else { continue };
@@ -140,7 +140,7 @@ impl Index {
                 rank,
                 SimilarFile { dataset, title, file, has_same_columns: rank.0.has_same_columns },
             ));
-            found.sort_by_key(|(rank, _)| Reverse(*rank));
+            found.sort_by_key(|(rank, _)| Reverse((rank.0.has_same_columns, *rank)));
             found.truncate(OFFERED_MAX);
         }
         Ok(found.into_iter().map(|(_, similar)| similar).collect())
@@ -156,9 +156,14 @@ pub(crate) fn period_of(file: &DataFile, stored: &Files) -> Option<Period> {
 }
 
 /// Returns whether one period lies within the other.
-pub(crate) fn shares_period(one: Option<&Period>, other: Option<&Period>) -> bool {
+pub(crate) fn are_nested(one: &Period, other: &Period) -> bool {
     let contains = |outer: &Period, inner: &Period| outer.0 <= inner.0 && inner.1 <= outer.1;
-    one.zip(other).is_some_and(|(one, other)| contains(one, other) || contains(other, one))
+    contains(one, other) || contains(other, one)
+}
+
+/// Returns whether two periods have a day in common.
+pub(crate) fn intersect(one: &Period, other: &Period) -> bool {
+    one.0 <= other.1 && other.0 <= one.1
 }
 
 /// Returns the tables that resemble `upload`: first the newest with the most columns in common.

@@ -26,6 +26,13 @@ fn dated_name(name: &str, about: &About) -> Option<String> {
     periods.find(|period| last.starts_with(period)).map(|period| with_suffix(name, period))
 }
 
+/// Returns whether some file may have been uploaded under this name, and then given a suffix.
+pub fn has_namesake(name: &str, files: &[DataFile]) -> bool {
+    let (stem, extension) = split(name);
+    let prefix = format!("{stem} ");
+    files.iter().any(|file| file.name.starts_with(&prefix) && file.name.ends_with(extension))
+}
+
 /// Returns the name for an additional file: its own, or else that with its period or a number.
 pub fn name_of_addition(name: &str, about: &About, files: &[DataFile]) -> String {
     let numbered = (2..=files.len() + 1).map(|number| with_suffix(name, &format!("({number})")));

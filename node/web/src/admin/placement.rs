@@ -5,6 +5,7 @@
 use core::cmp::Reverse;
 
 use dela_core::query::similar_files::series_of;
+use dela_core::query::upload_names::has_namesake;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
@@ -17,7 +18,7 @@ impl Placement {
     /// Returns the placement of an upload among `files`, or `Undecided` if the publisher must
     /// choose.
     pub(super) fn of_upload(name: &str, files: &[DataFile]) -> Self {
-        if files.iter().any(|file| file.name == name) {
+        if files.iter().any(|file| file.name == name) && !has_namesake(name, files) {
             Self::Replaces(name.to_owned())
         } else if files.is_empty() {
             Self::Adds

@@ -9,7 +9,7 @@ use super::content_kind::ContentKind;
 use super::contracts::FileContract;
 use super::guards::{Baseline, DoubtfulFile, Guard};
 use crate::publish::{Concern, ConcernKind, EditionPlan, PublishError, Publisher, Submitter};
-use crate::query::similar_files::{period_of, series_of, shares_period};
+use crate::query::similar_files::{are_nested, intersect, period_of, series_of};
 
 /// The result of comparing a file with its contract and its public editions.
 #[derive(Debug, Clone, Default)]
@@ -66,7 +66,9 @@ impl Publisher {
         } else {
             self.compare_addition(plan, dataset, &files, &guard, &mut result)?;
         }
-        if result.is_next_file || plan.options.series.is_some() {
+        let similar = plan.similar_files(&files);
+        result.concerns.extend(self.repeated_period(plan, signed, &similar));
+        if result.is_next_file || plan.options.series.is_some() || !similar.is_empty() {
             let others = files.iter().filter(|file| file.name != *name);
             result.concerns.extend(self.overlap(plan, dataset, others, &guard, &result)?);
         }
@@ -94,14 +96,11 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
         result.contract = self.stored_contract(dataset, name)?;
-        // A person's file belongs to the series that it resembles, even if some columns differ.
-        let upload = DataFile { name: name.clone(), editions: vec![plan.file.edition.clone()] };
-        let mut similar = series_of(&upload, files);
-        similar.retain(|_| plan.options.submitter == Submitter::Person);
+
         let inherited = plan.file.redacted().and_then(|redacted| redacted.inherited_from.as_ref());
         let find = |name: &String| files.iter().find(|file| file.name == *name);
         let stated = plan.options.series.iter().chain(inherited).find_map(find);
-        let previous = stated.or(similar.first().copied());
+        let previous = stated.or_else(|| plan.similar_files(files).first().copied());
         if let Some(previous) = previous.filter(|_| !result.contract.contract.has_table()) {
             result.contract.contract = self.current_contract(dataset, previous, guard)?.contract;
             result.is_next_file = true;
@@ -117,25 +116,32 @@ impl Publisher {
             // The file may have left with its dataset, which a job must not use to change it.
             result.concerns.extend(plan.deviations(Contract::check, &result.contract, guard));
         }
-        result.concerns.extend(self.repeated_period(plan, &similar));
+
         Ok(())
     }
 
-    /// Returns a concern if an added file covers the period of another in a series that is split by
-    /// period. Its rows may all differ, as in a correction.
-    fn repeated_period(&self, plan: &EditionPlan, series: &[&DataFile]) -> Option<Concern> {
-        let own = plan.file.contents.about.period.as_ref();
-        let mut dated: Vec<_> = series
-            .iter()
-            .filter_map(|file| Some((period_of(file, &self.files)?, &file.name)))
-            .collect();
-        dated.sort();
-        let mut neighbours = dated.iter().zip(dated.iter().skip(1));
-        if neighbours.any(|((one, _), (next, _))| shares_period(Some(one), Some(next))) {
-            return None;
-        }
-        let (_, name) = dated.iter().find(|(period, _)| shares_period(own, Some(period)))?;
-        Some(concerns::repeated_period(name))
+    /// Returns a concern if a file newly covers days of another in a series that is split by period.
+    /// Their rows may all differ, as in a correction.
+    fn repeated_period(
+        &self,
+        plan: &EditionPlan,
+        replaced: Option<&DataFile>,
+        series: &[&DataFile],
+    ) -> Option<Concern> {
+        let own = plan.file.contents.about.period.as_ref()?;
+        let dated = |file: &DataFile| Some((period_of(file, &self.files)?, file.name.clone()));
+        let others: Vec<_> = series.iter().copied().filter_map(dated).collect();
+        let mut published: Vec<_> =
+            others.iter().cloned().chain(replaced.and_then(dated)).collect();
+        published.sort();
+        // Ledgers with late entries always intersect, and files for different places are always nested.
+        [intersect, are_nested].into_iter().find_map(|overlap| {
+            let mut neighbours = published.iter().zip(published.iter().skip(1));
+            let is_usual = neighbours.any(|((one, _), (next, _))| overlap(one, next));
+            let covered = others.iter().filter(|(period, _)| !is_usual && overlap(own, period));
+            let names: Vec<&str> = covered.map(|(_, name)| name.as_str()).collect();
+            (!names.is_empty()).then(|| concerns::repeated_period(&names.join(", ")))
+        })
     }
 
     /// Returns a concern if an edition newly repeats the rows of another file in its series.
@@ -191,6 +197,18 @@ impl Publisher {
 }
 
 impl EditionPlan {
+    /// Returns the other files that a person's upload resembles, even if some columns differ.
+    fn similar_files<'a>(&self, files: &'a [DataFile]) -> Vec<&'a DataFile> {
+        if self.options.submitter != Submitter::Person {
+            return Vec::new();
+        }
+        let upload =
+            DataFile { name: self.file.name.clone(), editions: vec![self.file.edition.clone()] };
+        let mut similar = series_of(&upload, files);
+        similar.retain(|file| file.name != *self.file.replaces.as_ref().unwrap_or(&upload.name));
+        similar
+    }
+
     fn shape(&self) -> Shape<'_> {
         Shape { outlines: &self.file.edition.tables, schemas: self.file.schemas() }
     }

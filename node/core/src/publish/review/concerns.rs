@@ -281,16 +281,17 @@ pub(super) fn not_comparable() -> Concern {
     )
 }
 
-pub(crate) fn repeated_period(name: &str) -> Concern {
+/// Returns the concern about a file that covers some of the same days as these others.
+pub(crate) fn repeated_period(names: &str) -> Concern {
     Concern::new(
         ConcernKind::SharpChange,
         format!(
-            "”{name}” har redan rader för samma tid. Om den nya filen är en rättelse ska den \
-             ersätta den gamla, annars räknas raderna två gånger."
+            "Det finns redan rader för samma tid i {names}. Rader som finns i båda räknas två \
+             gånger. Ersätt eller ta bort den gamla filen, eller ta bort raderna ur den nya."
         ),
         format!(
-            "“{name}” already has rows for the same period. If the new file is a correction, it \
-             should replace the old one, or the rows will be counted twice."
+            "There are already rows for the same period in {names}. Rows that are in both are \
+             counted twice. Replace or remove the old file, or delete those rows from the new one."
         ),
     )
 }
