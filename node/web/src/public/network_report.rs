@@ -97,7 +97,8 @@ fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Markup 
             input type="hidden" name="lang" value=(frame.language.tag());
             @if let Some(agency) = agency { input type="hidden" name="agency" value=(agency); }
             label for="period" { (frame.text(msg::PERIOD)) }
-            input #period name="period" size="8" value=(report.period);
+            input #period name="period" size="8" value=(report.period)
+                pattern=r"\d{4}(-\d\d)?" title="2026-05, 2026";
             button.small type="submit" { (frame.text(msg::SHOW)) }
             @for period in shortcuts {
                 a href=(frame.url("/report", query_for(period))) rel="nofollow" {

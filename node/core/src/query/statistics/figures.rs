@@ -86,11 +86,11 @@ impl Figure {
             Self::Fresh => words("Uppdaterade i tid", "Updated on time"),
             Self::Licensed => words("Med någon licens", "With any licence"),
             Self::Compliant => words(
-                "Följer DCAT-AP även i valfria fält",
+                "Följer EU:s standard DCAT-AP även i valfria fält",
                 "Compliant with DCAT-AP, optional properties included",
             ),
             Self::Mandatory => {
-                words("Med allt obligatoriskt i DCAT-AP", "With all that DCAT-AP requires")
+                words("Med allt obligatoriskt i EU:s standard", "With all that DCAT-AP requires")
             }
             Self::DownloadOrApi => {
                 words("Med nedladdningsadress eller API", "With a download URL or an API")
