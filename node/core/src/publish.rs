@@ -79,6 +79,8 @@ pub use editions::prepare::{EditionOptions, EditionPlan, EditionSource, Submitte
 pub use editions::reading::{FileOptions, ReadFile};
 pub use editions::{UploadReport, earlier_with_findings, in_language};
 pub use precondition::{Precondition, dataset_version};
+#[doc(hidden)]
+pub use redaction::gaps::RedactionGaps;
 pub use redaction::rules::StoredRules;
 pub use redaction::{Redacted, RedactionChange, lost_rules};
 pub use released::NewEdition;

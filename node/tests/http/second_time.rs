@@ -189,9 +189,12 @@ async fn an_upload_is_on_the_to_do_list_until_it_is_published() {
     let node = empty_node();
     let clerk = named(&node).await;
     publish(&clerk, "visits april.csv", &month(4), &[]).await;
-    let sent = clerk.begin_with_file("", "visits may.csv", &month(5)).await;
+    clerk.begin_with_file("", "visits may.csv", &month(5)).await;
     assert_has(&clerk.get("/share?lang=en").await.text(), &["Not published", "visits may.csv"]);
-    answer_and_accept(&clerk, &clerk.follow(&sent).await.text(), "").await;
+    let list = clerk.get("/share").await.text();
+    let question =
+        clerk.get(between(between(&list, "visits may.csv", "</a>"), "href=\"", "&")).await;
+    answer_and_accept(&clerk, &question.text(), "").await;
     assert!(!clerk.get("/share?lang=en").await.text().contains("Not published"));
 }
 
@@ -237,7 +240,9 @@ async fn an_added_file_is_compared_with_its_series_even_with_another_column() {
     assert_has(between(&review, "role=\"alert\"", "</ul>"), &["Visits"]);
     let corrected = month(4).replace(";3", ";4");
     let review = review_of_addition(&clerk, "corrected.csv", &corrected).await;
-    assert_has(&review, &["“april.csv” already has rows for the same period"]);
+    assert_has(&review, &["rows for the same period in april.csv"]);
+    let review = review_of_addition(&clerk, "may.csv", &(month(5) + "2025-04-28;Pool;328\n")).await;
+    assert_has(&review, &["rows for the same period in april.csv"]);
 }
 
 #[tokio::test]
@@ -265,4 +270,43 @@ async fn an_unpublished_file_outlasts_other_work_and_the_session_until_it_is_dis
     assert_has(&list, &["may.csv", "Choose it again"]);
     later.post("/share/files/discard", &[("upload", &hidden_field(&list, "upload"))]).await;
     assert!(!later.get("/share?lang=en").await.text().contains("Not published"));
+}
+
+#[tokio::test]
+async fn a_replacement_that_also_covers_another_file_has_a_warning() {
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "april.csv", &month(4), &[]).await;
+    update(&clerk, "may.csv", &month(5), "").await;
+    let both = month(4) + month(5).split_once('\n').unwrap().1;
+    clerk.send_file(&id, "may.csv", &both).await;
+    let review = clerk.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
+    assert_has(&review, &["rows for the same period in april.csv"]);
+}
+
+#[tokio::test]
+async fn a_rule_for_one_month_is_offered_to_the_others() {
+    const PROBLEM: &str = "is still in other files or editions";
+    let node = empty_node();
+    let clerk = named(&node).await;
+    let id = publish(&clerk, "april.csv", &month(4), &[]).await;
+    update(&clerk, "may.csv", &month(5), "").await;
+    let rules = r#"{"rules": [{"action": "drop-columns", "columns": ["Place"]}]}"#;
+    let path = format!("/api/v1/datasets/{id}/redaction?name=april.csv");
+    assert_eq!(super::write(&node, "PATCH", &path, "application/json", rules).await.status, 200);
+    let page = format!("/share/files?lang=en&dataset={id}");
+    assert_has(&clerk.get(&page).await.text(), &["may.csv</strong> lacks rules"]);
+
+    clerk
+        .post("/share/files/review", &[("dataset", &id), ("name", "may.csv"), ("do", "inherit")])
+        .await;
+    clerk.post("/share/files/share", &[("dataset", &id)]).await;
+    let may = download(&node, &id, "may.csv").await;
+    assert!(may.contains("2025-05-01") && !may.contains("Pool"), "{may}");
+    assert!(!clerk.get(&page).await.text().contains("lacks rules"));
+
+    // The earlier editions are still public.
+    assert_has(&clerk.get("/share?lang=en").await.text(), &[PROBLEM]);
+    clerk.post("/share/files/accept-gaps", &[("dataset", &id)]).await;
+    assert!(!clerk.get("/share?lang=en").await.text().contains(PROBLEM));
 }

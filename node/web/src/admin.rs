@@ -48,6 +48,7 @@ mod overview;
 mod placement;
 mod places;
 mod preview;
+mod redaction_gaps;
 mod removal;
 mod replicas;
 mod review;
@@ -161,6 +162,7 @@ pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/share", get(overview::page))
         .route(unpublished::DISCARD_PATH, post(unpublished::discard))
+        .route(redaction_gaps::ACCEPT_PATH, post(redaction_gaps::accept))
         .merge(sign_in::routes())
         .route(setup::DISMISS_PATH, post(setup::dismiss))
         .route("/share/dataset", get(dataset::form).post(dataset::submit))

@@ -40,6 +40,7 @@ pub(crate) mod keys;
 pub(crate) mod links;
 pub(crate) mod membership;
 pub mod overdue;
+pub(crate) mod redaction;
 pub(crate) mod sign_in;
 pub(crate) mod sources;
 pub mod state;
@@ -47,7 +48,7 @@ pub(crate) mod tasks;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 18] = [
+pub const KINDS: [&str; 19] = [
     backup::KIND,
     checks::KIND,
     council::KIND,
@@ -61,6 +62,7 @@ pub const KINDS: [&str; 18] = [
     super::mail::KIND,
     membership::KIND,
     overdue::KIND,
+    redaction::KIND,
     sign_in::KIND,
     sources::KIND,
     state::KIND,

@@ -1,5 +1,6 @@
 //! Redaction of the agency's files: `rules` stores each file's rules, `reading` applies them to a new
-//! edition, and `changing` changes them for a file that is already shared.
+//! edition, and `changing` changes them for a file that is already shared. `gaps` finds the files
+//! and editions that a rule has not reached.
 //!
 //! Invariants:
 //! - An original is never signed, served or backed up. It is deleted when its edition is signed.
@@ -15,6 +16,7 @@ use dela_tables::redaction::{Redaction, Report, Rule};
 use self::rules::StoredRules;
 
 pub(super) mod changing;
+pub(super) mod gaps;
 mod reading;
 pub(super) mod rules;
 

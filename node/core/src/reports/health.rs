@@ -236,6 +236,8 @@ impl HealthReporter<'_> {
         );
         let editions = problems::editions::find(self.publisher, say);
         survey.add(problems::editions::KIND, editions, self.tasks);
+        let unredacted = problems::redaction::find(self.publisher, say);
+        survey.add(problems::redaction::KIND, unredacted, self.tasks);
         let overdue =
             problems::overdue::find(self.index, self.jobs, &self.tracker.deadlines, now, say);
         survey.add(problems::overdue::KIND, overdue, self.tasks);

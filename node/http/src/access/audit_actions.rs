@@ -386,6 +386,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "discarded|discard an unpublished file",
     ),
     (
+        &["POST /share/files/accept-gaps"],
+        "behöll|behålla omaskerade filer i {dataset}",
+        "kept|keep unredacted files in {dataset}",
+    ),
+    (
         &["POST /share/suggestions/restore"],
         "återställde|återställa ett förslag",
         "restored|restore a suggestion",

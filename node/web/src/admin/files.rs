@@ -28,9 +28,9 @@ use super::draft::SavedDraft;
 use super::joining::membership::Membership;
 use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, redirect, reject_with};
-use super::unpublished;
 use super::waiting::{Acceptance, Arrival, Placement, WaitingFile};
 use super::{AdminUi, held, jobs, placement, removal, review, updating};
+use super::{redaction_gaps, unpublished};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
@@ -145,8 +145,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let id = view.summary.id;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let main = html! {
-            (heading(ui, &view, waiting.is_some()))
-            (shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher))
+            (heading(ui, &view))
+            (shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher)?)
             @if waiting.is_none() {
                 (jobs::of_dataset(ui, &all_jobs, id))
                 (editions.guard)
@@ -161,16 +161,16 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     Ok(signed.show(app, make).await)
 }
 
-fn heading(ui: &AdminUi<'_>, view: &DatasetView, is_in_review: bool) -> Markup {
+fn heading(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
     let (title, lang) = ui.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
     html! {
         h1 lang=[lang] { (title) }
-        @if !is_in_review { p.actions {
+        p.actions {
             a.button.second href=(ui.path_with("/share/dataset", [("of", &*id)])) { (ui.text(msg::EDIT_DESCRIPTION)) }
             a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(msg::AS_VISITOR)) }
             a.button.second href=(ui.path_with("/share/withdraw", [("id", &*id)])) { (ui.text(admin::WITHDRAW)) }
-        } }
+        }
     }
 }
 
@@ -181,7 +181,8 @@ fn shown(
     waiting: Option<(&WaitingFile, &Following)>,
     unredacted: &[Vec<FileId>],
     publisher: &Publisher,
-) -> Markup {
+) -> Result<Markup, ApiError> {
+    let gaps = publisher.redaction_gaps(view.summary.id)?;
     let id = view.summary.id.to_string();
     let address = ui.path(&format!("/dataset/{id}"));
     let notice = match done {
@@ -197,7 +198,7 @@ fn shown(
         "left" => Some(joining::HAS_LEFT),
         _ => None,
     };
-    html! {
+    Ok(html! {
     @if let Some(notice) = notice {
         p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
     }
@@ -219,7 +220,7 @@ fn shown(
         }
     }
     @if let Some(file) = waiting { (decide(ui, (&id, &view.files), file, done)) }
-    @else { (editions.pending) }
+    @else { (redaction_gaps::section(ui, &id, &gaps)) (editions.pending) }
     section {
         h2 { (ui.text(msg::UPDATE_DATA)) }
         (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
@@ -244,7 +245,7 @@ fn shown(
             (removal::personal_data(ui, &id, &file.name))
         } } }
     }
-    }
+    })
 }
 
 /// The button that starts the review of a shared file, if it has a table.
@@ -440,25 +441,50 @@ pub(super) async fn show_review(
             (id.to_owned(), String::new())
         }
     };
-    let is_unplaced =
-        matches!(target, Chosen::Draft("")) && !file.job().is_some_and(NewJob::is_every_file);
-    let index = app.index.clone();
-    let publisher = app.publisher.clone();
-    let next = run_blocking(move || {
-        if let Some(upload) = file.upload() {
-            let reminded = publisher.uploads().remind_of(upload, file.name(), &dataset);
-            reminded.map_err(|error| ApiError::internal(&error))?;
-        }
+    if let Some(upload) = file.upload().cloned() {
+        let uploads = app.publisher.uploads().clone();
+        let name = file.name().to_owned();
+        let dataset = dataset.clone();
+        let remind = move || uploads.remind_of(&upload, &name, &dataset);
+        run_blocking(move || remind().map_err(|error| ApiError::internal(&error))).await?;
+    }
+    let is_unplaced = matches!(target, Chosen::Draft(""));
+    let step = next_step(app, Chosen::from_fields(&dataset, &draft), &file, is_unplaced).await?;
+    redirect_to(signed.language(), &step)
+}
+
+/// Returns the question whether an unplaced file is an update, if it resembles a published one, and
+/// otherwise its first step.
+pub(super) async fn next_step(
+    app: &App,
+    target: Chosen<'_>,
+    file: &WaitingFile,
+    is_unplaced: bool,
+) -> Result<Step, ApiError> {
+    let may_update = is_unplaced && !file.job().is_some_and(NewJob::is_every_file);
+    let is_draft = matches!(target, Chosen::Draft(_));
+    let id = target.pair().1.to_owned();
+    let app = app.clone();
+    let file = file.clone();
+    run_blocking(move || {
         let about = &file.read.contents.about;
-        if is_unplaced && !index.similar_files(&file.listed(), about, publisher.files())?.is_empty()
+        if may_update
+            && !app.index.similar_files(&file.listed(), about, app.publisher.files())?.is_empty()
         {
-            return Ok((updating::PATH, vec![("draft", draft)]));
+            return Ok((updating::PATH, vec![("draft", id)]));
         }
-        first_step(&index, Chosen::from_fields(&dataset, &draft), &file)
-    });
-    let (path, query) = next.await?;
+        first_step(
+            &app.index,
+            if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) },
+            &file,
+        )
+    })
+    .await
+}
+
+pub(super) fn redirect_to(language: Language, (path, query): &Step) -> PageResult {
     let query = query.iter().map(|(name, value)| (*name, value.as_str()));
-    redirect(signed.language(), path, query, if path == PATH { "waiting" } else { "" })
+    redirect(language, path, query, if *path == PATH { "waiting" } else { "" })
 }
 
 /// Returns the published dataset that an upload is for, and whether it adds or replaces a file.

@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use super::auth::{SignedIn, Submitted, csrf_failure, run_blocking};
 use super::files::Chosen;
 use super::layout::{AdminUi, redirect};
-use super::{Workspace, Workspaces as _, review};
+use super::{Workspace, Workspaces as _, review, updating};
 use crate::i18n::general;
 use crate::page::PageResult;
 
@@ -52,7 +52,7 @@ pub(super) fn rows(
     for file in all.iter().take(LISTED) {
         let (href, label) = match open.iter().find(|(upload, _)| *upload == file.upload) {
             Some((_, draft)) if !draft.is_empty() => {
-                (review::back(ui, Chosen::Draft(draft)), general::CONTINUE)
+                (ui.path_with(updating::PATH, [("draft", draft.as_str())]), general::CONTINUE)
             }
             _ if file.dataset.is_empty() => ("#file".to_owned(), CHOOSE_AGAIN),
             Some(_) => (review::back(ui, Chosen::Dataset(&file.dataset)), general::CONTINUE),

@@ -55,6 +55,12 @@ const HAS_JOB: Words = words(
     "The published file is fetched automatically, so correct its source too. The next file \
      from there will wait for your review. If you change the file format, the fetching stops.",
 );
+const IS_REDACTED: Words = words(
+    "I den publicerade filen är vissa uppgifter dolda. I en ny datamängd döljs de inte \
+     automatiskt.",
+    "The published file hides some of its data. A new dataset does not hide them \
+     automatically.",
+);
 const IS_NEW: Words = words("Nej, det är en ny datamängd", "No, it is a new dataset");
 
 fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile> {
@@ -66,6 +72,12 @@ fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile>
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let draft = signed.param("draft");
     let file = waiting(&app, &signed, &draft)?;
+    // The to-do list leads here with any file, so that nobody passes the question unasked.
+    let step = files::next_step(&app, Chosen::Draft(&draft), &file, true).await?;
+    if step.0 != PATH {
+        return files::redirect_to(signed.language(), &step);
+    }
+    let publisher = app.publisher.clone();
     let stored = app.publisher.files().clone();
     let jobs = app.jobs().ok();
     let about_job = if file.job().is_some() { REPLACES_JOB } else { HAS_JOB };
@@ -81,8 +93,10 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
                 // Without it, only the period is missing.
                 @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
                 @let about = contents.as_ref().map(|read| &read.about);
+                @let rules = publisher.redaction_rules(similar.dataset, &similar.file.name)?;
                 @let job = jobs.as_ref().filter(|jobs| jobs.has_file(similar.dataset, &similar.file.name));
                 (choice(ui, &draft, &file, &similar, about, job.map(|_| about_job)))
+                @if rules.are_in_force() { p.warning { (ui.text(IS_REDACTED)) } }
             }
             p.buttons { a.button.second #as-new href=(as_new) { (ui.text(IS_NEW)) } }
         };

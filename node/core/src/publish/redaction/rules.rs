@@ -123,7 +123,7 @@ impl StoredRules {
 }
 
 impl Publisher {
-    fn rules_folder(&self) -> PathBuf {
+    pub(super) fn rules_folder(&self) -> PathBuf {
         self.index.reader().removals().data_folder().join(data_folder::REDACTIONS)
     }
 

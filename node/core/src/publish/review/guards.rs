@@ -67,6 +67,9 @@ pub(crate) struct Guard {
     /// The names that editions had until a person replaced them with a file of another name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) former_names: BTreeMap<FileId, String>,
+    /// The time of the latest redaction rule that a person has chosen not to apply everywhere.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) gaps_accepted_through: Option<Timestamp>,
 }
 
 impl Guard {
