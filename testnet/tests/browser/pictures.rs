@@ -61,7 +61,7 @@ fn the_main_pages_show_their_content() {
         ("agency", format!("/agency/{agency}"), [agency_name, "Senast uppdaterade"]),
         ("federation", "/federation".to_owned(), ["Driftläge", "Tallmarkstrafiken"]),
         ("statistics", "/insight".to_owned(), ["Katalogens innehåll", "Öppen licens"]),
-        ("quality", "/quality".to_owned(), ["Katalogens innehåll", "av 405 poäng"]),
+        ("quality", "/quality".to_owned(), ["Kvalitet", "av 405 poäng"]),
         ("notes", "/notes".to_owned(), ["Frågor och önskemål", "Väntar på svar"]),
         ("report", "/report".to_owned(), ["Nätverkets rapport", "Uppdaterade i tid"]),
     ];
