@@ -2,7 +2,8 @@
 
     python3 scripts/snapshot_command_line.py FOLDER > testnet/tests/fixtures/COMMIT/command-line.txt
 
-FOLDER holds the release's binaries. `--flag=?` stands for a flag that takes any value.
+FOLDER holds the release's binaries. `--flag=?` stands for a flag that takes any value, and
+`--flag ? ?` for one that takes two.
 """
 
 import re
@@ -47,7 +48,9 @@ def usages(folder: Path, verb: list[str]) -> Iterator[str]:
                     continue
                 if not (found and found[3]) or "[" in found[3]:
                     yield f"{prefix} {flag}"
-                if found and found[3]:
+                if re.match(r"\s*[-\w, ]+ <\w+> <\w+>", entry):
+                    yield f"{prefix} {flag} ? ?"
+                elif found and found[3]:
                     yield from (f"{prefix} {flag}={value}" for value in values or ["?"])
 
 

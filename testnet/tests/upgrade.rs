@@ -251,3 +251,50 @@ fn the_data_folder_and_the_backup_of_0_3_0_open_whole() {
         assert!(member.data.join("dismissed-suggestions").exists() && !has_set_aside(&member.data));
     }
 }
+
+#[test]
+fn the_data_folder_and_the_backup_of_0_4_0_open_whole() {
+    const COMPRESSED: &str = "2be0cda64f1793f18df71705ef573c8a940cc39015b911a592c2bac34686bb3d";
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/0.4.0");
+    for is_backup in [false, true] {
+        let mut cluster = start_from(&fixture, is_backup).unwrap();
+        let is_ready = |status: &Status| status.datasets == 5 && status.search_behind == 0;
+        cluster.wait_for(0, "the datasets", is_ready).unwrap();
+        let member = &cluster.members[0];
+        let get = |path: &str| {
+            let mut response = ureq::get(format!("{}{path}", member.http)).call().expect(path);
+            response.body_mut().read_to_string().unwrap()
+        };
+        for (dataset, rows) in
+            [("1b830de7", 2), ("e8b6c342", 2), ("26e8ae48", 2), ("658729c8", 3_001)]
+        {
+            assert_eq!(member.client.rows(dataset, &[]).unwrap().value.total, rows, "{dataset}");
+        }
+        let earlier = get(&format!("/dataset/658729c8/file/logg.csv?edition={COMPRESSED}"));
+        assert_eq!(blake3::hash(earlier.as_bytes()).to_string(), COMPRESSED);
+        assert!(get("/ask/e857a2e51d3ddb4d2d37dc3fd766cf14").contains("I juni."));
+        // A backup has no other agency's records, and so no redirect from the former publisher.
+        if !is_backup {
+            assert!(
+                get("/dataset/ea20986385b81c30e88d2f67b2453b20/file/lekplatser.csv")
+                    .contains("Norra;4")
+            );
+        }
+        for (command, expected) in
+            [("redact", "Leave out the column Anteckning"), ("contract", "(Vara, Belopp)")]
+        {
+            let output = crate::governing::dela(&cluster, 0, &[command, "e8b6c342", "inkop.csv"]);
+            assert!(output.contains(expected), "{output}");
+        }
+        for (name, expected) in [
+            ("unpublished-files", "utkast.csv"),
+            ("guards/48dd489b8622a43b0af44ed1fd11da90", "okt.csv"),
+        ] {
+            assert!(
+                fs::read_to_string(member.data.join(name)).unwrap().contains(expected),
+                "{name}"
+            );
+        }
+        assert!(!has_set_aside(&member.data));
+    }
+}
