@@ -187,12 +187,15 @@ impl<'a> Editor<'a> {
         changed: &[Text],
     ) -> Result<(), ComposeError> {
         let mut values = self.values(&self.entry, property);
-        let main_language = main_language(&values);
+        let stated = |text: &Text| given(text.language.as_deref()).map(str::to_lowercase);
+        // A text without a language is not in one for which the change has another text.
+        let main_language = main_language(&values).filter(|main| {
+            let mut written = changed.iter().filter(|text| given(Some(&text.text)).is_some());
+            !written.any(|text| stated(text).as_ref() == Some(main))
+        });
         let with_language = |text: &Text| Text {
             text: text.text.clone(),
-            language: given(text.language.as_deref())
-                .map(str::to_lowercase)
-                .or_else(|| main_language.clone()),
+            language: stated(text).or_else(|| main_language.clone()),
         };
         let changed: Vec<Text> = changed.iter().map(with_language).collect();
         let untagged = changed.iter().find(|text| text.language.is_none());
@@ -201,10 +204,11 @@ impl<'a> Editor<'a> {
             let expected = "marked with a language, and the dataset has several translations";
             return Err(invalid(field, &text.text, expected));
         }
+        let earlier = values.clone();
         for text in &changed {
             let language = text.language.as_deref();
             // `en` replaces `en-gb`, unless the dataset has both.
-            if values.iter().any(|old| tag_of(old) == language) {
+            if earlier.iter().any(|old| tag_of(old) == language) {
                 values.retain(|old| tag_of(old) != language);
             } else {
                 values.retain(|old| base_language(tag_of(old)) != base_language(language));
