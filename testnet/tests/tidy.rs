@@ -590,8 +590,7 @@ fn fuzz_targets(crates: &[(&str, &str)]) -> Vec<(String, String)> {
         let code = read(&format!("{folder}/src/fuzz.rs"));
         let list = code.text.split("pub const TARGETS").nth(1).unwrap_or_default();
         let list = list.split("];").next().unwrap_or_default();
-        let names =
-            list.lines().filter_map(|line| line.trim().strip_prefix("(\"")?.split('"').next());
+        let names = list.split("(\"").skip(1).filter_map(|entry| entry.split('"').next());
         targets.extend(names.map(|name| (krate.to_owned(), name.to_owned())));
     }
     assert!(!targets.is_empty(), "{crates:?}: no fuzz targets are listed");
@@ -600,7 +599,12 @@ fn fuzz_targets(crates: &[(&str, &str)]) -> Vec<(String, String)> {
 
 #[test]
 fn every_fuzz_target_has_a_fuzzer_and_a_corpus() {
-    let crates = [("protocol", "protocol"), ("catalogue", "node/catalogue"), ("node", "node")];
+    let crates = [
+        ("protocol", "protocol"),
+        ("catalogue", "node/catalogue"),
+        ("node", "node"),
+        ("sql", "node/sql"),
+    ];
     check_fuzz_package("testnet/fuzz", "bounded", &crates);
     check_fuzz_package("testnet/fuzz/tables", "bounded_table", &[("tables", "node/tables")]);
 }

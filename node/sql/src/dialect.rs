@@ -7,7 +7,7 @@
 //! `testnet/interop/jobs/test_dialect.py` compares the results with those of PostgreSQL.
 
 mod arithmetic;
-mod clauses;
+pub(crate) mod clauses;
 mod expressions;
 mod formats;
 mod functions;

@@ -6,6 +6,8 @@
 mod arrays;
 mod dialect;
 mod error;
+#[cfg(any(test, feature = "fuzz"))]
+pub mod fuzz;
 mod joins;
 mod latest_period;
 mod parse;

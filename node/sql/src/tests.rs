@@ -8,6 +8,9 @@ use dela_tables::{Column, Hint, read, read_with};
 
 use super::*;
 
+#[path = "../../../testnet/fuzz/replay.rs"]
+mod corpora;
+
 const LEDGER: &str = "Kommun;Datum;Belopp;Antal\n\
     Aby;2025-01-31;0,10;1\nAby;2025-04-01;0,20;2\nBeby;2024-12-31;1000,00;4\nCeby;2025-04-02;;7\n";
 const POPULATION: &str =
@@ -478,4 +481,9 @@ fn a_month_without_its_year_is_reported() {
         let (_, report) = query(&format!("SELECT sum(antal) FROM ledger GROUP BY {groups}"));
         assert_eq!(report.tallies[0].1.pools_years, pools_years, "{groups}");
     }
+}
+
+#[test]
+fn every_corpus_file_passes_the_fuzz_target() {
+    corpora::replay("testnet/fuzz", fuzz::TARGETS);
 }

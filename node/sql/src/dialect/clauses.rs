@@ -27,7 +27,7 @@ struct Rewriter {
     depth: usize,
 }
 
-pub(super) fn rewrite(query: &mut Query) -> Result<()> {
+pub(crate) fn rewrite(query: &mut Query) -> Result<()> {
     let mut rewriter = Rewriter::default();
     _ = ast::visit_expressions(query, |expression| {
         rewriter.used.extend(column_name(expression).map(str::to_owned));
