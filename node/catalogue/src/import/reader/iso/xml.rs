@@ -106,7 +106,13 @@ pub(in crate::import) fn root(bytes: &[u8]) -> Option<Element> {
     let mut reader = Reader::from_reader(bytes);
     loop {
         match reader.read_event().ok()? {
-            Event::Start(tag) | Event::Empty(tag) => return element(&tag, 0..0).ok(),
+            Event::Start(tag) | Event::Empty(tag) => {
+                // N-Triples and Turtle may begin with an IRI in angle brackets.
+                let name = tag.name().into_inner();
+                let is_iri =
+                    name.contains(&b'/') || name.contains(&b'#') || name.starts_with(b"urn:");
+                return element(&tag, 0..0).ok().filter(|_| !is_iri);
+            }
             Event::Eof => return None,
             _ => {}
         }
