@@ -129,7 +129,7 @@ fn other_numbers_in_a_column_do_not_hide_identity_numbers() {
         (&series, NUMBER.to_owned()),
     ] {
         let file = column("Text", &[&others[..], &[added]].concat());
-        assert_finding(file, "a.csv", &format!("in 1 rows, starting at row {}", others.len() + 1));
+        assert_finding(file, "a.csv", &format!("in 1 row, starting at row {}", others.len() + 1));
     }
     for others in [&invoices, &references] {
         let file = column("Text", &[others.clone(), persons(50)].concat());
@@ -144,8 +144,8 @@ fn numbers_that_lost_their_leading_zeros_are_found() {
     let born = |year: u64| luhn(&format!("0{year}0{}11238", year.max(1))).parse::<u64>().unwrap();
     let children: Vec<String> = (1..10).map(|year| born(year).to_string()).collect();
     assert_finding(column("Elev", &children), "a.csv", "in 9 rows");
-    assert_finding(column("Personnummer", &children[..1]), "a.csv", "in 1 rows");
-    assert_finding(column("Pers.nr", &[born(0).to_string()]), "a.csv", "in 1 rows");
+    assert_finding(column("Personnummer", &children[..1]), "a.csv", "in 1 row,");
+    assert_finding(column("Pers.nr", &[born(0).to_string()]), "a.csv", "in 1 row,");
     assert_eq!(messages(column("Löpnr", &children[..1]).as_bytes(), "a.csv"), [""; 0]);
 }
 

@@ -242,7 +242,7 @@ fn numbers_of_persons_are_found_and_those_of_companies_pass() {
     let found = findings(&tables(file.as_bytes()));
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].column.as_deref(), Some("Orgnr"));
-    assert!(found[0].message.english.contains("in 1 rows, starting at row 2"), "{found:?}");
+    assert!(found[0].message.english.contains("in 1 row, starting at row 2"), "{found:?}");
     assert!(!format!("{found:?}").contains("1212"), "a finding does not repeat the number");
 
     // Telephone numbers have valid check digits by chance.
