@@ -7,14 +7,16 @@
 //! Invariant: the allocator is set here and not in `main.rs`, so that `delad` and testnet nodes
 //! have the same memory use.
 
+#![expect(unexpected_cfgs, reason = "`cargo fuzz` sets `fuzzing`")]
+
 use std::env;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
-use mimalloc::MiMalloc;
-
+// The fuzzers have an allocator of their own, which limits their memory.
+#[cfg(not(fuzzing))]
 #[global_allocator]
-static ALLOCATOR: MiMalloc = MiMalloc;
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The variable with the milliseconds that mimalloc keeps freed memory.
 const PURGE_DELAY: &str = "MIMALLOC_PURGE_DELAY";
