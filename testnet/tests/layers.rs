@@ -227,6 +227,17 @@ fn the_demo_builds_every_dependency_with_the_features_of_the_tests() {
     assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
 }
 
+/// Cargo gives a package other settings once a program links it. If it is one that `cc` uses, the
+/// tests compile all C code and the SQL engine again.
+#[test]
+fn the_tests_link_no_package_that_the_demo_needs_only_for_building() {
+    let demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
+    let build_only = &demo - &packages(&["-p", "dela-demo", "-e", "normal,no-proc-macro"]);
+    assert!(build_only.iter().any(|package| package.starts_with("cc ")), "{build_only:#?}");
+    let linked = &build_only & &packages(&["--workspace", "-e", "normal,dev,no-proc-macro"]);
+    assert!(linked.is_empty(), "use other packages or versions in the tests: {linked:#?}");
+}
+
 #[test]
 fn only_the_default_feature_builds_the_sql_engine() {
     let has_engine = |arguments: &[&str]| {
