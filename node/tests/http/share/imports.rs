@@ -169,7 +169,18 @@ async fn a_source_is_removed_with_the_datasets_that_no_other_source_has() {
         node.keeper.run(&address, false).await.unwrap();
     }
     let form = [("id", &*site.address("/a")), ("sure", "yes"), ("withdraw", "yes")];
-    browser.post("/share/sources/remove", &form).await;
+    // The removal ends a harvest that has stalled.
+    site.raw("/a", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n", true);
+    let requests = site.asked("/a");
+    let address = site.address("/a");
+    let (harvest, _) = tokio::join!(node.keeper.run(&address, false), async {
+        while site.asked("/a") == requests {
+            tokio::task::yield_now().await;
+        }
+        browser.post("/share/sources/remove", &form).await
+    });
+    assert_eq!(harvest.unwrap().run.error.unwrap().reason, "the run was cancelled");
+    assert!(node.keeper.sources().source(&address).is_err());
     let left = get(&node, "/api/v1/datasets?sort=id").await.text();
     assert_eq!(
         ["Nummer 1", "Nummer 2", "Nummer 3"].map(|title| left.contains(title)),

@@ -5,6 +5,7 @@ use dela_catalogue::compose::address_meant;
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
 use dela_core::harvest::source::{Scheduler, SourceFault};
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_os::clock::now;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError, SourceFiles};
@@ -292,9 +293,10 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     }
     let id = fields.one("id").to_owned();
     if fields.one("withdraw") == "yes" {
-        let source = app.scheduler()?.sources().cancel(&id)?.id;
-        let publisher = app.publisher.clone();
-        run_to_completion(Box::pin(async move { publisher.withdraw_share(source).await })).await?;
+        let scheduler = app.scheduler()?.clone();
+        let remove = async move { scheduler.remove_with_entries::<ApiError>(&id).await };
+        let removed = run_to_completion(Box::pin(remove)).await?;
+        return redirect_to_list(&signed, Ok(removed), "removed");
     }
     let removed = run_blocking(move || Ok(app.scheduler()?.sources().remove(&id)));
     redirect_to_list(&signed, removed.await?, "removed")
@@ -319,13 +321,6 @@ fn begin(app: &App, submitted: &Submitted, accepts: bool) -> PageResult {
         return Err(SourceFault::NothingWaits(source.id).into());
     }
     let id = source.id.clone();
-    tokio::spawn(async move {
-        let ended =
-            if accepts { scheduler.accept(&id).await } else { scheduler.run(&id, false).await };
-        // A run's outcome is stored with its source, but a failure to start is not.
-        if let Err(fault) = ended {
-            tracing::warn!(source = id, error = %fault, "could not start harvesting a source");
-        }
-    });
+    tokio::spawn(async move { scheduler.run_unattended(&id, accepts).await });
     redirect_to_list(signed, Ok(source), "runs")
 }

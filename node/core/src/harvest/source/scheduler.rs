@@ -15,7 +15,7 @@ use dela_catalogue::fetch::FetchError;
 use dela_catalogue::language::words;
 use dela_catalogue::reading::{Place, Reading, Task, Unreadable};
 use dela_os::clock::now;
-use dela_protocol::api::{SourceKind, SourceReport};
+use dela_protocol::api::{Source, SourceKind, SourceReport};
 use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use super::run::{Attempt, RunOutcome};
 use super::{SourceFault, Sources};
 use crate::fetch::{Limits, Networks, Outbound, Web};
-use crate::publish::{Publisher, UploadPolicy};
+use crate::publish::{PublishError, Publisher, UploadPolicy};
 use crate::sandbox::{ReadError, Sandbox};
 use crate::tasks::{Backoff, Tasks, Work, blocking};
 
@@ -189,12 +189,30 @@ impl Scheduler {
 
     /// Runs a scheduled harvest.
     async fn run_scheduled(&self, id: &str, slot: OwnedSemaphorePermit) {
+        let ended = self.run_in(id, false, false, UploadPolicy::Keep, slot).await;
+        self.report(id, ended.map(drop));
+    }
+
+    /// Harvests a source for someone who does not wait for the result. With `accepts`, its pending
+    /// withdrawals are accepted first. A failure to start becomes a problem.
+    #[doc(hidden)]
+    pub async fn run_unattended(&self, id: &str, accepts: bool) {
+        let ended = if accepts { self.accept(id).await } else { self.run(id, false).await };
+        self.report(id, ended.map(drop));
+    }
+
+    fn report(&self, id: &str, ended: Result<(), SourceFault>) {
         let reporter = HARVESTING.reporter().about(format!("source {id}"));
-        match self.run_in(id, false, false, UploadPolicy::Keep, slot).await {
+        match ended {
             // The source has its own result.
-            Ok(_) => reporter.succeeded(),
+            Ok(()) => reporter.succeeded(),
             // Another run started first, or the source was removed.
-            Err(SourceFault::Busy { .. } | SourceFault::NotFound(_) | SourceFault::Stopped) => {}
+            Err(
+                SourceFault::Busy { .. }
+                | SourceFault::NothingWaits(_)
+                | SourceFault::NotFound(_)
+                | SourceFault::Stopped,
+            ) => {}
             Err(fault) => {
                 let pause = reporter.failed(&fault);
                 // Otherwise it would stay due, and be harvested in a loop while the disk is full.
@@ -249,6 +267,27 @@ impl Scheduler {
                 ended => return ended,
             }
         }
+    }
+
+    /// Removes a source, and withdraws the entries that no other source has. If the withdrawal
+    /// fails, the source stays.
+    #[doc(hidden)]
+    pub async fn remove_with_entries<E>(&self, name: &str) -> Result<Source, E>
+    where
+        E: From<SourceFault> + From<PublishError>,
+    {
+        // While the source counts as running, no harvest can publish its entries again.
+        let guard = loop {
+            self.sources.cancel(name)?;
+            self.sources.idle(name).await?;
+            match self.sources.begin(name, now(), &self.stop) {
+                Err(SourceFault::Busy { .. }) => {}
+                begun => break begun?,
+            }
+        };
+        self.publisher.withdraw_share(guard.entry.id.clone()).await?;
+        let remove = move || guard.sources.remove(&guard.entry.id);
+        Ok(blocking(remove).await?)
     }
 
     async fn run_in(

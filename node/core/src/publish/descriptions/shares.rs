@@ -78,8 +78,7 @@ impl Shares {
 
 impl Publisher {
     /// Withdraws the entries that only this source owns, in one publication.
-    #[doc(hidden)]
-    pub async fn withdraw_share(&self, source: String) -> Result<(), PublishError> {
+    pub(crate) async fn withdraw_share(&self, source: String) -> Result<(), PublishError> {
         let turn = self.turn().await?;
         let find = move |this: &Self| {
             let others = this.shares.beside(&source);
