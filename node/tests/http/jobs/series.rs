@@ -286,6 +286,16 @@ async fn a_file_has_one_job() {
     assert_eq!(Reason::of_run(&job.last_run.unwrap()), Some(Reason::Exists));
 }
 
+/// Submits the form for a new job, and returns the review of its first file.
+async fn review_first_run(browser: &Browser<'_>, form: &[(&str, &str)]) -> String {
+    let started = browser.post("/share/jobs/new?lang=en", form).await;
+    let mut progress = browser.follow(&started).await;
+    while progress.status == 200 {
+        progress = browser.follow(&started).await;
+    }
+    browser.follow(&progress).await.text()
+}
+
 #[tokio::test]
 async fn a_clerk_reviews_the_newest_file_and_the_others_follow() {
     let ledger = Ledger::without_job().await;
@@ -297,12 +307,7 @@ async fn a_clerk_reviews_the_newest_file_and_the_others_follow() {
     let dataset = ledger.dataset.to_string();
     let form =
         [("dataset", &*dataset), ("source", "folder:ut"), ("from", "m-*.csv"), ("files", "all")];
-    let started = browser.post("/share/jobs/new?lang=en", &form).await;
-    let mut progress = browser.follow(&started).await;
-    while progress.status == 200 {
-        progress = browser.follow(&started).await;
-    }
-    assert_has(&browser.follow(&progress).await.text(), &["m-02.csv", "all other matching files"]);
+    assert_has(&review_first_run(&browser, &form).await, &["m-02.csv", "all other matching files"]);
     assert_eq!(ledger.public(1).await, None);
 
     browser.post("/share/files/share?lang=en", &[("dataset", &dataset)]).await;
@@ -407,4 +412,23 @@ async fn a_month_that_is_exported_with_another_month_in_it_is_held() {
         ledger.export(month, &(table(100, month as u64) + january.split_once('\n').unwrap().1));
     }
     assert_eq!(ledger.run().await, ["unchanged", "held", "held"]);
+}
+
+#[tokio::test]
+async fn the_review_says_that_a_new_job_replaces_that_of_its_file() {
+    let ledger = Ledger::without_job().await;
+    ledger.export(1, &table(20, 1));
+    ledger.export(2, &table(20, 2));
+    ledger.add("senaste.csv", "m-01.csv").await.unwrap();
+    ledger.run().await;
+    let browser = Browser::sign_in(&ledger.node).await;
+    let dataset = ledger.dataset.to_string();
+    let form = [
+        ("dataset", &*dataset),
+        ("source", "folder:ut"),
+        ("from", "m-02.csv"),
+        ("file", "senaste.csv"),
+    ];
+    let review = review_first_run(&browser, &form).await;
+    assert_has(&review, &["it will be fetched from the new source"]);
 }

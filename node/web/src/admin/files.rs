@@ -125,6 +125,15 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
     }
 }
 
+/// The file that a dataset's page asks about.
+#[derive(Clone, Copy)]
+struct UnderReview<'a> {
+    file: &'a WaitingFile,
+    following: &'a Following,
+    /// What becomes of the job of the file that it replaces.
+    job_notice: Option<Words>,
+}
+
 /// Shows a dataset's page for staff, with its files, jobs, contracts and use.
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let (dataset, done) = (signed.param("dataset"), signed.param("done"));
@@ -132,12 +141,19 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let following =
         Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref()).await?;
     let publisher = app.publisher.clone();
-    let all_jobs = app.jobs().map(|jobs| jobs.list().jobs).unwrap_or_default();
+    let node_jobs = app.jobs().ok();
+    let all_jobs = node_jobs.as_ref().map(|jobs| jobs.list().jobs).unwrap_or_default();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
         let is_from_source = publisher.shares().keeper(&view.summary.id).is_some();
         let membership = Membership::load(index, &view, is_from_source)?;
-        let waiting = waiting.as_ref().map(|file| (file, &following));
+        let waiting = waiting.as_ref().map(|file| {
+            let replaced = file.upload().and(file.placement.replaced());
+            let job_notice = replaced.and_then(|name| {
+                updating::job_notice(node_jobs.as_ref(), file, view.summary.id, &name)
+            });
+            UnderReview { file, following: &following, job_notice }
+        });
         let editions = held::of_dataset(ui, &publisher, &view)?;
         let unredacted =
             view.files.iter().map(|file| publisher.less_redacted_editions(view.summary.id, file));
@@ -178,7 +194,7 @@ fn shown(
     ui: &AdminUi<'_>,
     (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
     done: &str,
-    waiting: Option<(&WaitingFile, &Following)>,
+    waiting: Option<UnderReview<'_>>,
     unredacted: &[Vec<FileId>],
     publisher: &Publisher,
 ) -> Result<Markup, ApiError> {
@@ -309,7 +325,7 @@ pub(super) fn not_public(language: Language) -> Rejection {
 fn decide(
     ui: &AdminUi<'_>,
     dataset: (&str, &[DataFile]),
-    (file, following): (&WaitingFile, &Following),
+    UnderReview { file, following, job_notice }: UnderReview<'_>,
     done: &str,
 ) -> Markup {
     let (target, is_decided) = (Chosen::Dataset(dataset.0), file.placement != Placement::Undecided);
@@ -324,6 +340,7 @@ fn decide(
             p { strong { (ui.text(state)) } }
             @if done == "look-again" { p.errors role="alert" { (ui.text(correct::LOOK_AGAIN)) } }
             (placement::question(ui, dataset, file, done == "unanswered"))
+            @if let Some(notice) = job_notice { p { strong { (ui.text(notice)) } } }
             p { (ui.text(msg::WILL_BE_SEEN)) }
             (review::result(ui, target, file, file.table().as_ref()))
             (review::misfit(ui, target, file))

@@ -1,11 +1,13 @@
 //! Asks whether a file that was dropped without a dataset updates one that the agency has.
 
 use dela_catalogue::language::{Words, words};
+use dela_core::jobs::Jobs;
 use dela_core::query::Index;
 use dela_core::query::similar_files::SimilarFile;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
 use dela_tables::About;
 use maud::{Markup, html};
 
@@ -45,9 +47,9 @@ const SAME_NAME: Words = words(
 );
 const REPLACES_JOB: Words = words(
     "Den publicerade filen hämtas automatiskt. Om du ersätter den hämtas den från den nya \
-     adressen i fortsättningen.",
+     källan i fortsättningen, med det nya schemat.",
     "The published file is fetched automatically. If you replace it, it will be fetched from \
-     the new address from now on.",
+     the new source from now on, with the new schedule.",
 );
 const HAS_JOB: Words = words(
     "Den publicerade filen hämtas automatiskt, så rätta också källan. Nästa fil därifrån \
@@ -62,6 +64,17 @@ const IS_REDACTED: Words = words(
      automatically.",
 );
 const IS_NEW: Words = words("Nej, det är en ny datamängd", "No, it is a new dataset");
+
+/// Says what becomes of the job of the published file `name`, if it has one, when `file` replaces it.
+pub(super) fn job_notice(
+    jobs: Option<&Jobs>,
+    file: &WaitingFile,
+    dataset: EntityId,
+    name: &str,
+) -> Option<Words> {
+    let notice = if file.job().is_some() { REPLACES_JOB } else { HAS_JOB };
+    jobs?.has_file(dataset, name).then_some(notice)
+}
 
 fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile> {
     find_draft(app, signed, draft)
@@ -80,7 +93,6 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let publisher = app.publisher.clone();
     let stored = app.publisher.files().clone();
     let jobs = app.jobs().ok();
-    let about_job = if file.job().is_some() { REPLACES_JOB } else { HAS_JOB };
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let upload = file.listed();
         let (path, pairs) = files::first_step(index, Chosen::Draft(&draft), &file)?;
@@ -94,8 +106,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
                 @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
                 @let about = contents.as_ref().map(|read| &read.about);
                 @let rules = publisher.redaction_rules(similar.dataset, &similar.file.name)?;
-                @let job = jobs.as_ref().filter(|jobs| jobs.has_file(similar.dataset, &similar.file.name));
-                (choice(ui, &draft, &file, &similar, about, job.map(|_| about_job)))
+                @let notice = job_notice(jobs.as_ref(), &file, similar.dataset, &similar.file.name);
+                (choice(ui, &draft, &file, &similar, about, notice))
                 @if rules.are_in_force() { p.warning { (ui.text(IS_REDACTED)) } }
             }
             p.buttons { a.button.second #as-new href=(as_new) { (ui.text(IS_NEW)) } }
