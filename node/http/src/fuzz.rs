@@ -1,10 +1,12 @@
 //! Fuzz targets for query strings, paths and headers.
 
 use axum::http::header::{
-    ACCEPT, ACCEPT_LANGUAGE, AUTHORIZATION, CONTENT_TYPE, IF_MODIFIED_SINCE, IF_NONE_MATCH,
+    ACCEPT, ACCEPT_LANGUAGE, AUTHORIZATION, CONTENT_TYPE, IF_MATCH, IF_MODIFIED_SINCE,
+    IF_NONE_MATCH,
 };
 use axum::http::{HeaderMap, HeaderValue};
 use dela_core::query::DatasetName;
+use dela_search::{Filter, Term};
 
 use crate::access::Access;
 use crate::api::imports;
@@ -25,9 +27,9 @@ pub fn http_query(data: &[u8]) {
             assert!((1..=lists::LIMIT_MAX).contains(&request.limit));
             // An unknown parameter is rejected and never ignored.
             let known = form_urlencoded::parse(data).all(|(name, value)| {
-                let names = ["q", "sort", "limit", "after"];
-                let lists = ["agency", "theme", "licence", "format", "kind"];
-                value.is_empty() || names.contains(&&*name) || lists.contains(&&*name)
+                let names = ["q", "match", "sort", "limit", "after", Filter::HasTable.name()];
+                let mut terms = Term::FACETS.into_iter().chain(Term::BESIDE);
+                value.is_empty() || names.contains(&&*name) || terms.any(|term| term.name() == name)
             });
             assert_eq!(taken.finish().is_ok(), known);
         }
@@ -57,13 +59,16 @@ pub fn http_query(data: &[u8]) {
 pub fn http_headers(data: &[u8]) {
     let Ok(value) = HeaderValue::from_bytes(data) else { return };
     let mut headers = HeaderMap::new();
-    let conditions = [IF_MODIFIED_SINCE, IF_NONE_MATCH];
+    let conditions = [IF_MATCH, IF_MODIFIED_SINCE, IF_NONE_MATCH];
     for name in [ACCEPT, ACCEPT_LANGUAGE, AUTHORIZATION, CONTENT_TYPE].into_iter().chain(conditions)
     {
         headers.insert(name, value.clone());
     }
     drop(rdf::negotiate(&headers, None));
     conditional::fuzz(&headers);
+    let precondition = request::preconditions::read(&headers);
+    assert_eq!(precondition.one_of, Some(precondition.none_of));
+    assert!(request::preconditions::refuse_any(&headers).is_err(), "a precondition is ignored");
     media_type(&headers);
     drop(imports::format_and_base(&mut Parameters::default(), &headers));
     let access = Access::new("hemlig", "token".into(), Vec::new());
