@@ -1,8 +1,8 @@
 //! Fuzz targets for the node's untrusted input, one function per parser. The targets for catalogue
 //! files are in [`dela_catalogue::fuzz`].
 //!
-//! The network, HTTP and search targets are defined in those modules, because they call private
-//! code.
+//! The network, HTTP, job and search targets are defined in those modules, because they call
+//! private code.
 //!
 //! Invariant: a target panics only if a parser violates one of its guarantees.
 
@@ -12,6 +12,8 @@ pub use dela_catalogue::fuzz::Target;
 pub use dela_catalogue::fuzz::{
     ckan, data_json, dataset, feed, json_ld, n_quads, n_triples, rdf_xml, trig, turtle,
 };
+#[doc(hidden)]
+pub use dela_core::jobs::fuzz::job;
 pub use dela_http::fuzz::http_query;
 pub use dela_p2p::fuzz::{addresses, frame};
 use dela_protocol::dcat::Resource;
@@ -28,6 +30,7 @@ pub const TARGETS: &[Target] = &[
     ("frame", frame),
     ("http_headers", http_headers),
     ("http_query", http_query),
+    ("job", job),
     ("search", search),
 ];
 

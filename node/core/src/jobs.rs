@@ -44,6 +44,9 @@ mod erasure;
 mod error;
 mod fetch;
 mod folder;
+#[cfg(feature = "fuzz")]
+#[doc(hidden)]
+pub mod fuzz;
 mod interruption;
 mod postgres;
 mod run;

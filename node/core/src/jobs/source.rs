@@ -208,9 +208,13 @@ pub fn suggested_name(job: &NewJob) -> String {
         form_urlencoded::parse(last.unwrap_or_default().as_bytes()).next().unwrap_or_default().0;
     let last = last
         .replace(|character: char| !character.is_alphanumeric() && !"._- ".contains(character), "");
-    let (stem, end) = last.rsplit_once('.').unwrap_or((&last, "csv"));
+    let is_extension = |end: &str| !end.is_empty() && !end.contains(' ');
+    let (stem, end) =
+        last.rsplit_once('.').filter(|(_, end)| is_extension(end)).unwrap_or((&last, "csv"));
     let end =
         if is_pxweb(&job.from) { "px" } else { Api::of_url(&job.from).map_or(end, |_| "csv") };
     let stem = stem.trim_matches(['-', '_', '.', ' ']);
+    // A file name has a limit in bytes, which 60 characters can exceed.
+    let (stem, _) = stem.split_at(stem.floor_char_boundary(120));
     format!("{:.60}.{end:.10}", if stem.is_empty() { "data" } else { stem })
 }
