@@ -189,7 +189,8 @@ pub fn later_bodies(data: &[u8]) {
         assert!(read.is_none_or(|read| read == body && read.month.len() == "2026-12".len()));
     }
     if let Ok((iri, other, copy, accepts)) = codec::decode(data, RECORD_BYTES_MAX) {
-        let (body, signer) = (Handover { iri, other, copy, accepts }, FIXTURE.agency.id());
+        let body = Handover { iri, other, copy, accepts };
+        let signer = FIXTURE.agency.id();
         let read = read_signed(data, body.statement(&signer), Handover::of);
         assert_eq!(read, (other != signer).then_some(body));
     }

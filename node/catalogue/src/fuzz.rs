@@ -306,7 +306,8 @@ fn translated(description: &Description) {
 /// descriptions, and repeating it changes nothing.
 pub fn patch(data: &[u8]) {
     let mut parts = data.splitn(2, |byte| *byte == b'\n');
-    let (json, file) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+    let json = parts.next().unwrap_or_default();
+    let file = parts.next().unwrap_or_default();
     let Ok(patch) = serde_json::from_slice::<DatasetPatch>(json) else { return };
     let Some(found) = imported(file, Format::Turtle.into()) else { return };
     let apply = |before: &Description| {

@@ -307,13 +307,17 @@ pub fn table_notation(data: &[u8]) {
             assert_eq!(Crs::parse(&crs.to_string()), Some(crs));
         }
         assert!(Dated::parse(line).is_none_or(|name| !name.period.is_empty()));
-        periods.extend([false, true].into_iter().filter_map(|it| DayRange::parse(line, it)));
+        periods.extend(
+            [false, true].into_iter().filter_map(|month_first| DayRange::parse(line, month_first)),
+        );
     }
     for period in &periods {
         assert!((1..=366).contains(&period.length()), "empty, or longer than a year");
         assert_eq!(period.widened(3).overlap(*period), Some(*period), "widening loses days");
         for (text, day) in period.iso_days().iter().zip([period.first, period.last]) {
-            assert!(DayRange::parse(text, false).is_none_or(|it| it == DayRange::new(day, day)));
+            assert!(
+                DayRange::parse(text, false).is_none_or(|range| range == DayRange::new(day, day))
+            );
         }
     }
     let days = DaySet::from_iter(periods);
@@ -335,7 +339,8 @@ pub fn table_request(data: &[u8]) {
         assert_quoted(&sql::statement(&file, "t", &request));
         let Ok(mut cursor) = file.run(&request) else { continue };
         assert!(cursor.matching_rows() <= table.rows(), "more rows match than there are");
-        let (announced, mut rows) = (cursor.remaining(), 0);
+        let announced = cursor.remaining();
+        let mut rows = 0;
         while let Some(batch) = cursor.next_batch().expect("the table is not damaged") {
             rows += batch.table().rows();
         }

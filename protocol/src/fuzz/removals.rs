@@ -46,7 +46,8 @@ fn assert_storable(set: &RemovalSet) {
 fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
     let empty = RemovalSet::new(FIXTURE.agency.clone());
     let bundle = |removals| Bundle { removals, ..empty.bundle() };
-    let (mut set, mut accepted) = (empty.clone(), Vec::new());
+    let mut set = empty.clone();
+    let mut accepted = Vec::new();
     for payload in payloads {
         let sign = |key, domain| cose::sign(key, domain, &FederationId::ANY, payload);
         let (signed, before) = (sign(&FIXTURE.key, domain), set.clone());
