@@ -3,7 +3,7 @@
 //! Feeds, catalogue pages and sitemaps are stored and followed elsewhere, so their links must be
 //! absolute. Behind a reverse proxy the node cannot see its own URL, so the `public_url` setting
 //! supplies it. Otherwise the URL comes from the request's host, which
-//! [`check_host`](crate::middleware::auth::check_host) has validated. Forwarding headers are not
+//! `check_host` has validated. Forwarding headers are not
 //! trusted, because a proxy may or may not have set them.
 
 use axum::extract::FromRequestParts;

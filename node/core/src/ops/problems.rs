@@ -1,6 +1,6 @@
 //! The list of problems: everything at this node that needs a person.
 //!
-//! A source is a function that returns the [`Problem`]s that it finds now, and keeps no state.
+//! A source is a function that returns the problems that it finds now, and keeps no state.
 //! `HealthReporter::survey` calls all sources, and [`ProblemTracker`] adds the start times.
 //! `dela doctor`, the web UI, the webhook, e-mail and the metrics are views of the result.
 //!

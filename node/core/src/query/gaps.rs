@@ -3,7 +3,7 @@
 //!
 //! Invariants:
 //! - A gap is reported whatever its cause, and ends by itself when the records arrive.
-//! - Records that are on their way to a node that has caught up are no gap until [`IN_FLIGHT_MAX`]
+//! - Records that are on their way to a node that has caught up are no gap until `IN_FLIGHT_MAX`
 //!   has passed, so an ordinary publication marks no answer.
 //! - An agency that the operator blocks, or whose records the council deleted, is no gap.
 

@@ -7,7 +7,7 @@
 //!   themselves, and a write in the web UI needs a session (`session`, `dela-web`) and a secret
 //!   in every form.
 //! - The role that an API request needs is declared only in the endpoint's OpenAPI annotation.
-//!   [`authorise`] enforces that published description.
+//!   `authorise` enforces that published description.
 //! - Every change that a token holder makes or is denied is recorded in the audit log, even if the
 //!   client disconnects early.
 

@@ -37,7 +37,7 @@ pub(crate) fn compare(a: &str, b: &str) -> Ordering {
     }
 }
 
-/// Returns a text whose code points sort as [`compare`] sorts the argument. It has no control
+/// Returns a text whose code points sort as `compare` sorts the argument. It has no control
 /// characters. Unless `is_natural`, digits sort one by one.
 pub fn collation_key(text: &str, is_natural: bool) -> String {
     let printable = |weight: u32| char::from_u32(weight.saturating_add(32)).unwrap_or(char::MAX);

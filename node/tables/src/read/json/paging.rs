@@ -12,7 +12,7 @@ use super::{ABOUT, List};
 use crate::text::sentence::{is_listed, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
-/// The names that APIs give to their list of rows. All names here are [normalised](normalised).
+/// The names that APIs give to their list of rows. All names here are [normalised].
 const ROWS: &str = "features records results result value values data items rows hits content \
     docs entries elements objects edges nodes member";
 
