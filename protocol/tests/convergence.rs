@@ -31,6 +31,12 @@ fn losses_that_come_together_are_survived() {
     run([6_361, 6_437].into_iter(), &Faults::default());
 }
 
+/// A restored node gets several messages between an hour's sleep and its next wake-up.
+#[test]
+fn a_sleep_during_recovery_is_counted_once() {
+    run([677_547_544].into_iter(), &Faults::default());
+}
+
 #[test]
 fn replicas_that_lose_their_disks_get_everything_back() {
     let losses =

@@ -10,7 +10,6 @@
 //! Invariant: nothing is signed while the gate is closed. Records that only this node had are
 //! republished, unless the peers' newer catalogue supersedes them.
 
-use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::reconcile::Purpose;
@@ -68,6 +67,8 @@ pub(super) struct Gate {
     first_answer: Option<Timestamp>,
     /// When some of our own records were last recovered.
     progressed: Option<Timestamp>,
+    /// When the timeouts were last extended for sleep.
+    woke_at: Option<Timestamp>,
     /// When to retry the peers that did not respond.
     retry_at: Option<Timestamp>,
     /// The newest position of our own agency that a peer has presented.
@@ -88,6 +89,7 @@ impl Gate {
             asked: BTreeSet::new(),
             first_answer: None,
             progressed: None,
+            woke_at: None,
             retry_at: None,
             newest: Position::START,
             salvaged: BTreeMap::new(),
@@ -122,10 +124,16 @@ impl Gate {
         self.was_open
     }
 
-    /// Extends the timeouts by the time for which the machine slept.
-    fn prolong(&mut self, asleep: Duration) {
+    /// Extends the timeouts by the time for which the machine slept past `due`. Several inputs may
+    /// arrive before the overdue wake-up, and only the first one counts.
+    fn prolong(&mut self, due: Timestamp, now: Timestamp) {
+        let asleep = now.since(self.woke_at.map_or(due, |woke_at| woke_at.max(due)));
+        if asleep < ASLEEP {
+            return;
+        }
+        self.woke_at = Some(now);
         for at in [&mut self.first_answer, &mut self.progressed].into_iter().flatten() {
-            *at = at.after(asleep);
+            *at = at.after(asleep).min(now);
         }
     }
 
@@ -184,9 +192,9 @@ impl<S: Store> Replica<S> {
         if self.own.as_ref().is_none_or(|own| own.gate.is_open()) {
             return;
         }
-        let asleep = self.now.since(self.wake_at());
-        if let Some(own) = self.own.as_mut().filter(|_| asleep >= ASLEEP) {
-            own.gate.prolong(asleep);
+        let due = self.wake_at();
+        if let Some(own) = &mut self.own {
+            own.gate.prolong(due, self.now);
         }
     }
 
