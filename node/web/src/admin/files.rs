@@ -130,7 +130,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Marku
 struct UnderReview<'a> {
     file: &'a WaitingFile,
     following: &'a Following,
-    /// What becomes of the job of the file that it replaces.
+    /// A notice that is shown if the replaced file has a job.
     job_notice: Option<Words>,
 }
 

@@ -65,7 +65,7 @@ const IS_REDACTED: Words = words(
 );
 const IS_NEW: Words = words("Nej, det är en ny datamängd", "No, it is a new dataset");
 
-/// Says what becomes of the job of the published file `name`, if it has one, when `file` replaces it.
+/// Returns the notice for replacing the published file `name` with `file`, if `name` has a job.
 pub(super) fn job_notice(
     jobs: Option<&Jobs>,
     file: &WaitingFile,
