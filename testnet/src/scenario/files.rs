@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io::Read as _;
+use std::io::{ErrorKind, Read as _};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, sleep};
@@ -13,7 +13,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use dela_cli::{Client, ClientError, Upload};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
-use dela_protocol::pieces::{Leaves, PIECE_BYTES};
+use dela_protocol::pieces::PIECE_BYTES;
 
 use super::publishing::{passing, publish};
 use super::{HEALED_WITHIN, Options, Outcome, Report, kill};
@@ -75,8 +75,8 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.agree_within(HEALED_WITHIN, 1)?;
     // A node sweeps its cached copies at startup and every minute.
     cluster.restart(1)?;
-    wait_for_files(&cluster, 0, "files", &BTreeSet::new())?;
-    wait_for_files(&cluster, 1, "copies", &BTreeSet::new())?;
+    check_folder(&cluster, 0, "files", Some(&BTreeSet::new()))?;
+    check_folder(&cluster, 1, "copies", Some(&BTreeSet::new()))?;
     report.measure("rounds", rounds);
     report.measure("answers", sharing.answers);
     report.measure("files_lost", 0);
@@ -173,20 +173,9 @@ impl FileWorkload {
             }
         }
         let editions = files.iter().flat_map(|file| &file.editions);
-        wait_for_files(cluster, 0, "files", &editions.map(|edition| edition.file).collect())?;
-        for (member, folder) in [(0, "files"), (1, "copies")] {
-            let folder = cluster
-                .members
-                .get(member)
-                .context("the cluster has no such node")?
-                .data
-                .join(folder);
-            for file in files_in(&folder)? {
-                let bytes = fs::read(folder.join(file.to_string()))?;
-                ensure!(has_id(&bytes, &file), "{file} is corrupt in {}", folder.display());
-            }
-        }
-        Ok(())
+        let editions: BTreeSet<FileId> = editions.map(|edition| edition.file).collect();
+        check_folder(cluster, 0, "files", Some(&editions))?;
+        check_folder(cluster, 1, "copies", None)
     }
 }
 
@@ -212,19 +201,11 @@ fn content(name: &str, chance: &mut Chance) -> Vec<u8> {
     text.into_bytes()
 }
 
-/// Returns whether `bytes` hash to the id `file`.
-fn has_id(bytes: &[u8], file: &FileId) -> bool {
-    let size = usize::try_from(PIECE_BYTES).unwrap_or(usize::MAX);
-    let pieces: Vec<&[u8]> =
-        if bytes.is_empty() { vec![bytes] } else { bytes.chunks(size).collect() };
-    let mut leaves = Leaves::default();
-    for piece in &pieces {
-        leaves.push(piece);
-    }
-    let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
-    Leaves::read(&leaves.bytes(), file, length).is_some_and(|leaves| {
-        pieces.iter().enumerate().all(|(at, piece)| leaves.has(at, piece, file))
-    })
+/// Returns whether stored bytes are the content of `file`. A node compresses an earlier edition a
+/// few seconds after it was replaced.
+fn is_intact(stored: &[u8], file: &FileId) -> bool {
+    let has_id = |bytes: &[u8]| blake3::hash(bytes) == *file.as_bytes();
+    has_id(stored) || zstd::decode_all(stored).is_ok_and(|plain| has_id(&plain))
 }
 
 /// Returns the ids of the files in a folder. Fails on any entry that is neither such a file nor its
@@ -249,25 +230,66 @@ fn files_in(folder: &Path) -> anyhow::Result<BTreeSet<FileId>> {
     }
 }
 
-/// Waits until a node's folder has exactly the expected files. A node sweeps the folder after it
-/// has started.
-fn wait_for_files(
+/// Checks that a node's folder has only intact files, and exactly the expected ones if any are given.
+fn check_folder(
     cluster: &Cluster,
     member: usize,
     folder: &str,
-    expected: &BTreeSet<FileId>,
+    expected: Option<&BTreeSet<FileId>>,
 ) -> anyhow::Result<()> {
     let folder =
         cluster.members.get(member).context("the cluster has no such node")?.data.join(folder);
+    for file in wait_for_files(&folder, expected)? {
+        let stored = match fs::read(folder.join(file.to_string())) {
+            // The cache may drop a file at any time.
+            Err(error) if error.kind() == ErrorKind::NotFound && expected.is_none() => continue,
+            stored => stored?,
+        };
+        ensure!(is_intact(&stored, &file), "{file} is corrupt in {}", folder.display());
+    }
+    Ok(())
+}
+
+/// Waits until a folder has no leftovers and the expected files, and returns its files. A node sweeps
+/// the folder after it has started, and has a draft there while it downloads or compresses a file.
+fn wait_for_files(
+    folder: &Path,
+    expected: Option<&BTreeSet<FileId>>,
+) -> anyhow::Result<BTreeSet<FileId>> {
     let begun = Instant::now();
     loop {
-        let found = files_in(&folder);
-        match found {
-            Ok(found) if found == *expected => return Ok(()),
+        match files_in(folder) {
+            Ok(found) if expected.is_none_or(|expected| found == *expected) => return Ok(found),
             found if begun.elapsed() > HEALED_WITHIN => {
                 bail!("{} contains {:?} instead of {expected:?}", folder.display(), found?)
             }
             _ => sleep(POLL),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_os::stored_file::StoredFile;
+
+    use super::*;
+
+    #[test]
+    fn a_compressed_edition_is_intact_and_a_damaged_one_is_not() {
+        let folder = tempfile::tempdir().unwrap();
+        let (plain, compressed) = (folder.path().join("plain"), folder.path().join("compressed"));
+        let content = "0180;12\n".repeat(200_000);
+        let file = FileId::from_bytes(*blake3::hash(content.as_bytes()).as_bytes());
+        fs::write(&plain, content).unwrap();
+        let out = fs::File::create(&compressed).unwrap();
+        assert!(StoredFile::open(&plain, &file).unwrap().compress_to(&out, &|| true).unwrap());
+
+        for path in [plain, compressed] {
+            let mut stored = fs::read(path).unwrap();
+            assert!(is_intact(&stored, &file));
+            assert!(!is_intact(&stored, &FileId::from_bytes([7; 32])));
+            stored.pop();
+            assert!(!is_intact(&stored, &file));
         }
     }
 }
