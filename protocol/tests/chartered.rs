@@ -38,9 +38,10 @@ fn a_council_and_a_third_dishonest_13_to_19() {
 /// - 145: an agency that had lost everything replaced its key, superseding records that peers held.
 /// - 162: an agency could not replace its key although it had given up its lost records.
 /// - 213: an agency that had lost its disk accepted a thief's head as its own, and forwarded it.
+/// - 677547186: an agency that had lost everything withdrew an entity that it no longer knew.
 #[test]
 fn regression_seeds_pass() {
-    run([41, 72, 145, 162, 213].into_iter());
+    run([41, 72, 145, 162, 213, 677_547_186].into_iter());
 }
 
 #[test]

@@ -101,7 +101,11 @@ impl Simulation {
                 statements.into_iter().map(|one| (one.entity(&agency), one)).collect();
             for (entity, statement) in last {
                 let body = (statement.kind != RecordKind::Withdrawal).then_some(statement.body);
-                node.offers.entry(entity).or_default().state(body, result.is_ok());
+                // Withdrawing a forgotten entity signs nothing, so a peer may still bring it back.
+                let is_forgotten = node.comeback.is_forgetful
+                    && body.is_none()
+                    && !records_of(node.disk(), &agency).iter().any(|it| it.entity() == entity);
+                node.offers.entry(entity).or_default().state(body, result.is_ok() && !is_forgotten);
             }
         }
         match result {
