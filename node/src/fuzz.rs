@@ -15,6 +15,8 @@ pub use dela_catalogue::fuzz::{
 #[doc(hidden)]
 pub use dela_core::jobs::fuzz::job;
 pub use dela_http::fuzz::http_query;
+#[doc(hidden)]
+pub use dela_http::fuzz::mcp;
 pub use dela_p2p::fuzz::{addresses, frame};
 use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
@@ -31,6 +33,7 @@ pub const TARGETS: &[Target] = &[
     ("http_headers", http_headers),
     ("http_query", http_query),
     ("job", job),
+    ("mcp", mcp),
     ("search", search),
 ];
 

@@ -1,4 +1,4 @@
-//! Fuzz targets for query strings, paths and headers.
+//! Fuzz targets for query strings, paths, headers and the arguments of MCP tools.
 
 use axum::http::header::{
     ACCEPT, ACCEPT_LANGUAGE, AUTHORIZATION, CONTENT_TYPE, IF_MATCH, IF_MODIFIED_SINCE,
@@ -11,6 +11,8 @@ use dela_search::{Filter, Term};
 use crate::access::Access;
 use crate::api::imports;
 use crate::feeds::{hydra, ldes};
+#[doc(hidden)]
+pub use crate::mcp::fuzz::mcp;
 use crate::request::lists::search_request;
 use crate::request::{Parameters, Segment, json, lists, media_type, shown};
 use crate::response::conditional;

@@ -9,6 +9,8 @@
 mod arguments;
 mod comparison;
 mod dataset;
+#[cfg(feature = "fuzz")]
+pub(crate) mod fuzz;
 mod overview;
 mod reply;
 mod rows;
