@@ -1,11 +1,11 @@
 //! Dataset statistics per agency: how many datasets there are, and how many meet each criterion.
 //!
 //! Each dataset's marks are stored in columns of the search index, so one pass over numeric columns
-//! sums them for all agencies, and the totals are as current as the search. They are cached until
-//! the index changes, so repeated requests cost one pass.
+//! sums them for all agencies, and the totals are as current as the search. After a change, only
+//! the new and changed segments are counted again.
 //!
-//! Invariant: the cache holds a fixed number of counters per agency. Free-form values are counted
-//! elsewhere.
+//! Invariant: the cache holds a fixed number of counters per agency and segment. Free-form values
+//! are counted elsewhere.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,13 +14,12 @@ use dela_catalogue::quality::Rating;
 use dela_protocol::api::DatasetKind;
 use dela_protocol::id::AgencyId;
 use parking_lot::Mutex;
-use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::{Column, StrColumn};
-use tantivy::query::AllQuery;
-use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
+use tantivy::{DocId, SegmentReader};
 use time::OffsetDateTime;
 
 use crate::collecting::{first_ordinal, text_at};
+use crate::segment_cache::SegmentCache;
 use crate::{Search, SearchError, Term, schema};
 
 /// The number of bits in a set of quality marks.
@@ -100,8 +99,13 @@ impl Tallies {
     }
 }
 
-/// The cached statistics, with the index generation that they were computed from.
-pub(crate) type CachedTallies = Mutex<Option<(u64, Arc<Tallies>)>>;
+/// The cached statistics.
+#[derive(Debug, Default)]
+pub(crate) struct CachedTallies {
+    /// The sums, with the index generation that they were computed from.
+    whole: Mutex<Option<(u64, Arc<Tallies>)>>,
+    segments: SegmentCache<SegmentSums>,
+}
 
 impl Search {
     /// Returns the statistics of each agency. They are cached until the index changes.
@@ -109,74 +113,28 @@ impl Search {
         let searcher = self.inner.reader.searcher();
         let generation = searcher.generation().generation_id();
         // The lock is held during the computation, so that concurrent callers wait for its result.
-        let mut cached = self.inner.tallies.lock();
+        let mut cached = self.inner.tallies.whole.lock();
         if let Some((of, tallies)) = &*cached
             && *of == generation
         {
             return Ok(Arc::clone(tallies));
         }
-        let tallies =
-            Arc::new(self.inner.check_damage(searcher.search(&AllQuery, &TallyCollector))?);
-        *cached = Some((generation, Arc::clone(&tallies)));
-        Ok(tallies)
-    }
-}
-
-/// A collector that sums the statistics of all matching entries.
-struct TallyCollector;
-
-impl Collector for TallyCollector {
-    type Fruit = Tallies;
-    type Child = TallyOfSegment;
-
-    fn for_segment(
-        &self,
-        _: SegmentOrdinal,
-        segment: &SegmentReader,
-    ) -> tantivy::Result<TallyOfSegment> {
-        let columns = segment.fast_fields();
-        let kind = columns.str(Term::Kind.name())?;
-        let number_of = |wanted: DatasetKind| -> tantivy::Result<Option<u64>> {
-            let Some(column) = &kind else { return Ok(None) };
-            Ok(column.dictionary().term_ord(schema::kind_name(wanted).as_bytes())?)
-        };
-        let kinds = [
-            number_of(DatasetKind::Dataset)?,
-            number_of(DatasetKind::DataService)?,
-            number_of(DatasetKind::DatasetSeries)?,
-        ];
-        let agency = columns.str(Term::Agency.name())?;
-        let agencies = agency.as_ref().map_or(0, |column| column.dictionary().num_terms());
-        Ok(TallyOfSegment {
-            kind,
-            kinds,
-            agency,
-            licence: columns.str(Term::Licence.name())?,
-            format: columns.str(Term::Format.name())?,
-            high_value: columns.str(Term::HighValue.name())?,
-            modified: columns.u64("modified")?,
-            marks: columns.u64("marks")?,
-            form_marks: columns.u64("form_marks")?,
-            points: columns.u64("points")?,
-            parts: core::iter::repeat_with(|| None).take(agencies).collect(),
-        })
-    }
-
-    fn requires_scoring(&self) -> bool {
-        false
-    }
-
-    fn merge_fruits(
-        &self,
-        segments: Vec<tantivy::Result<SegmentSums>>,
-    ) -> tantivy::Result<Tallies> {
+        let segments = self.inner.tallies.segments.values(&searcher, |_, segment| {
+            let mut sums = TallyOfSegment::new(segment)?;
+            for doc in segment.doc_ids_alive() {
+                sums.add(doc);
+            }
+            sums.finish()
+        });
         let mut tallies = Tallies::default();
-        for segment in segments {
-            for (agency, part) in segment? {
-                tallies.all.add(&part);
-                tallies.agencies.entry(agency).or_default().add(&part);
+        for segment in self.inner.check_damage(segments)? {
+            for (agency, part) in segment.iter() {
+                tallies.all.add(part);
+                tallies.agencies.entry(*agency).or_default().add(part);
             }
         }
+        let tallies = Arc::new(tallies);
+        *cached = Some((generation, Arc::clone(&tallies)));
         Ok(tallies)
     }
 }
@@ -208,10 +166,37 @@ struct AgencySums {
     high_value: BTreeMap<u64, u64>,
 }
 
-impl SegmentCollector for TallyOfSegment {
-    type Fruit = tantivy::Result<SegmentSums>;
+impl TallyOfSegment {
+    fn new(segment: &SegmentReader) -> tantivy::Result<Self> {
+        let columns = segment.fast_fields();
+        let kind = columns.str(Term::Kind.name())?;
+        let number_of = |wanted: DatasetKind| -> tantivy::Result<Option<u64>> {
+            let Some(column) = &kind else { return Ok(None) };
+            Ok(column.dictionary().term_ord(schema::kind_name(wanted).as_bytes())?)
+        };
+        let kinds = [
+            number_of(DatasetKind::Dataset)?,
+            number_of(DatasetKind::DataService)?,
+            number_of(DatasetKind::DatasetSeries)?,
+        ];
+        let agency = columns.str(Term::Agency.name())?;
+        let agencies = agency.as_ref().map_or(0, |column| column.dictionary().num_terms());
+        Ok(Self {
+            kind,
+            kinds,
+            agency,
+            licence: columns.str(Term::Licence.name())?,
+            format: columns.str(Term::Format.name())?,
+            high_value: columns.str(Term::HighValue.name())?,
+            modified: columns.u64("modified")?,
+            marks: columns.u64("marks")?,
+            form_marks: columns.u64("form_marks")?,
+            points: columns.u64("points")?,
+            parts: core::iter::repeat_with(|| None).take(agencies).collect(),
+        })
+    }
 
-    fn collect(&mut self, doc: DocId, _: Score) {
+    fn add(&mut self, doc: DocId) {
         let Some(agency) = first_ordinal(self.agency.as_ref(), doc) else { return };
         let slot = usize::try_from(agency).ok().and_then(|agency| self.parts.get_mut(agency));
         let Some(slot) = slot else { return };
@@ -246,7 +231,7 @@ impl SegmentCollector for TallyOfSegment {
         }
     }
 
-    fn harvest(self) -> tantivy::Result<SegmentSums> {
+    fn finish(self) -> tantivy::Result<SegmentSums> {
         let mut parts = SegmentSums::new();
         for (number, part) in (0..).zip(self.parts) {
             let Some(part) = part else { continue };

@@ -19,6 +19,7 @@ use tantivy::query::{EnableScoring, Query};
 use tantivy::{DocId, Score, Searcher, SegmentOrdinal, SegmentReader};
 
 use crate::combinations::Combinations;
+use crate::segment_cache::SegmentCache;
 use crate::term::{TABLE, YES};
 use crate::{Filter, Filters, Term};
 
@@ -196,12 +197,9 @@ impl<'a> Facets<'a> {
 }
 
 /// Cached facet counts for searches without words, most recently used first. Such searches match
-/// most of the index. A segment changes only through deletions, so counts are keyed by segment id
-/// and number of deleted entries, and only new or changed segments are counted.
+/// most of the index.
 #[derive(Debug, Default)]
-pub(crate) struct BrowseCountCache(Mutex<VecDeque<(Filters, Arc<BySegment>)>>);
-
-type BySegment = BTreeMap<(SegmentId, u32), Counts>;
+pub(crate) struct BrowseCountCache(Mutex<VecDeque<(Filters, Arc<SegmentCache<Counts>>)>>);
 
 impl BrowseCountCache {
     /// Counts the facets of the hits of `query`, which must depend only on `filters`.
@@ -216,20 +214,15 @@ impl BrowseCountCache {
         let before =
             all().iter().find(|(of, _)| of == filters).map(|(_, cached)| Arc::clone(cached));
         let weight = query.weight(EnableScoring::disabled_from_searcher(searcher))?;
-        let (mut now, mut segments) = (BySegment::new(), Vec::new());
-        for (ordinal, segment) in (0..).zip(searcher.segment_readers()) {
-            let state = (segment.segment_id(), segment.num_deleted_docs());
-            let counts = match before.as_ref().and_then(|before| before.get(&state)) {
-                Some(counts) => counts.clone(),
-                None => facets.collect_segment(&*weight, ordinal, segment)?.1,
-            };
-            now.insert(state, counts.clone());
-            segments.push((ordinal, counts));
-        }
-        let counts = facets.merge_fruits(segments);
+        let cached = before.unwrap_or_default();
+        let segments = cached.values(searcher, |ordinal, segment| {
+            Ok(facets.collect_segment(&*weight, ordinal, segment)?.1)
+        })?;
+        let segments = (0..).zip(segments.into_iter().map(Arc::unwrap_or_clone));
+        let counts = facets.merge_fruits(segments.collect());
         let mut all = all();
         all.retain(|(of, _)| of != filters);
-        all.push_front((filters.clone(), Arc::new(now)));
+        all.push_front((filters.clone(), cached));
         all.truncate(BROWSED_MAX);
         counts
     }

@@ -9,8 +9,14 @@ use tantivy::columnar::StrColumn;
 use tantivy::{DocId, SegmentReader};
 
 use crate::collecting::{first_ordinal, text_at};
+use crate::segment_cache::SegmentCache;
 use crate::term::note_named;
 use crate::{Search, SearchError, Term, schema};
+
+/// The most entries in an index whose facts are kept in memory. Each takes about 100 bytes.
+const CACHED_MAX: u64 = 200_000;
+
+pub(crate) type CachedFacts = SegmentCache<Vec<Facts>>;
 
 /// What is indexed beside a [`Document`](crate::Document), which is released and cannot grow.
 #[derive(Debug)]
@@ -56,8 +62,20 @@ impl Search {
     /// Passes the facts about every dataset and note to `visit`, in no particular order.
     pub fn visit_facts(&self, visit: &mut dyn FnMut(Facts)) -> Result<(), SearchError> {
         let searcher = self.inner.reader.searcher();
-        let mut segments = searcher.segment_readers().iter();
-        self.inner.check_damage(segments.try_for_each(|it| visit_segment(it, visit)))
+        if searcher.num_docs() > CACHED_MAX {
+            let mut segments = searcher.segment_readers().iter();
+            return self.inner.check_damage(segments.try_for_each(|it| visit_segment(it, visit)));
+        }
+        let segments = self.inner.facts.values(&searcher, |_, segment| {
+            let mut facts = Vec::new();
+            visit_segment(segment, &mut |entry| facts.push(entry))?;
+            facts.shrink_to_fit();
+            Ok(facts)
+        });
+        for segment in self.inner.check_damage(segments)? {
+            segment.iter().copied().for_each(&mut *visit);
+        }
+        Ok(())
     }
 }
 

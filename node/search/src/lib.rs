@@ -46,6 +46,7 @@ mod query_expansion;
 mod query_parser;
 mod refinement;
 mod schema;
+mod segment_cache;
 mod selection;
 mod sort_keys;
 mod spelling;
@@ -96,6 +97,7 @@ struct Inner {
     fields: Fields,
     /// Cached statistics per agency.
     tallies: aggregation::CachedTallies,
+    facts: facts::CachedFacts,
     /// Cached counts by licence, format and theme.
     divisions: Mutex<breakdown::CachedBreakdowns>,
     /// Cached global ordinals of facet values.
@@ -578,6 +580,7 @@ impl Search {
             reader,
             fields,
             tallies: aggregation::CachedTallies::default(),
+            facts: facts::CachedFacts::default(),
             divisions: Mutex::default(),
             numberings: facets::NumberingCache::default(),
             browsed: facets::BrowseCountCache::default(),
