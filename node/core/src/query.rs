@@ -12,6 +12,7 @@ use core::time::Duration;
 use std::sync::{Arc, OnceLock};
 
 use dela_catalogue::calendar::Day;
+use dela_catalogue::organisation::Organisation;
 use dela_os::clock::SteadyClock;
 use dela_protocol::CodecError;
 use dela_protocol::api::{
@@ -132,7 +133,8 @@ struct Caches {
     arrivals: Mutex<gaps::Arrivals>,
     latest_changes: Mutex<feed::LatestChanges>,
     news: VersionedCache<State, Day, Arc<News>>,
-    profiles: agencies::Profiles,
+    profiles: agencies::AgencyCache<Profile>,
+    organisations: agencies::AgencyCache<Organisation>,
     usage_totals: Mutex<usage::CachedTotals>,
     failed_searches: VersionedCache<State, Day, Arc<Vec<Sought>>>,
     unanswered: VersionedCache<State, AgencyId, Vec<Timestamp>>,

@@ -55,9 +55,9 @@ pub struct AgencyRequest {
     pub after: Option<AgencyId>,
 }
 
-/// The cached profile of each agency, with the version of the catalogue that it was read from.
-/// There are at most [`AGENCIES_MAX`](dela_protocol::limits::AGENCIES_MAX) entries.
-pub(super) type Profiles = Mutex<BTreeMap<AgencyId, (CatalogueVersion, Profile)>>;
+/// A value for each agency, with the version of the catalogue that it was read from. There are at
+/// most [`AGENCIES_MAX`](dela_protocol::limits::AGENCIES_MAX) entries.
+pub(super) type AgencyCache<T> = Mutex<BTreeMap<AgencyId, (CatalogueVersion, T)>>;
 
 /// A cache key that changes whenever the node stores a change to the agency's catalogue.
 type CatalogueVersion = (Position, Position, Digest);
@@ -103,9 +103,19 @@ impl Index {
 
     /// Identifies an agency by its profile.
     pub(crate) fn organisation(&self, agency: &AgencyId) -> Result<Organisation, IndexError> {
-        let profile = self.profile(agency)?;
-        let number = self.profile_number(agency)?;
-        Ok(Organisation::identify(&profile.name, number.as_deref(), profile.agent_type.as_deref()))
+        let read = || {
+            let profile = self.profile(agency)?;
+            let number = self.profile_number(agency)?;
+            Ok(Organisation::identify(
+                &profile.name,
+                number.as_deref(),
+                profile.agent_type.as_deref(),
+            ))
+        };
+        match self.shown_catalogue(agency) {
+            Some(catalogue) => cached(&self.caches.organisations, &catalogue, read),
+            None => read(),
+        }
     }
 
     /// Returns the ten digits of the organisation number in an agency's profile.
@@ -121,16 +131,7 @@ impl Index {
     /// Returns an agency's profile from a cache that is valid until its catalogue changes. Lists
     /// need the profiles of all agencies.
     pub(super) fn profile_of(&self, catalogue: &Catalogue) -> Result<Profile, IndexError> {
-        let agency = catalogue.id();
-        let at = (catalogue.cursor, catalogue.checked, catalogue.set.digest());
-        if let Some((version, profile)) = self.caches.profiles.lock().get(&agency)
-            && *version == at
-        {
-            return Ok(profile.clone());
-        }
-        let profile = self.profile(&agency)?;
-        self.caches.profiles.lock().insert(agency, (at, profile.clone()));
-        Ok(profile)
+        cached(&self.caches.profiles, catalogue, || self.profile(&catalogue.id()))
     }
 
     /// Returns a page of the agencies that match the request.
@@ -300,6 +301,23 @@ impl Index {
         }
         Ok(found)
     }
+}
+
+/// Returns an agency's value from a cache, and reads it again if its catalogue has changed.
+fn cached<T: Clone>(
+    cache: &AgencyCache<T>,
+    catalogue: &Catalogue,
+    read: impl FnOnce() -> Result<T, IndexError>,
+) -> Result<T, IndexError> {
+    let current = (catalogue.cursor, catalogue.checked, catalogue.set.digest());
+    if let Some((version, value)) = cache.lock().get(&catalogue.id())
+        && *version == current
+    {
+        return Ok(value.clone());
+    }
+    let value = read()?;
+    cache.lock().insert(catalogue.id(), (current, value.clone()));
+    Ok(value)
 }
 
 /// Reads an agency's profile record. Without one, the name is the agency's short id.

@@ -33,7 +33,15 @@ const PREFIX_MIN: usize = 8;
 pub(super) struct Cache {
     labels: Mutex<RecordCache<Label>>,
     progress: VersionedCache<State, String, Arc<CampaignProgress>>,
-    participants: VersionedCache<State, EntityId, usize>,
+    parties: VersionedCache<State, EntityId, Arc<Parties>>,
+}
+
+/// The organisations with datasets that name a specification, once for each dataset.
+#[derive(Debug, Clone, Default)]
+struct Parties {
+    joined: Vec<(CampaignParty, Organisation)>,
+    /// Those whose dataset shares no rows.
+    describing: Vec<(CampaignParty, Organisation)>,
 }
 
 #[derive(Debug)]
@@ -128,10 +136,7 @@ impl Index {
     ) -> Result<Arc<CampaignProgress>, SpecificationError> {
         let specification = self.specification(&campaign.specification)?;
         let key = campaign.id.clone();
-        let find = || {
-            self.find_progress(campaign, specification.id, &self.participants(&specification)?)
-                .map(Arc::new)
-        };
+        let find = || self.find_progress(campaign, &specification).map(Arc::new);
         Ok(self.caches.campaigns.progress.get(self.now()?, key, find)?)
     }
 
@@ -177,35 +182,42 @@ impl Index {
         &self,
         specification: &Specification,
     ) -> Result<usize, IndexError> {
-        self.caches.campaigns.participants.get(self.now()?, specification.id, || {
-            let datasets = self.participants(specification)?;
-            Ok(self
-                .find_progress(CampaignSummary::default(), specification.id, &datasets)?
-                .joined
-                .len())
+        let parties = self.parties(specification)?;
+        let keys: BTreeSet<_> =
+            parties.joined.iter().map(|(_, organisation)| &organisation.key).collect();
+        Ok(keys.len())
+    }
+
+    fn current_members(&self) -> Result<Vec<Member>, IndexError> {
+        let mut members = self.members(now())?;
+        members.retain(|member| member.left.is_none());
+        Ok(members)
+    }
+
+    fn parties(&self, specification: &Specification) -> Result<Arc<Parties>, IndexError> {
+        self.caches.campaigns.parties.get(self.now()?, specification.id, || {
+            let members = self.current_members()?;
+            let mut parties = Parties::default();
+            for participant in self.participants(specification)? {
+                let named = participant.named;
+                let party = self.joined_party(&participant, specification.id, &members)?;
+                if self.shares_rows(&named.agency, &named.dataset)? {
+                    parties.joined.extend(party);
+                } else if !self.has_left(&named.agency) {
+                    parties.describing.extend(party);
+                }
+            }
+            Ok(Arc::new(parties))
         })
     }
 
     fn find_progress(
         &self,
         campaign: CampaignSummary,
-        specification: EntityId,
-        participants: &[Participant],
+        specification: &Specification,
     ) -> Result<CampaignProgress, IndexError> {
-        let mut members = self.members(now())?;
-        members.retain(|member| member.left.is_none());
-
-        let mut joined = Vec::new();
-        let mut describing = Vec::new();
-        for participant in participants {
-            let named = participant.named;
-            let party = self.joined_party(participant, specification, &members)?;
-            if self.shares_rows(&named.agency, &named.dataset)? {
-                joined.extend(party);
-            } else if !self.has_left(&named.agency) {
-                describing.extend(party);
-            }
-        }
+        let Parties { mut joined, mut describing } =
+            Arc::unwrap_or_clone(self.parties(specification)?);
         describing.retain(|(_, organisation)| concerns(&campaign, organisation));
         let mut seen: BTreeSet<_> =
             joined.iter().map(|(_, organisation)| organisation.key.clone()).collect();
@@ -227,7 +239,7 @@ impl Index {
             party.since = None;
             progress.describing.push(party);
         }
-        for member in &members {
+        for member in self.current_members()? {
             let organisation = self.organisation(&member.id)?;
             progress.missing.extend(list_once((
                 party(&member.name, organisation.municipal_code()),

@@ -69,8 +69,9 @@ impl Index {
         let summaries = &mut self.caches.summaries.lock().summaries;
         summaries.update(self.reader())?;
         let now = now();
+        let this_month = Month::of(now);
         let timely = summaries.of(agency).filter(|summary| {
-            summary.month < Month::of(now) && summary.issued_at <= now.after(CLOCK_SKEW_MAX)
+            summary.month < this_month && summary.issued_at <= now.after(CLOCK_SKEW_MAX)
         });
         Ok(timely.map(|summary| (summary.month, Arc::clone(&summary.totals))).collect())
     }
