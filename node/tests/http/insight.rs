@@ -277,3 +277,18 @@ async fn unknown_input_is_refused_with_a_hint() {
         assert!(answer.json::<Problem>().hint.is_some(), "{path}");
     }
 }
+
+#[tokio::test]
+async fn the_list_of_members_has_the_order_of_the_api_for_each_figure() {
+    let node = node();
+    for sort in ["datasets", "points", "high_value", "changes"] {
+        let list: AgencyInsightList =
+            get(&node, &format!("/api/v1/insight/agencies?sort={sort}")).await.json();
+        let page = get(&node, &format!("/agencies?sort={sort}")).await.text();
+        let rows: Vec<_> = page.split("<th scope=\"row\">").skip(1).collect();
+        assert_eq!((rows.len(), list.agencies.len()), (2, 2));
+        for (row, agency) in rows.iter().zip(&list.agencies) {
+            assert!(row.starts_with(&format!("<a href=\"/agency/{}", agency.id)), "{sort}: {row}");
+        }
+    }
+}

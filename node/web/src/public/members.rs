@@ -79,8 +79,10 @@ fn select(
         return index.agencies(wanted).map(|list| (list.agencies, list.next));
     };
     let list = index.insight_of_agencies(order, LISTED, wanted.after.as_ref())?;
-    let agencies = list.agencies.iter().map(|one| index.agency(&one.id));
-    Ok((agencies.collect::<Result<_, _>>()?, list.next))
+    // Asking for each agency alone would take a search for its full profile.
+    let all = index.agencies(&AgencyRequest { limit: usize::MAX, ..AgencyRequest::default() })?;
+    let mut by_id: BTreeMap<_, _> = all.agencies.into_iter().map(|one| (one.id, one)).collect();
+    Ok((list.agencies.iter().filter_map(|one| by_id.remove(&one.id)).collect(), list.next))
 }
 
 fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Markup, IndexError> {
