@@ -61,10 +61,20 @@ pub struct Facts {
 impl Search {
     /// Passes the facts about every dataset and note to `visit`, in no particular order.
     pub fn visit_facts(&self, visit: &mut dyn FnMut(Facts)) -> Result<(), SearchError> {
+        self.visit_facts_caching(CACHED_MAX, visit)
+    }
+
+    fn visit_facts_caching(
+        &self,
+        cached_max: u64,
+        visit: &mut dyn FnMut(Facts),
+    ) -> Result<(), SearchError> {
         let searcher = self.inner.reader.searcher();
-        if searcher.num_docs() > CACHED_MAX {
-            let mut segments = searcher.segment_readers().iter();
-            return self.inner.check_damage(segments.try_for_each(|it| visit_segment(it, visit)));
+        if searcher.num_docs() > cached_max {
+            for segment in searcher.segment_readers() {
+                self.inner.check_damage(visit_segment(segment, visit))?;
+            }
+            return Ok(());
         }
         let segments = self.inner.facts.values(&searcher, |_, segment| {
             let mut facts = Vec::new();
@@ -133,4 +143,44 @@ fn visit_segment(segment: &SegmentReader, visit: &mut dyn FnMut(Facts)) -> tanti
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_catalogue::quality::Marks;
+    use dela_protocol::dcat::Resource;
+
+    use super::*;
+    use crate::Document;
+
+    #[test]
+    fn an_index_that_is_too_large_for_the_cache_gives_the_same_facts() {
+        let dir = tempfile::tempdir().unwrap();
+        let search = Search::open(dir.path()).unwrap();
+        let mut writer = search.writer().unwrap();
+        // The last entry replaces the first.
+        for (change, id) in [(1, 1), (2, 2), (3, 1)] {
+            let document = Document {
+                id: EntityId::from_bytes([id; 16]),
+                agency: AgencyId::from_bytes([1; 32]),
+                kind: DatasetKind::Dataset,
+                resource: Resource::default(),
+                agency_name: String::new(),
+                modified: String::new(),
+                marks: Marks::default(),
+                signed_at: Timestamp::from_millis(change),
+                tables: Vec::new(),
+                note: None,
+            };
+            writer.put(&document).unwrap();
+            writer.commit(change).unwrap();
+        }
+        for cached_max in [1, CACHED_MAX] {
+            let mut times = Vec::new();
+            let mut visit = |entry: Facts| times.push(entry.signed_at.as_millis());
+            search.visit_facts_caching(cached_max, &mut visit).unwrap();
+            times.sort_unstable();
+            assert_eq!(times, [2, 3], "{cached_max}");
+        }
+    }
 }
