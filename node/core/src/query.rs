@@ -40,6 +40,7 @@ use crate::telemetry::Counts;
 
 mod agencies;
 mod campaigns;
+mod dataset_cache;
 mod datasets;
 pub(crate) mod deadline;
 mod entries;
@@ -140,6 +141,7 @@ struct Caches {
     unanswered: VersionedCache<State, AgencyId, Vec<Timestamp>>,
     opportunities: VersionedCache<(State, usize), (), Arc<opportunities::Opportunities>>,
     directory: specifications::Directory,
+    candidates: specifications::Candidates,
     campaigns: campaigns::Cache,
     census: census::Cache,
     summaries: Mutex<summaries::Cache>,

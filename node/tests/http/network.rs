@@ -12,7 +12,7 @@ use dela_protocol::summary::MonthlySummary;
 use dela_protocol::time::Timestamp;
 use serde_json::json;
 
-use super::file_distributions::{publish, turtle};
+use super::file_distributions::{publish, turtle, upload};
 use super::fixture::{Node, empty_node, node, node_with, profile};
 use super::notes::{note, sign};
 use super::requests::{assert_has, between, ok, request_with};
@@ -273,6 +273,38 @@ async fn a_campaign_counts_each_municipality_once_until_it_is_withdrawn() {
     );
     ok(&write(&node, "DELETE", &path, "application/json", "").await);
     assert_eq!(get(&node, &path).await.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn participation_follows_each_change_to_a_dataset_and_its_files() {
+    let node = empty_node();
+    let specification = add(&node).await;
+    // The organisations in the report, and the datasets that name the specification.
+    let counts = async || {
+        let report = report(&node, "").await;
+        let name = format!("participants_{specification}");
+        let mut figures = report.sections.iter().flat_map(|section| &section.figures);
+        let sharing = figures.find(|figure| figure.name == name).and_then(|figure| figure.value);
+        let specification = node.index.specification(&specification).unwrap();
+        (sharing.unwrap_or(0), node.index.participants(&specification).unwrap().len())
+    };
+    let id = publish(&node, "a", &format!("dct:conformsTo <{IRI}>")).await;
+    upload(&node, &id, "a.pdf", "application/pdf", "%PDF-1.4").await;
+    assert_eq!(counts().await, (0, 1));
+    upload(&node, &id, "a.csv", "text/csv", "name;depth\nNorth;2\nSouth;3\n").await;
+    assert_eq!(counts().await, (1, 1));
+
+    let hidden = format!("/api/v1/hidden/{id}");
+    ok(&write(&node, "PUT", &hidden, "application/json", r#"{"reason": "Wrong"}"#).await);
+    assert_eq!(counts().await, (0, 0));
+    assert!(write(&node, "DELETE", &hidden, "", "").await.status.is_success());
+    assert_eq!(counts().await, (1, 1));
+
+    let file = format!("/api/v1/datasets/{id}/files?name=a.csv");
+    assert_eq!(write(&node, "DELETE", &file, "", "").await.status, StatusCode::NO_CONTENT);
+    assert_eq!(counts().await, (0, 1));
+    ok(&write(&node, "DELETE", &format!("/api/v1/datasets/{id}"), "", "").await);
+    assert_eq!(counts().await, (0, 0));
 }
 
 #[tokio::test]

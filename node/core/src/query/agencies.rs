@@ -60,7 +60,11 @@ pub struct AgencyRequest {
 pub(super) type AgencyCache<T> = Mutex<BTreeMap<AgencyId, (CatalogueVersion, T)>>;
 
 /// A cache key that changes whenever the node stores a change to the agency's catalogue.
-type CatalogueVersion = (Position, Position, Digest);
+pub(super) type CatalogueVersion = (Position, Position, Digest);
+
+pub(super) fn version_of(catalogue: &Catalogue) -> CatalogueVersion {
+    (catalogue.cursor, catalogue.checked, catalogue.set.digest())
+}
 
 /// The node's details for the header and footer of each web page.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -309,7 +313,7 @@ fn cached<T: Clone>(
     catalogue: &Catalogue,
     read: impl FnOnce() -> Result<T, IndexError>,
 ) -> Result<T, IndexError> {
-    let current = (catalogue.cursor, catalogue.checked, catalogue.set.digest());
+    let current = version_of(catalogue);
     if let Some((version, value)) = cache.lock().get(&catalogue.id())
         && *version == current
     {

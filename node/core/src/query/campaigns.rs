@@ -14,12 +14,15 @@ use dela_catalogue::organisation::Organisation;
 use dela_os::clock::now;
 use dela_protocol::api::{CampaignParty, CampaignProgress, CampaignSummary};
 use dela_protocol::campaign::CampaignBody;
-use dela_protocol::edition::DataFile;
+use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::CAMPAIGNS_PER_AGENCY_MAX;
 use dela_protocol::record::{Position, Record, RecordKind};
 use parking_lot::Mutex;
 
+use super::agencies::{CatalogueVersion, version_of};
+use super::dataset_cache::DatasetCache;
+use super::datasets::public_editions;
 use super::record_cache::{Extract, RecordCache};
 use super::specifications::{Participant, Specification, SpecificationError};
 use super::statistics::census::Member;
@@ -33,11 +36,13 @@ const PREFIX_MIN: usize = 8;
 pub(super) struct Cache {
     labels: Mutex<RecordCache<Label>>,
     progress: VersionedCache<State, String, Arc<CampaignProgress>>,
-    parties: VersionedCache<State, EntityId, Arc<Parties>>,
+    participant_counts: VersionedCache<State, EntityId, usize>,
+    /// Valid for a version of the agency's catalogue and a revision of its removals.
+    has_table: DatasetCache<(CatalogueVersion, u64), bool>,
 }
 
 /// The organisations with datasets that name a specification, once for each dataset.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Default)]
 struct Parties {
     joined: Vec<(CampaignParty, Organisation)>,
     /// Those whose dataset shares no rows.
@@ -142,8 +147,23 @@ impl Index {
 
     /// Returns whether a dataset has rows for a combined table.
     fn shares_rows(&self, agency: &AgencyId, dataset: &EntityId) -> Result<bool, IndexError> {
-        Ok(!self.has_left(agency)
-            && self.public_files(agency, dataset)?.iter().any(DataFile::has_table))
+        if self.has_left(agency) || self.hidden().hides(dataset) {
+            return Ok(false);
+        }
+        let reader = self.reader();
+        let read = || {
+            let editions = public_editions(reader, agency, dataset)?;
+            Ok(editions.is_some_and(|editions| editions.files.iter().any(DataFile::has_table)))
+        };
+        let file_list = EntityId::of(agency, &Editions::iri(dataset));
+        match reader.catalogue(agency) {
+            Some(catalogue) if reader.agency_of(&file_list).is_some() => {
+                let version = (version_of(&catalogue), reader.removals().revision_of(agency));
+                self.caches.campaigns.has_table.get(version, *dataset, read)
+            }
+            // The remainder of an erased list can change while the catalogue stays the same.
+            _ => read(),
+        }
     }
 
     /// Returns the datasets with which members take part in a specification.
@@ -182,10 +202,12 @@ impl Index {
         &self,
         specification: &Specification,
     ) -> Result<usize, IndexError> {
-        let parties = self.parties(specification)?;
-        let keys: BTreeSet<_> =
-            parties.joined.iter().map(|(_, organisation)| &organisation.key).collect();
-        Ok(keys.len())
+        self.caches.campaigns.participant_counts.get(self.now()?, specification.id, || {
+            let parties = self.parties(specification)?;
+            let keys: BTreeSet<_> =
+                parties.joined.iter().map(|(_, organisation)| &organisation.key).collect();
+            Ok(keys.len())
+        })
     }
 
     fn current_members(&self) -> Result<Vec<Member>, IndexError> {
@@ -194,21 +216,19 @@ impl Index {
         Ok(members)
     }
 
-    fn parties(&self, specification: &Specification) -> Result<Arc<Parties>, IndexError> {
-        self.caches.campaigns.parties.get(self.now()?, specification.id, || {
-            let members = self.current_members()?;
-            let mut parties = Parties::default();
-            for participant in self.participants(specification)? {
-                let named = participant.named;
-                let party = self.joined_party(&participant, specification.id, &members)?;
-                if self.shares_rows(&named.agency, &named.dataset)? {
-                    parties.joined.extend(party);
-                } else if !self.has_left(&named.agency) {
-                    parties.describing.extend(party);
-                }
+    fn parties(&self, specification: &Specification) -> Result<Parties, IndexError> {
+        let members = self.current_members()?;
+        let mut parties = Parties::default();
+        for participant in self.participants(specification)? {
+            let named = participant.named;
+            let party = self.joined_party(&participant, specification.id, &members)?;
+            if self.shares_rows(&named.agency, &named.dataset)? {
+                parties.joined.extend(party);
+            } else if !self.has_left(&named.agency) {
+                parties.describing.extend(party);
             }
-            Ok(Arc::new(parties))
-        })
+        }
+        Ok(parties)
     }
 
     fn find_progress(
@@ -216,8 +236,7 @@ impl Index {
         campaign: CampaignSummary,
         specification: &Specification,
     ) -> Result<CampaignProgress, IndexError> {
-        let Parties { mut joined, mut describing } =
-            Arc::unwrap_or_clone(self.parties(specification)?);
+        let Parties { mut joined, mut describing } = self.parties(specification)?;
         describing.retain(|(_, organisation)| concerns(&campaign, organisation));
         let mut seen: BTreeSet<_> =
             joined.iter().map(|(_, organisation)| organisation.key.clone()).collect();
@@ -264,12 +283,12 @@ impl Index {
         specification: EntityId,
         members: &[Member],
     ) -> Result<Option<(CampaignParty, Organisation)>, IndexError> {
-        let Some(record) = self.parts.reader.newest(&participant.named.dataset)? else {
+        let Some(candidate) = self.candidate(participant.named)? else {
             return Ok(None);
         };
         let signer = self.organisation(&participant.named.agency)?;
         let is_hosted = is_hosted(participant, &signer, members);
-        let mut since = Month::of(record.issued_at().min(now()));
+        let mut since = Month::of(candidate.signed_at.min(now()));
         if !is_hosted {
             // An edit replaces the record, so the signed summaries may show an earlier month.
             let summaries = self.signed_totals(&participant.named.agency)?;
@@ -288,7 +307,7 @@ impl Index {
         };
         let mut joined = party(name, organisation.municipal_code());
         joined.since = Some(since.to_string());
-        joined.dataset = Some(record.entity().to_string());
+        joined.dataset = Some(participant.named.dataset.to_string());
         joined.via = is_hosted.then(|| participant.agency_name.clone());
         Ok(Some((joined, organisation)))
     }

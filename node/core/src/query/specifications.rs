@@ -21,8 +21,10 @@ use dela_tables::specification::{Definition, iri_key};
 use super::agencies::description;
 use super::{DatasetName, Index, IndexError, printable};
 
+mod candidate;
 mod directory;
 
+pub(super) use candidate::Candidates;
 pub(super) use directory::Directory;
 
 /// How many matches of an ambiguous name the error lists.
@@ -239,19 +241,13 @@ impl Index {
         let mut participants = Vec::new();
         for (agency, dataset) in self.conforming(&specification.keys)? {
             // The search index may be behind the store.
-            let Some(description) = self.visible_dataset(&agency, &dataset)? else { continue };
+            let Some(candidate) = self.candidate(DatasetKey { agency, dataset })? else { continue };
             // During a handover, two agencies have the same rows.
-            if self.is_secondary(&agency, description.iri())? {
-                continue;
+            if specification.is_among(&candidate.keys)
+                && !self.is_secondary(&agency, &candidate.iri)?
+            {
+                participants.push(candidate.participant.clone());
             }
-            let keys = conforms_to(&description).iter().map(|iri| iri_key(iri)).collect();
-            if !specification.is_among(&keys) {
-                continue;
-            }
-            let Some(catalogue) = self.shown_catalogue(&agency) else { continue };
-            let agency_name = self.profile_of(&catalogue)?.name;
-            let named = DatasetKey { agency, dataset };
-            participants.push(participant(named, agency_name, Resource::of(&description)));
         }
         unify_names(&mut participants);
         participants.sort_by(|a, b| (&a.publisher, a.named).cmp(&(&b.publisher, b.named)));
