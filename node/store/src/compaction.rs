@@ -110,6 +110,13 @@ impl SledStore {
     /// one it has the same content as before.
     #[doc(hidden)]
     pub fn rewrite(&self) -> Result<Result<(), StoreError>, StoreError> {
+        self.rewrite_with(swap::commit)
+    }
+
+    fn rewrite_with(
+        &self,
+        commit: fn(&Path) -> io::Result<()>,
+    ) -> Result<Result<(), StoreError>, StoreError> {
         let shared = &self.shared;
         let dir = shared.folder.dir();
         let bytes = match self.copy_if_there_is_room() {
@@ -117,13 +124,17 @@ impl SledStore {
             Err(error) => return Ok(Err(error)),
         };
         let mut engine = shared.tables.engine.write();
-        *engine = None;
+        *engine = Err(io::ErrorKind::Other);
         let closed = wait_until_closed(dir).map_err(|error| error.of(dir));
-        if closed.is_ok() {
-            swap::commit(dir).map_err(at(dir))?;
+        let swapped = if closed.is_ok() { commit(dir) } else { Ok(()) };
+        let opened =
+            swapped.map_err(sled::Error::Io).and_then(|()| open_engine(dir, self.cache_bytes));
+        let trees = opened.map_err(TableError::from).and_then(Trees::open);
+        if let Err(TableError::Engine(sled::Error::Io(cause))) = &trees {
+            // Later calls must give the same cause, because a node restarts after a full disk.
+            *engine = Err(cause.kind());
         }
-        let opened = open_engine(dir, self.cache_bytes).map_err(TableError::from);
-        *engine = Some(Arc::new(shared.check_damage(opened.and_then(Trees::open))?));
+        *engine = Ok(Arc::new(shared.check_damage(trees)?));
         drop(engine);
         *self.files.lock() = EngineFiles::open(dir).map_err(at(dir))?;
         let abandoned = swap::abandon(dir).map_err(at(dir));
@@ -322,7 +333,32 @@ fn is_unlocked(dir: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use dela_protocol::id::FederationId;
+    use dela_protocol::store::Store as _;
+
     use super::*;
+
+    #[test]
+    fn a_disk_that_fills_during_a_rewrite_remains_the_cause_until_the_store_is_reopened() {
+        let dir = tempfile::tempdir().unwrap();
+        let open = || {
+            let (folder, mark) = (dir.path().join("store"), dir.path().join("mark"));
+            SledStore::open(&folder, &mark, FederationId::from_bytes([1; _])).unwrap().store
+        };
+        let mut store = open();
+        let noted = Timestamp::from_millis(7);
+        store.note_routine_rewrite(noted).unwrap();
+
+        let rewritten = store.rewrite_with(|dir| {
+            swap::commit(dir)?;
+            Err(io::ErrorKind::StorageFull.into())
+        });
+        for result in [rewritten.map(drop), store.last_routine_rewrite().map(drop), store.flush()] {
+            assert!(matches!(result, Err(StoreError::DiskFull { .. })), "{result:?}");
+        }
+        drop(store);
+        assert_eq!(open().last_routine_rewrite().unwrap(), Some(noted));
+    }
 
     #[test]
     fn a_store_as_large_as_its_uncompressed_records_counts_as_grown() {

@@ -76,8 +76,8 @@ impl Trees {
 /// The engine's trees, with the in-memory index and cache.
 #[derive(Debug)]
 pub(crate) struct Tables {
-    /// `None` if the engine could not be opened again after a rewrite.
-    pub(crate) engine: RwLock<Option<Arc<Trees>>>,
+    /// The error is why the engine could not be opened again after a rewrite.
+    pub(crate) engine: RwLock<Result<Arc<Trees>, std::io::ErrorKind>>,
     /// A commit holds the write lock, so a reader with the lock finds every record that the index
     /// refers to. Lock order: the [`Directory`] first, then this.
     pub(crate) newest: RwLock<LatestPositions>,
@@ -168,16 +168,17 @@ impl Tables {
         Ok(Self {
             newest: RwLock::new(LatestPositions::read(&trees.rows)?),
             recent: Mutex::default(),
-            engine: RwLock::new(Some(Arc::new(trees))),
+            engine: RwLock::new(Ok(Arc::new(trees))),
         })
     }
 
     /// Returns the trees, for one lookup. A rewrite waits until they are dropped, and blocks this
     /// call meanwhile, so a reader must drop them before it calls this again or takes a lock.
     pub(crate) fn trees(&self) -> Result<Arc<Trees>, TableError> {
-        let trees = self.engine.read().clone();
-        let closed = || std::io::Error::other("the store could not be opened again");
-        trees.ok_or_else(|| sled::Error::Io(closed()).into())
+        self.engine.read().clone().map_err(|cause| {
+            let message = format!("the store could not be opened again: {cause}");
+            sled::Error::Io(std::io::Error::new(cause, message)).into()
+        })
     }
 
     /// Reads the agency numbers. [`Self::check`] fills in the catalogues.
