@@ -306,6 +306,11 @@ impl Shared {
                 Some(_) => false,
             }
         };
+        // Another publisher of the same bytes, such as a successor, has the rows in its records too.
+        let has_rows_elsewhere = |file: &FileId| {
+            let mut others = removals.marked().into_keys().filter(|other| other != agency);
+            others.any(|other| removals.urgency_of(&other, file).is_some())
+        };
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
         let Ok(partials) = self.storage.partials() else {
@@ -320,7 +325,7 @@ impl Shared {
             if listing.is_some() || partials.contains(file) || !is_erased(file) {
                 Reply::Unlisted
             } else if places.is_empty() {
-                Reply::Removed
+                if has_rows_elsewhere(file) { Reply::Kept } else { Reply::Removed }
             } else if places.iter().any(|place| self.may_serve(*place, file)) {
                 Reply::Kept
             } else {
