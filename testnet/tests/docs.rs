@@ -365,7 +365,7 @@ fn the_commands_of_the_readme_do_what_it_says() {
     let readme = page("README.md");
     let all = commands(&readme);
     // `scripts/try-install` covers the last two, which need a release build.
-    let install = r#"cargo install --locked --git "file://$PWD" --target-dir target --features shared-build dela-node dela-cli"#;
+    let install = r#"cargo install --locked --git "file://$PWD" --target-dir "target/$(git rev-parse HEAD)" --features shared-build dela-node dela-cli"#;
     assert_eq!(all, ["cargo run -p dela-demo", "scripts/test", install, "delad"]);
 
     let reader = Reader::new();
