@@ -85,7 +85,7 @@ pub enum AgencyError {
     #[error("a key statement that cannot be read: {0}")]
     Codec(#[from] CodecError),
     /// A statement has an invalid signature.
-    #[error("a key statement whose {0}")]
+    #[error("a key statement that cannot be verified: {0}")]
     Signature(#[from] KeyError),
 }
 

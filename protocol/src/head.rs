@@ -28,7 +28,7 @@ pub enum HeadError {
     #[error("signed by key {0}, which the agency has not announced")]
     UnknownKey(u32),
     /// The head is not signed by its agency for this federation.
-    #[error("a head whose {0}")]
+    #[error("a head that cannot be verified: {0}")]
     Signature(#[from] KeyError),
 }
 

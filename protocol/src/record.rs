@@ -166,7 +166,7 @@ pub enum RecordError {
     #[error("signed by key {0}, which the agency has not announced")]
     UnknownKey(u32),
     /// The record is not signed by its agency for this federation.
-    #[error("a record whose {0}")]
+    #[error("a record that cannot be verified: {0}")]
     Signature(#[from] KeyError),
     /// The body describes another entity than the record names.
     #[error("a record whose body is about something else than the record")]

@@ -57,7 +57,7 @@ pub enum RemovalError {
     #[error("a removal that is signed by a replaced key")]
     ReplacedKey,
     /// The signature is invalid.
-    #[error("a removal whose {0}")]
+    #[error("a removal that cannot be verified: {0}")]
     Signature(#[from] KeyError),
 }
 

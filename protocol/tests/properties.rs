@@ -480,7 +480,9 @@ fn a_signature_cannot_be_turned_into_another_valid_one() {
         carry = sum >> 8;
     }
     let record = Record::decode(bytes).unwrap();
-    assert!(matches!(record.verify(&scribe.agency, &federation()), Err(RecordError::Signature(_))));
+    let error = record.verify(&scribe.agency, &federation()).unwrap_err();
+    assert!(matches!(error, RecordError::Signature(_)));
+    assert_eq!(error.to_string(), "a record that cannot be verified: the signature does not match");
 }
 
 #[test]

@@ -29,7 +29,7 @@ pub enum CardError {
     #[error("a card with {0}")]
     Agency(#[from] AgencyError),
     /// The card is not signed by the agency's key.
-    #[error("a card whose {0}")]
+    #[error("a card that cannot be verified: {0}")]
     Signature(#[from] KeyError),
 }
 

@@ -32,7 +32,7 @@ pub enum CertificateError {
         until: Timestamp,
     },
     /// It is not signed by the agency's current key.
-    #[error("a certificate whose {0}")]
+    #[error("a certificate that cannot be verified: {0}")]
     Signature(#[from] KeyError),
 }
 

@@ -39,7 +39,7 @@ pub enum DecisionError {
     #[error("a motion of a kind that only a later version knows")]
     Later,
     /// It is not signed for this federation by the key that it names.
-    #[error("a motion or vote whose {0}")]
+    #[error("a motion or vote that cannot be verified: {0}")]
     Signature(#[from] KeyError),
 }
 
