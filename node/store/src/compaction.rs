@@ -342,7 +342,8 @@ mod tests {
     fn a_disk_that_fills_during_a_rewrite_remains_the_cause_until_the_store_is_reopened() {
         let dir = tempfile::tempdir().unwrap();
         let open = || {
-            let (folder, mark) = (dir.path().join("store"), dir.path().join("mark"));
+            let folder = dir.path().join("store");
+            let mark = dir.path().join("mark");
             SledStore::open(&folder, &mark, FederationId::from_bytes([1; _])).unwrap().store
         };
         let mut store = open();
