@@ -248,8 +248,9 @@ impl Simulation {
         })
     }
 
-    /// Fails unless all honest replicas agree on these agencies.
+    /// Fails unless all honest replicas agree on these agencies, and report no false gap.
     fn check_agreement(&self, scope: Agencies) -> Run<Digest> {
+        self.check_no_gaps()?;
         self.agreed(scope).ok_or_else(|| {
             let what = format!("not the same after healing: {}", self.differences());
             let torn = scope == Agencies::All && self.common_root().is_some();

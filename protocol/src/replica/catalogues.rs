@@ -82,7 +82,7 @@ impl Catalogues {
     }
 
     /// Returns a catalogue for a change that need not be saved because it is rediscovered after a
-    /// restart, such as a claimed head or the progress of verification.
+    /// restart, such as a claimed head. Readers of the store do not see it.
     pub(super) fn note(&mut self, agency: &AgencyId) -> Option<&mut Catalogue> {
         self.clear_digests();
         self.known.get_mut(agency)

@@ -65,7 +65,10 @@ impl<S: Store> Replica<S> {
             };
             let records = self.store.unverified_after(&agency, catalogue.checked, CHECKS_BYTES)?;
             if records.is_empty() {
-                if let Some(catalogue) = self.catalogues.note(&agency) {
+                // Readers see only the store, so the end of verification must be saved.
+                if !catalogue.is_checked()
+                    && let Some(catalogue) = self.catalogues.change(&agency)
+                {
                     catalogue.checked = catalogue.cursor;
                 }
                 self.to_check.remove(&agency);

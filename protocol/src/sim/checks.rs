@@ -247,6 +247,25 @@ impl Simulation {
         replicas.all(|replica| replica.catalogues().all(Catalogue::is_checked))
     }
 
+    /// Checks that no honest node's store shows a gap in a catalogue that its replica has complete
+    /// and verified. A node takes its warnings about missing records from the store.
+    pub(super) fn check_no_gaps(&self) -> Run {
+        let is_whole = |catalogue: &&Catalogue| catalogue.is_complete() && catalogue.is_checked();
+        for (index, node) in self.nodes.iter().take(self.honest).enumerate() {
+            let Some(replica) = node.replica() else { continue };
+            let stored = replica.store().catalogues().unwrap_or_default();
+            let whole_in_store: BTreeSet<AgencyId> =
+                stored.iter().filter(is_whole).map(Catalogue::id).collect();
+
+            let mut whole = replica.catalogues().filter(is_whole).map(Catalogue::id);
+            if let Some(agency) = whole.find(|agency| !whole_in_store.contains(agency)) {
+                let what = format!("{index} has all records of {agency}, but reports a gap");
+                return Err(self.broken(Violation::Diverged, &what));
+            }
+        }
+        Ok(())
+    }
+
     /// Describes the agencies on which the honest nodes differ.
     pub(super) fn differences(&self) -> String {
         let mut lines = self.council_differences();

@@ -4,12 +4,28 @@ use core::time::Duration;
 
 use dela_protocol::head::{Commitment, Head};
 use dela_protocol::id::HeadId;
-use dela_protocol::limits::{PULLS_MAX, RECORD_BYTES_MAX, REPAIR_BYTES_MAX};
+use dela_protocol::limits::{CHECKED_AT_ONCE_MAX, PULLS_MAX, RECORD_BYTES_MAX, REPAIR_BYTES_MAX};
 use dela_protocol::replica::{Input, Output, Verdict};
+use dela_protocol::store::Store as _;
 use dela_protocol::wire::{Page, Request, Response};
 
 use super::harness::{LUFT, SKOG, Town, VATTEN, node, scribe, stranger};
 use crate::agencies::{DAY, START, Scribe, at, dataset, federation, later};
+
+#[test]
+fn a_fetched_catalogue_is_complete_and_verified_in_the_store() {
+    for count in [CHECKED_AT_ONCE_MAX, CHECKED_AT_ONCE_MAX + 1, 300] {
+        let mut town = Town::of(2);
+        town.publish(LUFT, (0..count).map(|n| dataset(&n.to_string(), "Luft")).collect());
+        town.connect(LUFT, SKOG);
+        town.pass(Duration::from_secs(5));
+
+        assert_eq!(town.live(SKOG, LUFT).len(), count);
+        let stored = town.replicas[SKOG].store().catalogues().unwrap();
+        let fetched = stored.iter().find(|it| it.id() == scribe(LUFT).agency.id()).unwrap();
+        assert!(fetched.is_complete() && fetched.is_checked(), "{count} records");
+    }
+}
 
 #[test]
 fn records_announced_by_a_departed_peer_are_fetched_from_another() {

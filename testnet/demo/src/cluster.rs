@@ -233,9 +233,11 @@ impl Cluster {
         }
     }
 
-    /// Waits until all nodes have the same records, can search them and may publish, and returns
-    /// their status. A restarted node has the same records before a peer has confirmed them, and a
-    /// recovering one may still have some to republish. A single node needs no confirmation here.
+    /// Waits until all nodes have the same records, can search them, report none of them as missing
+    /// and may publish. Returns their status.
+    ///
+    /// A restarted node has the same records before a peer has confirmed them, and a recovering one
+    /// may still have some to republish. A single node needs no confirmation here.
     pub fn wait_for_agreement(&mut self, datasets: u64) -> anyhow::Result<Vec<Status>> {
         self.agree_within(PATIENCE, datasets)
     }
@@ -264,21 +266,39 @@ impl Cluster {
                 && statuses.iter().all(|status| {
                     status.behind == 0 && status.search_behind == 0 && status.datasets >= datasets
                 });
-            if agrees {
-                return Ok(statuses);
-            }
+            let obstacle = if agrees {
+                match self.check_no_gaps(&statuses) {
+                    Ok(()) => return Ok(statuses),
+                    Err(gap) => format!(" {gap:#}"),
+                }
+            } else {
+                describe_statuses(&statuses)
+            };
+
             for member in &mut self.members {
                 member.check_alive()?;
             }
             if begun.elapsed() > patience {
                 bail!(
-                    "timed out after {} s waiting for convergence on {datasets} datasets:{}",
-                    patience.as_secs(),
-                    describe_statuses(&statuses)
+                    "timed out after {} s waiting for convergence on {datasets} datasets:{obstacle}",
+                    patience.as_secs()
                 );
             }
             sleep(POLL);
         }
+    }
+
+    /// Fails if a node reports missing records that may belong to an agency of the cluster. An
+    /// attacker from outside it may really withhold its own.
+    fn check_no_gaps(&self, statuses: &[Status]) -> anyhow::Result<()> {
+        for member in &self.members {
+            let gaps = member.reported_gaps()?;
+            let is_named = |status: &Status| gaps.contains(&status.agency.to_string());
+            if gaps.contains("*=") || statuses.iter().any(is_named) {
+                bail!("the node of {} reports missing records: {gaps}", member.sample.name);
+            }
+        }
+        Ok(())
     }
 
     /// Returns the folder that holds the data folders.

@@ -110,6 +110,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     report.measure("documents_refused", sent.refused);
     report.measure("told_to_wait", sent.busy);
     report.measure_times("status", answers);
+    cluster.wait_for_agreement(0)?;
     Ok(Outcome::Passed)
 }
 

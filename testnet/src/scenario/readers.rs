@@ -36,7 +36,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let rounds = options.rounds.unwrap_or(ROUNDS);
     let datasets = options.records.unwrap_or(DATASETS);
     let folder = options.folder("readers");
-    let cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
+    let mut cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
     let clients: Vec<Client> = cluster.members.iter().map(|member| member.client.clone()).collect();
     let client = clients.first().context("the cluster has too few nodes")?;
     import(client, &catalogue(datasets, 0), datasets)?;
@@ -59,6 +59,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         }
     }
     let read = readers.stop()?;
+    cluster.wait_for_agreement(u64::from(datasets))?;
     report.measure_times("import", imports);
     report.measure("imports", rounds);
     report.measure("changed", u64::from(rounds) * u64::from(datasets));

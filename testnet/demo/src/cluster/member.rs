@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail, ensure};
 use dela_cli::{Client, TokenSource};
 
-use super::POLL;
+use super::{PATIENCE, POLL};
 use crate::sample::Sample;
 
 /// The name of the open federation that nodes join by default.
@@ -180,6 +180,19 @@ impl Member {
             self.other_settings.iter().flat_map(|line| [line, "\n"]).collect::<String>(),
             tables.concat()
         )
+    }
+
+    /// Returns the node's header `X-Records-Missing`, or an empty text if it lacks no records.
+    pub(super) fn reported_gaps(&self) -> anyhow::Result<String> {
+        // This list covers all agencies. Unlike a search, it does not count as a use of the node.
+        let request = ureq::get(format!("{}/api/v1/specifications?limit=1", self.http));
+        let response =
+            request.config().proxy(None).timeout_global(Some(PATIENCE)).build().call()?;
+
+        match response.headers().get("x-records-missing") {
+            Some(gaps) => Ok(gaps.to_str()?.to_owned()),
+            None => Ok(String::new()),
+        }
     }
 
     /// Returns the process id, while the node runs.
