@@ -62,6 +62,7 @@ struct Arguments {
     /// A node that may be missing some of your agency's records refuses to publish until other
     /// nodes have returned them or confirmed that none is missing (`dela status` shows `recovering`
     /// or `confirming`). If those nodes are permanently gone, start the node once with this flag.
+    /// Later starts then need no peer, until one has responded again.
     ///
     /// Your catalogue then consists of the records that this node has, including those of a
     /// restored backup. It replaces the version on other nodes, so any other records are lost, and

@@ -592,6 +592,10 @@ fn open_replica(
             RestorePoint::record(&config.data, dela_protocol::time::Timestamp::default())
                 .map_err(system("recording the reset of the catalogue"))?;
         }
+        if replica.recovery().is_some() && network.knows_others() {
+            atomic_file::replace(&config.data.join(data_folder::PEERS_GONE), &[])
+                .map_err(system("recording that the other nodes are gone"))?;
+        }
         replica.begin_anew()?;
     }
     Ok(replica)

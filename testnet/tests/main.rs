@@ -19,6 +19,7 @@ mod governing;
 mod handover;
 mod held;
 mod hubs;
+mod last_peer;
 mod layers;
 #[cfg(target_os = "linux")]
 mod model;

@@ -46,6 +46,7 @@ mod erased_records;
 mod erasure;
 mod failures;
 mod full_disk;
+mod lone_start;
 mod rollback;
 pub mod startup_publish;
 
@@ -140,6 +141,7 @@ pub struct Driver {
     recovery_stalled_since: Option<Instant>,
     /// Whether the node waits for a peer to confirm that its data folder is current.
     is_confirming: bool,
+    lone: lone_start::LoneStart,
     troubles: Alerts,
     /// The council and the operator's policy, shared with the status snapshots.
     council: Arc<Federation>,
@@ -162,6 +164,7 @@ impl Driver {
         Self {
             council: Arc::new(replica.federation().clone()),
             policy: Arc::new(replica.policy().clone()),
+            lone: lone_start::LoneStart::new(reader.removals().data_folder()),
             replica,
             reader,
             network,
@@ -265,6 +268,7 @@ impl Driver {
                     self.check_removals()?;
                     self.check_agencies()?;
                     self.recover_without_erased_records()?;
+                    self.end_lone_wait();
                     continue;
                 }
                 Some(verified) = self.verified.1.recv() => Some(verified),
@@ -288,6 +292,9 @@ impl Driver {
     }
 
     fn handle(&mut self, input: Input) -> Result<(), StoreError> {
+        if matches!(input, Input::Answered { .. }) {
+            self.expect_peers_again()?;
+        }
         let now = self.now();
         self.replica.set_short_of_room(self.disk.room() != DiskSpace::Ample);
         let outputs = self.replica.handle(input, now)?;

@@ -30,6 +30,8 @@ pub const HIGH_WATER: &str = "high-water";
 pub const COUNCIL_ACTS: &str = "council-acts";
 /// The address book of known nodes.
 pub const ADDRESS_BOOK: &str = "address-book";
+/// Present from `--reset-catalogue` until a peer responds.
+pub const PEERS_GONE: &str = "peers-gone";
 /// Daily statistics of the catalogues.
 pub const HISTORY: &str = "history";
 /// Usage counts.

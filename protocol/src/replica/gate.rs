@@ -155,6 +155,18 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Ends a wait for confirmation that no peer is expected to give. It does not end a recovery.
+    ///
+    /// The epoch stays the same, so a peer that turns up with a newer head still starts a recovery.
+    #[doc(hidden)]
+    pub fn skip_confirmation(&mut self) {
+        if let Some(own) = &mut self.own
+            && own.gate.state == GateState::Confirming
+        {
+            own.gate = Gate { forked: own.gate.forked, ..Gate::open() };
+        }
+    }
+
     /// Opens the gate and starts a new epoch, without waiting for recovery or confirmation. Does
     /// nothing if the gate is open.
     ///

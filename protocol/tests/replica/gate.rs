@@ -43,6 +43,28 @@ fn a_restarted_node_publishes_once_a_peer_has_confirmed_its_head() {
 }
 
 #[test]
+fn an_old_copy_that_skips_confirmation_still_recovers_from_a_late_peer() {
+    let mut town = Town::connected(2);
+    town.publish(LUFT, vec![dataset("luft", "Luft")]);
+    let old_copy = town.replicas[LUFT].store().clone();
+    town.publish(LUFT, vec![dataset("vind", "Vind")]);
+    town.settle();
+
+    town.restart(LUFT, |store| *store = old_copy);
+    town.replicas[LUFT].confirm();
+    town.replicas[LUFT].skip_confirmation();
+    assert_eq!(town.replicas[LUFT].recovery(), None);
+
+    town.connect(LUFT, SKOG);
+    town.pass(Duration::from_secs(2));
+    town.replicas[LUFT].skip_confirmation();
+    assert!(town.replicas[LUFT].is_recovering(), "a recovery cannot be skipped");
+    town.pass(RECOVERY_SETTLE);
+    assert_eq!(titles(&town, LUFT, LUFT), ["Luft", "Vind"]);
+    assert!(town.agrees());
+}
+
+#[test]
 fn a_peer_that_falls_silent_is_asked_again() {
     let mut town = Town::connected(2);
     town.publish(LUFT, vec![dataset("luft", "Luft")]);

@@ -95,8 +95,8 @@ impl DriverStatus {
             }
             GateState::Confirming => {
                 "no peer has confirmed yet that the agency's catalogue is complete and not an old \
-                 backup. If no other node ever held it, start once with `delad --reset-catalogue` \
-                 to skip this check"
+                 backup. If all other nodes are gone for good, start once with `delad \
+                 --reset-catalogue` to skip this check until one returns"
                     .to_owned()
             }
             GateState::Recovering if recovery.answers == 0 => {

@@ -208,6 +208,14 @@ pub const REGISTRY: &[Name] = &[
         .sealed("dela address book 1")
         .rebuilt()
         .moving(),
+    Name::new(
+        "peers-gone",
+        "Exists from `--reset-catalogue` until a peer responds",
+        "The node waits for a peer. Start it once more with `--reset-catalogue`.",
+    )
+    .rebuilt()
+    .left_out()
+    .moving(),
     Name::new("leaf", "Exists while the node is a leaf", REBUILT).rebuilt(),
     Name::new("domains", "Results of domain verification", "Check the domains again.")
         .encoded(Json)
