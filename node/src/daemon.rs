@@ -250,6 +250,9 @@ pub fn main_until(
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
             let settings = places.ok().map(|(_, file)| file).filter(|file| file.is_file());
+            if let Some(warning) = dela_os::subprocess::sandbox_warning() {
+                tracing::warn!("{warning}");
+            }
             raise_file_limit();
             print(backup::backup(Some(program), config, settings.as_deref(), &args))
         }

@@ -16,7 +16,7 @@ pub mod command;
 pub mod descriptors;
 mod seccomp;
 
-pub use seccomp::{Limits, confine, limit_output};
+pub use seccomp::{Limits, confine, limit_output, sandbox_warning};
 
 /// The exit code of a process that ended by a panic, which is a bug.
 pub const EXIT_PANICKED: u8 = 70;
@@ -155,4 +155,5 @@ impl WorkerExit {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests;

@@ -56,6 +56,11 @@ struct ReadyNode {
 
 /// Starts the federation, and keeps it running until Ctrl-C or SIGTERM unless `--once` is given.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    // The nodes log this too, but only to their files.
+    if let Some(warning) = dela_os::subprocess::sandbox_warning() {
+        crate::say(&format!("warning: {warning}"));
+    }
+
     let count = usize::from(arguments.nodes);
     crate::say(&format!("starting {count} nodes ..."));
     let begun = Instant::now();

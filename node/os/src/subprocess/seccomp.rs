@@ -53,6 +53,30 @@ pub fn confine(limits: Limits) -> io::Result<()> {
     Ok(())
 }
 
+/// Returns a warning for the operator if workers cannot be fully sandboxed on this system.
+#[cfg(target_os = "linux")]
+pub fn sandbox_warning() -> Option<String> {
+    // A filter binds only the thread that installs it, so a short-lived one can try it.
+    let probe = std::thread::spawn(|| filter().err().map(|error| error.to_string()));
+    let error = probe.join().expect("installing the filter does not panic")?;
+    Some(format!(
+        "the sandbox for untrusted files and SQL has only resource limits, because its seccomp \
+         filter cannot be installed ({error}); allow the `seccomp` system call in the service or \
+         container"
+    ))
+}
+
+/// Returns a warning for the operator, because only Linux has the sandbox.
+#[cfg(not(target_os = "linux"))]
+pub fn sandbox_warning() -> Option<String> {
+    Some(format!(
+        "there is no sandbox on {}, so untrusted files and SQL are parsed with full access to this \
+         account and without a memory limit; use this system only to try Dela, and run a real \
+         node on Linux",
+        std::env::consts::OS
+    ))
+}
+
 /// Limits the size of the files that this process writes.
 #[cfg(target_os = "linux")]
 pub fn limit_output(bytes: u64) -> io::Result<()> {

@@ -53,7 +53,6 @@ fn death(way: &str) -> Option<WorkerExit> {
     (!ended.status.success()).then(|| WorkerExit::of(ended.status, &stderr))
 }
 
-#[cfg(target_os = "linux")]
 #[test]
 fn each_cause_of_a_workers_death_is_distinguished() {
     if let Ok(way) = std::env::var(WAY) {
@@ -71,4 +70,24 @@ fn each_cause_of_a_workers_death_is_distinguished() {
         assert_eq!(death(way), Some(expected), "{way}");
     }
     assert_eq!(death("open"), None, "what a reader can reach");
+}
+
+#[test]
+fn there_is_a_warning_only_if_the_system_refuses_the_filter() {
+    use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
+
+    assert_eq!(sandbox_warning(), None);
+    assert!(std::fs::File::open("/dev/null").is_ok(), "the probe must not confine its caller");
+
+    // This imitates a systemd unit whose filter lacks the call.
+    let refuse = SeccompAction::Errno(libc::EPERM.try_into().unwrap());
+    let calls = [(libc::SYS_seccomp, Vec::new())].into();
+    let architecture = std::env::consts::ARCH.try_into().unwrap();
+    let filter = SeccompFilter::new(calls, SeccompAction::Allow, refuse, architecture).unwrap();
+    let restricted = std::thread::spawn(|| {
+        seccompiler::apply_filter(&BpfProgram::try_from(filter).unwrap()).unwrap();
+        sandbox_warning()
+    });
+    let warning = restricted.join().unwrap().unwrap();
+    assert!(warning.contains("allow the `seccomp` system call"), "{warning}");
 }
