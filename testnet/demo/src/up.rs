@@ -1,8 +1,9 @@
 //! `dela-demo` and `dela-testnet up`: starts a local federation of sample agencies.
 
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use anyhow::{Context as _, bail, ensure};
 use dela_cli::{Client, ImportOptions, InputFormat, SearchQuery, Upload};
@@ -12,6 +13,7 @@ use serde::Serialize;
 use crate::cluster::Cluster;
 use crate::sample::{self, SampleFile};
 
+mod addresses;
 mod charts;
 mod specifications;
 
@@ -25,6 +27,12 @@ pub struct Arguments {
     /// Start this many nodes; the first three publish a sample catalogue
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(2..=50))]
     nodes: u16,
+    /// Serve HTTP on this IP address; in a container, use 0.0.0.0
+    #[arg(long, value_name = "IP", default_value_t = Ipv4Addr::LOCALHOST.into())]
+    address: IpAddr,
+    /// Serve the first node on this port, and the others on the next ones [default: free ports]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    port: Option<u16>,
     /// Exit once the nodes have converged and the result has been verified
     #[arg(long)]
     once: bool,
@@ -67,6 +75,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let program = std::env::current_exe()?;
     let folder = arguments.data.as_deref();
     let mut cluster = Cluster::prepare(&program, sample::agencies(count), folder)?;
+    addresses::assign(&mut cluster, arguments.address, arguments.port)?;
     for member in &mut cluster.members {
         // In an open federation such as this one, a node holds no replicas by default.
         member.replica_settings = vec!["everyone = true".to_owned()];
@@ -92,7 +101,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.json {
         crate::print(&serde_json::to_string(&ready(&cluster, &statuses, converged)?)?);
     } else {
-        show(&cluster, &statuses, published, converged)?;
+        show(&cluster, &statuses, arguments.address, published, converged)?;
     }
     if arguments.once {
         return Ok(());
@@ -233,6 +242,7 @@ fn root(statuses: &[Status]) -> anyhow::Result<String> {
 fn show(
     cluster: &Cluster,
     statuses: &[Status],
+    address: IpAddr,
     published: Duration,
     converged: Duration,
 ) -> anyhow::Result<()> {
@@ -255,6 +265,7 @@ fn show(
     let program = this_program();
     let one = cluster.members.first().context("the federation has no nodes")?;
     let last = cluster.members.last().context("the federation has no nodes")?;
+    let import = import_example(cluster, address)?;
     let line = |page: &CombinedPage| format!("  {:<22} {}\n", page.title, page.url);
     let mut combined = combined_pages(cluster)?.iter().map(line).collect::<Vec<_>>().concat();
     if !combined.is_empty() {
@@ -267,7 +278,7 @@ fn show(
          {combined}Try:\n  \
          {program} client --node {} search badvatten\n  \
          {program} client --node {} agencies\n  \
-         {program} client --node {} import testnet/samples/havsviks-kommun.ttl --dry-run\n\
+         {program} client --node {} {import}\n\
          or open {} in a browser\n",
         cluster.members.len(),
         root(statuses)?,
@@ -283,13 +294,37 @@ fn show(
     Ok(())
 }
 
+/// Saves the first agency's catalogue, and returns the client's arguments for a trial import of it.
+/// A downloaded demo has no source tree with the samples.
+fn import_example(cluster: &Cluster, address: IpAddr) -> anyhow::Result<String> {
+    let first = cluster.members.first().context("the federation has no nodes")?;
+    let catalogue = first.sample.catalogue.context("the first agency has no catalogue")?;
+    let file = cluster.folder().join("sample.ttl");
+    // The user may have edited it in a folder that is reused.
+    if !file.exists() {
+        fs::write(&file, catalogue).with_context(|| file.display().to_string())?;
+    }
+
+    let example = format!("import {} --dry-run", file.display());
+    if address.is_loopback() || address.is_unspecified() {
+        return Ok(example);
+    }
+    // The client looks for a token by itself only on loopback.
+    Ok(format!("{example} --data {}", first.data.display()))
+}
+
 /// Returns the path of this program, relative to the current folder if it is inside it. The
 /// suggested commands use it so that they need no further build.
 fn this_program() -> String {
     let Ok(program) = std::env::current_exe() else { return "dela-testnet".to_owned() };
     let here = std::env::current_dir().ok();
     let relative = here.and_then(|here| program.strip_prefix(here).ok().map(Path::to_owned));
-    relative.unwrap_or(program).display().to_string()
+    match relative {
+        // A shell would look for a bare name on the `PATH`.
+        Some(name) if name.components().count() == 1 => format!("./{}", name.display()),
+        Some(path) => path.display().to_string(),
+        None => program.display().to_string(),
+    }
 }
 
 /// Keeps the federation running until a stop signal arrives, and reports any node that exits.

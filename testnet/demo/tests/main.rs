@@ -1,9 +1,11 @@
 //! Runs `dela-demo` as the README describes it, and checks that its build stays small.
 
+use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
+use dela_demo::cluster::free_ports;
 use dela_demo::sample;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-demo");
@@ -27,9 +29,30 @@ fn stdout(command: &mut Command) -> String {
 }
 
 #[test]
-fn once_exits_after_the_nodes_have_converged() {
-    let text = stdout(command(PROGRAM).args(["--once", "--nodes", "2"]));
+fn once_exits_after_the_nodes_have_converged_at_the_given_address() {
+    // Only Linux has more than one loopback address.
+    let address = if cfg!(target_os = "linux") { "127.0.0.2" } else { "127.0.0.1" };
+    let ports = free_ports(20).unwrap();
+    let ports = ports.windows(2).find(|pair| pair[0] + 1 == pair[1]).unwrap();
+    let place = ["--address", address, "--port", &ports[0].to_string()];
+
+    let text = stdout(command(PROGRAM).args(["--once", "--nodes", "2"]).args(place));
     assert!(text.contains("2 nodes have converged"), "{text}");
+    for port in ports {
+        assert!(text.contains(&format!("http://{address}:{port} ")), "{text}");
+    }
+}
+
+#[test]
+fn a_port_that_cannot_be_used_is_an_error_with_a_hint() {
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = taken.local_addr().unwrap().port();
+    for (port, hint) in [(taken, "hint: choose another --port"), (65_535, "hint: choose a lower")] {
+        let output = command(PROGRAM).args(["--once", "--port", &port.to_string()]).output();
+        let output = output.unwrap();
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && stderr.contains(hint), "{stderr}");
+    }
 }
 
 #[cfg(unix)]
@@ -59,7 +82,8 @@ fn the_demo_runs_its_suggested_commands_and_shows_the_main_features() {
     for suggestion in &suggestions {
         let (program, arguments) = suggestion.trim().rsplit_once(" client ").unwrap();
         assert!(Path::new(program).ends_with("dela-demo"), "{suggestion}");
-        stdout(command(PROGRAM).arg("client").args(arguments.split(' ')));
+        // A downloaded demo runs outside the repository.
+        stdout(command(PROGRAM).current_dir("/").arg("client").args(arguments.split(' ')));
     }
     showcase::check(suggestions[0].split(' ').find(|word| word.starts_with("http://")).unwrap());
 }

@@ -5,7 +5,7 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
@@ -87,7 +87,7 @@ impl Member {
         fs::create_dir_all(&data).with_context(|| data.display().to_string())?;
         Ok(Self {
             client: client(&data, http_at)?,
-            http: format!("http://{http_at}"),
+            http: base_url(http_at),
             sample,
             data,
             p2p,
@@ -109,10 +109,15 @@ impl Member {
     /// Changes the addresses that the node uses after its next start.
     pub fn settle(&mut self, http_at: SocketAddr, p2p: String) -> anyhow::Result<()> {
         self.client = client(&self.data, http_at)?;
-        self.http = format!("http://{http_at}");
+        self.http = base_url(http_at);
         self.http_at = http_at;
         self.p2p = p2p;
         Ok(())
+    }
+
+    /// Returns the port of its HTTP server.
+    pub(crate) fn http_port(&self) -> u16 {
+        self.http_at.port()
     }
 
     /// Writes the settings file and starts the node's process on its data folder. The program is
@@ -346,9 +351,19 @@ pub fn memory(process: u32) -> Option<(u64, u64)> {
     Some((kibibytes("VmRSS:")? * 1024, kibibytes("VmHWM:")? * 1024))
 }
 
+/// Returns the URL at which this machine reaches a server that listens on `address`.
+fn base_url(mut address: SocketAddr) -> String {
+    match address.ip() {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => address.set_ip(Ipv4Addr::LOCALHOST.into()),
+        IpAddr::V6(Ipv6Addr::UNSPECIFIED) => address.set_ip(Ipv6Addr::LOCALHOST.into()),
+        _ => {}
+    }
+    format!("http://{address}")
+}
+
 fn client(data: &Path, http_at: SocketAddr) -> anyhow::Result<Client> {
     let token = TokenSource { file: Some(data.join("token")), ..TokenSource::default() };
-    Ok(Client::new(format!("http://{http_at}").parse()?).with_token(token))
+    Ok(Client::new(base_url(http_at).parse()?).with_token(token))
 }
 
 fn remove(path: &Path) -> anyhow::Result<()> {
