@@ -24,6 +24,7 @@ mod layers;
 #[cfg(target_os = "linux")]
 mod model;
 mod operating;
+mod portability;
 mod proxied;
 mod questions;
 mod recovering;

@@ -132,7 +132,7 @@ pub(crate) fn root() -> PathBuf {
 
 /// Returns the paths of all tracked files; without git, of all files but those
 /// that are built or hidden.
-fn paths() -> Vec<String> {
+pub(crate) fn paths() -> Vec<String> {
     let listed = Command::new("git").args(["ls-files", "-z"]).current_dir(root()).output();
     if let Ok(output) = listed
         && output.status.success()

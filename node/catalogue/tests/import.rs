@@ -405,7 +405,7 @@ fn broken_and_hostile_files_are_explained() {
         ("truncated.ttl", "line 3: "),
         ("cut.jsonld", "line "),
         ("unescaped.rdf", "line 4: "),
-        ("nul.ttl", "line 2: "),
+        ("nul-byte.ttl", "line 2: "),
         ("unknown-prefix.ttl", "line 1: The prefix dcat: has not been declared"),
         ("remote-context.jsonld", "line 2: the JSON-LD context https://example.org/dcat.jsonld"),
         ("plain.json", "this is plain JSON, not JSON-LD"),
