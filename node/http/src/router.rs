@@ -1,6 +1,7 @@
 //! The router: all routes with their timeouts, and the order of the middleware.
 
 use core::time::Duration;
+use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Request, State};
@@ -186,7 +187,7 @@ pub struct WebUi {
 
 /// Returns the router of the whole server.
 pub fn router(app: App, web: WebUi) -> Router {
-    let (api, _) = api_routes().split_for_parts();
+    let (api, document) = api_routes().split_for_parts();
     let by_extension = hydra::EXTENSIONS.iter().fold(Router::new(), |router, extension| {
         router.route(&format!("/catalog.{extension}"), get(hydra::pages))
     });
@@ -200,7 +201,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .merge(web.pages)
         .layer(timeout(REQUEST_TIMEOUT))
         .merge(web.slow_pages.layer(timeout(RUN_TIMEOUT)));
-    let roles: auth::RoleLookup = description::requirement;
+    let requirements = Arc::new(description::requirements(&document));
     let middleware_stack = ServiceBuilder::new()
         // It comes first, so that the limits on memory see the size of the uncompressed body.
         .map_request(compression::skip_for_http_10)
@@ -216,7 +217,7 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn(middleware::panics::recover))
         .layer(from_fn_with_state(app.clone(), auth::check_host))
         .layer(from_fn_with_state(app.clone(), request_context::limit_per_client))
-        .layer(from_fn_with_state((app.clone(), roles), auth::authorise))
+        .layer(from_fn_with_state((app.clone(), requirements), auth::authorise))
         .layer(from_fn_with_state(app.clone(), middleware::usage::count))
         .layer(from_fn_with_state(app.clone(), middleware::gaps::mark))
         .layer(from_fn_with_state(app.clone(), middleware::moved::redirect))

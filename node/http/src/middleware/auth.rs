@@ -11,6 +11,9 @@
 //! - Every change that a token holder makes or is denied is recorded in the audit log, even if the
 //!   client disconnects early.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use axum::extract::{FromRequestParts as _, MatchedPath, RawPathParams, Request, State};
 use axum::http::header::{HOST, ORIGIN};
 use axum::http::request::Parts;
@@ -83,20 +86,36 @@ pub(crate) struct RouteRequirement {
     pub(crate) parameters: Vec<DeclaredParameter>,
 }
 
-/// Looks up the role that an API route requires, by method and path. The router supplies it,
-/// because only the router knows all routes.
-pub(crate) type RoleLookup = fn(&Method, &str) -> Option<&'static RouteRequirement>;
+/// The requirements of all API routes. The router supplies them, because only it knows all routes.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Requirements(BTreeMap<String, Vec<(Method, RouteRequirement)>>);
+
+impl Requirements {
+    pub(crate) fn insert(&mut self, method: Method, path: &str, requirement: RouteRequirement) {
+        self.0.entry(path.to_owned()).or_default().push((method, requirement));
+    }
+
+    /// Returns a route's requirement, or `None` if the route is public.
+    pub(crate) fn of(&self, method: &Method, path: &str) -> Option<&RouteRequirement> {
+        match self.0.get(path)?.iter().find(|(declared, _)| declared == method) {
+            Some((_, requirement)) => Some(requirement),
+            // The handler of GET also serves HEAD.
+            None if method == Method::HEAD => self.of(&Method::GET, path),
+            None => None,
+        }
+    }
+}
 
 /// Middleware that enforces the role of an API route, and records authenticated changes in the
 /// audit log.
 pub(crate) async fn authorise(
-    State((app, roles)): State<(App, RoleLookup)>,
+    State((app, requirements)): State<(App, Arc<Requirements>)>,
     mut request: Request,
     next: Next,
 ) -> Response {
     let path = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned());
     let path = path.unwrap_or_default();
-    let requirement = roles(request.method(), &path);
+    let requirement = requirements.of(request.method(), &path);
     let headers = request.headers();
     let holder = match requirement {
         Some(_) => match app.access.authenticate(headers) {

@@ -1,53 +1,63 @@
 //! The finished OpenAPI document: the endpoint that serves it, and the roles that it declares.
 //!
 //! Invariant: the role that the document lists for an operation is the role that is enforced
-//! ([`requirement`]).
+//! ([`requirements`]).
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Response};
 use dela_protocol::api::Role;
+use utoipa::openapi::OpenApi;
+use utoipa::openapi::path::Operation;
 
 use super::api_description;
-use crate::middleware::auth::RouteRequirement;
+use crate::middleware::auth::{Requirements, RouteRequirement};
 use crate::request::writes::DeclaredParameter;
 
 /// The document as JSON, rendered on first use.
 static TEXT: LazyLock<String> =
     LazyLock::new(|| api_description().to_pretty_json().unwrap_or_default() + "\n");
 
-/// The requirement of each operation that needs a token, by path and method.
-static REQUIREMENTS: LazyLock<BTreeMap<(String, String), RouteRequirement>> = LazyLock::new(|| {
-    let description = serde_json::to_value(api_description()).unwrap_or_default();
-    let mut requirements = BTreeMap::new();
-    for (path, item) in description["paths"].as_object().into_iter().flatten() {
-        for (method, operation) in item.as_object().into_iter().flatten() {
-            if let Some(security) = operation.get("security") {
-                let role = security[0]["token"][0].as_str().and_then(|role| role.parse().ok());
-                // A role that cannot be parsed counts as the highest.
-                let role = role.unwrap_or(Role::Govern);
-                let declared = operation["parameters"].as_array().into_iter().flatten();
-                let declared = declared.map(|parameter| DeclaredParameter {
-                    name: parameter["name"].as_str().unwrap_or_default().to_owned(),
-                    is_flag: parameter["schema"]["type"] == "boolean",
-                });
-                let parameters: Vec<_> = declared.collect();
-                let has_dry_run = parameters.iter().any(|parameter| parameter.name == "dry_run");
-                let requirement = RouteRequirement { role, has_dry_run, parameters };
-                requirements.insert((path.clone(), method.clone()), requirement);
+/// Returns the requirement of each operation in a document that needs a token.
+pub(super) fn requirements(document: &OpenApi) -> Requirements {
+    let mut requirements = Requirements::default();
+    for (path, item) in &document.paths.paths {
+        for (method, operation) in [
+            (Method::GET, &item.get),
+            (Method::HEAD, &item.head),
+            (Method::POST, &item.post),
+            (Method::PUT, &item.put),
+            (Method::PATCH, &item.patch),
+            (Method::DELETE, &item.delete),
+            (Method::OPTIONS, &item.options),
+            (Method::TRACE, &item.trace),
+        ] {
+            if let Some(requirement) = operation.as_ref().and_then(requirement_of) {
+                requirements.insert(method, path, requirement);
             }
         }
     }
     requirements
-});
+}
 
-/// Returns a route's requirement, or `None` if the route is public.
-pub(crate) fn requirement(method: &Method, path: &str) -> Option<&'static RouteRequirement> {
-    let of = |method: &str| REQUIREMENTS.get(&(path.to_owned(), method.to_ascii_lowercase()));
-    of(method.as_str()).or_else(|| of("get").filter(|_| method == Method::HEAD))
+/// Returns an operation's requirement, or `None` if it is public.
+fn requirement_of(operation: &Operation) -> Option<RouteRequirement> {
+    // utoipa has no accessor for the scopes.
+    let security = serde_json::to_value(operation.security.as_ref()?).unwrap_or_default();
+    let role = security[0]["token"][0].as_str().and_then(|role| role.parse().ok());
+    // A role that cannot be parsed counts as the highest.
+    let role = role.unwrap_or(Role::Govern);
+
+    let declared = serde_json::to_value(&operation.parameters).unwrap_or_default();
+    let declared = declared.as_array().into_iter().flatten().map(|parameter| DeclaredParameter {
+        name: parameter["name"].as_str().unwrap_or_default().to_owned(),
+        is_flag: parameter["schema"]["type"] == "boolean",
+    });
+    let parameters: Vec<_> = declared.collect();
+    let has_dry_run = parameters.iter().any(|parameter| parameter.name == "dry_run");
+    Some(RouteRequirement { role, has_dry_run, parameters })
 }
 
 /// Get this OpenAPI document
@@ -64,7 +74,10 @@ pub(crate) async fn openapi() -> Response {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
+    use crate::router::api_routes;
 
     /// The operations with other methods than GET and HEAD that need no token, because they change
     /// nothing.
@@ -134,7 +147,13 @@ mod tests {
     }
 
     #[test]
+    fn the_router_enforces_the_requirements_of_the_published_document() {
+        assert_eq!(requirements(api_routes().get_openapi()), requirements(&api_description()));
+    }
+
+    #[test]
     fn every_route_that_changes_state_declares_a_role() {
+        let enforced = requirements(api_routes().get_openapi());
         let description = serde_json::to_value(api_description()).unwrap();
         let roles: Vec<&str> = Role::ALL.iter().map(|role| role.name()).collect();
         for (path, item) in description["paths"].as_object().unwrap() {
@@ -149,12 +168,12 @@ mod tests {
                 let role = security[0]["token"][0].as_str().unwrap_or_default();
                 assert!(roles.contains(&role), "{label}: {role:?} is none of {roles:?}");
                 let method = Method::from_bytes(method.to_ascii_uppercase().as_bytes()).unwrap();
-                assert_eq!(requirement(&method, path).unwrap().role.name(), role, "{label}");
+                assert_eq!(enforced.of(&method, path).unwrap().role.name(), role, "{label}");
             }
         }
-        let health = requirement(&Method::HEAD, "/api/v1/health").unwrap();
+        let health = enforced.of(&Method::HEAD, "/api/v1/health").unwrap();
         assert_eq!((health.role, health.has_dry_run), (Role::Read, false));
-        assert!(requirement(&Method::POST, "/api/v1/imports").unwrap().has_dry_run);
-        assert_eq!(requirement(&Method::GET, "/api/v1/datasets"), None);
+        assert!(enforced.of(&Method::POST, "/api/v1/imports").unwrap().has_dry_run);
+        assert_eq!(enforced.of(&Method::GET, "/api/v1/datasets"), None);
     }
 }
