@@ -1,13 +1,11 @@
 //! Imports run one way: between the crates, and between the subsystems inside a crate.
 
 use std::collections::BTreeSet;
-use std::env;
-use std::process::Command;
 use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::tidy::{Findings, read, root, rust_files};
+use crate::tidy::{Findings, read, rust_files};
 
 /// Each crate below `node/`, and the workspace crates that it may depend on.
 const CRATES: &[(&str, &[&str])] = &[
@@ -191,70 +189,4 @@ fn large_libraries_stay_in_one_place() {
         }
     }
     findings.none();
-}
-
-/// Returns each package of a build with its features.
-fn packages(arguments: &[&str]) -> BTreeSet<String> {
-    let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-        .args(["tree", "--offline", "--locked", "--prefix=none", "-f", "{p} {f}"])
-        .args(arguments)
-        .current_dir(root())
-        .output()
-        .expect("cargo runs");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let text = String::from_utf8_lossy(&output.stdout);
-    text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
-}
-
-/// Otherwise the tests would compile the package, and everything above it, a second time.
-#[test]
-fn the_tests_build_every_package_with_the_features_of_a_plain_build() {
-    let plain = packages(&["--workspace", "-e", "normal,build"]);
-    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
-    assert!(plain.len() > 100, "cargo tree listed only {} packages", plain.len());
-    let differing: Vec<_> = plain.difference(&tests).collect();
-    assert!(differing.is_empty(), "these get more features in test builds: {differing:#?}");
-}
-
-/// Otherwise the README's second command would compile the dependencies of the first again.
-#[test]
-fn the_demo_builds_every_dependency_with_the_features_of_the_tests() {
-    let mut demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
-    demo.retain(|package| !package.starts_with("dela-"));
-    assert!(demo.len() > 100, "cargo tree listed only {} packages", demo.len());
-    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
-    let differing: Vec<_> = demo.difference(&tests).collect();
-    assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
-}
-
-/// Cargo gives a package other settings once a program links it. If it is one that `cc` uses, the
-/// tests compile all C code and the SQL engine again.
-#[test]
-fn the_tests_link_no_package_that_the_demo_needs_only_for_building() {
-    let demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
-    let build_only = &demo - &packages(&["-p", "dela-demo", "-e", "normal,no-proc-macro"]);
-    assert!(build_only.iter().any(|package| package.starts_with("cc ")), "{build_only:#?}");
-    let linked = &build_only & &packages(&["--workspace", "-e", "normal,dev,no-proc-macro"]);
-    assert!(linked.is_empty(), "use other packages or versions in the tests: {linked:#?}");
-}
-
-#[test]
-fn only_the_default_feature_builds_the_sql_engine() {
-    let has_engine = |arguments: &[&str]| {
-        packages(arguments).iter().any(|package| package.starts_with("datafusion"))
-    };
-    for program in ["dela-node", "dela-demo"] {
-        assert!(has_engine(&["-p", program]), "{program}");
-        assert!(!has_engine(&["-p", program, "--no-default-features"]), "{program}");
-    }
-}
-
-#[test]
-fn the_install_command_builds_no_package_twice() {
-    let [node, client] = ["dela-node", "dela-cli"].map(|program| {
-        packages(&["-p", program, "-e", "normal,build", "--features", "shared-build"])
-    });
-    assert!(node.len() > 100, "cargo tree listed only {} packages", node.len());
-    let differing: Vec<_> = node.difference(&client).collect();
-    assert!(differing.is_empty(), "give these the client's features in the node: {differing:#?}");
 }

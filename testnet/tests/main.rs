@@ -7,6 +7,7 @@ mod backup;
 mod bench;
 #[cfg(unix)]
 mod browser;
+mod builds;
 mod combined;
 mod compatibility;
 #[cfg(unix)]

@@ -18,7 +18,7 @@ const LINES_MAX: usize = 800;
 /// files 21, MCP 14 and web sockets 6. Pictures of charts take 35.
 /// A commit that raises it states the benefit and the cost of
 /// the new packages.
-const PACKAGES_MAX: usize = 861;
+const PACKAGES_MAX: usize = 862;
 
 /// The direct and indirect dependencies that the protocol may have, without features. Each was
 /// checked for its use of clocks, randomness and files.

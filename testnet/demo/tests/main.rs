@@ -1,4 +1,4 @@
-//! Runs `dela-demo` as the README describes it, and checks that its build stays small.
+//! Runs `dela-demo` as the README describes it.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -164,18 +164,5 @@ mod showcase {
         }
         let page = fetch(&format!("{node}/specification/{id}/compare"));
         assert!(page.contains(r#"<option value="per-inhabitant">"#), "{page}");
-    }
-}
-
-#[test]
-fn the_build_leaves_out_test_tools() {
-    let mut cargo = command(&env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned()));
-    cargo.args(["tree", "-p", "dela-demo", "-e", "normal,build", "--offline", "--locked"]);
-    let tree = stdout(cargo.args(["--prefix=none", "-f", "{lib} {f}"]));
-    assert!(tree.contains("dela_node"), "{tree}");
-    for line in tree.lines() {
-        let mut words = line.split([' ', ',']);
-        let unwanted = ["dela_testnet", "fuzz", "sim"];
-        assert!(!words.any(|word| unwanted.contains(&word)), "the demo must not build {line}");
     }
 }

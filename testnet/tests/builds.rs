@@ -1,0 +1,119 @@
+//! The documented commands share their builds, and compile nothing twice.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::process::Command;
+
+use crate::tidy::{read, root, rust_files};
+
+/// Returns each package of a build with its features.
+fn packages(arguments: &[&str]) -> BTreeSet<String> {
+    let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        .args(["tree", "--offline", "--locked", "--prefix=none", "-f", "{p} {f}"])
+        .args(arguments)
+        .current_dir(root())
+        .output()
+        .expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let text = String::from_utf8_lossy(&output.stdout);
+    let lines = text.lines().filter(|line| !line.is_empty());
+    lines.map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// Otherwise the tests would compile the package, and everything above it, a second time.
+#[test]
+fn the_tests_build_every_package_with_the_features_of_a_plain_build() {
+    let plain = packages(&["--workspace", "-e", "normal,build"]);
+    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
+    assert!(plain.len() > 100, "cargo tree listed only {} packages", plain.len());
+    let differing: Vec<_> = plain.difference(&tests).collect();
+    assert!(differing.is_empty(), "these get more features in test builds: {differing:#?}");
+}
+
+/// Otherwise the README's second command would compile the packages of the first again.
+#[test]
+fn the_demo_builds_every_package_with_the_features_of_the_tests() {
+    let demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
+    assert!(demo.len() > 100, "cargo tree listed only {} packages", demo.len());
+    let tests = packages(&["--workspace", "-e", "normal,build,dev"]);
+    let differing: Vec<_> = demo.difference(&tests).collect();
+    assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
+}
+
+/// Cargo gives a package other settings once a program links it. If it is one that `cc` uses, the
+/// tests compile all C code and the SQL engine again.
+#[test]
+fn the_tests_link_no_package_that_the_demo_needs_only_for_building() {
+    let demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
+    let build_only = &demo - &packages(&["-p", "dela-demo", "-e", "normal,no-proc-macro"]);
+    assert!(build_only.iter().any(|package| package.starts_with("cc ")), "{build_only:#?}");
+    let linked = &build_only & &packages(&["--workspace", "-e", "normal,dev,no-proc-macro"]);
+    assert!(linked.is_empty(), "use other packages or versions in the tests: {linked:#?}");
+}
+
+#[test]
+fn only_the_default_feature_builds_the_sql_engine() {
+    let has_engine = |arguments: &[&str]| {
+        packages(arguments).iter().any(|package| package.starts_with("datafusion"))
+    };
+    for program in ["dela-node", "dela-demo"] {
+        assert!(has_engine(&["-p", program]), "{program}");
+        assert!(!has_engine(&["-p", program, "--no-default-features"]), "{program}");
+    }
+}
+
+#[test]
+fn the_install_command_builds_no_package_twice() {
+    let [node, client] = ["dela-node", "dela-cli"].map(|program| {
+        packages(&["-p", program, "-e", "normal,build", "--features", "shared-build"])
+    });
+    assert!(node.len() > 100, "cargo tree listed only {} packages", node.len());
+    let differing: Vec<_> = node.difference(&client).collect();
+    assert!(differing.is_empty(), "give these the client's features in the node: {differing:#?}");
+}
+
+/// Otherwise `scripts/test -p CRATE` would compile dependencies again.
+#[test]
+fn the_features_package_has_the_features_of_the_workspace() {
+    let workspace = packages(&["--workspace", "-e", "normal,build,dev"]);
+    let selected = packages(&["-p", "dela-features", "-e", "normal,build,dev"]);
+    let lacking: Vec<_> = workspace.difference(&selected).collect();
+    assert!(lacking.is_empty(), "add these to testnet/features/Cargo.toml: {lacking:#?}");
+}
+
+#[test]
+fn the_tests_have_no_profile_of_their_own() {
+    assert!(!read("Cargo.toml").text.contains("[profile.test"), "change `profile.dev` instead");
+}
+
+#[test]
+fn the_released_demo_leaves_out_test_tools() {
+    let released = ["--no-default-features", "--features=sql", "-e", "normal,build"];
+    let demo = packages(&[&["-p", "dela-demo"], &released[..]].concat());
+    assert!(demo.iter().any(|package| package.starts_with("dela-node ")), "{demo:#?}");
+
+    let unwanted = ["dela-testnet", "fuzz", "sim", "test-util"];
+    for package in demo {
+        let mut words = package.split([' ', ',']);
+        assert!(!words.any(|word| unwanted.contains(&word)), "the demo must not build {package}");
+    }
+}
+
+/// rustdoc needs seconds to find that a crate has no examples, so `scripts/test` names the others.
+#[test]
+fn the_examples_of_every_crate_are_run() {
+    let script = read("scripts/test").text;
+    let listed = script.lines().find(|line| line.starts_with("crates_with_examples=")).unwrap();
+
+    let mut crates = BTreeSet::new();
+    for file in rust_files() {
+        let Some((folder, _)) = file.path.split_once("/src/") else { continue };
+        let lines = file.text.lines().map(str::trim_start);
+        let fences = lines.filter(|it| it.starts_with("/// ```") || it.starts_with("//! ```"));
+        if fences.step_by(2).any(|opening| !opening.ends_with("```text")) {
+            crates.insert(format!("-p dela-{}", folder.rsplit('/').next().unwrap()));
+        }
+    }
+    let expected = format!("crates_with_examples=({})", Vec::from_iter(crates).join(" "));
+    assert_eq!(listed, expected, "update scripts/test");
+}
