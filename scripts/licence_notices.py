@@ -1,4 +1,4 @@
-"""Writes the licence notices of every crate that dela and delad link on this platform.
+"""Writes the licence notices of every crate that Dela's programs link on this platform.
 
     python3 scripts/licence_notices.py OUTPUT
 
@@ -23,7 +23,7 @@ UNLINKED_FOLDERS = {"tests", "benches", "examples"}
 INTRODUCTION = """\
 Third-party notices
 
-dela and delad include the Rust standard library (MIT OR Apache-2.0, copyright The Rust Project
+Dela's programs include the Rust standard library (MIT OR Apache-2.0, copyright The Rust Project
 Contributors) and the crates below. Their notices follow the list. Where a crate or its bundled
 sources offer a choice of licences, the texts of all alternatives are reproduced as published.
 """
@@ -43,8 +43,9 @@ def cargo(arguments: str) -> str:
 
 
 def linked_crates() -> list[Crate]:
-    # Only `cargo tree` resolves features for these two packages, and not for the whole workspace.
-    tree = cargo("tree -p dela-node -p dela-cli --edges normal,no-proc-macro --prefix none")
+    # Only `cargo tree` resolves features for these packages, and not for the whole workspace.
+    programs = "-p dela-node -p dela-cli -p dela-demo"
+    tree = cargo(f"tree {programs} --edges normal,no-proc-macro --prefix none")
     linked = set(re.findall(r"^(\S+) v(\S+)", tree, re.MULTILINE))
     metadata = json.loads(cargo("metadata --format-version 1 --filter-platform host-tuple"))
     packages = {(package["name"], package["version"]): package for package in metadata["packages"]}

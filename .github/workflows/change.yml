@@ -23,5 +23,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
+      # The model test mounts its small disks in a user namespace, which Ubuntu restricts.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.stages }}
       - run: git diff --exit-code

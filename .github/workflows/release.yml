@@ -3,33 +3,45 @@ name: Release
 on:
   push:
     tags: ["v*"]
+  # A rehearsal builds and runs everything, and publishes nothing.
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 env:
   TAG: ${{ github.ref_name }}
+  REHEARSAL: ${{ github.event_name == 'workflow_dispatch' }}
 
 jobs:
   check:
     uses: ./.github/workflows/change.yml
 
   package:
-    runs-on: ubuntu-24.04
-    # The programs must run with the C library of Debian 12, which the image has too.
-    container: rust:1-bookworm
+    name: ${{ matrix.runner }}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15, windows-2025]
+    defaults:
+      run:
+        shell: bash
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # The build reads the commit with git, and the checkout belongs to another user.
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/rust
-      - run: .ci/run package
+      - run: .ci/release package
+      - if: runner.os == 'Linux'
+        run: .ci/release image
       - uses: actions/upload-artifact@v6
         with:
-          name: release-files
-          path: target/release-files
+          name: release-${{ matrix.runner }}
+          path: |
+            target/release-files
+            !target/release-files/SHA256SUMS
           if-no-files-found: error
 
   publish:
@@ -43,10 +55,12 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v7
         with:
-          name: release-files
+          pattern: release-*
+          merge-multiple: true
           path: target/release-files
-      - run: .ci/run image
-      - run: >-
+      - run: .ci/release checksums
+      - if: github.event_name == 'push'
+        run: >-
           gh release create "$TAG" target/release-files/* --verify-tag --title "Dela ${TAG#v}"
           --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$TAG/CHANGELOG.md)."
         env:

@@ -23,4 +23,6 @@ jobs:
           fetch-depth: 0 # Previous releases are built from the history.
           persist-credentials: false
       - uses: ./.github/actions/rust
+      # The model test mounts its small disks in a user namespace, which Ubuntu restricts.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run ${{ matrix.stage }}
