@@ -159,7 +159,8 @@ impl Reader {
     /// read-only command is retried until it gives that result.
     fn expect(&self, command: &str, code: i32, phrases: &[&str]) -> String {
         let begun = Instant::now();
-        let queries = [" status", " agencies", " peers", " search ", " show", " motions", " audit"];
+        let queries =
+            [" status", " agencies", " peers", " search ", " show", " motions", " audit", " rows "];
         loop {
             let done = self.run(command);
             let has_phrases = phrases.iter().all(|phrase| done.text.contains(&self.typed(phrase)));
@@ -364,9 +365,14 @@ fn decided(number: usize) -> Expected {
 fn the_commands_of_the_readme_do_what_it_says() {
     let readme = page("README.md");
     let all = commands(&readme);
-    // `scripts/try-install` covers the last two, which need a release build.
-    let install = r#"cargo install --locked --git "file://$PWD" --target-dir "target/$(git rev-parse HEAD)" --features shared-build dela-node dela-cli"#;
-    assert_eq!(all, ["cargo run -p dela-demo", "scripts/test", install, "delad"]);
+    let [demo, test, alias, put, rows, install_node, install_client] = &all[..] else {
+        panic!("test the README's new commands: {all:#?}");
+    };
+    assert_eq!([demo, test], ["cargo run -p dela-demo -- --port 4810", "scripts/test"]);
+    assert_eq!(alias, "alias dela='target/debug/dela-demo client'");
+    // `scripts/try-install` runs these, which need a release build.
+    assert_eq!(install_node, "cargo install --locked --path node");
+    assert_eq!(install_client, "cargo install --locked --path cli");
 
     let reader = Reader::new();
     let tries: Vec<&str> =
@@ -375,6 +381,11 @@ fn the_commands_of_the_readme_do_what_it_says() {
     reader.expect(tries[0].trim(), 0, &["Havsviks kommun"]);
     reader.expect(tries[1].trim(), 0, &["Is- och farledsverket (this node)"]);
     reader.expect(tries[2].trim(), 0, &["nothing would change"]);
+
+    // The README's ports may be in use, so the test's nodes have others.
+    reader.expect(&put.replace("http://127.0.0.1:4810", "$ONE"), 0, &["✓"]);
+    let sums = blocks(&readme, "text").remove(0);
+    reader.expect(&rows.replace("http://127.0.0.1:4811", "$TWO"), 0, &[&sums]);
 }
 
 #[test]
