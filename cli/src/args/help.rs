@@ -2,6 +2,9 @@
 //!
 //! Invariant: every command is in one group, and has an example that parses. Tests check both.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
+
 use anstyle::Style;
 use clap::Command;
 
@@ -116,16 +119,33 @@ pub(super) fn with_overview(root: Command) -> Command {
 
 /// Returns the examples of a command such as `job add`, with those of its subcommands.
 pub(super) fn examples(path: &str) -> Option<String> {
-    let start = format!("dela {path} ");
-    let mut is_included = false;
-    let lines = EXAMPLES.lines().filter(|line| {
-        if !line.starts_with(' ') {
-            is_included = format!("{line} ").contains(&start);
+    // Every start looks up every command, so the file is read only once.
+    static BY_COMMAND: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
+        let mut by_command: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        let mut paths = BTreeSet::new();
+        for line in EXAMPLES.lines() {
+            if !line.starts_with(' ') {
+                paths = possible_paths(line);
+            }
+            for path in &paths {
+                by_command.entry(path).or_default().push(line);
+            }
         }
-        is_included
+        by_command
     });
-    let lines: Vec<&str> = lines.collect();
-    (!lines.is_empty()).then(|| format!("Examples:\n  {}", lines.join("\n  ")))
+
+    let lines = BY_COMMAND.get(path)?;
+    Some(format!("Examples:\n  {}", lines.join("\n  ")))
+}
+
+/// Returns every run of words that follows `dela` in a line, such as `job` and `job add`.
+fn possible_paths(line: &str) -> BTreeSet<&str> {
+    let mut paths = BTreeSet::new();
+    for arguments in line.split("dela ").skip(1) {
+        paths.extend(arguments.match_indices(' ').map(|(end, _)| arguments.split_at(end).0));
+        paths.insert(arguments);
+    }
+    paths
 }
 
 /// Adds a command's examples to its help.
@@ -138,7 +158,6 @@ pub(super) fn with_examples(command: Command, path: &str) -> Command {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
     use std::ffi::OsString;
 
     use super::*;
