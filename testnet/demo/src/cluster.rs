@@ -202,9 +202,7 @@ impl Cluster {
                     member.last_words()
                 );
             }
-            // Poll less often as time passes, which keeps the measured time accurate to 1%. Each
-            // request costs the node CPU time, which the benchmarks count.
-            sleep(POLL.max(begun.elapsed() / 100));
+            pause(begun);
         }
     }
 
@@ -229,7 +227,7 @@ impl Cluster {
                 let words = member.last_words();
                 bail!("timed out after {} s waiting for {what}\n{words}", PATIENCE.as_secs());
             }
-            sleep(POLL);
+            pause(begun);
         }
     }
 
@@ -284,7 +282,7 @@ impl Cluster {
                     patience.as_secs()
                 );
             }
-            sleep(POLL);
+            pause(begun);
         }
     }
 
@@ -310,6 +308,19 @@ impl Cluster {
     pub fn keep_folder(&mut self) {
         self.keeps_folder = true;
     }
+}
+
+/// Sleeps between two polls of a wait, and for longer as time passes. Each request costs the node
+/// CPU time, which the benchmarks count.
+fn pause(begun: Instant) {
+    let backoff = if cfg!(debug_assertions) {
+        // Requests cost an unoptimised node much more, and nobody measures its times.
+        (begun.elapsed() / 8).min(Duration::from_millis(250))
+    } else {
+        // This keeps a measured time accurate to 1%.
+        begun.elapsed() / 100
+    };
+    sleep(POLL.max(backoff));
 }
 
 /// Formats one line for each node, for the error when the nodes do not converge.
