@@ -76,17 +76,19 @@ fn the_same_seed_gives_the_same_run_to_the_byte() {
     assert_ne!(first.0.digest, other.digest);
 }
 
-/// The number of seeds within which a planted bug must be found. The first few find most, and the
-/// seventieth finds the rarest.
-const SEEDS_TO_FIND_IT: u64 = 200;
+/// The number of seeds within which a planted bug must be found.
+const SEEDS_TO_FIND_IT: usize = 200;
 
 /// Generates a test for each planted bug. A simulator that misses one proves nothing.
+///
+/// Each search starts at a seed that found the bug. It goes on if a change has altered that run.
 macro_rules! planted {
-    ($($name:ident: $sabotage:ident breaks $violation:ident),* $(,)?) => {
+    ($($name:ident: $sabotage:ident breaks $violation:ident from $first:literal),* $(,)?) => {
         $(
             #[test]
             fn $name() {
-                let is_found = (0..SEEDS_TO_FIND_IT).any(|seed| {
+                let is_found = ($first..).take(SEEDS_TO_FIND_IT).any(|seed| {
+                    println!("seed {seed}");
                     let simulation = Simulation::new(seed, Faults::default());
                     let failure = simulation.sabotaged(Sabotage::$sabotage).run().err();
                     failure.is_some_and(|failure| failure.violation == Violation::$violation)
@@ -103,13 +105,13 @@ macro_rules! planted {
 }
 
 planted! {
-    accepting_older_heads_is_caught: AcceptOlderHeads breaks RolledBack,
-    skipping_the_digest_is_caught: SkipDigest breaks Omission,
-    skipping_signatures_is_caught: SkipSignatures breaks Forged,
-    accepting_superseded_records_is_caught: TakeInSuperseded breaks Resurrected,
-    signing_unreserved_positions_is_caught: ForgetPositions breaks SignedTwice,
-    skipping_the_flush_is_caught: SkipFlush breaks Omission,
-    skipping_the_gate_is_caught: SkipGate breaks SignedTwice,
+    accepting_older_heads_is_caught: AcceptOlderHeads breaks RolledBack from 0,
+    skipping_the_digest_is_caught: SkipDigest breaks Omission from 0,
+    skipping_signatures_is_caught: SkipSignatures breaks Forged from 0,
+    accepting_superseded_records_is_caught: TakeInSuperseded breaks Resurrected from 4,
+    signing_unreserved_positions_is_caught: ForgetPositions breaks SignedTwice from 0,
+    skipping_the_flush_is_caught: SkipFlush breaks Omission from 2,
+    skipping_the_gate_is_caught: SkipGate breaks SignedTwice from 4,
 }
 
 /// `scripts/pre-release` runs 300 and 1,000 agencies.
