@@ -16,7 +16,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [rustdoc, simulations, interop-full, previous-releases, without-sql, advisories]
+        stage:
+          - rustdoc
+          - benchmarks
+          - other-systems
+          - simulations
+          - interop-full
+          - previous-releases
+          - without-sql
+          - advisories
     steps:
       - uses: actions/checkout@v5
         with:

@@ -762,7 +762,7 @@ fn the_description_of_the_api_is_current() {
     let written = std::fs::read_to_string(path).unwrap_or_default();
     assert!(
         written == current,
-        "docs/reference/openapi.json is not current: run DELA_UPDATE=1 cargo nextest run -p \
+        "docs/reference/openapi.json is not current: run DELA_UPDATE=1 scripts/test -p \
          dela-node description_of_the_api"
     );
 }

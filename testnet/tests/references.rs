@@ -13,7 +13,7 @@ mod metrics;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
-const UPDATE: &str = "DELA_UPDATE_DOCS=1 cargo nextest run -p dela-testnet references";
+const UPDATE: &str = "DELA_UPDATE_DOCS=1 scripts/test -p dela-testnet references";
 
 /// Resolves a path relative to the root of the repository.
 fn in_repository(path: &str) -> PathBuf {

@@ -747,7 +747,7 @@ fn every_limit_has_a_reason_and_the_page_about_them_is_current() {
         fs::write(root().join(path), &page).expect("the page can be written");
     }
     if fs::read_to_string(root().join(path)).unwrap_or_default() != page {
-        let command = "DELA_UPDATE_DOCS=1 cargo nextest run -p dela-testnet tidy";
+        let command = "DELA_UPDATE_DOCS=1 scripts/test -p dela-testnet tidy";
         findings.add(path, 1, format!("out of date, run `{command}`"));
     }
     findings.none();

@@ -16,7 +16,7 @@ pub(crate) fn axe() -> String {
         PathBuf::from,
     );
     fs::read_to_string(&path).unwrap_or_else(|error| {
-        panic!("{}: {error}\nhint: scripts/test installs axe-core", path.display())
+        panic!("{}: {error}\nhint: scripts/test --prepare installs axe-core", path.display())
     })
 }
 

@@ -62,7 +62,9 @@ impl Browser {
             .stderr(Stdio::null())
             .spawn()
             .unwrap_or_else(|error| {
-                panic!("chromedriver: {error}\nhint: scripts/test installs chromium and its driver")
+                panic!(
+                    "chromedriver: {error}\nhint: scripts/test --prepare installs it and chromium"
+                )
             });
         let lines = BufReader::new(driver.stdout.take().unwrap()).lines();
         let port = lines
