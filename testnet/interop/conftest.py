@@ -15,7 +15,7 @@ def pytest_addoption(parser):
     add("--binaries", help="the folder with dela, delad and dela-testnet (default: target/debug)")
     add("--binaries-0-2-0", help="the folder with delad of release 0.2.0")
     add("--demo-without-sql", help="a dela-demo that was built with --no-default-features")
-    add("--full", action="store_true", help="also run the LDES client")
+    add("--full", action="store_true", help="also run the LDES client and the benchmarks")
     add("--no-skips", action="store_true", help="exit with status 2 if a test is skipped")
     add("--seed", type=int, default=1, help="the seed of the random table queries")
     add("--cases", type=int, default=400, help="the number of random table queries")

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # Functions for the entry points in scripts/, which source this file in the repository's top folder.
 
+# The packages are installed without bytecode, so every process would compile its imports again.
+unset PYTHONDONTWRITEBYTECODE
+
 pytest_package=pytest==9.2.0
 
 # install_venv FOLDER [PACKAGE...]: installs pytest and the packages, unless they are there already.

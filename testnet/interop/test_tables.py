@@ -46,7 +46,9 @@ def test_a_rowstore_client_pages_and_filters(node_url, table):
     interop_tables.check_rowstore(node_url, table)
 
 
-def test_the_benchmark_runs_beside_duckdb(trial):
+def test_the_benchmark_runs_beside_duckdb(trial, pytestconfig):
+    if not pytestconfig.getoption("full"):
+        pytest.skip("benchmarks run with scripts/interop --full")
     bench = [trial.binaries / "dela-testnet", "bench", "--quick", "--python", sys.executable]
     only = ["--only=tables", "--only=analysis", "--only=time-series"]
     subprocess.run([*bench, *only], check=True)

@@ -1,5 +1,5 @@
 //! Smoke test of the benchmarks: each runs on tiny inputs and prints a row for every target. The
-//! measured values are not checked. `scripts/interop` runs the benchmark that needs DuckDB.
+//! measured values are not checked. `scripts/interop --full` runs those that need DuckDB.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
