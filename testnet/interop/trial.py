@@ -71,10 +71,24 @@ def require_failure(output: Output, pattern: str) -> None:
     assert output.code != 0 and output.matches(pattern), str(output)
 
 
+# As in the Rust tests, a TCP port is reserved by holding the UDP port with the same number.
+RESERVATIONS: list[socket.socket] = []
+
+
 def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
+    """Returns a port that stays free while other suites run. The system hands out higher ones."""
+    for port in range(30_000, 32_768):
+        reservation = socket.socket(type=socket.SOCK_DGRAM)
+        try:
+            reservation.bind(("127.0.0.1", port))
+            with socket.socket() as listener:
+                listener.bind(("127.0.0.1", port))
+        except OSError:
+            reservation.close()
+        else:
+            RESERVATIONS.append(reservation)
+            return port
+    raise RuntimeError("no port is free")
 
 
 class Trial:
