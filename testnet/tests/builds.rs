@@ -40,15 +40,14 @@ fn the_demo_builds_every_package_with_the_features_of_the_tests() {
     assert!(differing.is_empty(), "give these the tests' features in the demo: {differing:#?}");
 }
 
-/// Cargo gives a package other settings once a program links it. If it is one that `cc` uses, the
-/// tests compile all C code and the SQL engine again.
+/// With any `lto` setting, even "off", Cargo builds a package in one way for macros and build
+/// scripts, and in another once a program links it. Which of them applies depends on `-p`.
 #[test]
-fn the_tests_link_no_package_that_the_demo_needs_only_for_building() {
-    let demo = packages(&["-p", "dela-demo", "-e", "normal,build"]);
-    let build_only = &demo - &packages(&["-p", "dela-demo", "-e", "normal,no-proc-macro"]);
-    assert!(build_only.iter().any(|package| package.starts_with("cc ")), "{build_only:#?}");
-    let linked = &build_only & &packages(&["--workspace", "-e", "normal,dev,no-proc-macro"]);
-    assert!(linked.is_empty(), "use other packages or versions in the tests: {linked:#?}");
+fn the_development_profile_does_not_set_lto() {
+    let manifest = read("Cargo.toml").text;
+    let (_, rest) = manifest.split_once("[profile.dev]\n").expect("the profile exists");
+    let mut settings = rest.lines().take_while(|line| !line.starts_with('['));
+    assert!(!settings.any(|line| line.starts_with("lto")), "remove `lto` from `profile.dev`");
 }
 
 #[test]
