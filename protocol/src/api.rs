@@ -42,6 +42,7 @@ mod sources;
 mod specifications;
 mod sql;
 mod status;
+mod tables;
 mod token;
 mod trash;
 
@@ -120,6 +121,7 @@ pub use specifications::{
 };
 pub use sql::{SqlQuery, SqlSource, SqlTable};
 pub use status::{FederationStatus, NodeState, RecoveryStatus, Status, Trouble, TroubleKind};
+pub use tables::{DataUrls, DatasetTables, MultiFileTableView, TableChange};
 pub use token::{
     Deed, MadeToken, NamedToken, NewToken, Role, SessionList, TokenFile, TokenList, Trace,
     UserAccess, WebSession,

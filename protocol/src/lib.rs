@@ -38,6 +38,8 @@ mod deprecated;
 pub mod description;
 pub mod edition;
 pub mod federation;
+#[doc(hidden)]
+pub mod file_grouping;
 pub mod file_replicas;
 pub mod fork;
 #[cfg(feature = "fuzz")]

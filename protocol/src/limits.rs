@@ -31,6 +31,10 @@ pub const SHARED_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// record.
 pub const FILES_PER_DATASET_MAX: usize = 64;
 
+/// The maximum size of the statement of a dataset's multi-file tables, which every query reads. The
+/// files of a full dataset take 2 KiB, and the rest is for patterns and renamed columns.
+pub const FILE_GROUPING_BYTES_MAX: usize = 32 * 1024;
+
 /// The maximum number of editions listed for one file. This covers a year of monthly updates, or a
 /// week of repeated corrections.
 pub const EDITIONS_PER_FILE_MAX: usize = 12;

@@ -16,6 +16,7 @@ use crate::cose::{self, Domain};
 use crate::counts::Counts;
 use crate::description::Description;
 use crate::edition::Editions;
+use crate::file_grouping::FileGrouping;
 use crate::file_replicas::Offer;
 use crate::handover::Handover;
 use crate::id::{AgencyId, EntityId, FederationId, RecordId};
@@ -372,6 +373,7 @@ impl Record {
             LaterKind::Offer => self.offer().map(|_| Offer::iri().to_owned())?,
             LaterKind::Specification => self.specification()?.iri(&self.agency()),
             LaterKind::Handover => Handover::of(self)?.statement(&self.agency()).iri,
+            LaterKind::FileGrouping => FileGrouping::iri(&FileGrouping::of(self)?.dataset),
             LaterKind::Campaign => CampaignBody::of(self)?.iri(),
             LaterKind::MonthlySummary => MonthlySummary::iri(&MonthlySummary::of(self)?.month),
         })

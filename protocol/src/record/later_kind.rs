@@ -13,16 +13,18 @@ pub(crate) enum LaterKind {
     Campaign = 12,
     MonthlySummary = 13,
     Handover = 14,
+    FileGrouping = 15,
 }
 
 impl LaterKind {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::FileSchemas,
         Self::Offer,
         Self::Specification,
         Self::Campaign,
         Self::MonthlySummary,
         Self::Handover,
+        Self::FileGrouping,
     ];
 
     /// Returns `None` for a kind of a later release.
