@@ -16,7 +16,7 @@ use datafusion::logical_expr::utils::grouping_set_to_exprlist;
 use datafusion::logical_expr::{Expr, Join, JoinType, LogicalPlan};
 use dela_tables::basis::Needs;
 use dela_tables::schema::Summing;
-use dela_tables::specification::columns::PUBLISHER;
+use dela_tables::specification::columns::FILE;
 use dela_tables::sql::{Report, SqlError, cautions};
 use dela_tables::{
     Aggregate, Field, Function, GroupBy, Kind, Request, Sentence, Warning, WarningCode,
@@ -87,7 +87,7 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
             report
                 .warnings
                 .extend(warnings.into_iter().map(|warning| (Some(scanned.stored.index), warning)));
-            if listing.is_none() || table.field(PUBLISHER).is_some() {
+            if listing.is_none() || table.field(FILE).is_some() {
                 report.tallies.push((scanned.stored.index, tally));
             }
         }

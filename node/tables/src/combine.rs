@@ -16,6 +16,7 @@ mod digest;
 mod duplicates;
 mod headings;
 mod merger;
+mod multi_file;
 mod profile;
 mod repeats;
 mod survey;
@@ -42,9 +43,13 @@ use crate::text::sentence::{Refusal, say};
 pub use digest::rows_digest;
 #[doc(hidden)]
 pub use {
+    multi_file::combine_files,
     profile::{MonthProfile, Profile},
     repeats::EqualRows,
 };
+
+/// The size of the writes.
+const WRITE_BYTES: usize = 256 * 1024;
 
 /// One file's share of a combined table.
 #[derive(Debug, Clone)]
@@ -126,7 +131,7 @@ pub fn combine_with_copies(
     out: &mut impl Write,
 ) -> Result<Combined, QueryError> {
     let scratch = Scratch::new(scratch);
-    let mut out = BufWriter::with_capacity(256 * 1024, out);
+    let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
     let table = write(definition, title, parts, &scratch, &mut out)?;
     let (equal_rows, copies_bytes) = repeats::find(parts, &scratch, &mut out)?;
     out.flush()?;
@@ -156,9 +161,16 @@ fn write(
         match origin {
             Origin::Term(index) => {
                 let is_key = definition.key.iter().any(|name| name == column.name());
-                merger.merge(&column, index, true, is_key.then_some(&mut keys))?;
+                merger.merge(
+                    &column,
+                    &vec![index; filled.len()],
+                    true,
+                    is_key.then_some(&mut keys),
+                )?;
             }
-            Origin::Added(index) => merger.merge(&column, index, false, None)?,
+            Origin::Added(index) => {
+                merger.merge(&column, &vec![index; filled.len()], false, None)?
+            }
             Origin::Source(text) => merger.repeat(&column, text)?,
             Origin::Duplicate => {
                 let rows = keys.take_duplicates()?;

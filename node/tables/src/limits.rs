@@ -250,6 +250,9 @@ pub const DEFINITION_BYTES_MAX: usize = 256 * 1024;
 /// The most columns of a specification. Each is stored for every publisher's rows.
 pub const TERMS_MAX: usize = 256;
 
+/// The most columns of a multi-file table. Each has a cell for every row, even if few files have it.
+pub(crate) const MULTI_FILE_COLUMNS_MAX: usize = 1_024;
+
 /// The longest name of a specification's column. Each deviating row repeats it.
 pub const TERM_NAME_BYTES_MAX: usize = 200;
 

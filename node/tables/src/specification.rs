@@ -18,6 +18,8 @@ mod events;
 mod export;
 mod import;
 mod mapping;
+#[doc(hidden)]
+pub mod multi_file;
 mod notation;
 mod patterns;
 mod report;

@@ -143,6 +143,8 @@ impl Scanned {
             .tally_rows(request, &self.rows, conditions, scope)
             .map_err(external)?;
         tally.pools_years = self.pools_years;
+        let projected = self.projected.iter().filter_map(|name| self.stored.field(name));
+        tally.columns.extend(projected.map(|field| field.key().to_owned()));
         Ok(tally)
     }
 

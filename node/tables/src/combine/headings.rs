@@ -78,7 +78,7 @@ fn cautious(mut column: Column) -> Column {
     column
 }
 
-fn heading(name: &str, description: &str, kind: Kind, role: ColumnRole) -> Column {
+pub(super) fn heading(name: &str, description: &str, kind: Kind, role: ColumnRole) -> Column {
     let heading = Heading {
         name: name.to_owned(),
         description: Some(description.to_owned()),

@@ -53,24 +53,25 @@ impl<'a, 'w> Merger<'a, 'w> {
         ends.collect()
     }
 
-    /// Writes the column that has this index in every part. `is_term` is set for the columns of the
+    /// Writes a column, given its index in each part. `is_term` is set for the columns of the
     /// specification, which alone can have totals.
     pub(super) fn merge(
         &mut self,
         blank: &Column,
-        index: usize,
+        indices: &[usize],
         is_term: bool,
         keys: Option<&mut Keys<'_>>,
     ) -> io::Result<()> {
         let parts = self.parts;
         let scans: Vec<Scan<'_>> = parts.iter().map(|part| part.table.scan()).collect();
-        let cells: Option<Vec<Cells<'_>>> = scans.iter().map(|scan| scan.column(index)).collect();
+        let cells: Option<Vec<Cells<'_>>> =
+            scans.iter().zip(indices).map(|(scan, index)| scan.column(*index)).collect();
         let written = self.write_cells(blank, &cells.ok_or(Damaged::Content)?, is_term, keys);
         if let Some(fault) = scans.into_iter().find_map(Scan::into_fault) {
             return Err(fault);
         }
         let (survey, odd_cells) = written?;
-        let sum_rows = if is_term { self.sum_rows(index) } else { Vec::new() };
+        let sum_rows = if is_term { self.sum_rows(indices) } else { Vec::new() };
         let (column, facts) = survey.finish(odd_cells, sum_rows);
         self.writer.end_column(column, facts);
         Ok(())
@@ -150,12 +151,13 @@ impl<'a, 'w> Merger<'a, 'w> {
     }
 
     /// Returns the rows whose number in a column is the sum of the others in their part.
-    fn sum_rows(&self, index: usize) -> Vec<u32> {
+    fn sum_rows(&self, indices: &[usize]) -> Vec<u32> {
         let starts = [0].into_iter().chain(self.part_ends());
-        let rows = self.parts.iter().zip(starts).filter_map(|(part, start)| {
-            let row = part.table.fields().get(index)?.facts.sum_row?;
-            ((row as usize) < part.table.rows()).then(|| start + row)
-        });
+        let rows =
+            self.parts.iter().zip(indices).zip(starts).filter_map(|((part, &index), start)| {
+                let row = part.table.fields().get(index)?.facts.sum_row?;
+                ((row as usize) < part.table.rows()).then(|| start + row)
+            });
         rows.collect()
     }
 

@@ -77,9 +77,7 @@ impl Scan<'_> {
         }
         let is_searched = |cells: &Cells<'_>| {
             let key = cells.column.key();
-            !self.is_combined()
-                || key == reserved_columns::PUBLISHER
-                || !reserved_columns::ALL.contains(&key)
+            key == reserved_columns::PUBLISHER || !self.is_added(key)
         };
         for words in words.chunks((SEARCH_BITS / self.rows.max(1)).max(1)) {
             let finders: Vec<Finder<'_>> = words.iter().map(Finder::new).collect();

@@ -82,6 +82,8 @@ pub struct Tally {
     pub groups: Vec<GroupBy>,
     /// The column of the sums in [`Portion`].
     pub summed: Option<String>,
+    /// The columns that it tests, groups by, aggregates or returns.
+    pub columns: BTreeSet<String>,
     /// The columns in which unjudged rows lack a value.
     pub unjudged_columns: BTreeSet<String>,
     /// Whether it has a sum or a count, which grows with the period.
@@ -108,11 +110,22 @@ impl TableFile {
         let work = || {
             let rows = RowSet(scan.selected(request)?);
             let (conditions, scope) = conditions::of_request(&scan, request)?;
-            let tally = self.tally_rows(request, &rows, conditions, scope)?;
+            let mut tally = self.tally_rows(request, &rows, conditions, scope)?;
+            tally.columns.extend(self.listed_columns(request));
             Ok((rows, tally))
         };
         let result = work();
         scan.finish(Ok(result))?
+    }
+
+    /// Returns the columns whose cells a request returns as they are.
+    fn listed_columns(&self, request: &Request) -> Vec<String> {
+        let fields: Vec<_> = match request.query.columns.as_slice() {
+            _ if request.is_grouped() => Vec::new(),
+            [] => self.fields().iter().collect(),
+            chosen => chosen.iter().filter_map(|name| self.field(name)).collect(),
+        };
+        fields.into_iter().map(|field| field.key().to_owned()).collect()
     }
 
     /// Tallies the groups and aggregates of a request, for the `rows` that some conditions select.
@@ -152,7 +165,11 @@ impl TableFile {
         }
         let keyed =
             |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));
+        let tested =
+            conditions.iter().flat_map(|condition| &condition.columns).map(|(name, _)| name);
+        let used = tested.chain(request.aggregates.iter().map(|aggregate| &aggregate.column));
         let tally = Tally {
+            columns: used.filter_map(|name| Some(self.field(name)?.key().to_owned())).collect(),
             files,
             scope,
             groups: request.groups.iter().filter_map(keyed).collect(),
@@ -181,12 +198,16 @@ impl TableFile {
             return Ok(found);
         }
         let mut keyed = Bits::default();
-        if let Some(marks) = scan.named(DUPLICATE).ok().filter(|marks| marks.column.ranked > 1) {
-            keyed = rows.clone();
-            marks.keep_where(&mut keyed, |code| marks.text(code) == "true");
+        let mut publishers = Vec::new();
+        if scan.has_publishers() {
+            if let Some(marks) = scan.named(DUPLICATE).ok().filter(|marks| marks.column.ranked > 1)
+            {
+                keyed = rows.clone();
+                marks.keep_where(&mut keyed, |code| marks.text(code) == "true");
+            }
+            let starts: Vec<u32> = self.part_ranges().iter().map(|part| part.start).collect();
+            publishers = scan.named(PUBLISHER)?.codes_at(&starts);
         }
-        let starts: Vec<u32> = self.part_ranges().iter().map(|part| part.start).collect();
-        let publishers = scan.named(PUBLISHER)?.codes_at(&starts);
         self.each_copy(rows, |original, copy| {
             let [source, own] =
                 [original, copy].map(|row| self.part_ends().partition_point(|end| *end <= row));

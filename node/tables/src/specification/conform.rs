@@ -174,7 +174,7 @@ impl Definition {
     }
 
     /// Returns the first and the last day, if the rows are amounts that a column dates.
-    fn period(&self, built: &[Column]) -> Option<(String, String)> {
+    pub(super) fn period(&self, built: &[Column]) -> Option<(String, String)> {
         let (date, _) = self.event_columns()?;
         let column = built.iter().find(|it| it.key == date)?;
         let days = |code| DayRange::parse(column.values.text(code), false);
@@ -221,9 +221,7 @@ impl<'d> Work<'d, '_> {
                 let index = self.marks.begin(&term.name, fault.code(), fault.message(term));
                 (0..rows).for_each(|row| self.marks.mark(index, row, || None));
             }
-            let mut column = Column::unsorted(heading(term), values, Vec::new(), rows > 0);
-            column.set_type(typing(term));
-            return Some(named(column, term));
+            return Some(empty(term, rows));
         };
         let (style, blank) = (self.style(source, cells), blank(term));
         let mut checker =
@@ -401,7 +399,7 @@ pub(super) fn by_row<T: Copy>(
 
 /// Returns the text of a deviating cell in a form that its column does not read as a value: as it
 /// is if possible, else with its unit or a question mark.
-fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> String {
+pub(super) fn unreadable(text: &str, unit: Option<&str>, column: &Column) -> String {
     let is_value =
         |text: &str| column.kind.has_ranks() && !column.is_odd(text) && !is_missing(text);
     let is_bare = crate::text::number::is_number(text) && !text.ends_with('%');
@@ -448,7 +446,7 @@ fn skipped(term: &Term) -> Sentence {
     )
 }
 
-fn too_large() -> QueryError {
+pub(super) fn too_large() -> QueryError {
     let refusal = Refusal::with_hint(
         say(
             "Tabellen är för stor för att jämföras med specifikationen.",
@@ -470,7 +468,7 @@ fn row_numbers(rows: usize) -> Option<Column> {
 }
 
 /// Describes a column that every part has.
-fn added(name: &str, kind: Kind, role: ColumnRole) -> Term {
+pub(super) fn added(name: &str, kind: Kind, role: ColumnRole) -> Term {
     let meaning = Meaning { role: Some(role), ..Meaning::default() };
     Term { name: name.to_owned(), kind, meaning, ..Term::default() }
 }
@@ -496,12 +494,21 @@ fn named(column: Column, term: &Term) -> Column {
     Column { key: term.name.clone(), title: term.title.clone(), ..column }
 }
 
+/// Returns a column whose cells are all empty. It takes no space for its rows.
+pub(super) fn empty(term: &Term, rows: usize) -> Column {
+    let mut values = Values::default();
+    values.add("");
+    let mut column = Column::unsorted(heading(term), values, Vec::new(), rows > 0);
+    column.set_type(typing(term));
+    named(column, term)
+}
+
 pub(super) fn blank(term: &Term) -> Column {
     build(term, Values::default(), Vec::new())
 }
 
 /// Makes a term's column of values that may be in any order, and repeated.
-fn build(term: &Term, values: Values, codes: Vec<u32>) -> Column {
+pub(super) fn build(term: &Term, values: Values, codes: Vec<u32>) -> Column {
     let mut column = Column::unsorted(heading(term), values, codes, false);
     column.set_type(typing(term));
     let values = &column.values;

@@ -144,6 +144,26 @@ impl Expected {
     }
 }
 
+/// Returns whether numbers in two units may share a column. Numbers without a unit may stand beside
+/// any unit that does not multiply them.
+pub(super) fn may_be_mixed(one: Option<&str>, other: Option<&str>) -> bool {
+    match (one.map(usual), other.map(usual)) {
+        (Some(one), Some(other)) => one == other,
+        (Some(unit), None) | (None, Some(unit)) => !is_scaled(&unit),
+        (None, None) => true,
+    }
+}
+
+fn is_scaled(unit: &str) -> bool {
+    SCALED.contains(&unit) || ["%", "öre"].contains(&unit)
+}
+
+/// Returns the multiple of a currency that a table's title or notes mention, such as `tkr`.
+pub(super) fn scale_in_notes(table: &Table) -> Option<&'static str> {
+    let notes = table.remarks().map(|note| note.english.as_str());
+    notes.chain(table.title()).flat_map(mentioned_units).find(|unit| is_scaled(unit))
+}
+
 fn usual(unit: &str) -> String {
     known(unit).map_or_else(|| fold_name(unit), str::to_owned)
 }

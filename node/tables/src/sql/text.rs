@@ -171,11 +171,8 @@ fn computed(table: &TableFile, aggregate: &Aggregate) -> String {
 }
 
 fn search(table: &TableFile, words: &str) -> Vec<String> {
-    let is_searched = |key: &&str| {
-        table.part_ends().is_empty()
-            || *key == reserved_columns::PUBLISHER
-            || !reserved_columns::ALL.contains(key)
-    };
+    let scan = table.scan();
+    let is_searched = |key: &&str| *key == reserved_columns::PUBLISHER || !scan.is_added(key);
     let columns: Vec<String> =
         table.fields().iter().map(Field::key).filter(is_searched).map(identifier).collect();
     let contains = |word: &str| {

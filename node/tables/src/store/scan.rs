@@ -11,6 +11,7 @@ use std::io;
 use super::{QueryError, Storage};
 use crate::limits::CELL_BYTES_MAX;
 use crate::model::column::{Column, Values};
+use crate::model::reserved_columns;
 use crate::model::table::Table;
 use crate::model::value::{Amount, NO_AMOUNT};
 use crate::store::Unanswerable;
@@ -87,6 +88,25 @@ impl<'t> Scan<'t> {
     /// Returns whether the table is combined from several publishers' files.
     pub(crate) fn is_combined(&self) -> bool {
         self.stored.is_some_and(|(layout, _)| !layout.part_ends.is_empty())
+    }
+
+    /// Returns whether it is a specification's table. A multi-file table has only one publisher.
+    pub(crate) fn has_publishers(&self) -> bool {
+        self.is_combined()
+            && self
+                .table
+                .columns
+                .first()
+                .is_some_and(|first| first.key == reserved_columns::PUBLISHER)
+    }
+
+    /// Returns whether a column was added when files were combined.
+    pub(crate) fn is_added(&self, key: &str) -> bool {
+        if self.has_publishers() {
+            reserved_columns::ALL.contains(&key)
+        } else {
+            self.is_combined() && key == reserved_columns::FILE
+        }
     }
 
     pub(crate) fn columns(&self) -> impl Iterator<Item = Cells<'_>> {

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::model::aggregate::{Aggregate, Function};
-use crate::model::reserved_columns::{self, DEVIATIONS, PUBLISHER};
+use crate::model::reserved_columns::{DEVIATIONS, PUBLISHER};
 use crate::query::{Comparison, Filter, Query, Request, RowSet, compare, coverage};
 use crate::store::bits::Bits;
 use crate::store::field::Field;
@@ -167,7 +167,7 @@ pub(super) fn on_other_days(
     scope: &Scope,
 ) -> Result<Bits, QueryError> {
     let mut rows = Bits::none(scan.rows);
-    if scope.days.is_empty() || !scan.is_combined() {
+    if scope.days.is_empty() || !scan.has_publishers() {
         return Ok(rows);
     }
     let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
@@ -236,7 +236,7 @@ fn lacking(scan: &Scan<'_>, parts: &[Range<u32>], name: &str, needs: Needs) -> B
     if needs == Needs::Text || (needs == Needs::Value && is_typed) {
         return without_value(cells, Bits::all(scan.rows));
     }
-    if !scan.is_combined() || reserved_columns::ALL.contains(&cells.column.key()) {
+    if !scan.is_combined() || scan.is_added(cells.column.key()) {
         return Bits::default();
     }
     let starts: Vec<u32> = parts.iter().map(|part| part.start).collect();
@@ -278,7 +278,7 @@ pub(super) fn unjudged(
         }
     }
     // A total that is recognised has no date, but it belongs in no sum either.
-    if scan.is_combined() && !rows.is_empty() {
+    if scan.has_publishers() && !rows.is_empty() {
         let filters = vec![Filter::parse(&format!("{DEVIATIONS}__notcontains"), ": total-row")];
         rows = scan.filter(&Query { filters, ..Query::default() }, rows, false)?;
     }

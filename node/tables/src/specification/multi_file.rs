@@ -1,0 +1,170 @@
+//! The columns of a multi-file table, which are derived from the schemas of its files.
+//!
+//! [`Layout::of`] matches the files' columns by name and gives each a type. An [`Alignment`] then
+//! rewrites one table's numbers and dates in one notation, and
+//! [`combine_files`](crate::combine::combine_files) merges the results.
+//!
+//! Invariants:
+//! - The same schemas in the same order give the same layout on every node.
+//! - A column keeps the name that it has in the first file, so a new file breaks no query.
+//! - An alignment has only its own table's columns, so a new column changes no other alignment.
+
+mod align;
+mod names;
+mod sheets;
+
+use std::collections::BTreeSet;
+
+pub use self::align::Alignment;
+use self::names::Matcher;
+pub use self::names::{ColumnNames, column_key};
+pub use self::sheets::Sheet;
+use super::{Definition, Term};
+use crate::model::column::Column;
+use crate::model::table::Table;
+use crate::schema::{ChartChoice, ColumnSchema, Meaning, Status, TableSchema};
+use crate::text::kind::Kind;
+
+/// One table of a file, as its publisher has signed it.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct SignedTable {
+    schema: TableSchema,
+    rows: u64,
+}
+
+impl SignedTable {
+    /// Describes a table. Its rows weigh its types against those of other files.
+    pub const fn new(schema: TableSchema, rows: u64) -> Self {
+        Self { schema, rows }
+    }
+}
+
+/// The columns of a multi-file table, and how each file supplies them.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Layout {
+    /// All columns, in the order in which they first occur.
+    pub definition: Definition,
+    /// For each file, what becomes of each of its tables.
+    pub files: Vec<Vec<Sheet<Alignment>>>,
+    /// The last confirmed schema, or else the last one. It gives the status and the chart.
+    leading: TableSchema,
+}
+
+/// A column in one of the tables.
+#[derive(Clone, Copy)]
+struct Occurrence<'a> {
+    table: &'a SignedTable,
+    column: &'a ColumnSchema,
+}
+
+impl Layout {
+    /// Derives the layout of some files, the oldest first. `renamed` has the name of a column in
+    /// some files, and its name in the table.
+    pub fn of(files: &[Vec<SignedTable>], renamed: &[(String, String)]) -> Self {
+        let sheets = sheets::choose(files, renamed);
+        let parts = || sheets.iter().flatten().filter_map(Sheet::part).copied();
+
+        let mut matcher = Matcher::new(parts(), renamed);
+        let places: Vec<_> = parts().map(|table| matcher.add(table)).collect();
+        let terms: Vec<Term> = matcher.columns().map(|(name, found)| term(name, found)).collect();
+
+        let mut places = places.into_iter();
+        let mut align = |_| Alignment::new(&terms, &places.next().unwrap_or_default());
+        let files =
+            sheets.iter().map(|file| file.iter().map(|sheet| sheet.map(&mut align)).collect());
+        let files = files.collect();
+
+        let leading = parts().max_by_key(|table| authority(table));
+        let leading = leading.map(|table| matcher.with_table_names(table)).unwrap_or_default();
+        Self { definition: Definition { columns: terms, ..Definition::default() }, files, leading }
+    }
+
+    /// Returns whether the publisher has chosen the chart.
+    pub const fn has_chosen_chart(&self) -> bool {
+        matches!(self.leading.chart, ChartChoice::Chosen(_))
+    }
+
+    /// Returns everything but the cells that the merged table depends on.
+    pub fn encode(&self) -> Vec<u8> {
+        serde_json::to_vec(&(&self.definition, &self.files, &self.leading))
+            .expect("texts and numbers can be written as JSON")
+    }
+
+    /// Returns the table without rows.
+    pub(crate) fn blank(&self) -> Table {
+        let columns: Vec<Column> =
+            self.definition.columns.iter().map(super::conform::blank).collect();
+        Table {
+            columns,
+            status: self.leading.status,
+            chart: self.leading.chart.clone(),
+            ..Table::empty()
+        }
+    }
+}
+
+/// Ranks schemas by who answers for them. Among equals, `max_by_key` takes the last.
+const fn authority(table: &SignedTable) -> u8 {
+    match table.schema.status {
+        Status::Confirmed => 2,
+        Status::Declared => 1,
+        Status::Inferred => 0,
+    }
+}
+
+/// Describes a column of the table from its occurrences in the files.
+fn term(name: &str, found: &[Occurrence<'_>]) -> Term {
+    let mut ranked = found.to_vec();
+    ranked.sort_by_key(|one| authority(one.table));
+    let columns = || ranked.iter().rev().map(|one| one.column);
+
+    let kind = common_kind(found);
+    let typed = columns().find(|column| column.kind == Some(kind));
+    let meaning = typed.map(|column| column.meaning.clone()).unwrap_or_default();
+    let totals: BTreeSet<_> =
+        columns().flat_map(|column| &column.meaning.totals).cloned().collect();
+    Term {
+        name: name.to_owned(),
+        title: columns().find_map(|column| column.title.clone()),
+        description: columns().find_map(|column| column.description.clone()),
+        kind,
+        unit: columns().find_map(|column| column.unit.clone().filter(|unit| !unit.is_empty())),
+        meaning: Meaning {
+            totals: Vec::from_iter(totals),
+            crs: columns().find_map(|column| column.meaning.crs.clone()),
+            // Each file's convention has been applied to its cells.
+            convention: None,
+            ..meaning
+        },
+        decimal_comma: unanimous(columns().filter_map(|column| column.decimal_comma)),
+        month_first: unanimous(columns().filter_map(|column| column.month_first)),
+        ..Term::default()
+    }
+}
+
+/// Returns the type that most rows have. If any file's type is confirmed, only those count.
+fn common_kind(found: &[Occurrence<'_>]) -> Kind {
+    let is_confirmed = |one: &Occurrence<'_>| one.table.schema.status == Status::Confirmed;
+    let mut typed: Vec<_> = found.iter().copied().filter(|one| one.column.kind.is_some()).collect();
+    if typed.iter().any(is_confirmed) {
+        typed.retain(is_confirmed);
+    }
+    let rows = |kind: Kind| {
+        let own = typed.iter().filter(|one| one.column.kind == Some(kind));
+        own.map(|one| one.table.rows.max(1)).fold(0, u64::saturating_add)
+    };
+
+    let kinds = typed.iter().filter_map(|one| one.column.kind);
+    match kinds.max_by_key(|kind| (rows(*kind), kind.has_ranks())) {
+        // Codes look like numbers in a month in which none begins with a zero.
+        Some(Kind::Number) if rows(Kind::Code) > 0 => Kind::Code,
+        kind => kind.unwrap_or(Kind::Text),
+    }
+}
+
+fn unanimous(mut votes: impl Iterator<Item = bool>) -> Option<bool> {
+    let first = votes.next()?;
+    votes.all(|vote| vote == first).then_some(first)
+}
