@@ -25,6 +25,7 @@ mod job;
 mod leave;
 mod links;
 mod man;
+mod multi_file;
 mod note;
 mod peers;
 mod publish;
@@ -86,6 +87,7 @@ pub(crate) enum Command {
     Job(job::JobArgs),
     Held(held::HeldArgs),
     #[command(alias = "contracts")]
+    Table(multi_file::TableArgs),
     Contract(contract::ContractArgs),
     Redact(redact::RedactArgs),
     Withdraw(withdraw::WithdrawArgs),
@@ -152,6 +154,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Put(args) => args.run(global, output),
         Command::Job(args) => args.run(global, output),
         Command::Redact(args) => args.run(global, output),
+        Command::Table(args) => args.run(global, output),
         Command::Contract(args) => args.run(global, output),
         Command::Held(args) => args.run(global, output),
         Command::Withdraw(args) => args.run(global, output),

@@ -48,6 +48,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
         &[
             ("job", "Publish a file on a schedule"),
             ("held", "Review editions that were held back"),
+            ("table", "Show or change which files are one table"),
             ("contract", "Show or relax the rules for a file's next edition"),
             ("sources", "Harvest other catalogues on a schedule"),
             ("links", "Check the links in your datasets"),

@@ -22,6 +22,8 @@ pub(crate) struct UploadedFile<'a> {
     pub(crate) replaces: Option<&'a str>,
     /// The IRIs or ids of specifications that an existing dataset joins.
     pub(crate) conforms_to: &'a [String],
+    /// The multi-file table that it joins, or another file of that.
+    pub(crate) part_of: Option<&'a str>,
     /// A change to its redaction rules, as JSON.
     pub(crate) redact: Option<&'a str>,
     pub(crate) options: PutOptions,
@@ -39,6 +41,7 @@ impl<'a> UploadedFile<'a> {
         query.extend(self.schema.map(|schema| ("schema", schema)));
         query.extend(self.replaces.map(|former| ("replaces", former)));
         query.extend(self.conforms_to.iter().map(|name| ("conforms_to", name.as_str())));
+        query.extend(self.part_of.map(|table| ("part_of", table)));
         query.extend(self.redact.map(|change| ("redact", change)));
         query.extend(self.options.parameters());
         query.extend(self.on_change.map(|flag| (flag, "true")));
@@ -130,7 +133,7 @@ impl Client {
     /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
     pub(crate) fn preview(&self, file: UploadedFile<'_>) -> ApiResult<FilePreview> {
         let options = PutOptions { dry_run: false, ..file.options };
-        let file = UploadedFile { options, on_change: None, ..file };
+        let file = UploadedFile { options, on_change: None, part_of: None, ..file };
         self.post_empty(&["previews"], file.query())
     }
 

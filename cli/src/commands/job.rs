@@ -37,6 +37,9 @@ enum JobSubcommand {
         /// Publish every matching file of a folder under its own name, instead of only the newest
         #[arg(long, conflicts_with = "file")]
         every_file: bool,
+        /// Make its files parts of the multi-file table with this name; `dela table` changes that later
+        #[arg(long, value_name = "TABLE")]
+        part_of: Option<String>,
         /// An HTTP or PostgreSQL URL, `database:NAME`, `folder:NAME/PATTERN` or `command:NAME`
         #[arg(long, value_name = "SOURCE")]
         from: String,
@@ -110,14 +113,26 @@ impl JobArgs {
             Log(job) => return output.json_or(&client.job_log(&job.id)?, log),
             Files(job) => return output.json_or(&client.job(&job.id)?, files),
             Run(job) => return run(&client, &job.id, output),
-            Add { dataset, file, from, settings: Settings { query, every, at }, rules, .. } => {
+            Add {
+                dataset,
+                file,
+                part_of,
+                from,
+                settings: Settings { query, every, at },
+                rules,
+                ..
+            } => {
                 let mut new = NewJob::default();
                 new.dataset = dataset.resolve_own(&client)?;
                 new.file = file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
                 new.from = from;
                 (new.query, new.every_minutes, new.at) = (query, every, at);
                 rules.set_for_job(&client, &new, output)?;
-                ("Added", client.add_job(&new).map_err(old)?)
+                let added = match part_of {
+                    Some(table) => client.add_job_to_table(&new, &table),
+                    None => client.add_job(&new),
+                };
+                ("Added", added.map_err(old)?)
             }
             Set { from, settings: Settings { query, every, at }, pause, resume, job } => {
                 let mut change = JobChange::default();

@@ -51,6 +51,9 @@ const TITLE_SEARCH_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// node proposes one, which --dry-run shows with all warnings. Confirm or correct it with --schema,
 /// or later with `dela schema`. A confirmed schema carries over to later editions.
 ///
+/// With --part-of, files such as those of twelve months are queried and downloaded as one table.
+/// `dela table` changes that later.
+///
 /// With --conforms-to, the dataset joins a specification, and the node reports how the file
 /// conforms. No row is dropped for a cell that deviates.
 ///
@@ -97,6 +100,9 @@ pub(crate) struct PutArgs {
     /// Make the file a new edition of the dataset's file with this name, instead of adding it
     #[arg(long, value_name = "NAME", conflicts_with_all = ["new", "remove"])]
     replaces: Option<String>,
+    /// Make the file a part of the multi-file table with this name, or of one with this other file
+    #[arg(long, value_name = "TABLE", conflicts_with_all = ["remove", "revert"])]
+    part_of: Option<String>,
     /// Read the file by this Table Schema or CSVW file, and confirm that schema
     #[arg(long, value_name = "FILE", conflicts_with = "remove")]
     schema: Option<String>,
@@ -184,6 +190,7 @@ impl PutArgs {
             upload: &upload,
             schema: schema.as_deref(),
             replaces: self.replaces.as_deref(),
+            part_of: self.part_of.as_deref(),
             redact: redact.as_deref(),
             conforms_to: &self.joining.conforms_to,
             options: PutOptions { anyway, dry_run, language: output.request_language() },
@@ -492,6 +499,7 @@ fn show(
         output.done(&format!("Shared {name}"))?;
     }
     output.field("replaces", &clean(file.replaces.unwrap_or_default()))?;
+    output.field("part of", &clean(report.more.part_of.as_deref().unwrap_or_default()))?;
     tables::outlines(&report.edition, report.no_table.as_deref(), output)?;
     redact::show(&notices.redaction, output)?;
     output.field("bytes", &number(report.edition.bytes))?;
@@ -507,6 +515,12 @@ fn show(
     tables::warn(warnings.filter(|one| one.rule != "earlier-edition-has-findings"), output);
     if !dry_run && report.more.warnings.iter().any(|one| one.rule == "sharp-change") {
         output.suggest("--guard holds such a change for review instead of publishing it");
+    }
+    if report.more.warnings.iter().any(|one| one.rule == "like-files") {
+        output.suggest(&format!(
+            "`dela table {}` shows how to join them or keep them apart",
+            report.dataset.short()
+        ));
     }
     output.suggest(if dry_run {
         DRY_RUN_HINT

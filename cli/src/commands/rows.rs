@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use clap::Args;
 use dela_protocol::api::{CombinedSources, PublisherBasis};
 use dela_protocol::id::FileId;
-use dela_tables::is_grouping_parameter;
+use dela_tables::{WarningCode, is_grouping_parameter};
 
 pub(super) use self::download::Format;
 use self::grouping::Grouping;
@@ -62,7 +62,7 @@ pub(crate) struct RowsArgs {
     /// Skip this many rows
     #[arg(long, alias = "after", value_name = "N")]
     offset: Option<u64>,
-    /// Query this file, if the dataset has several
+    /// Query this file or multi-file table; '*' reads the first file and all like it together
     #[arg(long, value_name = "NAME")]
     file: Option<String>,
     /// Query the edition with this hash instead of the newest; `dela files` lists them
@@ -120,6 +120,9 @@ struct Caveats {
     file: Option<String>,
     edition: Option<FileId>,
     version: Option<String>,
+    /// The files and sheets of a multi-file table.
+    parts: Vec<serde::de::IgnoredAny>,
+    partial: bool,
     /// The sources of a combined table.
     #[serde(skip)]
     sources: Option<CombinedSources>,
@@ -139,6 +142,11 @@ impl Caveats {
     fn print(&self, table: TableName<'_>, output: &mut Output) {
         for warning in &self.warnings {
             output.warning(&localised(&warning.message, output.language()));
+        }
+        if self.warnings.iter().any(|warning| warning.is(WarningCode::OneOfSeveral)) {
+            output.suggest(
+                "choose one with `--file` or `--table`, or read them together with `--file '*'`",
+            );
         }
         if self.left_out > 0 {
             let rows = count(self.left_out, "row is", "rows are");
@@ -278,7 +286,7 @@ impl RowsArgs {
             print_page(&answer.value, output)?;
             self.print_summary(&answer.value, &caveats, output);
         }
-        if !output.is_json() || caveats.sources.as_ref().is_some_and(|sources| sources.partial) {
+        if !output.is_json() || caveats.partial {
             caveats.print(table, output);
         }
         self.require_rows(table, if caveats.has_no_rows() { 0 } else { answer.value.total })
@@ -351,7 +359,11 @@ impl RowsArgs {
         };
         output.say(&rows);
         if let Some((file, edition)) = caveats.file.as_ref().zip(caveats.edition) {
-            output.say(&format!("source: {}, edition {edition}", clean(file)));
+            let parts = match caveats.parts.len() as u64 {
+                0 => String::new(),
+                parts => format!(" ({})", count(parts, "part", "parts")),
+            };
+            output.say(&format!("source: {}{parts}, edition {edition}", clean(file)));
         }
         if last < page.total {
             let edition = caveats.edition.map(|hash| format!(" --edition {hash}"));

@@ -31,15 +31,16 @@ pub struct Basis {
 }
 
 impl Basis {
-    /// Describes a query of one file's table. It reads the disk.
+    /// Describes a query of one file's table, or of a multi-file table. It reads the disk.
     pub(crate) fn of_file(table: &TableFile, tally: &Tally) -> Result<Self, QueryError> {
+        let publishers = vec![""; tally.files.len()];
         let grouped = tally.groups.iter().filter_map(|group| table.field(&group.column));
         let filtered =
             table.fields().iter().filter(|field| tally.scope.days(field.key()).is_bounded());
         let Some(time) =
             grouped.chain(filtered).chain(table.fields()).find(|field| field.is_time())
         else {
-            return Ok(Self::new(table, tally, &[""], None));
+            return Ok(Self::new(table, tally, &publishers, None));
         };
         let mut tally = tally.clone();
         let mut dates = time.key();
@@ -61,7 +62,7 @@ impl Basis {
         let coverage =
             BTreeMap::from([(String::new(), Coverage { with_rows: days.clone(), days })]);
         let dating = Dating { column: time.key(), coverage: &coverage, is_by_publisher: true };
-        Ok(Self::new(table, &tally, &[""], Some(dating)))
+        Ok(Self::new(table, &tally, &publishers, Some(dating)))
     }
 
     /// Adds up a tally by publisher. `publishers` has the name for each file, which is empty unless
@@ -80,7 +81,7 @@ impl Basis {
         }
         let mut basis = Self::default();
         basis.warnings.extend(about_unjudged(table, tally, publishers));
-        if publishers == [""] {
+        if publishers.iter().all(|name| name.is_empty()) {
             basis.warnings.extend(about_repeats(table, tally));
         }
         if let Some(dating) = dating {
@@ -124,13 +125,14 @@ pub fn intervals(days: &DaySet) -> Vec<String> {
 
 /// Returns a warning if a figure counts equal rows of one file.
 fn about_repeats(table: &TableFile, tally: &Tally) -> Option<Warning> {
-    let repeated = *tally.files.first()?.repeats.get(&Repeat::InFile)?;
+    let repeats = tally.files.iter().filter_map(|file| file.repeats.get(&Repeat::InFile));
+    let repeated: Portion = repeats.copied().sum();
     let message = messages::sentence(
         "Vissa rader är exakt lika en tidigare rad, och alla är med.",
         "Some rows are exactly the same as an earlier row, and all are included.",
     );
     let warning = Warning::from_code(WarningCode::RepeatedRows, message);
-    (tally.has_totals || tally.has_averages)
+    (repeated.rows > 0 && (tally.has_totals || tally.has_averages))
         .then(|| counted(warning, &[("", repeated)], table, tally))
 }
 

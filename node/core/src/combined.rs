@@ -4,6 +4,9 @@
 //! result in the specification's `folder`. `choice` takes one representation of each dataset, and
 //! `merged` joins those. `entry` runs these steps for a request or for `upkeep`.
 //!
+//! A multi-file table is built by the same steps, with its own columns in place of a specification.
+//! Each [`Pool`] has its own queues and disk space, so neither kind evicts or delays the other.
+//!
 //! Invariants:
 //! - A table is current as of the call that returns it, or says since when it is not: see `standby`
 //!   and `stand_ins`. It never has rows that were withdrawn, hidden or restricted before that call.
@@ -19,7 +22,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use dela_os::data_folder;
-use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::id::AgencyId;
 use dela_tables::QueryError;
 use dela_tables::specification::{Definition, Report};
 use parking_lot::Mutex;
@@ -32,10 +35,11 @@ use tokio_util::sync::CancellationToken;
 use crate::files::keyed_limit::KeyedLimit;
 use crate::publish::ReadFile;
 use crate::publish::storage::edition_files::EditionFiles;
+use crate::query::file_groups::MultiFileTable;
 use crate::query::specifications::Specification;
 use crate::query::{Index, IndexError};
 use crate::sandbox::ReadError;
-use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
+use crate::sandbox::conform::{TableOutcome, Task, read_outcomes};
 use crate::tasks::{Tasks, blocking};
 use crate::telemetry::combined::CombinedFigures;
 
@@ -46,8 +50,10 @@ mod doubts;
 mod entry;
 mod folder;
 mod merged;
+mod multi_file;
 mod parts;
 mod plan;
+mod pool;
 mod stand_ins;
 mod standby;
 mod table;
@@ -55,6 +61,8 @@ mod upkeep;
 mod warnings;
 
 use entry::{TableEntry, UpdateGoal, UpdateStep};
+pub use multi_file::MergedFiles;
+use pool::{Pool, TableId};
 pub use table::{Absence, CombinedTable, IncludedFile, MissingData, SkippedFile, origin};
 
 /// How long a request waits for files. It then gets a partial table, and the work goes on.
@@ -63,13 +71,7 @@ const WAIT_MAX: Duration = Duration::from_secs(15);
 /// How long a request waits in all, including merges. It is below the timeouts of pages and tools.
 const REQUEST_MAX: Duration = Duration::from_secs(45);
 
-/// The files that are conformed at the same time. One of the sandbox's workers is left for uploads.
-const READS_AT_ONCE: usize = 3;
-
-/// The files that are fetched at the same time, which keeps the queue short for visitors' files.
-const FETCHES_AT_ONCE: usize = 6;
-
-/// Of these, the files of one agency, whose node may be slow on purpose.
+/// The files of one agency that are fetched at the same time. Its node may be slow on purpose.
 const FETCHES_OF_AGENCY: usize = 2;
 
 /// The failed files that are tried again at the same time, so that they do not delay new ones.
@@ -80,6 +82,9 @@ const FORMAT: u32 = 2;
 
 /// The default limit on disk space, which fits the ledgers of all municipalities for a year.
 const ROOM_BYTES: u64 = 40 * 1024 * 1024 * 1024;
+
+/// The default limit for multi-file tables. Those that are evicted are built again on request.
+const MULTI_FILE_ROOM_BYTES: u64 = 10 * 1024 * 1024 * 1024;
 
 /// The default for `batch_rows`. A smaller table is merged in a fraction of a second.
 const BATCH_ROWS: u64 = 50_000;
@@ -93,19 +98,25 @@ pub struct CombinedSettings {
     pub room_bytes: u64,
     /// From this many rows on, changes are merged in batches while the last version answers.
     pub batch_rows: u64,
+    /// The further disk space for all multi-file tables and their parts.
+    pub multi_file_room_bytes: u64,
 }
 
 impl Default for CombinedSettings {
     fn default() -> Self {
-        Self { room_bytes: ROOM_BYTES, batch_rows: BATCH_ROWS }
+        Self {
+            room_bytes: ROOM_BYTES,
+            batch_rows: BATCH_ROWS,
+            multi_file_room_bytes: MULTI_FILE_ROOM_BYTES,
+        }
     }
 }
 
 /// Why there is no combined table, or no report.
 #[derive(Debug, thiserror::Error)]
 pub enum CombineError {
-    /// The specification was withdrawn or hidden during the call.
-    #[error("the specification has just been removed")]
+    /// The specification or the multi-file table was withdrawn or hidden during the call.
+    #[error("the table has just been removed")]
     Gone,
     /// The work takes longer than a request waits, and goes on.
     #[error("this node is still building the combined table")]
@@ -132,11 +143,15 @@ pub enum CombineError {
 
 /// The combined tables of one node. Cloning shares them.
 #[derive(Debug, Clone)]
-pub struct Combiner(Arc<Services>);
+pub struct Combiner {
+    specifications: Arc<Services>,
+    multi_file: Arc<Services>,
+}
 
-/// The state that all tables share.
+/// The state that the tables of one pool share.
 #[derive(Debug)]
 struct Services {
+    pool: Pool,
     index: Index,
     files: EditionFiles,
     root: PathBuf,
@@ -145,7 +160,7 @@ struct Services {
     stop: CancellationToken,
     /// The owner of the background tasks, which is set when the first of them starts.
     tasks: OnceLock<Tasks>,
-    entries: Mutex<BTreeMap<EntityId, Arc<TableEntry>>>,
+    entries: Mutex<BTreeMap<TableId, Arc<TableEntry>>>,
     /// Wakes the background task.
     wake: Notify,
     /// Changes when a peer connects.
@@ -175,50 +190,39 @@ impl Combiner {
         settings: CombinedSettings,
         stop: CancellationToken,
     ) -> Self {
-        Self(Arc::new(Services {
-            index,
-            root: files.publisher.files().folder().with_file_name(data_folder::COMBINED),
-            files,
-            room_bytes: settings.room_bytes,
-            batch_rows: settings.batch_rows,
-            stop,
-            tasks: OnceLock::new(),
-            entries: Mutex::default(),
-            wake: Notify::new(),
-            new_peers: watch::Sender::new(()),
-            free_bytes: watch::Sender::new(0),
-            reads: Semaphore::new(READS_AT_ONCE),
-            fetches: Semaphore::new(FETCHES_AT_ONCE),
-            fetches_of_agency: KeyedLimit::new(FETCHES_OF_AGENCY),
-            retries: Semaphore::new(RETRIES_AT_ONCE),
-            merging: Arc::default(),
-            evicting: Mutex::default(),
-            parts_made: AtomicU64::new(0),
-            merges: AtomicU64::new(0),
-            merge_milliseconds: AtomicU64::new(0),
-            failures: AtomicU64::new(0),
-        }))
+        Self {
+            specifications: Services::new(
+                Pool::Specifications,
+                index.clone(),
+                files.clone(),
+                settings,
+                stop.clone(),
+            ),
+            multi_file: Services::new(Pool::MultiFile, index, files, settings, stop),
+        }
     }
 
     /// Starts the background task, which also deletes the withdrawn rows of an earlier process.
     pub fn start(&self) {
-        self.start_in(&self.0.stop.clone().into());
+        self.start_in(&self.specifications.stop.clone().into());
     }
 
     /// Like [`Self::start`], with an owner for all background tasks. Only the first start counts.
     #[doc(hidden)]
     pub fn start_in(&self, tasks: &Tasks) {
-        if self.0.tasks.set(tasks.clone()).is_ok() {
-            tasks.spawn_cancellable("combined table upkeep", Arc::clone(&self.0).follow());
-            tasks.spawn_cancellable("missing records", self.0.index.clone().watch_gaps());
+        for services in [&self.specifications, &self.multi_file] {
+            if services.tasks.set(tasks.clone()).is_ok() {
+                tasks.spawn_cancellable("combined table upkeep", Arc::clone(services).follow());
+                if services.pool == Pool::Specifications {
+                    tasks.spawn_cancellable("missing records", services.index.clone().watch_gaps());
+                }
+            }
         }
     }
 
     /// Returns the table if it is up to date. This takes one system call.
     pub fn current(&self, specification: &Specification) -> Option<Arc<CombinedTable>> {
-        let entry = self.0.entries.lock().get(&specification.id).cloned()?;
-        entry.mark_used();
-        entry.current(&self.0.index)
+        self.specifications.current(TableId::Specification(specification.id))
     }
 
     /// Like [`Self::current`], or else the last version of a large table. It reads the disk.
@@ -230,9 +234,14 @@ impl Combiner {
         if let Some(table) = self.current(specification) {
             return Ok(Some(table));
         }
-        let entry = self.0.entries.lock().get(&specification.id).cloned();
-        self.0.wake.notify_one();
-        entry.map_or(Ok(None), |entry| entry.last_version(&self.0.index))
+        let entry = self
+            .specifications
+            .entries
+            .lock()
+            .get(&TableId::Specification(specification.id))
+            .cloned();
+        self.specifications.wake.notify_one();
+        entry.map_or(Ok(None), |entry| entry.last_version(&self.specifications.index))
     }
 
     /// Returns the table as of this call. It is partial if files do not arrive in time.
@@ -243,19 +252,41 @@ impl Combiner {
         specification: &Specification,
     ) -> Result<Arc<CombinedTable>, CombineError> {
         self.start();
-        let (entry, until) = (self.0.entry(specification.id), Instant::now() + WAIT_MAX);
-        let work = async {
-            loop {
-                entry.mark_used();
-                let goal =
-                    if Instant::now() < until { UpdateGoal::Settled } else { UpdateGoal::Now };
-                if let Some(table) = self.0.advance(&entry, goal).await? {
-                    return Ok(table);
-                }
-                timeout_at(until, entry.parts.attempted()).await.ok();
-            }
-        };
-        timeout(REQUEST_MAX, work).await.unwrap_or(Err(CombineError::Building))
+        self.specifications.table(TableId::Specification(specification.id)).await
+    }
+
+    /// Returns a multi-file table if it is built and up to date. This takes one system call.
+    pub fn current_files(&self, table: &MultiFileTable) -> Option<MergedFiles> {
+        let merged = MergedFiles::new(self.multi_file.current(table.into())?)?;
+        (merged.description() == table).then_some(merged)
+    }
+
+    /// Like [`Self::current_files`], and starts to build a table that is not ready.
+    pub fn prepare_files(&self, table: &MultiFileTable) -> Option<MergedFiles> {
+        self.start();
+        self.multi_file.entry(table.into()).mark_used();
+        self.multi_file.wake.notify_one();
+        self.current_files(table)
+    }
+
+    /// Like [`Self::table`], for a multi-file table.
+    pub async fn merge_files(&self, table: &MultiFileTable) -> Result<MergedFiles, CombineError> {
+        if let Some(current) = self.current_files(table) {
+            return Ok(current);
+        }
+        self.start();
+        MergedFiles::new(self.multi_file.table(table.into()).await?).ok_or(CombineError::Gone)
+    }
+
+    /// Returns the columns that some files of a table lack, each with those files. It reads the disk,
+    /// but needs only the signed schemas.
+    pub fn incomplete_columns(
+        &self,
+        table: &MultiFileTable,
+    ) -> Result<Vec<(String, Vec<String>)>, IndexError> {
+        let plan = plan::Plan::update(&self.multi_file.index, table.into(), None)?;
+        let own = plan.and_then(|(plan, _)| plan.own_columns.clone());
+        Ok(own.map(|own| own.incomplete_columns()).unwrap_or_default())
     }
 
     /// Reports how a file follows a definition: first its main table, whatever its columns, and
@@ -265,13 +296,13 @@ impl Combiner {
         definition: &Definition,
         file: &ReadFile,
     ) -> Result<Vec<Report>, CombineError> {
-        let (publisher, tables) = (&self.0.files.publisher, file.open_tables()?);
+        let (publisher, tables) = (&self.specifications.files.publisher, file.open_tables()?);
         let files = publisher.files();
         files.demand_room(tables.metadata()?.len()).map_err(|_| CombineError::NoRoom)?;
         let output = files.draft();
         publisher
             .readers()
-            .conform(definition, Scope::UsableAndMain, tables, output.path())
+            .conform(&Task::UsableAndMain(definition.clone()), tables, output.path())
             .await?;
         blocking(move || {
             let mut reports = Vec::new();
@@ -287,28 +318,87 @@ impl Combiner {
         .await
     }
 
-    /// Returns the figures for the metrics.
+    /// Returns the figures for the metrics, of both pools together.
     pub fn figures(&self) -> CombinedFigures {
-        let (services, bytes) = (&self.0, self.0.bytes());
-        let entries = services.entries.lock();
+        let pools = [&self.specifications, &self.multi_file];
+        let entries: Vec<_> = pools.iter().flat_map(|pool| pool.by_last_use()).collect();
+        let total = |counter: fn(&Services) -> &AtomicU64| {
+            pools.iter().map(|pool| counter(pool).load(Ordering::Relaxed)).sum()
+        };
         CombinedFigures {
-            tables: entries.values().filter(|entry| entry.folder.bytes() > 0).count() as u64,
-            bytes,
-            files_waiting: entries.values().map(|entry| entry.parts.awaited() as u64).sum(),
-            parts_made: services.parts_made.load(Ordering::Relaxed),
-            merges: services.merges.load(Ordering::Relaxed),
-            merge_milliseconds: services.merge_milliseconds.load(Ordering::Relaxed),
-            failures: services.failures.load(Ordering::Relaxed),
+            tables: entries.iter().filter(|entry| entry.folder.bytes() > 0).count() as u64,
+            bytes: pools.iter().map(|pool| pool.bytes()).sum(),
+            files_waiting: entries.iter().map(|entry| entry.parts.awaited() as u64).sum(),
+            parts_made: total(|pool| &pool.parts_made),
+            merges: total(|pool| &pool.merges),
+            merge_milliseconds: total(|pool| &pool.merge_milliseconds),
+            failures: total(|pool| &pool.failures),
         }
     }
 }
 
 impl Services {
+    fn new(
+        pool: Pool,
+        index: Index,
+        files: EditionFiles,
+        settings: CombinedSettings,
+        stop: CancellationToken,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            pool,
+            index,
+            root: files.publisher.files().folder().with_file_name(data_folder::COMBINED),
+            files,
+            room_bytes: pool.room_bytes(settings),
+            batch_rows: pool.batch_rows(settings),
+            stop,
+            tasks: OnceLock::new(),
+            entries: Mutex::default(),
+            wake: Notify::new(),
+            new_peers: watch::Sender::new(()),
+            free_bytes: watch::Sender::new(0),
+            reads: Semaphore::new(pool.reads_at_once()),
+            fetches: Semaphore::new(pool.fetches_at_once()),
+            fetches_of_agency: KeyedLimit::new(FETCHES_OF_AGENCY),
+            retries: Semaphore::new(RETRIES_AT_ONCE),
+            merging: Arc::default(),
+            evicting: Mutex::default(),
+            parts_made: AtomicU64::new(0),
+            merges: AtomicU64::new(0),
+            merge_milliseconds: AtomicU64::new(0),
+            failures: AtomicU64::new(0),
+        })
+    }
+
+    fn current(&self, id: TableId) -> Option<Arc<CombinedTable>> {
+        let entry = self.entries.lock().get(&id).cloned()?;
+        entry.mark_used();
+        entry.current(&self.index)
+    }
+
+    async fn table(self: &Arc<Self>, id: TableId) -> Result<Arc<CombinedTable>, CombineError> {
+        let entry = self.entry(id);
+        let until = Instant::now() + WAIT_MAX;
+        let work = async {
+            loop {
+                entry.mark_used();
+                let goal =
+                    if Instant::now() < until { UpdateGoal::Settled } else { UpdateGoal::Now };
+                if let Some(table) = self.advance(&entry, goal).await? {
+                    return Ok(table);
+                }
+                timeout_at(until, entry.parts.attempted()).await.ok();
+            }
+        };
+        timeout(REQUEST_MAX, work).await.unwrap_or(Err(CombineError::Building))
+    }
+
     fn tasks(&self) -> &Tasks {
         self.tasks.get().expect("all work begins with `Combiner::start_in`")
     }
 
-    fn entry(&self, id: EntityId) -> Arc<TableEntry> {
+    fn entry(&self, id: TableId) -> Arc<TableEntry> {
         let new = || Arc::new(TableEntry::new(id, self.root.join(id.to_string())));
         Arc::clone(self.entries.lock().entry(id).or_insert_with(new))
     }

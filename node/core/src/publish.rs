@@ -53,6 +53,7 @@ use crate::tasks::{self, Tasks, spawn_blocking};
 pub mod community;
 pub mod descriptions;
 mod editions;
+pub mod grouping;
 mod handover;
 pub mod own_records;
 mod precondition;

@@ -47,6 +47,7 @@ mod entries;
 mod events;
 mod federation;
 mod feed;
+pub mod file_groups;
 pub mod gaps;
 mod handovers;
 pub mod hidden;

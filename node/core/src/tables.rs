@@ -1,7 +1,7 @@
 //! Read access to tables, for every interface: the API, the web UI, CKAN, RowStore and MCP.
 //!
-//! Start at [`Tables`], which finds an edition or a specification and opens its table. An
-//! [`OpenTable`] runs queries and aggregates, and returns their rows with their warnings.
+//! Start at [`Tables`], which finds a file, a multi-file table or a specification, and opens it.
+//! An [`OpenTable`] runs queries and aggregates, and returns their rows with their warnings.
 //!
 //! Methods that read the disk say so. Callers run them on a blocking thread, within the limits of
 //! their client.
@@ -11,6 +11,7 @@ mod exports;
 mod open;
 pub mod population;
 mod provenance;
+mod selection;
 pub mod sql;
 
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use std::sync::Arc;
 use dela_files::{EditionSchema, Files};
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::table_schema::FileSchemas;
 use tokio_util::sync::CancellationToken;
@@ -25,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::exports::Exports;
 pub use self::open::{Conditions, OpenTable, Origin, Rows};
 pub use self::provenance::Provenance;
+pub use self::selection::{Selection, Target, Wanted};
 use crate::combined::{CombinedSettings, CombinedTable, Combiner};
 use crate::files::availability::ensure_served;
 use crate::files::cache::DatasetRef;
@@ -45,6 +48,17 @@ pub enum TableError {
     /// The dataset has only the files with these names.
     #[error("the dataset has no such shared file")]
     NoFile(Vec<String>),
+    /// A request names a sheet of the multi-file table with this name.
+    #[error("{0} is a multi-file table, which has no sheets")]
+    NoSheets(String),
+    /// A multi-file table lacks all its files, or lacks some and a complete one was requested.
+    #[error("{message}")]
+    MissingFiles {
+        /// The warning that names them.
+        message: String,
+        /// Whether the node may get them later.
+        is_temporary: bool,
+    },
     /// The file no longer has the edition.
     #[error("this edition is no longer available")]
     NoEdition,
@@ -114,17 +128,17 @@ impl Tables {
         name: Option<&str>,
         hash: Option<&FileId>,
     ) -> Result<SharedEdition, TableError> {
-        self.edition_in(self.index.dataset(dataset)?, name, hash)
+        self.edition_in(&self.index.dataset(dataset)?, name, hash)
     }
 
-    /// Like [`Self::edition`], with a hash of all records that a figure of the edition depends on.
+    /// Returns a request's dataset, and a hash of everything that a figure of its table depends on.
+    /// Returns `None` if that table must be built first. It reads the disk.
     #[doc(hidden)]
     pub fn fingerprint(
         &self,
         dataset: &DatasetName,
-        name: Option<&str>,
-        hash: Option<&FileId>,
-    ) -> Result<(SharedEdition, blake3::Hash), TableError> {
+        wanted: &Wanted,
+    ) -> Result<Option<(EntityId, blake3::Hash)>, TableError> {
         let view = self.index.dataset(dataset)?;
         let mut hasher = blake3::Hasher::new();
         hasher.update(blake3::hash(view.summary.agency_name.as_bytes()).as_bytes());
@@ -132,10 +146,18 @@ impl Tables {
         for edition in view.files.iter().flat_map(|file| &file.editions) {
             hasher.update(edition.file.as_bytes());
         }
-        let shared = self.edition_in(view, name, hash)?;
-        let DatasetRef { agency, dataset } = shared.named;
-        let others = [Editions::iri(&dataset), FileSchemas::iri(&dataset, &shared.name)];
-        for entity in others.iter().map(|iri| EntityId::of(&agency, iri)).chain([dataset]) {
+
+        let agency = view.summary.agency;
+        let dataset = view.summary.id;
+        let mut records = vec![Editions::iri(&dataset), FileGrouping::iri(&dataset)];
+        match self.select(&view, wanted)?.target {
+            Target::File(shared, _) => records.push(FileSchemas::iri(&dataset, &shared.name)),
+            Target::MultiFile(table) => {
+                let Some(merged) = self.combiner.current_files(&table) else { return Ok(None) };
+                hasher.update(merged.fingerprint().as_bytes());
+            }
+        }
+        for entity in records.iter().map(|iri| EntityId::of(&agency, iri)).chain([dataset]) {
             let record =
                 self.index.reader().newest_of(&agency, &entity).map_err(IndexError::from)?;
             if let Some(record) = record {
@@ -143,20 +165,24 @@ impl Tables {
                 hasher.update(blake3::hash(record.body()).as_bytes());
             }
         }
-        Ok((shared, hasher.finalize()))
+        Ok(Some((dataset, hasher.finalize())))
+    }
+
+    fn ensure_served(&self, view: &DatasetView) -> Result<(), TableError> {
+        ensure_served(&self.index, &view.summary.agency)
+            .map_err(|reason| TableError::NotServed(reason.to_string()))
     }
 
     fn edition_in(
         &self,
-        view: DatasetView,
+        view: &DatasetView,
         name: Option<&str>,
         hash: Option<&FileId>,
     ) -> Result<SharedEdition, TableError> {
         let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-        let files = view.files;
+        let files = &view.files;
         if !files.is_empty() {
-            ensure_served(&self.index, &named.agency)
-                .map_err(|reason| TableError::NotServed(reason.to_string()))?;
+            self.ensure_served(view)?;
         }
         let is_wanted = |file: &&DataFile| match (name, hash) {
             (Some(name), _) => file.name == name,
@@ -171,7 +197,7 @@ impl Tables {
         };
         let renamed = || files.iter().find(had_the_name);
         let Some(file) = files.iter().find(is_wanted).or_else(any).or_else(renamed) else {
-            return Err(TableError::NoFile(files.into_iter().map(|file| file.name).collect()));
+            return Err(TableError::NoFile(files.iter().map(|file| file.name.clone()).collect()));
         };
         let edition = file.editions.iter().find(|one| hash.is_none_or(|hash| one.file == *hash));
         let edition = edition.ok_or(TableError::NoEdition)?.clone();

@@ -62,6 +62,7 @@ fn slow_routes() -> OpenApiRouter<App> {
         .merge(report::routes())
         .merge(crate::api::held::routes())
         .merge(crate::api::contracts::routes())
+        .merge(crate::api::multi_file::routes())
         .merge(crate::api::redaction::routes())
         .merge(crate::api::jobs::routes())
         .routes(routes!(health::test_mail))

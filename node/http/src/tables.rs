@@ -8,13 +8,15 @@ use dela_core::combined::CombinedTable;
 use dela_core::files::cache::FileCache;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::DatasetName;
+use dela_core::query::file_groups::MultiFileTable;
 use dela_core::query::specifications::Specification;
-use dela_core::tables::{Conditions, OpenTable, TableError};
+use dela_core::tables::{Conditions, OpenTable, Selection, TableError, Tables, Target, Wanted};
 use dela_core::usage::UsageKind;
 use dela_files::Files;
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::time::Timestamp;
 use dela_tables::diff::Difference;
 use dela_tables::{QueryError, Table, diff};
 
@@ -29,6 +31,7 @@ pub mod cached;
 pub mod comparison;
 pub mod response;
 pub mod sql;
+pub(crate) mod urls;
 
 /// The largest file that a visit to its dataset's page fetches, and the largest stored table that
 /// it loads. Either takes some milliseconds.
@@ -52,19 +55,15 @@ pub struct Compared {
 
 #[doc(hidden)]
 impl App {
-    /// Finds the edition that a query names.
+    /// Finds the edition of the one file that a query names.
     pub async fn edition(
         &self,
         dataset: DatasetName,
         question: &TableRequest,
     ) -> ApiResult<SharedEdition> {
-        let (app, file, hash) = (self.clone(), question.file.clone(), question.edition()?);
-        let is_continuation = question.non_empty_pairs().any(|(name, _)| name == VERSION);
-        blocking(move || match app.tables.edition(&dataset, file.as_deref(), hash.as_ref()) {
-            Err(TableError::NoFile(_)) if is_continuation => Err(TableError::NoEdition),
-            found => found,
-        })
-        .await
+        let app = self.clone();
+        let Wanted { name, edition, .. } = question.wanted()?;
+        blocking(move || app.tables.edition(&dataset, name.as_deref(), edition.as_ref())).await
     }
 
     /// Opens a table of an edition. The file is fetched or parsed first if necessary.
@@ -81,11 +80,60 @@ impl App {
         &self,
         dataset: DatasetName,
         question: &TableRequest,
-    ) -> ApiResult<(SharedEdition, OpenTable)> {
-        let shared = self.edition(dataset, question).await?;
-        let table = Box::pin(self.table(&shared, question.table)).await?;
-        UsageRecorder::here().put(Use::Of(shared.dataset(), UsageKind::Table));
-        Ok((shared, table))
+    ) -> ApiResult<OpenTable> {
+        let selection = self.select(dataset, question, Tables::select).await?;
+        self.open_and_count(selection).await
+    }
+
+    /// Like [`Self::find_table`], for interfaces in which a table is always one file.
+    pub(crate) async fn find_file_table(
+        &self,
+        dataset: DatasetName,
+        question: &TableRequest,
+    ) -> ApiResult<OpenTable> {
+        let selection = self.select(dataset, question, Tables::select_file).await?;
+        self.open_and_count(selection).await
+    }
+
+    /// Finds the table that a query names, without opening it.
+    pub async fn select(
+        &self,
+        dataset: DatasetName,
+        question: &TableRequest,
+        rule: fn(&Tables, &DatasetView, &Wanted) -> Result<Selection, TableError>,
+    ) -> ApiResult<Selection> {
+        let app = self.clone();
+        let wanted = question.wanted()?;
+        let is_continuation = question.non_empty_pairs().any(|(name, _)| name == VERSION);
+        blocking(move || match rule(&app.tables, &app.index.dataset(&dataset)?, &wanted) {
+            Err(TableError::NoFile(_)) if is_continuation => Err(TableError::NoEdition),
+            found => found,
+        })
+        .await
+    }
+
+    /// Opens a selected table. It waits a bounded time for the files of a multi-file table, which is
+    /// then partial.
+    pub(crate) async fn open(&self, selection: Selection) -> ApiResult<OpenTable> {
+        let table = match &selection.target {
+            Target::File(shared, index) => Box::pin(self.table(shared, *index)).await?,
+            Target::MultiFile(table) => {
+                let merged = Box::pin(self.combiner().merge_files(table)).await?;
+                // A file may have changed during the wait.
+                if selection.is_pinned && merged.description().edition != table.edition {
+                    return Err(TableError::NoEdition.into());
+                }
+                OpenTable::of_files(merged)?
+            }
+        };
+        Ok(table.selected_as(selection))
+    }
+
+    async fn open_and_count(&self, selection: Selection) -> ApiResult<OpenTable> {
+        let dataset = selection.dataset;
+        let table = self.open(selection).await?;
+        UsageRecorder::here().put(Use::Of(dataset, UsageKind::Table));
+        Ok(table)
     }
 
     /// Returns the combined table of the specification with this id, id prefix or IRI. A large one
@@ -147,8 +195,8 @@ impl App {
         let new = self.edition(dataset, question).await?;
         let find = move || app.tables.earlier_edition(&new, since).map(|old| (old, new));
         let (old, new) = blocking(find).await?;
-        let before = self.table(&old, question.table).await?;
-        let after = self.table(&new, question.table).await?;
+        let before = self.table(&old, question.index()).await?;
+        let after = self.table(&new, question.index()).await?;
         let compare = move || Ok::<_, QueryError>(diff::compare(&before.load()?, &after.load()?));
         let difference = blocking_large(compare).await?;
         Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference })
@@ -178,18 +226,41 @@ pub fn citation(
     edition: &Edition,
     language: Language,
 ) -> String {
+    let path = format!("file/{}?edition={}", url::segment(&file.name), edition.file);
+    cite(here, view, &file.name, edition.issued_at, &path, language)
+}
+
+/// Returns a citation of a multi-file table. Its URL gives these rows, or status 410.
+pub fn table_citation(
+    here: &str,
+    view: &DatasetView,
+    table: &MultiFileTable,
+    language: Language,
+) -> String {
+    let path = url::with_query(
+        "table",
+        [("_file", &*table.name), ("_edition", &table.edition.to_string())],
+    );
+    cite(here, view, &table.name, table.issued_at, &path, language)
+}
+
+fn cite(
+    here: &str,
+    view: &DatasetView,
+    name: &str,
+    issued_at: Timestamp,
+    path: &str,
+    language: Language,
+) -> String {
     let summary = &view.summary;
     let title = Text::in_languages(&summary.title, &[language.tag()]).unwrap_or(&summary.iri);
-    let issued = edition.issued_at.to_string();
+    let issued = issued_at.to_string();
     let (year, day) = (issued.get(..4).unwrap_or_default(), issued.get(..10).unwrap_or_default());
     let (kind, version) = match language {
         Language::Swedish => ("Datamängd", "utgåva"),
         Language::English => ("Data set", "edition of"),
     };
-    let (agency, id, name, hash) = (&summary.agency_name, summary.id, &file.name, edition.file);
-    let (here, segment) = (here.trim_end_matches('/'), url::segment(name));
-    format!(
-        "{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. \
-         {here}/dataset/{id}/file/{segment}?edition={hash}"
-    )
+    let agency = &summary.agency_name;
+    let page = format!("{}/dataset/{}", here.trim_end_matches('/'), summary.id);
+    format!("{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. {page}/{path}")
 }

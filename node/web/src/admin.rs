@@ -43,6 +43,7 @@ mod jobs;
 mod joining;
 mod layout;
 mod links;
+mod multi_file;
 mod notes;
 mod overview;
 mod placement;
@@ -230,6 +231,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route(jobs::address::PATH, post(jobs::address::identify))
         .merge(held::routes())
         .merge(contract::routes())
+        .merge(multi_file::routes())
         .route(health::MAIL_PATH, post(health::test_mail))
         .route("/share/dataset/publish", post(dataset::publish))
         .route(review::PATH, get(review::page).post(review::change))

@@ -19,6 +19,7 @@ pub(super) mod joining;
 pub(crate) mod language;
 pub(super) mod links;
 pub(super) mod map;
+pub(crate) mod multi_file;
 pub(crate) mod network;
 pub(super) mod notes;
 pub(super) mod own_specifications;

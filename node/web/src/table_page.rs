@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_catalogue::calendar::Day;
 use dela_core::query::DatasetName;
-use dela_core::tables::Origin;
+use dela_core::tables::{Origin, Tables, Target};
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::request::table::EDITION;
@@ -94,7 +94,8 @@ async fn show(app: App, id: String, mut request: PageRequest) -> PageResult {
     let render = move || {
         let view = app.index.dataset(&id.parse::<DatasetName>()?)?;
         let related = related::same_data(&frame, &app.index, &view, Some(sheet.table.schema()));
-        Ok::<_, ApiError>(table::page(&frame, &view, (&sheet, &contents), &related))
+        let files = table::files::switch(&frame, &app.index.file_groups(&view)?, &sheet);
+        Ok::<_, ApiError>(table::page(&frame, &view, (&sheet, &contents), &files, &related))
     };
     Ok(respond(blocking(render).await, &request))
 }
@@ -129,12 +130,12 @@ impl Opened {
             let pin = question.rest.iter().find(|(name, _)| name == table::PAGED_FROM);
             if let Some(paged) =
                 pin.and_then(|(_, pin)| pin.split('-').next()?.parse::<FileId>().ok())
-                && app.edition(dataset.clone(), &question).await?.edition.file != paged
+                && !matches!(app.select(dataset.clone(), &question, Tables::select).await?.target, Target::File(shared, _) if shared.edition.file == paged)
             {
                 question.rest.push((EDITION.to_owned(), paged.to_string()));
             }
-            let (shared, file) = app.find_table(dataset, &question).await?;
-            blocking_query(move || TableView::of_file(&shared, file, question, language)).await?
+            let table = app.find_table(dataset, &question).await?;
+            blocking_query(move || TableView::of_dataset(table, question, language)).await?
         };
         request.here = sheet.for_other_language(&request.here);
         let frame = frame_of(app, request).await?;
@@ -165,23 +166,19 @@ pub(super) async fn contents(
     let queried = Arc::clone(sheet);
     let mut contents = blocking_query(move || Contents::new(&queried)).await?;
     let (mut charting, mut is_slow) = (Charting::Computed, false);
-    if let (Origin::Edition(shared, index), Ok(listing)) = (sheet.table.origin(), &contents.listing)
+    if let Ok(listing) = &contents.listing
+        && sheet.table.dataset().is_some()
         && !is_small(&sheet.table)
         && !listing.request.is_grouped()
     {
-        // Paging and sorting do not change the chart. Only the newest edition has a signed one.
+        // Paging and sorting do not change the chart.
         let query = &listing.request.query;
-        let is_default = *index == 0
+        let is_default = sheet.question.index() == 0
             && query.filters.is_empty()
             && query.search.trim().is_empty()
             && sheet.chart.wish() == Wish::default();
-        let is_newest = sheet.question.edition()?.is_none();
-        let (tables, shared) = (app.tables.clone(), shared.clone());
-        if is_default
-            && let Some(schema) = blocking(move || tables.schema(&shared)).await?
-            && (is_newest || schema.chart.is_some())
-        {
-            charting = Charting::Signed(schema.chart.map(Box::new));
+        if is_default {
+            charting = default_charting(app, sheet).await?;
         }
         is_slow = matches!(charting, Charting::Computed) || sheet.chart.view() == Some(View::Map);
     }
@@ -193,4 +190,22 @@ pub(super) async fn contents(
         Ok::<_, QueryError>(contents)
     };
     if is_slow { blocking_chart(draw).await } else { blocking_query(draw).await }
+}
+
+/// Returns the default chart of a large table if it is known, which saves a pass over its rows.
+async fn default_charting(app: &App, sheet: &TableView) -> Result<Charting, ApiError> {
+    let tables = app.tables.clone();
+    let is_newest = sheet.question.edition()?.is_none();
+    let known = match sheet.table.origin().clone() {
+        Origin::Edition(shared, _) => {
+            // Only the newest edition has a signed chart.
+            let schema = blocking(move || tables.schema(&shared)).await?;
+            schema.map(|schema| schema.chart).filter(|chart| is_newest || chart.is_some())
+        }
+        Origin::MultiFile(merged) => {
+            Some(blocking_chart(move || merged.default_chart().map(Option::<&_>::cloned)).await?)
+        }
+        Origin::Combined(_) | Origin::Sql(_) => None,
+    };
+    Ok(known.map_or(Charting::Computed, |chart| Charting::Signed(chart.map(Box::new))))
 }

@@ -28,6 +28,9 @@ pub struct EditionReport {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct UploadNotices {
+    /// The multi-file table that the file is a part of.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part_of: Option<String>,
     /// Whether the node had lost or damaged these bytes, and has stored them again.
     #[serde(skip_serializing_if = "core::ops::Not::not", default)]
     pub repaired: bool,

@@ -21,16 +21,24 @@ pub(crate) fn naming<S: AsRef<str>>(
     names: impl IntoIterator<Item = S>,
     (swedish, english): (&str, &str),
 ) -> Option<Warning> {
+    let names = listed(names)?;
+    let message =
+        sentence(swedish.replace("{}", &names.swedish), english.replace("{}", &names.english));
+    Some(Warning::from_code(code, message))
+}
+
+/// Lists the first of some names and counts the rest, if there are any.
+pub(crate) fn listed<S: AsRef<str>>(names: impl IntoIterator<Item = S>) -> Option<Sentence> {
     let short = |name: S| name.as_ref().chars().take(NAME_CHARS_MAX).collect::<String>();
     let names: BTreeSet<String> = names.into_iter().map(short).collect();
     let first = names.iter().take(NAMED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
-    let (in_swedish, in_english) = match names.len().saturating_sub(NAMED_MAX) {
-        _ if names.is_empty() => return None,
-        0 => (first.clone(), first),
-        more => (format!("{first} och {more} till"), format!("{first} and {more} more")),
-    };
-    let message = sentence(swedish.replace("{}", &in_swedish), english.replace("{}", &in_english));
-    Some(Warning::from_code(code, message))
+    match names.len().saturating_sub(NAMED_MAX) {
+        _ if names.is_empty() => None,
+        0 => Some(sentence(&first, &first)),
+        more => {
+            Some(sentence(format!("{first} och {more} till"), format!("{first} and {more} more")))
+        }
+    }
 }
 
 /// A publisher, and its rows that are in doubt.

@@ -15,6 +15,7 @@ use dela_tables::combine::EqualRows;
 use dela_tables::{Sentence, WarningCode};
 
 use super::folder::SealedFile;
+use super::multi_file::OwnColumns;
 use super::parts::{Outcome, Part, PartTable};
 use super::plan::{Content, Plan, PlannedFile};
 use super::table::{Absence, IncludedFile, MissingData, SkippedFile};
@@ -27,6 +28,11 @@ const TABLE_FORMATS: [&str; 6] = ["csv", "tsv", "parquet", "xlsx", "ods", "xls"]
 
 /// How many of a dataset's largest tables are compared with the sum of its others.
 const WHOLES_MAX: usize = 64;
+
+/// Two parts with fewer dated rows may be equal by chance.
+const COPY_ROWS_MIN: u64 = 3;
+
+const DAY_MILLISECONDS: u64 = 24 * 60 * 60 * 1_000;
 
 /// A chosen table.
 #[derive(Debug)]
@@ -43,6 +49,7 @@ pub(super) struct Included {
 #[derive(Debug)]
 pub(super) struct Choice {
     pub(super) specification: Arc<Specification>,
+    pub(super) own_columns: Option<Arc<OwnColumns>>,
     pub(super) included: Vec<Included>,
     pub(super) missing: Vec<MissingData>,
     pub(super) skipped: Vec<SkippedFile>,
@@ -57,7 +64,7 @@ pub(super) struct Choice {
 struct Candidate<'a> {
     name: &'a str,
     /// The day on which its edition was published.
-    day: &'a str,
+    day: u64,
     rows: u64,
     /// The digest of several tables is the sum of theirs.
     digest: u128,
@@ -75,6 +82,7 @@ struct Repeated<'a> {
 pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
     let mut choice = Choice {
         specification: Arc::clone(&plan.specification),
+        own_columns: plan.own_columns.clone(),
         included: Vec::new(),
         missing: Vec::new(),
         skipped: Vec::new(),
@@ -106,8 +114,9 @@ impl<'a> FilesByOutcome<'a> {
     fn of(plan: &Plan, files: &'a [PlannedFile], outcomes: &'a HashMap<Hash, Outcome>) -> Self {
         let mut sorted = Self::default();
         for file in files {
+            let is_meant_as_table = plan.own_columns.is_some() || format_rank(&file.name).is_some();
             let reason = match (file.content, outcomes.get(&file.key)) {
-                (Content::NoTable, _) if format_rank(&file.name).is_some() => Absence::Unreadable,
+                (Content::NoTable, _) if is_meant_as_table => Absence::Unreadable,
                 (Content::NoTable, _) => Absence::NoFile,
                 (Content::OtherColumns, _) => Absence::OtherColumns,
                 _ if !plan.wanted.contains(&file.key) => Absence::TooLarge,
@@ -121,6 +130,35 @@ impl<'a> FilesByOutcome<'a> {
             sorted.absent.push((file, reason));
         }
         sorted
+    }
+
+    /// Returns for each conformed table whether it repeats others. `are_parts` is set if somebody has
+    /// said that the files are parts of one table.
+    fn repeated(&self, are_parts: bool) -> Vec<Option<Repeated<'a>>> {
+        let candidates = self.conformed.iter().map(|&(file, _, _, table)| Candidate {
+            name: &file.name,
+            day: file.issued_at.as_millis() / DAY_MILLISECONDS,
+            rows: table.report.rows,
+            digest: u128::from_le_bytes(table.profile.digest),
+            period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
+        });
+        let candidates: Vec<_> = candidates.collect();
+        let mut verdicts = repeated(&candidates);
+        mark_contained(self, &mut verdicts);
+
+        // Two months may have the same rents. Equal parts are copies only if their dates show it.
+        for (table, verdict) in candidates.iter().zip(&mut verdicts) {
+            let may_be_chance = are_parts && (table.period.is_none() || table.rows < COPY_ROWS_MIN);
+            verdict.take_if(|Repeated { same_as, .. }| {
+                let is_other_format = *same_as != table.name && stem(same_as) == stem(table.name);
+                let is_equal =
+                    |other: &Candidate<'_>| other.name == *same_as && other.digest == table.digest;
+                may_be_chance
+                    && !is_other_format
+                    && candidates.iter().filter(|other| !core::ptr::eq(*other, table)).any(is_equal)
+            });
+        }
+        verdicts
     }
 
     /// Adds at most the `signed` number of tables, by which the plan has applied its limit.
@@ -174,19 +212,8 @@ impl Choice {
             table,
             same_as: same_as.map(str::to_owned),
         };
-        let times: Vec<String> =
-            sorted.conformed.iter().map(|(file, ..)| file.issued_at.to_string()).collect();
-        let candidates =
-            sorted.conformed.iter().zip(&times).map(|((file, _, _, table), time)| Candidate {
-                name: &file.name,
-                day: time.get(..10).unwrap_or_default(),
-                rows: table.report.rows,
-                digest: u128::from_le_bytes(table.profile.digest),
-                period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
-            });
-        let (mut verdicts, mut names) =
-            (repeated(&candidates.collect::<Vec<_>>()), BTreeSet::new());
-        mark_contained(sorted, &mut verdicts);
+        let verdicts = sorted.repeated(self.own_columns.is_some());
+        let mut names = BTreeSet::new();
         for file in partial_files(sorted, &verdicts) {
             self.add_missing(participant, Some(file), Absence::PartialTable);
         }
@@ -412,7 +439,7 @@ mod tests {
     use super::*;
 
     fn table(name: &str, rows: u64, digest: u128) -> Candidate<'_> {
-        Candidate { name, day: "2026-01-01", rows, digest, period: None }
+        Candidate { name, day: 1, rows, digest, period: None }
     }
 
     fn dated<'a>(table: Candidate<'a>, first: &'a str, last: &'a str) -> Candidate<'a> {
@@ -455,7 +482,7 @@ mod tests {
         );
         let first_sheet = [table("a.csv", 5, 1), table("a.xlsx", 5, 1), table("a.xlsx", 3, 2)];
         assert_eq!(verdicts(&first_sheet), ["=a.xlsx", "+", "+"]);
-        let newer = Candidate { day: "2026-02-01", ..table("a.xlsx", 5, 2) };
+        let newer = Candidate { day: 32, ..table("a.xlsx", 5, 2) };
         assert_eq!(verdicts(&[table("a.csv", 5, 1), newer]), ["~a.xlsx", "+"]);
         let years = [
             dated(table("a.csv", 5, 1), "2024-01-01", "2024-12-31"),

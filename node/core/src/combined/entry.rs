@@ -1,4 +1,4 @@
-//! The state of one specification's combined table, and the steps that bring it up to date.
+//! The state of one combined table, and the steps that bring it up to date.
 //!
 //! Invariant: whenever the plan changes, the parts and merged tables with rows that may no longer be
 //! served are deleted before anything else happens.
@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 
 use blake3::Hash;
 use dela_os::clock::now;
-use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
@@ -25,13 +24,13 @@ use super::stand_ins::StandIns;
 use super::standby::Standby;
 use super::table::CombinedTable;
 use super::upkeep::Shortage;
-use super::{CombineError, READS_AT_ONCE, REQUEST_MAX, Services};
+use super::{CombineError, REQUEST_MAX, Services, TableId};
 use crate::query::{Index, IndexError};
 
-/// One specification's combined table.
+/// A specification's combined table, or a multi-file table.
 #[derive(Debug)]
 pub(super) struct TableEntry {
-    pub(super) id: EntityId,
+    pub(super) id: TableId,
     pub(super) folder: Folder,
     pub(super) parts: Parts,
     /// Limits its files in the queue of all tables, so that a large table does not block others.
@@ -104,12 +103,12 @@ pub(super) struct Chosen {
 }
 
 impl TableEntry {
-    pub(super) fn new(id: EntityId, folder: PathBuf) -> Self {
+    pub(super) fn new(id: TableId, folder: PathBuf) -> Self {
         Self {
             id,
             folder: Folder::new(folder),
             parts: Parts::default(),
-            reads: Semaphore::new(READS_AT_ONCE),
+            reads: Semaphore::new(id.pool().reads_at_once()),
             state: Arc::default(),
             is_updating: AtomicBool::new(false),
             used_at: Mutex::default(),
@@ -148,7 +147,7 @@ impl TableEntry {
     /// Returns the current plan, unless the specification is gone. Reads the disk.
     fn plan(&self, index: &Index) -> Result<Option<(Arc<Plan>, Revision)>, IndexError> {
         let mut plan = self.plan.lock();
-        *plan = Plan::update(index, &self.id, plan.as_ref())?;
+        *plan = Plan::update(index, self.id, plan.as_ref())?;
         Ok(plan.clone())
     }
 

@@ -110,7 +110,10 @@ impl Merged {
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
         let scratch = tempfile::tempfile_in(draft.path().with_file_name(""))?;
-        let combined = combine::combine_with_copies(definition, title, &parts, scratch, &mut out)?;
+        let combined = match &choice.own_columns {
+            Some(own) => combine::combine_files(&own.layout, &parts, scratch, &mut out)?,
+            None => combine::combine_with_copies(definition, title, &parts, scratch, &mut out)?,
+        };
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
         let trailer = Trailer {
             copies_bytes: combined.copies_bytes,
@@ -129,6 +132,7 @@ impl Merged {
     pub(super) fn describe(&self, choice: Choice, as_of: Option<Timestamp>) -> Arc<CombinedTable> {
         let Choice {
             specification,
+            own_columns,
             included: chosen,
             mut missing,
             skipped,
@@ -156,6 +160,8 @@ impl Merged {
         let mut table = CombinedTable {
             coverage: coverage::of_publishers(&sources),
             specification,
+            own_columns,
+            chart: OnceLock::new(),
             table: self.table.clone(),
             version,
             sources,

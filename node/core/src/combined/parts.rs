@@ -3,6 +3,7 @@
 //! Invariant: a task lives only as long as its file is in the plan, and a part that arrives later
 //! is deleted. A task that fails tries again by itself, and no request waits for that.
 
+use std::cell::LazyCell;
 use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Seek as _};
@@ -15,7 +16,7 @@ use std::time::Duration;
 use blake3::Hash;
 use dela_files::{Contents, Files, Instructions};
 use dela_tables::combine::Profile;
-use dela_tables::specification::{Definition, Report};
+use dela_tables::specification::Report;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::DropGuard;
@@ -30,7 +31,7 @@ use crate::files::availability::servable_editions;
 use crate::files::cache::CacheError;
 use crate::files::tables::instructions;
 use crate::publish::storage::edition_files::{EditionError, SharedEdition};
-use crate::sandbox::conform::{Scope, TableOutcome, read_outcomes};
+use crate::sandbox::conform::{TableOutcome, Task, read_outcomes};
 use crate::tasks::{Backoff, spawn_blocking};
 
 /// The pauses after temporary failures, such as an unreachable file.
@@ -205,11 +206,12 @@ pub(super) fn start(
         }
         !jobs.is_empty()
     });
+    let shared = LazyCell::new(|| Arc::new(Task::Usable((*plan.specification.definition).clone())));
     for (file, stop) in jobs {
         let job = PartJob {
             services: Arc::clone(services),
             entry: Arc::clone(entry),
-            definition: Arc::clone(&plan.specification.definition),
+            task: file.task.clone().unwrap_or_else(|| Arc::clone(&shared)),
             stored: stored.get(&file.key).cloned(),
             file,
         };
@@ -223,7 +225,7 @@ pub(super) fn start(
 struct PartJob {
     services: Arc<Services>,
     entry: Arc<TableEntry>,
-    definition: Arc<Definition>,
+    task: Arc<Task>,
     file: PlannedFile,
     /// The path of its part, if one was already on the disk.
     stored: Option<PathBuf>,
@@ -382,7 +384,7 @@ impl PartJob {
             job.entry.folder.draft().map_err(|error| job.failed(&error))
         });
         let (draft, sandbox) = (draft.await?, self.services.files.publisher.readers());
-        let conformed = sandbox.conform(&self.definition, Scope::Usable, tables, draft.path());
+        let conformed = sandbox.conform(&self.task, tables, draft.path());
         conformed.await.map_err(|error| self.failed(&error))?;
         self.services.parts_made.fetch_add(1, Ordering::Relaxed);
         self.blocking(move |job| {

@@ -20,6 +20,8 @@ use dela_protocol::time::Timestamp;
 use dela_store::Change;
 use dela_tables::Sentence;
 
+use super::TableId;
+use super::multi_file::OwnColumns;
 use super::table::Absence;
 use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
@@ -27,6 +29,9 @@ use crate::files::tables::{instructions, usable_editions};
 use crate::query::gaps::{Gap, GapReason};
 use crate::query::specifications::{Participant, Specification};
 use crate::query::{DatasetName, Index, IndexError};
+use crate::sandbox::conform::Task;
+
+mod multi_file;
 
 /// The most bytes of files in one combined table, all of which the node fetches and reads. The
 /// ledgers of 290 municipalities for a year have about 25 GiB.
@@ -118,6 +123,8 @@ pub(super) struct PlannedFile {
     pub(super) loses_events: bool,
     /// The key of the instructions that it is read by.
     pub(super) instructions: String,
+    /// How it is conformed, unless the specification decides that.
+    pub(super) task: Option<Arc<Task>>,
     /// The hash of everything that determines its part.
     pub(super) key: Hash,
 }
@@ -129,6 +136,8 @@ pub(super) type PlannedFiles = Arc<Result<Vec<PlannedFile>, Absence>>;
 #[derive(Debug, Clone)]
 pub(super) struct Plan {
     pub(super) specification: Arc<Specification>,
+    /// Set for a multi-file table.
+    pub(super) own_columns: Option<Arc<OwnColumns>>,
     pub(super) datasets: Vec<(Participant, PlannedFiles)>,
     /// The records that the node lacks, and a sentence about them.
     pub(super) gaps: Vec<Gap>,
@@ -152,18 +161,24 @@ struct Outdated {
 
 impl Plan {
     /// Returns the current plan, which is `old` itself if no change concerns it. Returns `None` if
-    /// the specification is gone. Reads the disk, and may wait for the search index.
+    /// the table is gone. Reads the disk, and may wait for the search index.
     pub(super) fn update(
         index: &Index,
-        id: &EntityId,
+        id: TableId,
         old: Option<&(Arc<Self>, Revision)>,
     ) -> Result<Option<(Arc<Self>, Revision)>, IndexError> {
         if old.is_some_and(|(_, revision)| revision.is_current(index)) {
             return Ok(old.cloned());
         }
         let mut now = Revision::now(index)?;
+        let id = match id {
+            TableId::Specification(id) => id,
+            TableId::MultiFile(dataset, name) => {
+                return multi_file::update(index, dataset, name, old, now);
+            }
+        };
         index.demand_ready()?;
-        let Some(specification) = index.specifications()?.into_iter().find(|one| one.id == *id)
+        let Some(specification) = index.specifications()?.into_iter().find(|one| one.id == id)
         else {
             return Ok(None);
         };
@@ -264,6 +279,7 @@ impl Plan {
         Self {
             specification,
             datasets,
+            own_columns: None,
             gaps: Vec::new(),
             gap_message: None,
             wanted,
@@ -391,6 +407,7 @@ fn planned_file(
         loses_events: schemas.iter().any(|schema| definition.loses_events_of(schema)),
         key: super::hash_of(&(super::FORMAT, inputs, &instructions)),
         instructions,
+        task: None,
     }
 }
 

@@ -17,10 +17,11 @@ use dela_protocol::time::Timestamp;
 use dela_tables::basis::{DayRange, Tally};
 use dela_tables::combine::{EqualRows, Profile};
 use dela_tables::specification::Report;
-use dela_tables::{PARTIAL_TABLE, Sentence, TableFile, Warning};
+use dela_tables::{Chart, PARTIAL_TABLE, Sentence, TableFile, Warning};
 
 use super::doubts::Doubt;
 use super::folder::SealedFile;
+use super::multi_file::OwnColumns;
 use crate::basis::Coverage;
 use crate::basis::messages::sentence;
 use crate::query::gaps::Gap;
@@ -52,6 +53,10 @@ pub struct CombinedTable {
     pub warnings: Vec<Warning>,
     /// The days of each publisher.
     pub(crate) coverage: BTreeMap<String, Coverage>,
+    /// Set for a multi-file table.
+    pub(super) own_columns: Option<Arc<OwnColumns>>,
+    /// Its default chart, once that is computed.
+    pub(super) chart: OnceLock<Option<Chart>>,
     pub(super) doubts: Vec<Doubt>,
     /// The skipped files whose cells differ from those of the file that is taken in their place.
     pub(super) differing: Vec<SkippedFile>,
@@ -339,7 +344,10 @@ impl CombinedTable {
 
     /// Derives the warnings about the whole table, after its other fields have been set.
     pub(super) fn finish(mut self) -> Arc<Self> {
-        self.warnings = self.basis(Tally::clone(&self.tally)).warnings;
+        self.warnings = match self.own_columns {
+            Some(_) => self.about_all_files(),
+            None => self.basis(Tally::clone(&self.tally)).warnings,
+        };
         self.sources_json = OnceLock::new();
         self.fingerprint = OnceLock::new();
         Arc::new(self)

@@ -15,7 +15,7 @@ use dela_os::panics::OnPanic;
 use tokio::time::sleep;
 
 use super::entry::{TableEntry, UpdateGoal};
-use super::{CombineError, Services};
+use super::{CombineError, Services, TableId};
 use crate::query::IndexError;
 use crate::tasks::{Backoff, Work, blocking};
 
@@ -25,7 +25,7 @@ const IN_USE_FOR: Duration = Duration::from_secs(60 * 60);
 /// The most tables that are in use. Each has an open file, and its reports in memory.
 const IN_USE_MAX: usize = 16;
 
-/// The most specifications that have a folder. Each is checked after every change in the store.
+/// The most tables of a pool that have a folder. Each is checked after every change in the store.
 const TABLES_MAX: usize = 128;
 
 /// How long changes gather before the tables are checked again.
@@ -55,7 +55,9 @@ impl Services {
     pub(super) async fn follow(self: Arc<Self>) {
         let root = self.root.clone();
         for path in blocking(move || list_folder(&root)).await.unwrap_or_default() {
-            if let Some(id) = path.file_name().and_then(|name| name.to_str()?.parse().ok()) {
+            if let Some(id) = path.file_name().and_then(|name| TableId::parse(name.to_str()?))
+                && id.pool() == self.pool
+            {
                 self.entry(id);
             }
         }
@@ -96,7 +98,7 @@ impl Services {
     }
 
     /// Returns the tables, the most recently used first.
-    fn by_last_use(&self) -> Vec<Arc<TableEntry>> {
+    pub(super) fn by_last_use(&self) -> Vec<Arc<TableEntry>> {
         let mut entries: Vec<_> = self.entries.lock().values().cloned().collect();
         entries.sort_by_cached_key(|entry| Reverse(entry.used_at()));
         entries
@@ -142,7 +144,9 @@ impl Services {
                 }
             }
             Err(CombineError::Index(
-                IndexError::Rebuilding { .. } | IndexError::Recovering { .. },
+                IndexError::Rebuilding { .. }
+                | IndexError::Recovering { .. }
+                | IndexError::Incomplete(_),
             )) => {
                 sleep(BURST).await;
             }
@@ -179,7 +183,7 @@ impl Services {
                 continue;
             };
             if let Err(error) = entry.clear(&mut state) {
-                tracing::warn!(%error, specification = %entry.id, "cannot delete a combined table");
+                tracing::warn!(%error, table = %entry.id, "cannot delete a combined table");
             }
         }
         Ok(())

@@ -13,19 +13,14 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use dela_catalogue::fetch::Validators;
 use dela_os::atomic_file::open_beneath;
 use dela_protocol::time::Timestamp;
-use glob::{MatchOptions, Pattern};
+use glob::Pattern;
 
 use super::{Fetched, JobAccess, JobError, Reason};
 use crate::fetch::spool::Spool;
+use crate::publish::grouping::MATCHING;
 
 /// The ends of the names that programs give to unfinished files.
 const UNFINISHED: [&str; 6] = [".tmp", ".part", ".partial", ".filepart", ".crdownload", "~"];
-
-const MATCHING: MatchOptions = MatchOptions {
-    case_sensitive: false,
-    require_literal_separator: true,
-    require_literal_leading_dot: true,
-};
 
 /// The files that match a pattern.
 pub(super) struct Listing {

@@ -37,6 +37,7 @@ pub(crate) mod handover;
 pub mod hubs;
 pub(crate) mod jobs;
 pub(crate) mod keys;
+pub(crate) mod like_files;
 pub(crate) mod links;
 pub(crate) mod membership;
 pub mod overdue;
@@ -48,7 +49,7 @@ pub(crate) mod tasks;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 19] = [
+pub const KINDS: [&str; 20] = [
     backup::KIND,
     checks::KIND,
     council::KIND,
@@ -58,6 +59,7 @@ pub const KINDS: [&str; 19] = [
     hubs::KIND,
     jobs::KIND,
     keys::KIND,
+    like_files::KIND,
     links::KIND,
     super::mail::KIND,
     membership::KIND,
@@ -250,6 +252,7 @@ pub struct ProblemTracker {
     ledger: Arc<Mutex<Ledger>>,
     pub(crate) deadlines: Arc<overdue::DeadlineCache>,
     pub(crate) export: Arc<export::LastCheck>,
+    pub(crate) undecided: Arc<like_files::Undecided>,
     /// The check for damaged files.
     pub damage: state::DamageCheck,
 }

@@ -18,6 +18,7 @@ use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::description::Description;
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::federation::Standing;
+use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
 use dela_search::{
@@ -362,9 +363,10 @@ impl Index {
         {
             return Err(IndexError::NotFound(shown(name)));
         }
-        // Their schemas have column names and the values of a chart.
-        if let Some(schemas) = record.file_schemas()
-            && self.editions(&record.agency(), &schemas.dataset)?.is_none()
+        // Their schemas have column names and the values of a chart, and a grouping has names too.
+        let described = record.file_schemas().map(|schemas| schemas.dataset);
+        if let Some(dataset) = described.or_else(|| Some(FileGrouping::of(&record)?.dataset))
+            && self.editions(&record.agency(), &dataset)?.is_none()
         {
             return Err(IndexError::NotFound(shown(name)));
         }

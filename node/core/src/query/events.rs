@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use dela_protocol::api::{Event, EventDetails, EventKind, EventList, Extended};
 use dela_protocol::dcat::Resource;
 use dela_protocol::edition::Editions;
+use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Withdrawal};
 use dela_protocol::table_schema::FileSchemas;
@@ -135,6 +136,7 @@ impl Index {
         let iri = record.iri().ok().flatten().unwrap_or_default();
         let dataset = Editions::dataset_of(&iri)
             .or_else(|| FileSchemas::dataset_of(&iri))
+            .or_else(|| FileGrouping::of(&record).map(|grouping| grouping.dataset))
             .or_else(|| record.file_schemas().map(|schemas| schemas.dataset));
         let Some(dataset) = dataset else { return Ok(Some(change.entity)) };
         // An agency can sign such a record about any id.

@@ -1,16 +1,18 @@
-//! Finds the agency's published files that a new upload may be an update of.
+//! Finds files that resemble each other, and the agency's files that an upload may be an update of.
 //!
-//! Invariant: a match is only ever a question to the publisher.
+//! Invariant: a match is only ever a question to the publisher, or a warning to a reader.
 
 use core::cmp::Reverse;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use dela_files::Files;
 use dela_protocol::dcat::{Resource, Text};
-use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::edition::{DataFile, Editions, TableOutline};
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
 use dela_tables::About;
+use dela_tables::specification::multi_file::{ColumnNames, column_key};
 
 use super::{Index, IndexError};
 
@@ -54,11 +56,67 @@ fn name_words(file: &DataFile) -> BTreeSet<String> {
 
 fn columns(file: &DataFile) -> BTreeSet<String> {
     let table = file.newest().and_then(|edition| edition.tables.first());
-    table
-        .iter()
-        .flat_map(|table| &table.columns)
-        .map(|column| column.name.trim().to_lowercase())
-        .collect()
+    table.iter().flat_map(|table| &table.columns).map(|column| column_key(&column.name)).collect()
+}
+
+fn column_names(table: &TableOutline) -> ColumnNames {
+    ColumnNames::new(table.columns.iter().map(|column| column.name.as_str()))
+}
+
+/// Tables are alike if they share this many per cent of their columns.
+const LIKE_PERCENT_MIN: usize = 75;
+
+/// Returns the indices of a file's other tables that have the columns of its first.
+pub(crate) fn like_sheets(tables: &[TableOutline]) -> Vec<usize> {
+    let [first, others @ ..] = tables else { return Vec::new() };
+    let first = LazyCell::new(|| column_names(first));
+    let is_like = |table: &TableOutline| {
+        table.rows > 0 && column_names(table).percent_shared(&first) >= LIKE_PERCENT_MIN
+    };
+    others.iter().zip(1..).filter(|(table, _)| is_like(table)).map(|(_, index)| index).collect()
+}
+
+/// The facts by which two files of a dataset look like parts of one table.
+#[derive(Debug)]
+pub(super) struct Appearance {
+    /// The name without its extension.
+    stem: String,
+    lasting_words: Vec<String>,
+    names_period: bool,
+    columns: ColumnNames,
+    rows: u64,
+}
+
+impl Appearance {
+    /// Returns `None` for a file without a table.
+    pub(super) fn of(file: &DataFile) -> Option<Self> {
+        let table = file.newest()?.tables.first()?;
+        let is_year = |digits: &str| {
+            digits.len() >= 4 && (digits.starts_with("19") || digits.starts_with("20"))
+        };
+        let words = name_words(file);
+        Some(Self {
+            stem: file.name.rsplit_once('.').map_or(&*file.name, |(stem, _)| stem).to_lowercase(),
+            lasting_words: stem(file),
+            names_period: file.name.split(|letter: char| !letter.is_ascii_digit()).any(is_year)
+                || MONTHS.split(' ').any(|month| words.contains(month)),
+            columns: column_names(table),
+            rows: table.rows,
+        })
+    }
+
+    /// Columns are renamed over the years, so names that differ only in their period are enough.
+    pub(super) fn resembles(&self, other: &Self) -> bool {
+        let shared = self.columns.percent_shared(&other.columns);
+        let are_periods = self.names_period && other.names_period;
+        shared >= LIKE_PERCENT_MIN
+            || (self.lasting_words == other.lasting_words && (are_periods || shared > 50))
+    }
+
+    /// Returns whether both are the same table, as `a.csv` and `a.xlsx` usually are.
+    pub(super) fn is_other_format_of(&self, other: &Self) -> bool {
+        self.stem == other.stem && self.rows == other.rows
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

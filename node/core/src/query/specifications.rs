@@ -16,9 +16,11 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Withdrawal};
 use dela_protocol::specification::SpecificationBody;
 use dela_protocol::time::Timestamp;
+use dela_tables::specification::multi_file::Layout;
 use dela_tables::specification::{Definition, iri_key};
 
 use super::agencies::description;
+use super::file_groups::MultiFileTable;
 use super::{DatasetName, Index, IndexError, printable};
 
 mod candidate;
@@ -65,6 +67,26 @@ pub struct Specification {
 }
 
 impl Specification {
+    /// Returns what a multi-file table has in place of a specification: its own columns. Nobody can
+    /// join it, and it is never listed.
+    pub(crate) fn of_files(table: &MultiFileTable, agency_name: &str, layout: &Layout) -> Self {
+        let mut digest = blake3::Hasher::new();
+        digest.update(table.edition.as_bytes()).update(&layout.encode());
+        Self {
+            id: table.named.dataset,
+            agency: table.named.agency,
+            agency_name: agency_name.to_owned(),
+            title: table.name.clone(),
+            description: None,
+            version: None,
+            iris: Vec::new(),
+            issued_at: table.issued_at,
+            definition: Arc::new(layout.definition.clone()),
+            digest: digest.finalize().into(),
+            keys: Vec::new(),
+        }
+    }
+
     /// Returns the main IRI, which is the one that a dataset should name.
     pub fn iri(&self) -> &str {
         self.iris.first().map_or("", String::as_str)
@@ -252,6 +274,11 @@ impl Index {
         unify_names(&mut participants);
         participants.sort_by(|a, b| (&a.publisher, a.named).cmp(&(&b.publisher, b.named)));
         Ok(participants)
+    }
+
+    /// Returns the names and licences of a dataset, if this node shows it.
+    pub(crate) fn participant(&self, named: DatasetKey) -> Result<Option<Participant>, IndexError> {
+        Ok(self.candidate(named)?.map(|candidate| candidate.participant.clone()))
     }
 
     /// Returns the specifications that have one of the words in their title, or all of them in

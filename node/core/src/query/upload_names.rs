@@ -47,3 +47,13 @@ pub fn name_of_replacement(name: &str, former: &str, has_job: bool, files: &[Dat
     let keeps_name = has_same_format && (has_job || is_taken(name, files));
     if keeps_name { former } else { name }.to_owned()
 }
+
+/// Returns a name for a table or a download, without an extension.
+pub(crate) fn name_from_title(title: &str) -> String {
+    const TITLE_CHARS_MAX: usize = 60;
+
+    let title = title.chars().take(TITLE_CHARS_MAX).collect::<String>().to_lowercase();
+    let words = title.split(|letter: char| !letter.is_alphanumeric());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    if words.is_empty() { "table".to_owned() } else { words.join("-") }
+}

@@ -238,6 +238,9 @@ impl HealthReporter<'_> {
         survey.add(problems::editions::KIND, editions, self.tasks);
         let unredacted = problems::redaction::find(self.publisher, say);
         survey.add(problems::redaction::KIND, unredacted, self.tasks);
+        let undecided =
+            problems::like_files::find(self.index, self.publisher, &self.tracker.undecided, say);
+        survey.add(problems::like_files::KIND, undecided, self.tasks);
         let overdue =
             problems::overdue::find(self.index, self.jobs, &self.tracker.deadlines, now, say);
         survey.add(problems::overdue::KIND, overdue, self.tasks);

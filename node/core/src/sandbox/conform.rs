@@ -16,7 +16,8 @@ use dela_files::{CheckedFile, ChecksumWriter, Contents, Draft, verify_checksums}
 use dela_os::subprocess::{Role, WorkerExit};
 use dela_tables::combine::Profile;
 use dela_tables::limits::TABLES_MAX;
-use dela_tables::specification::{Definition, Report};
+use dela_tables::specification::multi_file::{Alignment, Sheet};
+use dela_tables::specification::{Conformed, Definition, Report};
 use dela_tables::{QueryError, Storage, TableFile, WarningCode};
 use serde::{Deserialize, Serialize};
 
@@ -40,13 +41,38 @@ pub(crate) enum TableOutcome {
     Unreadable,
 }
 
-/// Which tables are conformed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Scope {
-    /// Those that have enough of the specification's columns.
-    Usable,
+/// Which tables are conformed, and to what.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) enum Task {
+    /// Those that have enough of a specification's columns.
+    Usable(Definition),
     /// Those, and the main table whatever its columns.
-    UsableAndMain,
+    UsableAndMain(Definition),
+    /// The parts of a multi-file table, by their indices in the file.
+    Aligned(Vec<Sheet<Alignment>>),
+}
+
+impl Task {
+    /// Conforms the table with this index, unless it is of another kind.
+    fn apply(
+        &self,
+        index: usize,
+        table: &TableFile,
+    ) -> Option<(&Definition, Result<Conformed, QueryError>)> {
+        match self {
+            Self::UsableAndMain(definition) if index == 0 => {
+                Some((definition, definition.conform(table)))
+            }
+            Self::Usable(definition) | Self::UsableAndMain(definition) => {
+                let is_usable = definition.mapping(table.schema()).is_usable(definition);
+                is_usable.then(|| (definition, definition.conform(table)))
+            }
+            Self::Aligned(sheets) => {
+                let alignment = sheets.get(index)?.part()?;
+                Some((alignment.definition(), alignment.apply(table)))
+            }
+        }
+    }
 }
 
 /// Reads the outcomes at the end of a worker's output, and returns them with their size.
@@ -61,12 +87,7 @@ pub(crate) fn read_outcomes(output: &Path) -> io::Result<(Vec<TableOutcome>, u64
     }
 }
 
-fn conform(
-    definition: &Definition,
-    scope: Scope,
-    stored: Vec<u8>,
-    to: &mut impl Write,
-) -> io::Result<()> {
+fn conform(task: &Task, stored: Vec<u8>, to: &mut impl Write) -> io::Result<()> {
     verify_checksums(&stored)?;
     let (mut tables, mut to) = (stored.as_slice(), ChecksumWriter::new(to));
     let lengths = Contents::read(&mut tables)?.lengths;
@@ -78,19 +99,24 @@ fn conform(
         read = range.end;
         let table = TableFile::open(Arc::clone(&storage), range)?;
         unread.extend(unread_tables(&table, lengths.len()));
-        let is_forced = scope == Scope::UsableAndMain && outcomes.is_empty();
-        if !is_forced && !definition.mapping(table.schema()).is_usable(definition) {
+        let Some((definition, conformed)) = task.apply(outcomes.len(), &table) else {
             outcomes.push(TableOutcome::OtherColumns);
             continue;
-        }
-        outcomes.push(match conform_table(definition, &table, &mut to) {
-            Ok((bytes, profile, report)) => {
-                written += bytes;
-                TableOutcome::Conformed { range: written - bytes..written, profile, report }
-            }
-            Err(QueryError::Refused(_)) => TableOutcome::TooLarge,
-            Err(error) => return Err(io::Error::other(error)),
-        });
+        };
+        outcomes.push(
+            match conformed.and_then(|conformed| write_part(definition, conformed, &mut to)) {
+                Ok((bytes, profile, report)) => {
+                    written += bytes;
+                    TableOutcome::Conformed { range: written - bytes..written, profile, report }
+                }
+                Err(QueryError::Refused(_)) => TableOutcome::TooLarge,
+                Err(error) => return Err(io::Error::other(error)),
+            },
+        );
+    }
+    // A file may have more tables than its signed records have room to describe.
+    if matches!(task, Task::Aligned(sheets) if sheets.len() < lengths.len()) {
+        unread.push(TableOutcome::TooLarge);
     }
     outcomes.append(&mut unread);
     trailer::write(&outcomes, to)
@@ -109,12 +135,11 @@ fn unread_tables(table: &TableFile, count: usize) -> Option<TableOutcome> {
 }
 
 /// Writes a conformed table, and returns its length, its profile and the report.
-fn conform_table(
+fn write_part(
     definition: &Definition,
-    table: &TableFile,
+    conformed: Conformed,
     to: &mut impl Write,
 ) -> Result<(u64, Box<Profile>, Box<Report>), QueryError> {
-    let conformed = definition.conform(table)?;
     let encoded = Arc::new(conformed.part.encode());
     let bytes = encoded.len() as u64;
     let stored = TableFile::open(Arc::<Vec<u8>>::clone(&encoded), 0..bytes)?;
@@ -126,15 +151,11 @@ fn conform_table(
 /// Runs the worker.
 pub fn serve_conforming(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     // Before the process is confined, after which it can open no file.
-    let definition = arguments.next().and_then(|path| std::fs::read(path).ok());
-    let task = arguments.next().and_then(|json| serde_json::from_str(json.to_str()?).ok());
-    let (Some(definition), Some((allowance, scope))) = (definition, task) else {
-        return ExitCode::FAILURE;
-    };
+    let task = arguments.next().and_then(|path| std::fs::read(path).ok());
+    let allowance = arguments.next().and_then(|json| serde_json::from_str(json.to_str()?).ok());
+    let (Some(task), Some(allowance)) = (task, allowance) else { return ExitCode::FAILURE };
     serve_owned(allowance, |stored, mut to| {
-        let definition = Definition::decode(&definition);
-        let definition = definition.map_err(|refusal| io::Error::other(refusal.to_string()))?;
-        conform(&definition, scope, stored, &mut to)
+        conform(&serde_json::from_slice(&task)?, stored, &mut to)
     })
 }
 
@@ -142,8 +163,7 @@ impl Sandbox {
     /// Conforms the tables in `stored`, the output of a table reader, and writes them to `to`.
     pub(crate) async fn conform(
         &self,
-        definition: &Definition,
-        scope: Scope,
+        task: &Task,
         stored: File,
         to: &Path,
     ) -> Result<(), ReadError> {
@@ -152,16 +172,17 @@ impl Sandbox {
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
         let mut output = File::create(to).map_err(not_started)?;
         let Some(program) = self.program else {
-            let definition = definition.clone();
-            let work = move |bytes| conform(&definition, scope, bytes, &mut output);
+            let task = task.clone();
+            let work = move |bytes| conform(&task, bytes, &mut output);
             return run_on_thread(stored, work).await;
         };
-        // A definition can be longer than an argument may be.
+        // A task can be longer than an argument may be.
         let note = Draft::beside(to).map_err(not_started)?;
-        std::fs::write(note.path(), definition.encode()).map_err(not_started)?;
-        let task = serde_json::to_string(&(allowance, scope));
-        let task = task.map_err(|error| not_started(error.into()))?;
-        let arguments = [note.path().as_os_str(), OsStr::new(&task)];
+        let task = serde_json::to_vec(task).map_err(|error| not_started(error.into()))?;
+        std::fs::write(note.path(), task).map_err(not_started)?;
+        let allowance =
+            serde_json::to_string(&allowance).map_err(|error| not_started(error.into()))?;
+        let arguments = [note.path().as_os_str(), OsStr::new(&allowance)];
         match run_worker(program, Role::Conformer, &arguments, (stored, output)).await? {
             None => Ok(()),
             Some(WorkerExit::Memory | WorkerExit::Work | WorkerExit::Depth) => {

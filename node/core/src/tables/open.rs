@@ -1,29 +1,30 @@
 //! An open table, of one edition or combined from many, and the results of queries on it.
 
 use super::sql::SqlOrigin;
+use crate::query::upload_names::name_from_title;
 use core::ops::Deref;
 use std::sync::Arc;
 
+use dela_protocol::id::{EntityId, FileId};
 use dela_tables::basis::Tally;
 use dela_tables::{
     Aggregate, Cursor, Function, QueryError, Request, TableFile, Warning, WarningCode,
 };
 use serde_json::json;
 
-use super::TableError;
+use super::{Selection, TableError};
 use crate::basis::Basis;
-use crate::combined::{Absence, CombinedTable};
+use crate::combined::{Absence, CombinedTable, MergedFiles};
 use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::gaps::GapReason;
-
-/// The maximum length of a title in the name of a download.
-const TITLE_CHARS_MAX: usize = 60;
 
 /// The origin of a table's rows.
 #[derive(Debug, Clone)]
 pub enum Origin {
     /// An edition of a dataset's file, and the index of the table in it.
     Edition(Box<SharedEdition>, usize),
+    /// Several files of one dataset.
+    MultiFile(MergedFiles),
     /// All datasets that follow a specification.
     Combined(Arc<CombinedTable>),
     /// An SQL query.
@@ -35,6 +36,10 @@ pub enum Origin {
 pub struct OpenTable {
     origin: Origin,
     file: TableFile,
+    /// See [`Selection::name`].
+    link_name: Option<String>,
+    /// See [`Selection::notices`].
+    notices: Vec<Warning>,
 }
 
 /// The result of a query.
@@ -64,17 +69,65 @@ impl Deref for OpenTable {
 
 impl From<Arc<CombinedTable>> for OpenTable {
     fn from(combined: Arc<CombinedTable>) -> Self {
-        Self { file: combined.table.clone(), origin: Origin::Combined(combined) }
+        Self::new(combined.table.clone(), Origin::Combined(combined))
     }
 }
 
 impl OpenTable {
+    const fn new(file: TableFile, origin: Origin) -> Self {
+        Self { origin, file, link_name: None, notices: Vec::new() }
+    }
+
+    /// Opens a multi-file table. Without any of its files it would only give zeros, so that is an error.
+    pub fn of_files(merged: MergedFiles) -> Result<Self, TableError> {
+        if merged.sources.is_empty() {
+            return Err(TableError::of_missing_files(&merged));
+        }
+        Ok(Self::new(merged.table.clone(), Origin::MultiFile(merged)))
+    }
+
     pub(super) fn of_edition(shared: &SharedEdition, index: usize, file: TableFile) -> Self {
-        Self { origin: Origin::Edition(Box::new(shared.clone()), index), file }
+        Self::new(file, Origin::Edition(Box::new(shared.clone()), index))
     }
 
     pub(super) fn of_sql(origin: SqlOrigin, file: TableFile) -> Self {
-        Self { origin: Origin::Sql(origin.into()), file }
+        Self::new(file, Origin::Sql(origin.into()))
+    }
+
+    /// Adds how it was selected, so that every result has those warnings.
+    #[must_use]
+    pub fn selected_as(self, selection: Selection) -> Self {
+        Self { link_name: Some(selection.name), notices: selection.notices, ..self }
+    }
+
+    /// Returns the warnings about the tables that were not selected.
+    pub fn notices(&self) -> &[Warning] {
+        &self.notices
+    }
+
+    /// Returns its dataset, if it has only one.
+    pub fn dataset(&self) -> Option<EntityId> {
+        match &self.origin {
+            Origin::Edition(shared, _) => Some(shared.dataset()),
+            Origin::MultiFile(merged) => Some(merged.description().named.dataset),
+            Origin::Combined(_) | Origin::Sql(_) => None,
+        }
+    }
+
+    /// Returns the name and the edition of its file or multi-file table.
+    pub fn file_and_edition(&self) -> Option<(&str, FileId)> {
+        match &self.origin {
+            Origin::Edition(shared, _) => Some((&shared.name, shared.edition.file)),
+            Origin::MultiFile(merged) => {
+                Some((&merged.description().name, merged.description().edition))
+            }
+            Origin::Combined(_) | Origin::Sql(_) => None,
+        }
+    }
+
+    /// Returns the name by which a link follows it to later editions.
+    pub fn link_name(&self) -> Option<&str> {
+        self.link_name.as_deref().or_else(|| Some(self.file_and_edition()?.0))
     }
 
     /// Returns the origin of the rows.
@@ -85,6 +138,7 @@ impl OpenTable {
     /// Returns the version of the rows. It changes with their editions and with their schemas.
     pub fn version(&self) -> String {
         let inputs = match &self.origin {
+            Origin::MultiFile(merged) => return merged.version.clone(),
             Origin::Combined(combined) => return combined.version.clone(),
             Origin::Edition(shared, index) => {
                 json!([shared.edition.file, index, self.file.schema(), self.file.rows()])
@@ -102,15 +156,25 @@ impl OpenTable {
         }
     }
 
+    /// Fails if it is a multi-file table that lacks rows of its files.
+    pub fn require_all_files(&self) -> Result<(), TableError> {
+        match &self.origin {
+            Origin::MultiFile(merged) if merged.is_partial() => {
+                Err(TableError::of_missing_files(merged))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the URL parameters that keep a later request on the same rows.
     pub fn pins(&self) -> Vec<(String, String)> {
-        let mut pins = match &self.origin {
-            Origin::Edition(shared, _) => vec![
-                ("_file".to_owned(), shared.name.clone()),
-                ("_edition".to_owned(), shared.edition.file.to_string()),
+        let mut pins = match (&self.origin, self.file_and_edition()) {
+            (Origin::Sql(sql), _) => sql.pinned_query.parameters(),
+            (_, Some((file, edition))) => vec![
+                ("_file".to_owned(), file.to_owned()),
+                ("_edition".to_owned(), edition.to_string()),
             ],
-            Origin::Combined(_) => Vec::new(),
-            Origin::Sql(sql) => sql.pinned_query().parameters(),
+            _ => Vec::new(),
         };
         // A parameter with the name of a column is a filter.
         if self.file.field("_version").is_none() {
@@ -129,7 +193,12 @@ impl OpenTable {
     }
 
     fn is_tallied(&self, request: &Request) -> bool {
-        matches!(self.origin, Origin::Combined(_)) || !request.aggregates.is_empty()
+        match &self.origin {
+            Origin::Combined(_) => true,
+            // The tally shows which of the warnings about its files concern these rows.
+            Origin::MultiFile(merged) if !merged.warnings.is_empty() => true,
+            _ => !request.aggregates.is_empty(),
+        }
     }
 
     /// Returns [`Rows::basis`] without grouping the rows. It reads the disk.
@@ -137,16 +206,19 @@ impl OpenTable {
         match &self.origin {
             Origin::Sql(sql) => Ok(sql.basis.clone()),
             _ if self.is_tallied(request) => self.basis_of(self.file.tally(request)?.1),
-            _ => Ok(Basis::default()),
+            _ => Ok(Basis { warnings: self.notices.clone(), ..Basis::default() }),
         }
     }
 
     pub(super) fn basis_of(&self, tally: Tally) -> Result<Basis, QueryError> {
-        match &self.origin {
-            Origin::Edition(..) => Basis::of_file(&self.file, &tally),
-            Origin::Combined(combined) => Ok(combined.basis(tally)),
-            Origin::Sql(sql) => Ok(sql.basis.clone()),
-        }
+        let mut basis = match &self.origin {
+            Origin::Edition(..) => Basis::of_file(&self.file, &tally)?,
+            Origin::MultiFile(merged) => merged.basis(tally)?,
+            Origin::Combined(combined) => combined.basis(tally),
+            Origin::Sql(sql) => sql.basis.clone(),
+        };
+        basis.warnings.splice(..0, self.notices.iter().cloned());
+        Ok(basis)
     }
 
     /// Returns the error for a strict request, if its result or a sum of its rows has a warning. It
@@ -167,6 +239,7 @@ impl OpenTable {
             Origin::Edition(..) => {
                 self.file.outline().warnings().iter().any(|it| it.is(WarningCode::PartialTable))
             }
+            Origin::MultiFile(merged) => merged.is_partial(),
             Origin::Combined(combined) => combined.is_partial(),
             Origin::Sql(sql) => sql.sources.iter().any(|it| it.rows.partial),
         }
@@ -176,6 +249,7 @@ impl OpenTable {
     pub fn source_bytes(&self) -> u64 {
         match &self.origin {
             Origin::Edition(shared, _) => shared.edition.bytes,
+            Origin::MultiFile(merged) => merged.description().bytes,
             Origin::Sql(_) => self.file.loaded_bytes(),
             Origin::Combined(combined) => {
                 combined.sources.iter().map(|source| source.bytes).fold(0, u64::saturating_add)
@@ -190,23 +264,34 @@ impl OpenTable {
             Origin::Edition(shared, _) => {
                 shared.name.rsplit_once('.').map_or(&*shared.name, |(stem, _)| stem).to_owned()
             }
-            Origin::Combined(combined) => {
-                let title = combined.specification.title.chars().take(TITLE_CHARS_MAX);
-                let title = title.collect::<String>().to_lowercase();
-                let words = title.split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty());
-                let mut words: Vec<&str> = words.collect();
-                words.extend(words.is_empty().then_some("table"));
-                words.join("-")
-            }
+            Origin::MultiFile(merged) => name_from_title(&merged.description().name),
+            Origin::Combined(combined) => name_from_title(&combined.specification.title),
         };
         if self.is_partial() { format!("{stem}-partial") } else { stem }
     }
 }
 
 impl TableError {
+    fn of_missing_files(merged: &MergedFiles) -> Self {
+        if merged.lacks(Absence::Pending) {
+            return Self::Pending;
+        }
+        let partial = merged.warnings.iter().filter(|warning| warning.is(WarningCode::Partial));
+        Self::MissingFiles {
+            message: partial.map(|warning| &*warning.message.english).collect::<Vec<_>>().join(" "),
+            is_temporary: merged.missing.iter().any(|missing| missing.reason.is_temporary()),
+        }
+    }
+
     /// Returns the error for a strict request whose result has these warnings, if any is a doubt.
     pub fn of_doubts(warnings: &[Warning]) -> Option<Self> {
-        const HARMLESS: [WarningCode; 2] = [WarningCode::SeveralLicences, WarningCode::NoLicence];
+        const HARMLESS: [WarningCode; 5] = [
+            WarningCode::CountedOnce,
+            WarningCode::FilesUnconfirmed,
+            WarningCode::OtherTables,
+            WarningCode::SeveralLicences,
+            WarningCode::NoLicence,
+        ];
         let doubts = warnings.iter().filter(|warning| !warning.is_any_of(&HARMLESS));
         let doubts: Vec<_> = doubts
             .map(|warning| format!("{} ({})", warning.message.english, warning.code))

@@ -6,12 +6,13 @@ use super::sql::SqlOrigin;
 use dela_catalogue::language::{Language, Words, words};
 use dela_protocol::api::{CombinedEdition, PublisherBasis};
 use dela_protocol::dcat::Text;
+use dela_protocol::id::EntityId;
 use dela_tables::Sentence;
 use serde_json::json;
 
 use super::{OpenTable, Origin, Tables};
 use crate::basis::Basis;
-use crate::combined::CombinedTable;
+use crate::combined::{CombinedTable, MergedFiles};
 use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::{DatasetName, Index, IndexError};
 
@@ -20,6 +21,9 @@ const LICENCE: Words = words("Licens", "Licence");
 const IRI: Words = words("IRI", "IRI");
 const ID: Words = words("Id", "Id");
 const EDITION_LABEL: Words = words("Utgåva", "Edition");
+const VERSION: Words = words("Version", "Version");
+const TABLE: Words = words("Tabell", "Table");
+const ISSUED: Words = words("Utgiven", "Issued");
 const WARNING: Words = words("Varning", "Warning"); // typos: svenska
 
 /// A fact about the source, with its key and its label.
@@ -49,6 +53,10 @@ impl Tables {
         let mut source = Provenance { basis, ..Provenance::default() };
         match table.origin() {
             Origin::Edition(shared, at) => source.facts = of_edition(&self.index, shared, *at)?,
+            Origin::MultiFile(merged) => {
+                source.facts = of_files(&self.index, merged)?;
+                source.add_sources(merged);
+            }
             Origin::Combined(combined) => source.add_combined(combined),
             Origin::Sql(sql) => source.add_sql(sql, table.is_partial()),
         }
@@ -66,14 +74,19 @@ impl Tables {
 
 impl Provenance {
     fn add_combined(&mut self, combined: &CombinedTable) {
-        let (specification, view) = (&combined.specification, combined.sources_view());
+        let specification = &combined.specification;
         self.facts = vec![
             ("title", SPECIFICATION, specification.title.clone()),
             ("iri", IRI, specification.iri().to_owned()),
             ("specification", ID, specification.id.to_string()),
-            ("version", words("Version", "Version"), view.version),
-            ("licence", LICENCE, view.licences.join(", ")),
+            ("version", VERSION, combined.version.clone()),
+            ("licence", LICENCE, combined.licences().join(", ")),
         ];
+        self.add_sources(combined);
+    }
+
+    fn add_sources(&mut self, combined: &CombinedTable) {
+        let view = combined.sources_view();
         self.lists = vec![
             ("partial", view.partial.to_string()),
             ("editions", json!(view.editions).to_string()),
@@ -98,17 +111,14 @@ impl Provenance {
             vec![("partial", is_partial.to_string()), ("sources", json!(sources).to_string())];
         for source in sources {
             let line = format!("{}: {}", source.name, source.title);
-            self.lines.push((
-                words("Tabell", "Table"),
-                Sentence { swedish: line.clone(), english: line },
-            ));
+            self.lines.push((TABLE, Sentence { swedish: line.clone(), english: line }));
             self.add_editions(source.rows.editions.clone());
         }
     }
 
     fn add_basis(&mut self) {
         let Basis { publishers, warnings, .. } = &self.basis;
-        if publishers.is_empty() && self.lists.is_empty() {
+        if publishers.is_empty() && warnings.is_empty() && self.lists.is_empty() {
             return;
         }
         self.lists.push(("source_warnings", json!(warnings).to_string()));
@@ -160,24 +170,43 @@ fn text(sentence: &Sentence, language: Language) -> &str {
     if language == Language::Swedish { &sentence.swedish } else { &sentence.english }
 }
 
-fn of_edition(
-    index: &Index,
-    shared: &SharedEdition,
-    table: usize,
-) -> Result<Vec<Fact>, IndexError> {
-    let summary = index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
+fn of_dataset(index: &Index, dataset: EntityId) -> Result<Vec<Fact>, IndexError> {
+    let summary = index.dataset(&DatasetName::Id(dataset))?.summary;
     let title = Text::in_languages(&summary.title, &["sv", "en"]).unwrap_or_default().to_owned();
-    let edition = &shared.edition;
-    let table = edition.tables.get(table).map(|table| table.title.clone());
     Ok(vec![
         ("title", words("Datamängd", "Dataset"), title),
         ("publisher", words("Utgivare", "Publisher"), summary.agency_name),
         ("licence", LICENCE, summary.licences.join(", ")),
         ("iri", IRI, summary.iri),
         ("dataset", ID, summary.id.to_string()),
-        ("file", words("Fil", "File"), shared.name.clone()),
-        ("table", words("Tabell", "Table"), table.unwrap_or_default()),
-        ("edition", EDITION_LABEL, edition.file.to_string()),
-        ("issued", words("Utgiven", "Issued"), edition.issued_at.to_string()),
     ])
+}
+
+fn of_edition(
+    index: &Index,
+    shared: &SharedEdition,
+    table: usize,
+) -> Result<Vec<Fact>, IndexError> {
+    let edition = &shared.edition;
+    let table = edition.tables.get(table).map(|table| table.title.clone());
+    let mut facts = of_dataset(index, shared.dataset())?;
+    facts.extend([
+        ("file", words("Fil", "File"), shared.name.clone()),
+        ("table", TABLE, table.unwrap_or_default()),
+        ("edition", EDITION_LABEL, edition.file.to_string()),
+        ("issued", ISSUED, edition.issued_at.to_string()),
+    ]);
+    Ok(facts)
+}
+
+fn of_files(index: &Index, merged: &MergedFiles) -> Result<Vec<Fact>, IndexError> {
+    let table = merged.description();
+    let mut facts = of_dataset(index, table.named.dataset)?;
+    facts.extend([
+        ("file", TABLE, table.name.clone()),
+        ("edition", EDITION_LABEL, table.edition.to_string()),
+        ("version", VERSION, merged.version.clone()),
+        ("issued", ISSUED, table.issued_at.to_string()),
+    ]);
+    Ok(facts)
 }

@@ -5,6 +5,7 @@
 use dela_os::subprocess::{Limits, descriptors};
 use dela_protocol::api::{CombinedEdition, DataOrigin, SqlQuery, SqlSource};
 use dela_protocol::dcat::Text;
+use dela_protocol::id::FileId;
 use dela_tables::sql::{Report, SqlError};
 use dela_tables::{QueryError, TableFile};
 use serde::{Deserialize, Serialize};
@@ -57,20 +58,16 @@ pub struct SqlOrigin {
     pub sources: Vec<SqlSource>,
     pub(super) basis: Basis,
     pub(super) table_versions: Vec<String>,
+    /// The query with the file and the edition that each of its datasets had.
+    pub(super) pinned_query: SqlQuery,
 }
 
 impl SqlOrigin {
-    /// Returns the query with the file and the edition that each of its datasets had.
-    pub(super) fn pinned_query(&self) -> SqlQuery {
-        let mut query = self.query.clone();
-        for source in self.sources.iter().filter(|source| source.specification.is_none()) {
-            let table = query.tables.get_mut(&source.name);
-            if let Some((table, read)) = table.zip(source.rows.editions.first()) {
-                table.file = Some(read.file.clone());
-                table.edition = Some(read.edition.to_string());
-            }
-        }
-        query
+    /// Returns the name and the edition of the file or multi-file table that each dataset gave.
+    pub fn files_and_editions(&self) -> impl Iterator<Item = (&str, FileId)> {
+        self.pinned_query.tables.values().filter_map(|table| {
+            Some((table.file.as_deref()?, table.edition.as_ref()?.parse().ok()?))
+        })
     }
 }
 
@@ -167,6 +164,7 @@ pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, Q
                 all.publishers.push(publisher);
             }
         }
+        warnings.extend_from_slice(table.notices());
         warnings.extend_from_slice(table.outline().warnings());
         for mut warning in warnings {
             if tables.len() > 1 {
@@ -212,7 +210,20 @@ impl Tables {
             .map(|(name, table)| self.source(name, table))
             .collect::<Result<_, _>>()?;
         let table_versions = tables.iter().map(|(_, table)| table.version()).collect();
-        Ok(OpenTable::of_sql(SqlOrigin { query, sources, basis, table_versions }, file))
+
+        let mut pinned_query = query.clone();
+        for (name, table) in tables {
+            if let Some((pinned, (file, edition))) =
+                pinned_query.tables.get_mut(name).zip(table.file_and_edition())
+            {
+                pinned.file = Some(file.to_owned());
+                pinned.edition = Some(edition.to_string());
+            }
+        }
+        Ok(OpenTable::of_sql(
+            SqlOrigin { query, sources, basis, table_versions, pinned_query },
+            file,
+        ))
     }
 
     /// Describes the origin of a table that has this name in a query. It reads the disk.
@@ -224,6 +235,13 @@ impl Tables {
                 source.title.clone_from(&combined.specification.title);
                 (source.specification, source.rows) =
                     (Some(combined.specification.id), combined.sources_view());
+            }
+            Origin::MultiFile(merged) => {
+                let titles = merged.sources.first().map(|file| &*file.participant.title);
+                Text::in_languages(titles.unwrap_or_default(), &["sv", "en"])
+                    .unwrap_or(&merged.description().name)
+                    .clone_into(&mut source.title);
+                source.rows = merged.sources_view();
             }
             Origin::Edition(shared, index) => {
                 let it = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;

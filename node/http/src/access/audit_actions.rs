@@ -118,6 +118,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "changed|change the contract of {file} in {dataset}",
     ),
     (
+        &["POST /share/files/tables", "PATCH /api/v1/datasets/{id}/tables"],
+        "ändrade|ändra vilka filer som är en tabell i {dataset}",
+        "changed|change which files are one table in {dataset}",
+    ),
+    (
         &["PATCH /api/v1/datasets/{id}/redaction"],
         "ändrade|ändra maskeringen av {file} i {dataset}",
         "changed|change the redaction of {file} in {dataset}",

@@ -59,7 +59,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 /// Removes the conditions from a query, and rejects the parameters that choose a file.
 fn take_conditions(question: &mut TableRequest, is_strict: bool) -> ApiResult<Conditions> {
     let edition = question.take("_edition").filter(|edition| !edition.is_empty());
-    if question.file.is_some() || question.table > 0 || edition.is_some() {
+    if question.file.is_some() || question.index() > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
         let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
         return Err(ApiError::bad_request(detail, hint));

@@ -6,11 +6,17 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::publish::dataset_version;
 use dela_core::query::{DatasetName, Index};
-use dela_protocol::api::{DatasetSpecifications, DatasetView, Extended, Proof, SearchPage, Sort};
+use dela_protocol::api::{
+    DatasetSpecifications, DatasetView, Extended, MultiFileTableView, Proof, SearchPage, Sort,
+};
 use dela_protocol::note::NoteKind;
+use serde::Serialize;
+use serde_json::{Value, json};
+use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, Kind};
+use crate::public_url::PublicAddress;
 use crate::request::lists::{FilterParameters, LIMIT_MAX};
 use crate::request::openapi::DatasetPath;
 use crate::request::preconditions::dataset_tag;
@@ -18,6 +24,7 @@ use crate::request::{NoParameters, Parameters, Segment, blocking};
 use crate::response::conditional::check_file_conditions;
 use crate::response::openapi::NotModified;
 use crate::search::SearchDetails;
+use crate::tables::urls::Urls;
 
 /// The media type of a signed record (RFC 9052, section 2).
 const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
@@ -99,18 +106,31 @@ pub(crate) async fn dataset(
     app: App,
     Segment(id): Segment,
     _: NoParameters,
+    here: PublicAddress,
     mut headers: HeaderMap,
 ) -> ApiResult<Response> {
     let name = id.parse()?;
-    let dataset = blocking(move || TaggedDataset::read(&app.index, &name)).await?;
+    let (body, dataset) = blocking(move || -> ApiResult<_> {
+        let dataset = TaggedDataset::read(&app.index, &name)?;
+        Ok((dataset.with_urls(&app.index, &here)?, dataset))
+    })
+    .await?;
     let changed = || ApiError::new(Kind::Precondition, "the dataset has changed", "omit If-Match");
     let is_current = check_file_conditions(&mut headers, &dataset.tag, changed)?;
     let validators = [(ETAG, dataset.tag), (CACHE_CONTROL, "no-cache".to_owned())];
     Ok(if is_current {
         (StatusCode::NOT_MODIFIED, validators).into_response()
     } else {
-        (validators, Json(dataset.body)).into_response()
+        (validators, Json(body)).into_response()
     })
+}
+
+/// A further field of a dataset.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct StatedTables {
+    /// Its multi-file tables.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tables: Vec<MultiFileTableView>,
 }
 
 /// The response about a dataset, with its validators.
@@ -133,9 +153,29 @@ impl TaggedDataset {
         let mut body = Extended { base, more };
         // This time changes whenever the agency publishes anything, so the tag leaves it out.
         let confirmed_at = body.base.summary.provenance.confirmed_at.take();
-        let json = serde_json::to_vec(&body).map_err(|error| ApiError::internal(&error))?;
+        let mut json = serde_json::to_vec(&body).map_err(|error| ApiError::internal(&error))?;
+        json.extend(index.file_groups(&body.base)?.grouping().encode());
         body.base.summary.provenance.confirmed_at = confirmed_at;
         Ok(Self { body, tag: dataset_tag(&version, &json), version })
+    }
+
+    /// Returns the body. The released struct of a file cannot get fields, so they are added as JSON.
+    fn with_urls(&self, index: &Index, here: &PublicAddress) -> ApiResult<Value> {
+        let view = &self.body.base;
+        let groups = index.file_groups(view)?;
+        let urls = Urls { here, dataset: view.summary.id };
+        let tables = StatedTables { tables: super::multi_file::views(&groups, urls) };
+
+        let more = Extended { base: urls.of_dataset(&groups), more: tables };
+        let mut body = json!(Extended { base: &self.body, more });
+        if let Some(files) = body.get_mut("files") {
+            *files = view
+                .files
+                .iter()
+                .map(|file| json!(Extended { base: file, more: urls.of_file(file) }))
+                .collect();
+        }
+        Ok(body)
     }
 }
 

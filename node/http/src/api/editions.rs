@@ -7,7 +7,7 @@ use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::publish::{in_language, table_warning};
 use dela_core::query::DatasetName;
 use dela_files::{Changes, EditionSchema};
-use dela_protocol::api::{DatasetView, Finding};
+use dela_protocol::api::{DataUrls, DatasetView, Extended, Finding};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
@@ -23,6 +23,7 @@ use crate::request::openapi::{DatasetPath, LanguageParameter};
 use crate::request::table::TableRequest;
 use crate::request::{Parameters, Segment, blocking};
 use crate::response::conditional::ConditionalRequest;
+use crate::tables::urls::Urls;
 use crate::tables::{Compared, citation};
 
 /// How many warnings are listed for one file. The response for a table has all of its own.
@@ -32,12 +33,13 @@ const WARNINGS_MAX: usize = 30;
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FileList {
     /// The files, in the order in which they were first shared.
-    files: Vec<ListedFile>,
+    #[schema(value_type = Vec<ListedFile>)]
+    files: Vec<Extended<ListedFile, DataUrls>>,
 }
 
 /// A file, with the status of the tables in its newest edition.
 #[derive(Debug, Serialize, ToSchema)]
-struct ListedFile {
+pub(super) struct ListedFile {
     /// The file name.
     name: String,
     /// The source of the schema of its main table: `confirmed` by the publisher, `declared` by the
@@ -52,6 +54,9 @@ struct ListedFile {
     no_table: Option<String>,
     /// Its editions, newest first.
     editions: Vec<ListedEdition>,
+    /// The multi-file table that it is a part of.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    part_of: Option<String>,
 }
 
 /// An edition of a file.
@@ -113,15 +118,22 @@ pub(crate) async fn list(
     let (finder, dataset) = (app.clone(), id.parse::<DatasetName>()?);
     let (view, mut files) = blocking(move || {
         let view = finder.index.dataset(&dataset)?;
-        let files = view.files.iter().map(|file| listed(&finder, &here, &view, file, language));
+        let groups = finder.index.file_groups(&view)?;
+        let urls = Urls { here: &here, dataset: view.summary.id };
+        let files = view.files.iter().map(|file| {
+            let part_of = groups.grouping().table_of(&file.name).map(|table| table.name.clone());
+            let base = listed(&finder, &here, &view, file, part_of, language)?;
+            Ok(Extended { base, more: urls.of_file(file) })
+        });
         let files = files.collect::<Result<Vec<_>, ApiError>>()?;
+        drop(groups);
         Ok::<_, ApiError>((view, files))
     })
     .await?;
     // Release 0.1.0 signed no warnings. Finding them means reading the table, so only one file is
     // read.
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-    let mut pairs = files.iter_mut().zip(view.files);
+    let mut pairs = files.iter_mut().map(|file| &mut file.base).zip(view.files);
     if let Some((listed, file)) =
         pairs.find(|(it, file)| it.schema_status.is_none() && file.has_table())
         && let Some(edition) = file.editions.into_iter().next()
@@ -141,6 +153,7 @@ fn listed(
     here: &PublicAddress,
     view: &DatasetView,
     file: &DataFile,
+    part_of: Option<String>,
     language: Language,
 ) -> ApiResult<ListedFile> {
     let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
@@ -163,6 +176,7 @@ fn listed(
         warnings: warnings.take(WARNINGS_MAX).collect(),
         no_table: newest.no_table.as_ref().map(|refusal| in_language(&refusal.message, language)),
         editions: editions.collect(),
+        part_of,
     })
 }
 

@@ -20,6 +20,7 @@ use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended};
 use dela_protocol::id::FileId;
 
+use super::multi_file::PartOf;
 use super::redaction::RedactParameter;
 use super::schemas::Supplied;
 use super::uploads;
@@ -87,6 +88,7 @@ mod content;
             has another name"),
         ("conforms_to" = Option<Vec<String>>, Query,
             description = "A specification for the dataset to join, by its IRI or id (repeatable)"),
+        PartOf,
         RedactParameter,
         DryRunParameter,
         LanguageParameter,
@@ -118,6 +120,7 @@ pub(crate) async fn put(
     options.media_type = media_type(&headers).map(str::to_owned);
     (options.anyway, options.dry_run) = (parameters.flag("anyway")?, parameters.flag("dry_run")?);
     options.redaction = RedactParameter::read(&mut parameters)?;
+    options.membership = PartOf::read(&mut parameters)?.membership();
     options.precondition = preconditions::read(&headers);
     options.file.replaces = parameters.one("replaces")?;
     options.conforms_to = parameters.many("conforms_to");

@@ -5,14 +5,16 @@ use core::time::Duration;
 use axum::http::{HeaderMap, StatusCode};
 use axum::{Extension, Json};
 use dela_core::jobs::{JobError, without_parameters};
+use dela_core::publish::grouping;
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob, Role};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::multi_file::PartOf;
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::middleware::auth::About;
-use crate::request::{JsonBody, NoParameters, Segment, blocking};
+use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -60,16 +62,24 @@ fn audited(about: &About, job: Job) -> Json<Job> {
     path = "/api/v1/jobs",
     tag = "publishing",
     security(("token" = ["publish"])),
+    params(PartOf),
     request_body = NewJob,
     responses((status = 201, body = Job, description = "The job"))
 )]
 async fn add_job(
     app: App,
     Extension(about): Extension<About>,
-    _: NoParameters,
+    mut parameters: Parameters,
     JsonBody(new): JsonBody<NewJob>,
 ) -> ApiResult<(StatusCode, Json<Job>)> {
+    let PartOf { part_of } = PartOf::read(&mut parameters)?;
+    parameters.finish()?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
+    if part_of.is_some() {
+        // A job that would be refused must not leave a table behind.
+        app.jobs()?.check_in_place_of(&new, Some(dataset), None)?;
+        grouping::add_job(&app.publisher, dataset, &new, part_of).await?;
+    }
     Ok((StatusCode::CREATED, audited(&about, app.jobs()?.add(new, dataset, false).await?)))
 }
 

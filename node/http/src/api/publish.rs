@@ -22,6 +22,7 @@ use serde_json::{Map, Value};
 use super::check::check_options;
 use super::datasets::TaggedDataset;
 use super::imports::format_and_base;
+use super::multi_file::PartOf;
 use super::redaction::RedactParameter;
 use super::schemas::{PROGRAM, Supplied, TableNotices};
 use super::{files, uploads};
@@ -66,6 +67,7 @@ const REASON_CHARS_MAX: usize = 1_000;
             description = "The id of a completed upload at `/api/v1/uploads`, to share with the \
             dataset"),
         ("name" = Option<String>, Query, description = "The name of the uploaded file"),
+        PartOf,
         RedactParameter,
         ("schema" = Option<String>, Query,
             description = "The id of a completed upload with a Table Schema or CSVW document for \
@@ -145,6 +147,7 @@ impl AttachedFile {
         options.anyway = anyway;
         options.dry_run = write.dry_run;
         options.redaction = RedactParameter::read(parameters)?;
+        options.membership = PartOf::read(parameters)?.membership();
         Ok(Some(Self { upload, schema: Supplied::named(parameters)?, options }))
     }
 

@@ -45,6 +45,10 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 /// `X-Total-Count` header has the total number of matching rows, and `Link` has the URL of the next
 /// page. That URL stays on the same file and edition, which every result names.
 ///
+/// Without `_file`, a dataset answers from its first multi-file table, or else from its first file.
+/// A warning names the similar files or sheets that this leaves out. A multi-file table has the
+/// column `source_file`, and writes the numbers and dates of all its files in one notation.
+///
 /// `Plats__groupby` groups the rows, and `Datum__groupby=month` groups dates by year, quarter, month
 /// or day. `Halt__sum`, `Halt__avg`, `Halt__min`, `Halt__max`, `Halt__median`, `Halt__count`,
 /// `Halt__distinct` (the number of distinct values) and `__count` each add
@@ -72,7 +76,7 @@ pub(crate) async fn rows(
     parts: Parts,
 ) -> ApiResult<Response> {
     let (options, question) = RowOptions::read(&parts.uri)?;
-    let (_, table) = Box::pin(app.find_table(id.parse()?, &question)).await?;
+    let table = Box::pin(app.find_table(id.parse()?, &question)).await?;
     Box::pin(respond(app, table, question, options, &here, parts)).await
 }
 

@@ -9,6 +9,7 @@ use dela_core::publish::{
     EditionOptions, EditionPlan, EditionSource, Submitter, UploadReport, in_language,
 };
 use dela_core::query::DatasetName;
+use dela_core::tables::Tables;
 use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended, FileConformance, Finding, Severity};
 use dela_protocol::edition::Edition;
@@ -169,8 +170,8 @@ pub(crate) async fn get(
 ) -> ApiResult<Json<Value>> {
     let question = TableRequest::read(&request.query)?;
     question.allow_only(&["_edition"])?;
-    let shared = app.edition(id.parse::<DatasetName>()?, &question).await?;
-    let table = Box::pin(app.table(&shared, question.table)).await?;
+    let table =
+        app.open(app.select(id.parse::<DatasetName>()?, &question, Tables::select).await?).await?;
     blocking_query(move || exchange::export_stored(&table).map(Json)).await
 }
 

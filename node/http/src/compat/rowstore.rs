@@ -18,7 +18,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::rowstore::{ResolveError, resolve};
 use dela_core::query::{DatasetName, IndexError};
-use dela_core::tables::OpenTable;
+use dela_core::tables::{OpenTable, Origin};
 use dela_tables::{Comparison, Filter, Query, Request, Table, TableFile};
 use serde_json::{Value, json};
 
@@ -244,8 +244,11 @@ async fn answer(
         resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
     })
     .await?;
-    let mut question = TableRequest { file, table: 0, rest: parameters.pins.clone() };
-    let (shared, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
+    let mut question = TableRequest { file, table: None, rest: parameters.pins.clone() };
+    let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
+    let Origin::Edition(shared, _) = table.origin().clone() else {
+        unreachable!("a file was selected")
+    };
     question.require_version(&table)?;
     parameters.columns.extend(question.take(VERSION).map(|value| (VERSION.to_owned(), value)));
     let path = format!("/rowstore/dataset/{}", url::segment(&id));

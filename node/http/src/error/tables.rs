@@ -72,7 +72,10 @@ impl From<CombineError> for ApiError {
             CombineError::Table(error) => return error.into(),
             CombineError::Building => return Self::file_pending(error.to_string()),
             CombineError::Disk(_) => return Self::internal(&error),
-            CombineError::Gone => (Kind::Gone, "GET /api/v1/specifications lists the others"),
+            CombineError::Gone => (
+                Kind::Gone,
+                "GET /api/v1/specifications and /api/v1/datasets/ID/tables list the others",
+            ),
             CombineError::NoRoom => (Kind::Unavailable, HINT_DISK),
             CombineError::Worker(_) => (Kind::Unavailable, NOT_STARTED_HINT),
             CombineError::TooLarge => {
@@ -124,6 +127,15 @@ impl From<TableError> for ApiError {
             TableError::NoEarlierEdition(_) => {
                 Self::new(Kind::NotFound, detail, "a file with the same name is a new edition")
                     .because(Situation::NoEarlierEdition)
+            }
+            TableError::NoSheets(_) => {
+                Self::bad_request(detail, "omit _table (--table), or name one of its files")
+            }
+            TableError::MissingFiles { is_temporary: true, .. } => {
+                Self::new(Kind::Unavailable, detail, "try again later, or at the publisher's node")
+            }
+            TableError::MissingFiles { .. } => {
+                Self::new(Kind::Partial, detail, "query or download its files one at a time")
             }
             TableError::Pending => Self::file_pending(detail),
             TableError::OtherVersion { current, requested } => {

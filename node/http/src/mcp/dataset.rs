@@ -5,6 +5,7 @@ use core::time::Duration;
 use dela_catalogue::vocabulary;
 use dela_core::files::tables::table_list;
 use dela_core::publish::storage::edition_files::SharedEdition;
+use dela_core::tables::{Selection, Target};
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::Distribution;
 use dela_protocol::edition::DataFile;
@@ -72,23 +73,24 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         "source": source::of_dataset(&server.here, &view.summary),
     });
     let mut described = None;
+    let mut parts = Vec::new();
     if has_table || location.names_a_table() {
-        let shared = location.find(&server.app, &view).await?;
-        let table = describe_table(server, &shared, location.index(), column_offset).await?;
-        data["source"] = source::of_file(&server.here, &view, &shared);
+        let selection = location.find(&server.app, &view).await?;
+        let table = describe_table(server, &selection, location.index(), column_offset).await?;
+        data["source"] = source::of_table(&server.here, &view, &selection.target);
         data["table"] = table.facts.clone();
-        let service = server.app.tables.clone();
-        let wanted = shared.clone();
-        let schema = blocking(move || service.schema(&wanted)).await?;
-        let all = table_list(&shared.edition, schema.as_ref()).into_iter().enumerate();
-        let more = all.skip(shared.edition.tables.len());
-        if more.len() > 0 {
-            let more = more.map(|(index, (title, _))| json!({ "table": index, "title": title }));
-            data["more_tables"] = excerpt(more, SECTION_BYTES_MAX);
-        }
         described = Some(table);
+        match selection.target {
+            Target::File(shared, _) => {
+                if let Some(more) = more_tables(server, *shared).await? {
+                    data["more_tables"] = more;
+                }
+            }
+            Target::MultiFile(table) => parts = table.files,
+        }
     }
-    let tables = view.files.iter().filter_map(DataFile::newest).flat_map(|it| &it.tables);
+    let others = view.files.iter().filter(|file| !parts.contains(&file.name));
+    let tables = others.filter_map(DataFile::newest).flat_map(|it| &it.tables);
     let reply = Reply::new(view.files.len(), data)
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
         .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES)
@@ -98,7 +100,12 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
              from distributions.",
         )
         .note_if(
-            tables.count() > 1,
+            !parts.is_empty(),
+            "The table has the rows of several files, and source_file names each row's file. Omit \
+             file in query_rows, or use source.file, to query them all.",
+        )
+        .note_if(
+            tables.count() + usize::from(!parts.is_empty()) > 1,
             "The dataset has several tables, and only one is described. Choose another with file \
              and table.",
         );
@@ -108,15 +115,29 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     })
 }
 
+/// Lists the tables of a file that have no outline, if it has any.
+async fn more_tables(server: &Server, shared: SharedEdition) -> ApiResult<Option<Value>> {
+    let service = server.app.tables.clone();
+    blocking(move || -> ApiResult<_> {
+        let schema = service.schema(&shared)?;
+        let all = table_list(&shared.edition, schema.as_ref()).into_iter().enumerate();
+        let more = all.skip(shared.edition.tables.len());
+        let more = more.map(|(index, (title, _))| json!({ "table": index, "title": title }));
+        Ok((more.len() > 0).then(|| excerpt(more, SECTION_BYTES_MAX)))
+    })
+    .await
+}
+
 async fn describe_table(
     server: &Server,
-    shared: &SharedEdition,
+    selection: &Selection,
     index: usize,
     column_offset: usize,
 ) -> ApiResult<table::Description> {
-    match with_timeout(TABLE_WAIT, Box::pin(server.app.table(shared, index))).await {
+    match with_timeout(TABLE_WAIT, Box::pin(server.app.open(selection.clone()))).await {
         Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
         Err(error) if table::is_temporary(&error) => {
+            let Target::File(shared, _) = &selection.target else { return Err(error) };
             let (app, shared) = (server.app.clone(), shared.clone());
             let outline = blocking(move || table::outline(&app, &shared, index, column_offset));
             outline.await?.ok_or(error)

@@ -20,7 +20,7 @@ use super::table::{self, COLUMNS_MAX, Location};
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::Use;
 use crate::request::blocking_query;
-use crate::request::table::TableRequest;
+use crate::request::table::{TableRequest, VERSION};
 use crate::url;
 
 pub(super) const NAME: &str = "query_rows";
@@ -333,25 +333,24 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let Arguments { location, query, version } = arguments;
     let parameters = query.parameters()?;
     let view = location.view(&server.app).await?;
-    let shared = location.find(&server.app, &view).await?;
-    let file = Box::pin(server.app.table(&shared, location.index())).await?;
+    let selection = location.find(&server.app, &view).await?;
+    let source = source::of_table(&server.here, &view, &selection.target);
+    let file = server.app.open(selection).await?;
     file.require_version(version.filter(|version| !version.is_empty())).map_err(ApiError::from)?;
     // These keep a new upload or schema from changing the table between two pages.
-    let pins =
-        json!({ "file": shared.name, "edition": shared.edition.file, "version": file.version() });
-    let (id, index) = (shared.dataset(), location.index());
-    let mut selector = vec![
-        ("_file".to_owned(), shared.name.clone()),
-        ("_edition".to_owned(), shared.edition.file.to_string()),
-    ];
+    let (name, edition) = file.file_and_edition().unzip();
+    let pins = json!({ "file": name, "edition": edition, "version": file.version() });
+    let (id, index) = (view.summary.id, location.index());
+    let mut selector = file.pins();
+    selector.retain(|(name, _)| name != VERSION);
     selector.extend((index > 0).then(|| ("_table".to_owned(), index.to_string())));
     selector.extend_from_slice(&parameters);
     let (page, api) = (format!("/dataset/{id}/table"), format!("/api/v1/datasets/{id}/rows"));
     let urls = query.urls(server, &page, &api, &selector);
     let request = query.request(&file, parameters)?;
     let page = blocking_query(move || read(&file, &request)).await?;
-    server.usage.put(Use::Of(shared.dataset(), UsageKind::Table));
-    let source = merge(source::of_file(&server.here, &view, &shared), urls);
+    server.usage.put(Use::Of(id, UsageKind::Table));
+    let source = merge(source, urls);
     Ok(page
         .into_reply(&query, &source, pins)
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)

@@ -3,13 +3,14 @@
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary;
 use dela_core::publish::storage::edition_files::SharedEdition;
+use dela_core::tables::Target;
 use dela_protocol::api::{DatasetSummary, DatasetView};
 use dela_protocol::dcat::Text;
 use dela_protocol::edition::Edition;
 use serde_json::{Value, json};
 
 use crate::public_url::PublicAddress;
-use crate::tables::citation;
+use crate::tables::{citation, table_citation};
 
 /// The value of `licence` if the publisher has stated none.
 const NO_LICENCE: &str = "none stated";
@@ -56,8 +57,24 @@ pub(super) fn of_edition(name: &str, edition: &Edition) -> Value {
     json!({ "file": name, "edition": edition.file, "edition_date": edition.issued_at })
 }
 
+/// Returns the facts about a dataset and one of its tables, with a ready-made citation.
+pub(super) fn of_table(here: &PublicAddress, view: &DatasetView, target: &Target) -> Value {
+    let table = match target {
+        Target::File(shared, _) => return of_file(here, view, shared),
+        Target::MultiFile(table) => table,
+    };
+    let facts = json!({
+        "file": table.name,
+        "file_count": table.files.len(),
+        "edition": table.edition,
+        "edition_date": table.issued_at,
+        "citation": table_citation(&here.of(""), view, table, Language::English),
+    });
+    merge(of_dataset(here, &view.summary), facts)
+}
+
 /// Returns the facts about a dataset and one edition of its files, with a ready-made citation.
-pub(super) fn of_file(here: &PublicAddress, view: &DatasetView, shared: &SharedEdition) -> Value {
+fn of_file(here: &PublicAddress, view: &DatasetView, shared: &SharedEdition) -> Value {
     let file = view.files.iter().find(|file| file.name == shared.name);
     let cite = |file| citation(&here.of(""), view, file, &shared.edition, Language::English);
     let source = merge(of_dataset(here, &view.summary), of_edition(&shared.name, &shared.edition));

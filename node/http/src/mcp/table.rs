@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
+use dela_core::tables::{OpenTable, Selection, Wanted};
 use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::schema::{ColumnSchema, Status, Summing};
@@ -55,8 +56,8 @@ impl Location {
                 "The dataset's id from search_datasets, its IRI or its page's URL.",
             ),
             "file": string_schema(
-                "The name of a file in the dataset. The default is the first file \
-                    that has a table.",
+                "The name of a file or multi-file table. The default is the first multi-file table, \
+                 or else the first file. * reads the first file and all like it together.",
             ),
             "table": index_schema("The index of a table or sheet in the file. The default is 0."),
             "edition": string_schema(
@@ -88,20 +89,18 @@ impl Location {
         Ok(blocking(find).await?)
     }
 
-    /// Finds the edition of the file.
-    pub(super) async fn find(
-        &self,
-        app: &App,
-        view: &DatasetView,
-    ) -> Result<SharedEdition, ToolError> {
+    /// Finds the file or the multi-file table.
+    pub(super) async fn find(&self, app: &App, view: &DatasetView) -> Result<Selection, ToolError> {
         let edition = (!self.edition.is_empty()).then(|| self.edition.parse::<FileId>());
         let edition = edition.transpose().map_err(|_| {
             let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
             ToolError::invalid("edition is not the hash of an edition", hint)
         })?;
-        let file = (!self.file.is_empty()).then(|| self.file.clone());
-        let (app, dataset) = (app.clone(), DatasetName::Id(view.summary.id));
-        let find = move || app.tables.edition(&dataset, file.as_deref(), edition.as_ref());
+        let name = (!self.file.is_empty()).then(|| self.file.clone());
+        let wanted = Wanted { name, edition, index: self.table };
+        let tables = app.tables.clone();
+        let view = view.clone();
+        let find = move || tables.select(&view, &wanted);
         Ok(blocking(find).await?)
     }
 }
@@ -151,7 +150,7 @@ pub(super) fn is_temporary(error: &ApiError) -> bool {
 }
 
 /// Describes a stored table, from the column at `offset`. It reads the disk.
-pub(super) fn describe(table: &TableFile, index: usize, offset: usize) -> ApiResult<Description> {
+pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiResult<Description> {
     let (outline, fields) = (table.outline(), table.fields());
     let (mut columns, mut ranges) = (Vec::new(), 0);
     let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
@@ -188,7 +187,7 @@ pub(super) fn describe(table: &TableFile, index: usize, offset: usize) -> ApiRes
         "first_rows": fit(first_rows, SECTION_BYTES_MAX),
         "primary_key": excerpt(outline.primary_key().iter().map(String::as_str), VALUES_BYTES_MAX),
         "schema_status": outline.status(),
-        "warnings": warnings(outline.warnings()),
+        "warnings": warnings(&[&table.basis(&Request::default())?.warnings, outline.warnings()].concat()),
         "remarks": excerpt(remarks, SECTION_BYTES_MAX),
     });
     let next_column = (end < fields.len()).then_some(end);

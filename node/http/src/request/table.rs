@@ -1,6 +1,6 @@
 //! The URL parameters of a query on a table.
 
-use dela_core::tables::OpenTable;
+use dela_core::tables::{OpenTable, Wanted};
 use dela_protocol::id::FileId;
 use dela_tables::{Query, Request, TableFile, is_grouping_parameter};
 
@@ -25,10 +25,10 @@ pub const EDITION: &str = "_edition";
 /// A query on one of a dataset's tables, parsed from URL parameters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TableRequest {
-    /// The name of the file. The default is the first file that has a table.
+    /// The name of the file or of the multi-file table.
     pub file: Option<String>,
     /// The index of the table in the file.
-    pub table: usize,
+    pub table: Option<usize>,
     /// The remaining parameters, such as filters and the sort order.
     pub rest: Vec<(String, String)>,
 }
@@ -42,7 +42,17 @@ impl TableRequest {
         let table = parameters.parsed("_table", "the index of a table, such as 0")?;
         let edition = parameters.one(EDITION)?.map(|hash| (EDITION.to_owned(), hash));
         let rest = edition.into_iter().chain(parameters.given).collect();
-        Ok(Self { file, table: table.unwrap_or_default(), rest })
+        Ok(Self { file, table, rest })
+    }
+
+    /// Returns the index of the table in the file, by default 0.
+    pub fn index(&self) -> usize {
+        self.table.unwrap_or_default()
+    }
+
+    /// Returns what it says about the table that it is for.
+    pub fn wanted(&self) -> ApiResult<Wanted> {
+        Ok(Wanted { name: self.file.clone(), edition: self.edition()?, index: self.table })
     }
 
     /// Removes and parses options of the request, by the rules for all parameters of the API.
@@ -127,7 +137,7 @@ mod tests {
     fn names_with_a_leading_underscore_are_reserved_and_all_others_are_filters() {
         let question =
             TableRequest::read("_file=a.csv&_table=1&file=x&Halt__greater=5&tom=").unwrap();
-        assert_eq!((question.file.as_deref(), question.table), (Some("a.csv"), 1));
+        assert_eq!((question.file.as_deref(), question.index()), (Some("a.csv"), 1));
         let query = question.query().unwrap();
         assert_eq!(query.filters.len(), 2, "an empty field is not a filter");
         assert_eq!(TableRequest::read("Halt__isnull=").unwrap().query().unwrap().filters.len(), 1);

@@ -2,6 +2,7 @@
 
 use axum::http::HeaderMap;
 use axum::response::Response;
+use dela_core::tables::Wanted;
 use dela_core::usage::UsageKind;
 use futures::future::BoxFuture;
 
@@ -55,13 +56,12 @@ impl App {
         let usage = UsageRecorder::here();
         blocking(move || match &subject {
             Subject::Dataset(name, query) => {
-                let question = TableRequest::read(query)?;
-                let (shared, state) = app.tables.fingerprint(
-                    &name.parse()?,
-                    question.file.as_deref(),
-                    question.edition()?.as_ref(),
-                )?;
-                usage.put(Use::Of(shared.dataset(), UsageKind::Table));
+                let wanted = TableRequest::read(query)?.wanted()?;
+                let Some((dataset, state)) = app.tables.fingerprint(&name.parse()?, &wanted)?
+                else {
+                    return Ok(None);
+                };
+                usage.put(Use::Of(dataset, UsageKind::Table));
                 Ok(Some(state.to_string()))
             }
             Subject::Combined(name) => app.combined_state(name, false),
@@ -76,11 +76,13 @@ impl App {
         };
         let mut state = table.fingerprint().to_string();
         let population = self.population_of(&table);
-        let file = Some(population.file.as_str()).filter(|name| !name.is_empty());
+        let name = Some(population.file.clone()).filter(|name| !name.is_empty());
         if has_population
             && let Ok(dataset) = population.dataset.parse()
-            && let Ok((_, own)) = self.tables.fingerprint(&dataset, file, None)
+            && let Ok(found) =
+                self.tables.fingerprint(&dataset, &Wanted { name, ..Wanted::default() })
         {
+            let Some((_, own)) = found else { return Ok(None) };
             state.push_str(&own.to_hex());
         }
         Ok(Some(state))

@@ -101,7 +101,7 @@ impl App {
         let mut method = Method { compared_as, similar_to, chosen, population: None };
         if method.needs_population()
             && let Ok(dataset) = method.chosen.dataset.parse()
-            && let Ok((_, table)) = Box::pin(self.find_table(dataset, &file)).await
+            && let Ok(table) = Box::pin(self.find_table(dataset, &file)).await
         {
             method.population = Some(TableFile::clone(&table));
             let tables = self.tables.clone();

@@ -7,7 +7,6 @@ use std::io::Write;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use dela_core::tables::{OpenTable, Origin};
 use dela_protocol::api::PublisherBasis;
-use dela_protocol::id::FileId;
 use dela_tables::Warning;
 
 use crate::error::ApiError;
@@ -34,6 +33,9 @@ const FILE: HeaderName = HeaderName::from_static("x-table-file");
 /// The hash of its edition. `X-Table-Version` is only for combined tables, because released clients
 /// recognise those by it.
 const EDITION: HeaderName = HeaderName::from_static("x-table-edition");
+
+/// Whether a multi-file table lacks rows of its files.
+const PARTIAL: HeaderName = HeaderName::from_static("x-table-partial");
 
 /// The longest list in such a header. Reverse proxies allow 4 KiB for all headers.
 const LIST_BYTES_MAX: usize = 1_024;
@@ -75,19 +77,16 @@ pub(crate) fn too_long(limit: &str) -> ApiError {
 
 /// Returns the headers that name the files and the editions of a result, except in combined tables.
 pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
-    let named = |file: &str, edition: FileId| (url::segment(file), edition.to_string());
-    let (files, editions): (Vec<_>, Vec<_>) = match table.origin() {
-        Origin::Edition(shared, _) => {
-            [named(&shared.name, shared.edition.file)].into_iter().unzip()
-        }
-        Origin::Sql(sql) => {
-            let datasets = sql.sources.iter().filter(|source| source.specification.is_none());
-            let read = datasets.flat_map(|source| &source.rows.editions);
-            read.map(|read| named(&read.file, read.edition)).unzip()
-        }
-        Origin::Combined(_) => return HeaderMap::new(),
+    let read = match table.origin() {
+        Origin::Sql(sql) => sql.files_and_editions().collect(),
+        _ => Vec::from_iter(table.file_and_edition()),
     };
+    let (files, editions): (Vec<_>, Vec<_>) =
+        read.into_iter().map(|(file, edition)| (url::segment(file), edition.to_string())).unzip();
     let mut facts = vec![(FILE, files.join(", ")), (EDITION, editions.join(", "))];
+    if let Origin::MultiFile(merged) = table.origin() {
+        facts.push((PARTIAL, merged.is_partial().to_string()));
+    }
     facts.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
     facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
 }
@@ -95,7 +94,10 @@ pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
 /// Returns the headers with a table's edition and warnings, for APIs that have no place for them.
 pub(crate) fn table_headers(table: &OpenTable) -> HeaderMap {
     let mut headers = edition_headers(table);
-    headers.extend(warning_codes(table.outline().warnings()).map(|codes| (WARNINGS, codes)));
+    headers.extend(
+        warning_codes(&[table.notices(), table.outline().warnings()].concat())
+            .map(|codes| (WARNINGS, codes)),
+    );
     headers
 }
 

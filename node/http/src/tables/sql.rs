@@ -56,9 +56,12 @@ impl App {
             return Ok(self.combined_if(specification, &conditions).await?.into());
         }
         let rest = Vec::from_iter(named.edition.map(|hash| (EDITION.to_owned(), hash)));
-        let request =
-            TableRequest { file: named.file, table: named.table.unwrap_or(0).into(), rest };
-        Ok(self.find_table(named.dataset.unwrap_or_default().parse()?, &request).await?.1)
+        let request = TableRequest { file: named.file, table: named.table.map(usize::from), rest };
+        let table = self.find_table(named.dataset.unwrap_or_default().parse()?, &request).await?;
+        if is_complete {
+            table.require_all_files()?;
+        }
+        Ok(table)
     }
 
     /// Runs a query on its open tables. The inner error is one that its author can correct.

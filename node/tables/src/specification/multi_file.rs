@@ -22,7 +22,7 @@ pub use self::sheets::Sheet;
 use super::{Definition, Term};
 use crate::model::column::Column;
 use crate::model::table::Table;
-use crate::schema::{ChartChoice, ColumnSchema, Meaning, Status, TableSchema};
+use crate::schema::{ColumnSchema, Meaning, Status, TableSchema};
 use crate::text::kind::Kind;
 
 /// One table of a file, as its publisher has signed it.
@@ -79,11 +79,6 @@ impl Layout {
         let leading = parts().max_by_key(|table| authority(table));
         let leading = leading.map(|table| matcher.with_table_names(table)).unwrap_or_default();
         Self { definition: Definition { columns: terms, ..Definition::default() }, files, leading }
-    }
-
-    /// Returns whether the publisher has chosen the chart.
-    pub const fn has_chosen_chart(&self) -> bool {
-        matches!(self.leading.chart, ChartChoice::Chosen(_))
     }
 
     /// Returns everything but the cells that the merged table depends on.

@@ -77,6 +77,12 @@ enum StoredRole {
 }
 
 impl Field {
+    /// Returns whether any cell is neither empty nor a marker for a missing value.
+    #[doc(hidden)]
+    pub fn has_values(&self) -> bool {
+        self.column.odd_codes().end > 0
+    }
+
     /// Returns its name, kind, unit and meaning. The column has no cells.
     pub const fn column(&self) -> &Column {
         &self.column

@@ -227,7 +227,7 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));
     }
-    let job = file.as_ref().and_then(WaitingFile::job).cloned();
+    let job = file.as_ref().and_then(WaitingFile::planned_job);
     let file = match file {
         Some(file) => Some(Box::pin(accept(&app, &signed, &fields, file)).await?),
         None => None,

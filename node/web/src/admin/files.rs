@@ -141,6 +141,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let following =
         Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref()).await?;
     let publisher = app.publisher.clone();
+    let node = app.clone();
     let node_jobs = app.jobs().ok();
     let all_jobs = node_jobs.as_ref().map(|jobs| jobs.list().jobs).unwrap_or_default();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
@@ -162,6 +163,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let main = html! {
             (heading(ui, &view))
+            @if waiting.is_none() { (super::multi_file::summary(&node, ui, &view)?) }
             (shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher)?)
             @if waiting.is_none() {
                 (jobs::of_dataset(ui, &all_jobs, id))
@@ -209,6 +211,7 @@ fn shown(
         "edition-deleted" => Some(msg::EDITION_DELETED),
         "given-up" => Some(msg::IS_GIVEN_UP),
         "current" => Some(held::IS_CURRENT),
+        "tables" => Some(super::multi_file::SAVED),
         "guard" => Some(held::GUARD_SAVED),
         "joined" => Some(joining::IS_JOINED),
         "left" => Some(joining::HAS_LEFT),
@@ -511,7 +514,7 @@ pub(super) async fn destination(
     name: &str,
     language: Language,
 ) -> PageResult<(Option<EntityId>, Placement)> {
-    let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds)) };
+    let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds(None))) };
     let (id, index) = (own_dataset(app, dataset, language).await?, app.index.clone());
     let files = run_blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
     Ok((Some(id), Placement::of_upload(name, &files)))
@@ -609,7 +612,7 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
         return back("unsaid", "anyway");
     }
     let node = app.clone();
-    let job = file.job().cloned();
+    let job = file.planned_job();
     let former = file.placement.replaced();
     let upload = file.upload().cloned();
     if let Some(job) = &job {

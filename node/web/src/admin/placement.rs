@@ -4,6 +4,7 @@
 
 use core::cmp::Reverse;
 
+use dela_core::publish::grouping::Membership;
 use dela_core::query::similar_files::series_of;
 use dela_core::query::upload_names::has_namesake;
 use dela_protocol::edition::DataFile;
@@ -21,7 +22,7 @@ impl Placement {
         if files.iter().any(|file| file.name == name) && !has_namesake(name, files) {
             Self::Replaces(name.to_owned())
         } else if files.is_empty() {
-            Self::Adds
+            Self::Adds(None)
         } else {
             Self::Undecided
         }
@@ -37,12 +38,17 @@ pub(super) fn question(
 ) -> Markup {
     let (answer, can_change) = match &file.placement {
         _ if file.upload().is_none() || others.is_empty() => return html! {},
-        Placement::Undecided => (choices(ui, file.name(), others, is_unanswered), false),
-        Placement::Adds => {
+        Placement::Undecided => (choices(ui, &file.listed(), others, is_unanswered), false),
+        Placement::Adds(membership) => {
             let upload = file.listed();
             let is_uncompared = upload.has_table() && series_of(&upload, others).is_empty();
             let text = html! {
                 p { strong { (ui.text(msg::ADDS)) } @if is_uncompared { " " (ui.text(msg::NOTHING_LIKE_IT)) } }
+                @match membership {
+                    Some(Membership::PartOf(other)) => p { (ui.text(msg::JOINS).replace("{}", other)) },
+                    Some(_) => p { (ui.text(msg::STAYS_APART)) },
+                    None => {},
+                }
             };
             (text, true)
         }
@@ -64,20 +70,32 @@ pub(super) fn question(
     }
 }
 
-fn choices(ui: &AdminUi<'_>, name: &str, others: &[DataFile], is_unanswered: bool) -> Markup {
+fn choices(
+    ui: &AdminUi<'_>,
+    upload: &DataFile,
+    others: &[DataFile],
+    is_unanswered: bool,
+) -> Markup {
+    let name = &upload.name;
     let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
     names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
     let replace = |other: &str| {
         (format!("replaces:{other}"), format!("{} {other}", ui.text(msg::YES_REPLACES)))
     };
-    let add = ("adds".to_owned(), ui.text(msg::NO_ADDS).to_owned());
+    let additions = match series_of(upload, others).first() {
+        Some(like) => vec![
+            (format!("joins:{}", like.name), format!("{} {}", ui.text(msg::NO_JOINS), like.name)),
+            ("separate".to_owned(), ui.text(msg::NO_SEPARATE).to_owned()),
+        ],
+        None => vec![("adds".to_owned(), ui.text(msg::NO_ADDS).to_owned())],
+    };
     let described = if is_unanswered { "placement-hint placement-error" } else { "placement-hint" };
     html! {
         fieldset.field aria-describedby=(described) {
             legend { (ui.text(msg::REPLACES_OR_ADDS)) }
             p.hint #placement-hint { (ui.text(msg::REPLACES_HINT)) }
             @if is_unanswered { p.error #placement-error { "⚠ " (ui.text(msg::ANSWER_NEEDED)) } }
-            @for (number, (value, label)) in names.into_iter().map(replace).chain([add]).enumerate() {
+            @for (number, (value, label)) in names.into_iter().map(replace).chain(additions).enumerate() {
                 @let id = format!("placement-{number}");
                 div.choice {
                     input id=(id) type="radio" name="placement" value=(value);

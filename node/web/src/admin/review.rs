@@ -5,6 +5,7 @@
 //! accepted.
 
 use dela_catalogue::shared_files;
+use dela_core::publish::grouping::Membership;
 use dela_core::publish::in_language;
 use dela_http::App;
 use dela_tables::TableFile;
@@ -329,8 +330,12 @@ async fn place(app: &App, submitted: &Submitted, file: WaitingFile) -> PageResul
     let placement = match answer.strip_prefix("replaces:") {
         _ if fields.one("do") == "ask-again" => Placement::Undecided,
         Some(name) => Placement::Replaces(name.to_owned()),
-        None if answer == "adds" => Placement::Adds,
-        None => return back("unanswered"),
+        None if answer == "adds" => Placement::Adds(None),
+        None if answer == "separate" => Placement::Adds(Some(Membership::Separate)),
+        None => match answer.strip_prefix("joins:") {
+            Some(name) => Placement::Adds(Some(Membership::PartOf(name.to_owned()))),
+            None => return back("unanswered"),
+        },
     };
     let id = own_dataset(app, dataset, signed.language()).await?;
     let placed = file.placed(app, id, placement).await;

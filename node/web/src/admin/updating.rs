@@ -2,6 +2,7 @@
 
 use dela_catalogue::language::{Words, words};
 use dela_core::jobs::Jobs;
+use dela_core::publish::grouping::Membership;
 use dela_core::query::Index;
 use dela_core::query::similar_files::SimilarFile;
 use dela_http::App;
@@ -36,10 +37,16 @@ const REPLACE_HINT: Words = words(
     "Den nya filen är en rättelse, eller har också alla tidigare rader.",
     "The new file is a correction, or has all the earlier rows too.",
 );
-const ADD: Words = words("Ja, lägg till den nya filen", "Yes, add the new file");
+const ADD: Words =
+    words("Ja, lägg till den nya filen i tabellen", "Yes, add the new file to the table");
 const ADD_HINT: Words = words(
     "Den nya filen har bara nya rader, till exempel en ny månad.",
     "The new file has only new rows, such as those of a new month.",
+);
+const KEEP: Words = words("Ja, men håll filerna isär", "Yes, but keep the files apart");
+const KEEP_HINT: Words = words(
+    "Båda filerna ska finnas kvar men inte räknas ihop, som två årgångar av ett register.",
+    "Both files should stay, but not be added up, as with two snapshots of a register.",
 );
 const SAME_NAME: Words = words(
     "Om båda filerna ska finnas kvar, ge den nya ett annat namn och välj den igen.",
@@ -138,11 +145,11 @@ fn choice(
     notice: Option<Words>,
 ) -> Markup {
     let (title, lang) = ui.frame.title(&similar.title);
-    let answer = |replaces: &str, label, hint| {
+    let answer = |name: &str, value: &str, label, hint| {
         html! {
             li {
                 div { (ui.text(hint)) }
-                button.button type="submit" name="replaces" value=(replaces) {
+                button.button type="submit" name=(name) value=(value) {
                     (ui.text(label)) span.hidden { ": " (title) }
                 }
             }
@@ -159,8 +166,11 @@ fn choice(
             @if let Some(notice) = notice { p { strong { (ui.text(notice)) } } }
             (ui.form(PATH, &[("draft", &draft), ("dataset", &similar.dataset)], &html! {
                 ul.own {
-                    (answer(&similar.file.name, REPLACE, REPLACE_HINT))
-                    @if !is_namesake { (answer("", ADD, ADD_HINT)) }
+                    (answer("replaces", &similar.file.name, REPLACE, REPLACE_HINT))
+                    @if !is_namesake {
+                        @if upload.has_table() { (answer("joins", &similar.file.name, ADD, ADD_HINT)) }
+                        (answer("separate", "yes", KEEP, KEEP_HINT))
+                    }
                 }
             }))
             @if is_namesake { p.quiet { (ui.text(SAME_NAME)) } }
@@ -174,9 +184,10 @@ pub(super) async fn choose(app: App, Submitted { signed, fields }: Submitted) ->
     let dataset = fields.one("dataset");
     let file = waiting(&app, &signed, fields.one("draft"))?;
     let id = own_dataset(&app, dataset, language).await?;
-    let placement = match fields.one("replaces") {
-        "" => Placement::Adds,
-        name => Placement::Replaces(name.to_owned()),
+    let placement = match (fields.one("replaces"), fields.one("joins")) {
+        ("", "") => Placement::Adds(fields.sent("separate").map(|_| Membership::Separate)),
+        ("", other) => Placement::Adds(Some(Membership::PartOf(other.to_owned()))),
+        (name, _) => Placement::Replaces(name.to_owned()),
     };
     let file = Box::pin(file.placed(&app, id, placement))
         .await

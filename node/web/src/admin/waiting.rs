@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use dela_catalogue::language::Language;
 use dela_core::files::uploads::UploadId;
+use dela_core::publish::grouping::Membership;
 use dela_core::publish::{
     Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher,
     ReadFile, RedactionChange, Submitter, blocking,
@@ -43,6 +44,8 @@ pub(super) struct Arrival {
     pub(super) series: Option<String>,
     /// The job that fetched them, which is added when they are published.
     pub(super) job: Option<NewJob>,
+    /// Whether that job's files are parts of one table.
+    pub(super) is_job_one_table: bool,
 }
 
 /// The effect of an upload on the other files of its dataset.
@@ -50,8 +53,8 @@ pub(super) struct Arrival {
 pub(super) enum Placement {
     /// The dataset has files with other names, and the publisher has not answered.
     Undecided,
-    /// It is one more file.
-    Adds,
+    /// It is one more file, which may be a part of a multi-file table.
+    Adds(Option<Membership>),
     /// It is a new edition of the file with this name.
     Replaces(String),
 }
@@ -340,7 +343,8 @@ impl WaitingFile {
     ) -> Result<Self, PublishError> {
         let index = app.index.clone();
         let files = blocking(move || Ok(index.public_files(&index.own(), &target)?)).await?;
-        let series = predecessor(&self.listed(), &files).filter(|_| placement == Placement::Adds);
+        let series =
+            predecessor(&self.listed(), &files).filter(|_| matches!(placement, Placement::Adds(_)));
         if let Origin::Upload { about, dataset, .. } = &mut self.origin {
             *dataset = Some(target);
             about.series = series;
@@ -351,13 +355,19 @@ impl WaitingFile {
         self.reviewing(self.prepare(&app.publisher, options).await?, self.corrections.clone()).await
     }
 
+    /// Returns its job, and whether that job's files are parts of one table.
+    pub(super) fn planned_job(&self) -> Option<(NewJob, bool)> {
+        let Origin::Upload { about, .. } = &self.origin else { return None };
+        Some((about.job.clone()?, about.is_job_one_table))
+    }
+
     /// Returns the name that its placement gives it among a dataset's files.
     fn name_among(&self, app: &App, dataset: EntityId, files: &[DataFile]) -> String {
         let Origin::Upload { name, .. } = &self.origin else { return self.name().to_owned() };
         match &self.placement {
             _ if self.job().is_some() => name.clone(),
             Placement::Undecided => name.clone(),
-            Placement::Adds => name_of_addition(name, &self.read.contents.about, files),
+            Placement::Adds(_) => name_of_addition(name, &self.read.contents.about, files),
             Placement::Replaces(former) => {
                 let has_job = app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, former));
                 name_of_replacement(name, former, has_job, files)
@@ -442,6 +452,7 @@ impl WaitingFile {
             is_from_job,
             redaction,
             series,
+            membership: self.placement.membership(),
             ..options
         }
     }
@@ -474,11 +485,18 @@ impl WaitingFile {
 }
 
 impl Placement {
+    fn membership(&self) -> Option<Membership> {
+        match self {
+            Self::Adds(membership) => membership.clone(),
+            Self::Replaces(_) | Self::Undecided => None,
+        }
+    }
+
     /// Returns the name of the file that the upload replaces.
     pub(super) fn replaced(&self) -> Option<String> {
         match self {
             Self::Replaces(name) => Some(name.clone()),
-            Self::Adds | Self::Undecided => None,
+            Self::Adds(_) | Self::Undecided => None,
         }
     }
 }

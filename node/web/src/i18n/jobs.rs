@@ -47,10 +47,17 @@ pub(crate) const NEWEST_FILE_HINT: Words = words(
     "Varje export innehåller alla rader och ersätter den förra.",
     "Each export has all rows, and replaces the previous one.",
 );
-pub(crate) const EVERY_FILE: Words = words("Publicera alla", "Publish all of them");
+pub(crate) const ONE_TABLE: Words =
+    words("Publicera alla som en tabell", "Publish all of them as one table");
+pub(crate) const ONE_TABLE_HINT: Words = words(
+    "Varje fil har bara nya rader, till exempel en månad. Du granskar den senaste.",
+    "Each file has only new rows, such as those of one month. You review the newest.",
+);
+pub(crate) const EVERY_FILE: Words =
+    words("Publicera alla var för sig", "Publish each of them separately");
 pub(crate) const EVERY_FILE_HINT: Words = words(
-    "Till exempel en fil per månad. Filerna behåller sina namn, och du granskar den senaste.",
-    "For example, one file for each month. The files keep their names, and you review the newest.",
+    "Till exempel kopior av ett register. Filerna behåller sina namn, och du granskar den senaste.",
+    "For example, snapshots of a register. The files keep their names, and you review the newest.",
 );
 pub(crate) const FILES: Words = words("Filer i mappen", "Files in the folder");
 pub(crate) const SCHEDULED_EVERY_FILE: Words = words(

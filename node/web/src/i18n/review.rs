@@ -82,6 +82,18 @@ pub(crate) const REPLACES_HINT: Words = words(
 pub(crate) const YES_REPLACES: Words = words("Ja, den ersätter", "Yes, it replaces");
 pub(crate) const NO_ADDS: Words =
     words("Nej, lägg till den som en fil till", "No, add it as another file");
+pub(crate) const NO_JOINS: Words =
+    words("Nej, lägg till den i samma tabell som", "No, add it to the same table as");
+pub(crate) const NO_SEPARATE: Words = words(
+    "Nej, den är en egen tabell och ska inte räknas ihop med andra",
+    "No, it is a separate table, and should not be added up with others",
+);
+pub(crate) const JOINS: Words = words(
+    "Den blir en tabell med {} och filerna som liknar den, så att deras rader räknas ihop.",
+    "It becomes one table with {} and the files like it, so that their rows are added up.",
+);
+pub(crate) const STAYS_APART: Words =
+    words("Den räknas inte ihop med de andra filerna.", "It is not added up with the other files.");
 pub(crate) const ANSWER_NEEDED: Words = words("Välj ett av svaren.", "Choose one of the answers.");
 pub(crate) const REPLACES: Words = words("Filen ersätter", "The file replaces");
 pub(crate) const ADDS: Words = words(

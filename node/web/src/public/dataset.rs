@@ -25,6 +25,7 @@ pub(crate) mod decimals;
 mod distributions;
 pub(crate) mod files;
 pub(crate) mod holders;
+pub(crate) mod multi_file;
 mod origin;
 pub(crate) mod reading;
 mod relations;

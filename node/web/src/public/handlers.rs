@@ -12,6 +12,7 @@ use dela_core::query::{DatasetName, Index, NotesRequest};
 use dela_core::reports::annual::AnnualReport;
 use dela_core::reports::replicas::Coverage;
 use dela_core::site::OwnPage;
+use dela_core::tables::{Tables, Target};
 use dela_core::usage::UsageKind;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind};
@@ -127,7 +128,11 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
     // Its error is ignored, because rendering the page reports the same one.
     let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
     let table = async {
-        app.small_table(app.edition(name.clone(), &TableRequest::default()).await.ok()?).await
+        match app.select(name.clone(), &TableRequest::default(), Tables::select).await.ok()?.target
+        {
+            Target::File(shared, _) => app.small_table(*shared).await,
+            Target::MultiFile(_) => None,
+        }
     };
     let (table, _) = futures::future::join(table, holders).await;
     let make = move |index: &Index, frame: &Frame| {
@@ -145,7 +150,7 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let is_own =
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
         let offer = secret.filter(|_| is_own).map(|secret| admin::offer(&frame, &secret, &view));
-        let tables = dataset::files::Tables::load(&loader, &view, table, frame.language)?;
+        let tables = dataset::files::Tables::load(&loader, &view, table, &frame)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
         let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) };

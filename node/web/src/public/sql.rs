@@ -90,11 +90,20 @@ pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> 
             &it.name,
             vec![
                 ("dataset", it.dataset().to_string()),
-                ("file", it.name.clone()),
+                ("file", sheet.table.link_name().unwrap_or_default().to_owned()),
                 ("table", if *index > 0 { index.to_string() } else { String::new() }),
                 ("edition", sheet.given(EDITION).to_owned()),
             ],
         ),
+        Origin::MultiFile(merged) => {
+            let table = merged.description();
+            let fields = vec![
+                ("dataset", table.named.dataset.to_string()),
+                ("file", table.name.clone()),
+                ("edition", sheet.given(EDITION).to_owned()),
+            ];
+            (&table.name, fields)
+        }
         Origin::Combined(it) => {
             (&it.specification.title, vec![("specification", it.specification.id.to_string())])
         }

@@ -9,6 +9,7 @@ pub(crate) mod cells;
 pub(crate) mod column_chooser;
 pub(crate) mod combined;
 pub(crate) mod downloads;
+pub(crate) mod files;
 pub(crate) mod filters;
 pub(crate) mod grouping;
 pub(crate) mod listing;
@@ -86,6 +87,7 @@ pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
     (sheet, contents): (&TableView, &Contents),
+    files: &Markup,
     related: &Markup,
 ) -> Markup {
     let (outline, file) = (sheet.table.outline(), sheet.name());
@@ -98,7 +100,8 @@ pub(crate) fn page(
                 (file)
                 @if let Some(table) = outline.title().filter(|table| *table != title) { " – " (table) }
             }
-            (above_table(frame, view, file, sheet.question.table))
+            (files)
+            (above_table(frame, view, file, sheet.question.index()))
             (reading::warnings(frame, outline.warnings()))
             (body(frame, sheet, contents))
             (reading::status(frame, outline.status()))
@@ -229,7 +232,7 @@ pub(crate) const PAGED_FROM: &str = "_paged_from";
 fn paging_pin(table: &OpenTable) -> String {
     match table.origin() {
         Origin::Edition(shared, _) => format!("{}-{:.8}", shared.edition.file, table.version()),
-        Origin::Combined(_) | Origin::Sql(_) => table.version(),
+        Origin::MultiFile(_) | Origin::Combined(_) | Origin::Sql(_) => table.version(),
     }
 }
 

@@ -1,6 +1,9 @@
 //! The source, licence, date and warnings of a quoted figure.
 
+use dela_core::combined::MergedFiles;
 use dela_core::publish::storage::edition_files::SharedEdition;
+use dela_protocol::api::DatasetView;
+use dela_protocol::time::Timestamp;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{Table, WarningCode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +15,7 @@ use dela_core::query::DatasetName;
 use dela_core::tables::Origin;
 use dela_http::app::App;
 use dela_http::error::ApiError;
-use dela_http::tables::citation;
+use dela_http::tables::{citation, table_citation};
 use dela_os::clock::now;
 use dela_protocol::id::{EntityId, FileId};
 
@@ -21,8 +24,8 @@ use crate::i18n::{general, links, quote as msg};
 use crate::page::page_not_found;
 use crate::public::dataset::{extract, licences};
 use crate::public::specification::{gaps, names};
-use crate::public::table::cut;
 use crate::public::table::sheet::TableView;
+use crate::public::table::{cut, files};
 
 #[derive(Default)]
 pub(super) struct Source {
@@ -35,7 +38,7 @@ pub(super) struct Source {
     /// The lines that identify the data exactly.
     pub(super) identity: Vec<String>,
     pub(super) citation: String,
-    /// `None` for a combined table, whose earlier states are not kept.
+    /// `None` for a combined or multi-file table, whose earlier states are not kept.
     pub(super) edition: Option<FileId>,
     /// A dataset of each publisher, for reports of errors.
     pub(super) datasets: BTreeMap<String, EntityId>,
@@ -64,6 +67,7 @@ impl Source {
             Origin::Edition(shared, index) => {
                 source.add_edition(app, frame, (shared, *index, outline), &publishers)?
             }
+            Origin::MultiFile(merged) => source.add_files(app, frame, merged, &publishers)?,
             Origin::Combined(combined) => {
                 let dated = format!(
                     ". {} {}",
@@ -117,7 +121,11 @@ impl Source {
             (app.index.dataset(&DatasetName::Id(shared.dataset()))?, &shared.edition);
         let file =
             view.files.iter().find(|it| it.name == shared.name).ok_or_else(page_not_found)?;
-        let (title, agency) = (cut(frame.title(&view.summary.title).0), &view.summary.agency_name);
+        let mut title = cut(frame.title(&view.summary.title).0);
+        // The dataset's title would present one month as the whole year.
+        if app.index.file_groups(&view)?.is_one_of_several(&file.name) {
+            title = format!("{title} ({})", file.name);
+        }
         let table = outline
             .title()
             .filter(|it| *it != title && (edition.tables.len() > 1 || *it != outline.source()));
@@ -133,19 +141,51 @@ impl Source {
         ));
         let parts = edition.tables.get(index).and_then(|it| extract(frame, it));
         self.warnings.extend(parts.map(|it| format!("{}: {it}.", frame.text(links::PART))));
-        // Any agency can name any publisher.
-        let signer = if *agency == publishers {
-            String::new()
-        } else {
-            format!(", {} {}", frame.text(general::PASSED_ON_BY), cut(agency))
-        };
-        Ok((
-            format!(
-                "{signer}. {} {}",
-                frame.text(msg::EDITION),
-                Day::of(edition.issued_at).long(language)
-            ),
-            licences(language, &view.resource).into_iter().map(|it| it.label).collect(),
-        ))
+        Ok(credit(frame, &view, publishers, edition.issued_at))
     }
+
+    /// Like [`Self::add_edition`], for a multi-file table.
+    fn add_files(
+        &mut self,
+        app: &App,
+        frame: &Frame,
+        merged: &MergedFiles,
+        publishers: &str,
+    ) -> Result<(String, Vec<String>), ApiError> {
+        let table = merged.description();
+        let view = app.index.dataset(&DatasetName::Id(table.named.dataset))?;
+        self.id = view.summary.id.to_string();
+        self.heading = cut(frame.title(&view.summary.title).0);
+        if table.is_stated() && app.index.file_groups(&view)?.tables().count() > 1 {
+            self.heading = format!("{}: {}", self.heading, cut(&table.name));
+        }
+        self.citation =
+            table_citation(&frame.absolute("/").unwrap_or_default(), &view, table, frame.language);
+        self.identity.push(format!("{} Version {}", files::count(frame, table), merged.version));
+        Ok(credit(frame, &view, publishers, table.issued_at))
+    }
+}
+
+/// Returns the text after the publisher of a dataset's table, and its licences.
+fn credit(
+    frame: &Frame,
+    view: &DatasetView,
+    publishers: &str,
+    issued_at: Timestamp,
+) -> (String, Vec<String>) {
+    let agency = &view.summary.agency_name;
+    // Any agency can name any publisher.
+    let signer = if *agency == publishers {
+        String::new()
+    } else {
+        format!(", {} {}", frame.text(general::PASSED_ON_BY), cut(agency))
+    };
+    (
+        format!(
+            "{signer}. {} {}",
+            frame.text(msg::EDITION),
+            Day::of(issued_at).long(frame.language)
+        ),
+        licences(frame.language, &view.resource).into_iter().map(|it| it.label).collect(),
+    )
 }

@@ -19,6 +19,7 @@ use dela_tables::contract::Rule;
 
 use super::{earlier_editions, file_warnings};
 use crate::files::uploads::UploadId;
+use crate::publish::grouping::{self, Arrival, Placed};
 use crate::publish::review::concerns;
 use crate::publish::storage::own_files::{FileIntent, hashes};
 use crate::publish::{
@@ -274,12 +275,14 @@ impl PublishGuard {
             Ok(plan)
         });
         let plan = plan.await?;
-        if plan.verdict()? == Verdict::Hold && !plan.options.dry_run {
+        let verdict = plan.verdict()?;
+        let placed = self.place(dataset, &plan).await?;
+        if verdict == Verdict::Hold && !plan.options.dry_run {
             let findings = plan.errors();
             let held = Box::new(self.hold(dataset, plan).await?);
             return Err(CommitError::Held { held, findings });
         }
-        let report = self.report(dataset, &plan).await?;
+        let report = self.report(dataset, &plan, &placed).await?;
         if plan.options.dry_run {
             return Ok((report, self.position().await?));
         }
@@ -302,7 +305,8 @@ impl PublishGuard {
             let note = move || links.update_file(&dataset, &name, |link| link.will_share(hash));
             blocking(move || note().map_err(PublishError::Disk)).await?;
         }
-        let position = self.sign(entry, dataset, file, kept).await?;
+        let others = entry.into_iter().chain(placed.statement).collect();
+        let position = self.sign(others, dataset, file, kept).await?;
         let publisher = self.publisher.clone();
         let bytes = if is_accepted_link { publisher.bytes_of(dataset, &name).await? } else { 0 };
         let finish = move || {
@@ -325,11 +329,26 @@ impl PublishGuard {
         Ok((report, position))
     }
 
+    /// Decides which multi-file table a planned file is a part of.
+    async fn place(&self, dataset: EntityId, plan: &EditionPlan) -> Result<Placed, PublishError> {
+        let mut editions = self.editions(dataset).await?;
+        let files_before = editions.files.len();
+        plan.file.enter(&mut editions)?;
+        let arrival = Arrival {
+            name: plan.file.name.clone(),
+            replaces: plan.file.replaces.clone(),
+            is_new_file: editions.files.len() > files_before,
+            membership: plan.options.membership.clone(),
+        };
+        self.blocking(move |this| grouping::place(this, &editions, &arrival)).await
+    }
+
     /// Describes the result of signing a plan.
     async fn report(
         &self,
         dataset: EntityId,
         plan: &EditionPlan,
+        placed: &Placed,
     ) -> Result<UploadReport, PublishError> {
         let file = &plan.file;
         let language = plan.options.language;
@@ -354,6 +373,8 @@ impl PublishGuard {
         let mut more = UploadNotices::default();
         more.repaired = !(is_new || was_intact || plan.options.dry_run);
         more.warnings = plan.warnings();
+        more.warnings.extend(file_warnings::like_files(&file.name, &placed.apart_from, language));
+        more.part_of.clone_from(&placed.table);
         let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
         more.warnings.extend(editions_with_findings.iter().map(remains));
         more.editions_with_findings = editions_with_findings;
@@ -380,6 +401,7 @@ impl PublishGuard {
             replaces: file.replaces.clone(),
             is_original: file.redacted.is_some(),
             series: options.series,
+            membership: options.membership,
             is_linked,
             is_stored: true,
             concerns,
@@ -406,10 +428,10 @@ impl PublishGuard {
         .await
     }
 
-    /// Stores a file and signs it. The edition `kept` outlasts the limit on editions.
+    /// Stores a file and signs it, after `others`. The edition `kept` outlasts the limit on editions.
     async fn sign(
         &self,
-        entry: Option<Statement>,
+        others: Vec<Statement>,
         dataset: EntityId,
         file: ReadFile,
         kept: Option<FileId>,
@@ -433,7 +455,7 @@ impl PublishGuard {
         let upload = self.store(file).await?;
         let editions = (editions != signed).then(|| editions.statement());
         // The schemas come first, so that no node reads the new edition without them.
-        let statements: Vec<_> = entry.into_iter().chain(schemas).chain(editions).collect();
+        let statements: Vec<_> = others.into_iter().chain(schemas).chain(editions).collect();
         let position = if statements.is_empty() {
             let tidy = move |Publisher { own_files, .. }: &Publisher| {
                 own_files.delete_unused(&own_files.update(&dataset, &intent)?)

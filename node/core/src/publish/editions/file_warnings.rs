@@ -135,6 +135,24 @@ pub(crate) fn from_backup(name: &str, language: Language) -> Finding {
     finding("from-backup", name, message.text(language).to_owned(), words("", ""), remedy, language)
 }
 
+/// Warns that queries do not count a file together with the files like it, if there are any.
+pub(crate) fn like_files(name: &str, others: &[String], language: Language) -> Option<Finding> {
+    let other = others.last()?;
+    let message = match language {
+        Language::Swedish => format!(
+            "{name} liknar {other}, men filerna är inte en tabell och summeras var för sig."
+        ),
+        Language::English => format!(
+            "{name} resembles {other}, but the files are not one table, and are summed apart."
+        ),
+    };
+    let remedy = words(
+        "ange om de är delar av en tabell eller skilda tabeller, på datamängdens sida eller med `dela table`",
+        "state whether they are parts of one table or separate, on the dataset's page or with `dela table`",
+    );
+    Some(finding("like-files", name, message, words("", ""), remedy, language))
+}
+
 /// Reports a warning about a table. `source` names the table, if the file has several.
 pub fn table_warning(name: &str, source: &str, warning: &Warning, language: Language) -> Finding {
     let message = in_language(&warning.message, language);

@@ -12,6 +12,7 @@ use dela_tables::redaction::is_redacted;
 use dela_tables::schema::{Status, TableSchema};
 
 use crate::publish::community::specifications::Joining;
+use crate::publish::grouping::Membership;
 use crate::publish::review::comparison::Comparison;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
@@ -92,6 +93,8 @@ pub struct EditionOptions {
     pub redaction: Option<RedactionChange>,
     /// Another file of the dataset, whose schema, contract and redaction rules a new file starts from.
     pub series: Option<String>,
+    /// Whether it is a part of a multi-file table. Without this, a file stays where it is.
+    pub membership: Option<Membership>,
     /// The condition that the published file must meet.
     pub precondition: Precondition,
     /// Whether committing only reports the result.
@@ -125,6 +128,7 @@ impl EditionOptions {
             review: None,
             redaction: None,
             series: None,
+            membership: None,
             precondition: Precondition::default(),
             dry_run: false,
             language,
@@ -251,6 +255,7 @@ impl Publisher {
                     is_held = true;
                     is_linked |= held.is_linked;
                     options.is_paged |= held.is_paged;
+                    options.membership = options.membership.or(held.membership);
                     if matches!(options.submitter, Submitter::Person | Submitter::Reviewer) {
                         options.review = held.review;
                     }

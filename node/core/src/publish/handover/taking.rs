@@ -11,6 +11,7 @@ use dela_files::{Condition, Received};
 use dela_protocol::api::{HandoverEntry, HandoverReport, NewHandover};
 use dela_protocol::dcat::term;
 use dela_protocol::edition::{Edition, Editions};
+use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::handover::Handover;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
@@ -22,6 +23,7 @@ use crate::files::cache::{CacheError, DatasetRef, FileCache};
 use crate::files::tables::instructions;
 use crate::publish::editions::without_files;
 use crate::publish::{PublishError, Publisher, ReadFile, as_publisher, refused};
+use crate::query::specifications::DatasetKey;
 
 /// The options for copying one agency's entries.
 #[derive(Clone)]
@@ -350,6 +352,12 @@ impl Publisher {
             Statement::describe(copy.kind, &copy.description),
         ];
         statements.extend(copy.schemas.iter().map(FileSchemas::statement));
+        let original = DatasetKey { agency: former, dataset: read.named.dataset };
+        let mut grouping = self.index.groups_among(original, &[])?.grouping;
+        grouping.dataset = dataset;
+        if grouping != FileGrouping::new(dataset) && !copy.files.is_empty() {
+            statements.push(grouping.statement());
+        }
         if !copy.files.is_empty() || !self.own_files.signed(&dataset)?.is_empty() {
             statements.push(without_files(&Editions { dataset, files: copy.files }));
         }

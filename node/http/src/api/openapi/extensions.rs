@@ -2,15 +2,18 @@
 //! extend, so that the API description shows one object under its released name.
 
 use dela_protocol::api::{
-    CouncilReport, DatasetSpecifications, DatasetView, Deed, DescriptionChanges, EditionReport,
-    Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport, LinkList,
-    MotionOutcomes, NamedToken, NetworkRoles, NewDataset, NewDatasetDetails, NoteReport,
+    CouncilReport, DataUrls, DatasetSpecifications, DatasetView, Deed, DescriptionChanges,
+    EditionReport, Event, EventDetails, HealthChecks, HealthReport, ImportFiles, ImportReport,
+    LinkList, MotionOutcomes, NamedToken, NetworkRoles, NewDataset, NewDatasetDetails, NoteReport,
     NoteWarnings, PeerList, PublishReport, Resignation, SearchPage, Source, SourceFiles,
     SourceReport, UploadNotices, Voted,
 };
+use dela_protocol::edition::DataFile;
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
+use crate::api::datasets::StatedTables;
+use crate::api::editions::ListedFile;
 use crate::api::links::LinkAdvice;
 use crate::api::rows::page::{CombinedRowPage, RowPage, SqlResult};
 use crate::api::schemas::TableNotices;
@@ -25,6 +28,10 @@ pub(super) fn apply(components: &mut Components) {
     add::<CombinedRowPage<'_>>(components);
     add::<SqlResult<'_>>(components);
     extend::<DatasetView, DatasetSpecifications>(components);
+    extend::<DatasetView, DataUrls>(components);
+    extend::<DatasetView, StatedTables>(components);
+    extend::<DataFile, DataUrls>(components);
+    extend::<ListedFile, DataUrls>(components);
     extend::<CouncilReport, MotionOutcomes>(components);
     extend::<Voted, MotionOutcomes>(components);
     extend::<Resignation, MotionOutcomes>(components);

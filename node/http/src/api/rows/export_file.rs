@@ -50,6 +50,7 @@ async fn exports_of(download: &Download) -> ApiResult<Option<Exports>> {
             Some(Exports::Edition(download.app.shelf(shared).await?, shared.edition.file))
         }
         Origin::Combined(combined) => Some(Exports::Combined(Arc::clone(combined))),
+        Origin::MultiFile(merged) => Some(Exports::Combined(Arc::clone(merged))),
         Origin::Sql(_) => None,
     })
 }

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 
+use dela_core::combined::MergedFiles;
 use dela_core::tables::{OpenTable, Origin, Rows};
 use dela_protocol::api::{CombinedSources, PublisherBasis, SqlSource};
 use dela_protocol::id::FileId;
@@ -72,7 +73,7 @@ struct ResultWarning {
 /// The origin of the rows of a dataset's table.
 #[derive(Debug, Serialize, ToSchema)]
 struct FileOrigin<'a> {
-    /// The name of the file.
+    /// The name of the file or of the multi-file table.
     file: &'a str,
     /// The hash of its edition.
     edition: FileId,
@@ -80,6 +81,62 @@ struct FileOrigin<'a> {
     table: usize,
     /// The version of the rows, which changes with the edition and with its schema.
     version: String,
+    /// For a multi-file table: whether it lacks rows of its files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partial: Option<bool>,
+    /// For a multi-file table: the files and sheets whose rows it has, in order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    parts: Option<Vec<IncludedPart<'a>>>,
+    /// For a multi-file table: the files whose rows it lacks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    missing: Option<Vec<MissingPart<'a>>>,
+}
+
+/// A file or sheet whose rows are in a multi-file table.
+#[derive(Debug, Serialize, ToSchema)]
+struct IncludedPart<'a> {
+    /// The name of the file.
+    file: &'a str,
+    /// The hash of its edition.
+    edition: FileId,
+    /// The index of the table in the file.
+    table: usize,
+    /// Its number of rows.
+    rows: u64,
+}
+
+/// A file whose rows a multi-file table lacks.
+#[derive(Debug, Serialize, ToSchema)]
+struct MissingPart<'a> {
+    /// The name of the file.
+    file: &'a str,
+    /// The reason, such as `unreachable` or `unreadable`.
+    reason: &'static str,
+}
+
+impl<'a> FileOrigin<'a> {
+    const fn new(file: &'a str, edition: FileId, table: usize, version: String) -> Self {
+        Self { file, edition, table, version, partial: None, parts: None, missing: None }
+    }
+
+    fn of_files(merged: &'a MergedFiles) -> Self {
+        let parts = merged.sources.iter().map(|source| IncludedPart {
+            file: &source.file,
+            edition: source.edition,
+            table: source.table,
+            rows: source.report.rows,
+        });
+        let missing = merged.missing.iter().filter_map(|missing| {
+            Some(MissingPart { file: missing.file.as_deref()?, reason: missing.reason.code() })
+        });
+        let table = merged.description();
+        Self {
+            partial: Some(merged.is_partial()),
+            parts: Some(parts.collect()),
+            missing: Some(missing.collect()),
+            ..Self::new(&table.name, table.edition, 0, merged.version.clone())
+        }
+    }
 }
 
 /// The origin of the result of an SQL query.
@@ -153,10 +210,10 @@ pub(super) fn origin_json(table: &OpenTable) -> ApiResult<Cow<'_, str>> {
             to_json(&QueryOrigin { partial: table.is_partial(), sources: &sql.sources })?.into()
         }
         Origin::Edition(shared, index) => {
-            let edition = shared.edition.file;
-            let version = table.version();
-            to_json(&FileOrigin { file: &shared.name, edition, table: *index, version })?.into()
+            to_json(&FileOrigin::new(&shared.name, shared.edition.file, *index, table.version()))?
+                .into()
         }
+        Origin::MultiFile(merged) => to_json(&FileOrigin::of_files(merged))?.into(),
     })
 }
 

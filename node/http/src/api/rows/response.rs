@@ -100,6 +100,7 @@ async fn respond_with_page(
         let key = Version::of("groups").with(tag).with(paging.url(0));
         match table.origin() {
             Origin::Combined(combined) => key.with(combined.fingerprint().as_bytes()).entity_tag(),
+            Origin::MultiFile(merged) => key.with(merged.fingerprint().as_bytes()).entity_tag(),
             Origin::Edition(..) | Origin::Sql(_) => key.entity_tag(),
         }
     });
@@ -107,7 +108,7 @@ async fn respond_with_page(
         let rows = table.query(&request)?;
         let summary = Summary::of(&rows.cursor, &rows.basis);
         let next = summary.next_after.map(|after| match table.origin() {
-            Origin::Edition(..) => paging.url(after),
+            Origin::Edition(..) | Origin::MultiFile(_) => paging.url(after),
             // Such a body is the same on every node, so it has no absolute URL.
             Origin::Combined(_) | Origin::Sql(_) => paging.path(after),
         });
@@ -160,6 +161,8 @@ fn entity_tag(table: &OpenTable, parts: &Parts, metadata: &str) -> ApiResult<Opt
         return Ok(None);
     }
     let version = Version::of("rows").with(parts.uri.to_string()).with(metadata);
+    // Another file changes the warnings, although the rows stay the same.
+    let version = version.with(serde_json::json!(table.notices()).to_string());
     Ok(Some(version.with(&*page::origin_json(table)?).entity_tag()))
 }
 
@@ -210,7 +213,7 @@ impl Paging {
             Origin::Combined(combined) => {
                 combined_path(combined, requested.rsplit('/').next().unwrap_or("rows"))
             }
-            Origin::Edition(..) | Origin::Sql(_) => requested.to_owned(),
+            Origin::Edition(..) | Origin::MultiFile(_) | Origin::Sql(_) => requested.to_owned(),
         };
         let query = pinned_query(table, parts.uri.query().unwrap_or_default(), &["_after"]);
         let start = format!("{path}?{query}");

@@ -67,8 +67,8 @@ pub(super) async fn table(
     };
     let (dataset, file) = blocking(find).await??;
     let edition = filters::pin(arguments, EDITION)?.map(|hash| (EDITION.to_owned(), hash));
-    let question = TableRequest { file: Some(file), table: 0, rest: Vec::from_iter(edition) };
-    let (_, table) = app.find_table(DatasetName::Id(dataset), &question).await?;
+    let question = TableRequest { file: Some(file), table: None, rest: Vec::from_iter(edition) };
+    let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
     table.require_version(filters::pin(arguments, VERSION)?).map_err(ApiError::from)?;
     Ok(table)
 }

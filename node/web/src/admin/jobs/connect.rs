@@ -4,7 +4,7 @@
 
 use axum::http::{HeaderValue, StatusCode};
 use dela_core::jobs::{Fetched, JobError, RunHandle, suggested_name};
-use dela_core::publish::PublishError;
+use dela_core::publish::{PublishError, grouping};
 use dela_core::query::Index;
 use dela_core::tasks::blocking;
 use dela_http::App;
@@ -112,6 +112,7 @@ fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&Jo
 fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Markup {
     let options = [
         ("newest", msg::NEWEST_FILE, Some(msg::NEWEST_FILE_HINT)),
+        ("table", msg::ONE_TABLE, Some(msg::ONE_TABLE_HINT)),
         ("all", msg::EVERY_FILE, Some(msg::EVERY_FILE_HINT)),
     ];
     controls(ui).radios(
@@ -129,7 +130,7 @@ async fn place_in_series(
     dataset: Option<EntityId>,
     name: &str,
 ) -> Result<Placement, PublishError> {
-    let Some(dataset) = dataset else { return Ok(Placement::Adds) };
+    let Some(dataset) = dataset else { return Ok(Placement::Adds(None)) };
     let read = move || index.public_files(&index.own(), &dataset).map_err(PublishError::from);
     let mut files = blocking(read).await?;
     files.retain(|file| file.name == name);
@@ -144,7 +145,8 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         folder if folder.starts_with("folder:") => format!("{folder}/{}", job.from),
         named => named.to_owned(),
     };
-    if fields.one("files") == "all" {
+    let is_job_one_table = fields.one("files") == "table";
+    if is_job_one_table || fields.one("files") == "all" {
         NewJob::EVERY_FILE.clone_into(&mut job.file);
     } else if job.file.is_empty() {
         job.file = suggested_name(&job);
@@ -169,7 +171,13 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
         } else {
             placement
         };
-        let about = Arrival { declared, is_paged, job: Some(job.clone()), ..Arrival::default() };
+        let about = Arrival {
+            declared,
+            is_paged,
+            job: Some(job.clone()),
+            is_job_one_table,
+            ..Arrival::default()
+        };
         Ok(WaitingFile::from_upload(&publisher, received, (&name, about), dataset, placement)
             .await?)
     };
@@ -210,11 +218,14 @@ pub(super) async fn wait(app: App, signed: SignedIn) -> PageResult {
 /// Adds the job of a file that has just been published, in place of that of the file `former`.
 pub(in crate::admin) async fn schedule(
     app: &App,
-    job: Option<NewJob>,
+    job: Option<(NewJob, bool)>,
     dataset: EntityId,
     former: Option<String>,
 ) -> Result<(), ApiError> {
-    if let Some(job) = job {
+    if let Some((job, is_one_table)) = job {
+        if is_one_table {
+            grouping::add_job(&app.publisher, dataset, &job, None).await?;
+        }
         app.jobs()?.add_in_place_of(job, dataset, true, former).await?;
     }
     Ok(())

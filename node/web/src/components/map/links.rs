@@ -25,10 +25,10 @@ pub(crate) struct Links {
 
 impl Links {
     pub(crate) fn new(language: &str, page: &str, question: &TableRequest) -> Self {
-        let number = question.table.to_string();
+        let number = question.index().to_string();
         let mut pairs = vec![("lang", language)];
         pairs.extend(question.file.as_deref().map(|file| ("_file", file)));
-        pairs.extend((question.table > 0).then_some(("_table", number.as_str())));
+        pairs.extend((question.index() > 0).then_some(("_table", number.as_str())));
         pairs.extend(question.non_empty_pairs().filter(|(name, _)| *name == "_edition"));
         let kept = question
             .non_empty_pairs()

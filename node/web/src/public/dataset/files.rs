@@ -3,11 +3,12 @@
 //! The rows, warnings and chart come from records that the agency signed, so they are shown even if
 //! the file cannot be fetched. Only maps, remarks and the marks of odd cells need the file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use dela_catalogue::language::{Language, Words};
+use dela_catalogue::language::Words;
 use dela_catalogue::links::Link;
+use dela_core::files::availability::is_served;
 use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::{edition_schema, table_list};
 use dela_core::reports::replicas::Coverage;
@@ -26,11 +27,12 @@ use super::code_samples::{examples, row_examples};
 use super::decimals::Decimals;
 use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
-use super::{changes, date, holders, reading, url};
+use super::{changes, date, holders, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map, visualisation};
 use crate::i18n::links::READ;
+use crate::i18n::multi_file::{EACH_FILE, SHOW_FILE};
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;
 use crate::i18n::{files as msg, general};
@@ -62,13 +64,18 @@ pub(crate) fn table_page(frame: &Frame, view: &DatasetView, name: &str, table: u
 
 /// The signed schemas and the holders of the files on a dataset's page, and its main table if that
 /// is loaded.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Tables {
     /// The schemas by file name: of the files whose rows are shown, or that have sheets or no table.
     schemas: BTreeMap<String, EditionSchema>,
     main: Option<Arc<Table>>,
     /// The holders of each file's newest edition. Empty if the node has no replica service.
     holders: Vec<FileReplicas>,
+    /// The files that are shown as parts of a multi-file table.
+    parts: BTreeSet<String>,
+    /// Those tables. The first leads the page, if it answers for the dataset.
+    merged: Shown,
+    leading_file: Option<LeadingFile>,
 }
 
 impl Tables {
@@ -77,13 +84,23 @@ impl Tables {
         app: &App,
         view: &DatasetView,
         main: Option<Arc<Table>>,
-        language: Language,
+        frame: &Frame,
     ) -> Result<Self, ApiError> {
+        let holders = match app.replica_reporter(frame.language) {
+            Ok(mut reporter) => reporter.dataset(view, Coverage::Newest)?.files,
+            Err(_) => Vec::new(),
+        };
+        let mut tables = Self { main, holders, ..Self::default() };
+        tables.group_files(app, view, frame)?;
+
         let (agency, dataset, mut schemas) =
             (view.summary.agency, view.summary.id, BTreeMap::new());
-        for (file, edition, has_rows) in listed(view) {
+        for (file, edition, has_rows) in tables.listed(view) {
             // A table with a title may be one of many sheets.
-            if has_rows || edition.tables.first().is_none_or(|table| !table.title.is_empty()) {
+            if has_rows
+                || schemas.is_empty()
+                || edition.tables.first().is_none_or(|table| !table.title.is_empty())
+            {
                 let schema = edition_schema(
                     &app.index,
                     DatasetRef { agency, dataset },
@@ -93,28 +110,85 @@ impl Tables {
                 schemas.extend(schema.map(|schema| (file.name.clone(), schema)));
             }
         }
-        let holders = match app.replica_reporter(language) {
-            Ok(mut reporter) => reporter.dataset(view, Coverage::Newest)?.files,
-            Err(_) => Vec::new(),
-        };
-        Ok(Self { schemas, main, holders })
+        Ok(Self { schemas, ..tables })
     }
 
-    /// Returns the signed schema of the main table.
+    /// Shows the multi-file tables, and finds the file that leads the page if none of them does.
+    fn group_files(
+        &mut self,
+        app: &App,
+        view: &DatasetView,
+        frame: &Frame,
+    ) -> Result<(), ApiError> {
+        let groups = app.index.file_groups(view)?;
+        let mut leading =
+            view.files.iter().find(|file| file.has_table()).map(|file| file.name.clone());
+        let stated = if is_served(&app.index, &view.summary.agency) {
+            groups.tables().collect()
+        } else {
+            Vec::new()
+        };
+        for (index, table) in stated.into_iter().enumerate() {
+            if index == 0 {
+                leading = table.lone_file().map(str::to_owned);
+            }
+            if table.lone_file().is_some() {
+                continue;
+            }
+            let (markup, image) = multi_file::show(app, frame, view, &table, index == 0)?;
+            if index == 0 {
+                self.merged.lead = html! { div.files { (markup) } };
+                self.merged.image = image;
+            } else {
+                self.merged.list =
+                    html! { (self.merged.list) article.file { h3 { (table.name) } (markup) } };
+            }
+            self.parts.extend(table.files);
+        }
+
+        self.leading_file = leading.map(|name| LeadingFile {
+            link_name: groups.grouping().table_of(&name).map_or(&name, |table| &table.name).clone(),
+            note: table::files::about_others(frame, &groups, &name, |table| {
+                table_page(frame, view, table, 0)
+            }),
+            name,
+        });
+        Ok(())
+    }
+
+    /// Returns the signed schema of the first table.
     pub(crate) fn main_schema(&self, view: &DatasetView) -> Option<&TableSchema> {
-        let (file, ..) = listed(view).find(|(.., has_rows)| *has_rows)?;
+        let file = view.files.iter().find(|file| file.has_table())?;
         self.schemas.get(&file.name)?.tables.first()
+    }
+
+    fn leading(&self, file: &DataFile) -> Option<&LeadingFile> {
+        self.leading_file.as_ref().filter(|leading| leading.name == file.name)
+    }
+
+    /// Returns each file with its newest edition, and whether the page shows its rows.
+    fn listed<'a>(
+        &self,
+        view: &'a DatasetView,
+    ) -> impl Iterator<Item = (&'a DataFile, &'a Edition, bool)> {
+        let mut tables = 0;
+        view.files.iter().take(FILES_PER_DATASET_MAX).filter_map(move |file| {
+            let is_own_table = file.has_table() && !self.parts.contains(&file.name);
+            tables += usize::from(is_own_table);
+            let has_rows = is_own_table && (tables <= TABLES_SHOWN || self.leading(file).is_some());
+            Some((file, file.newest()?, has_rows))
+        })
     }
 }
 
-/// Returns each file with its newest edition, and whether the page shows its rows.
-fn listed(view: &DatasetView) -> impl Iterator<Item = (&DataFile, &Edition, bool)> {
-    let mut tables = 0;
-    view.files.iter().take(FILES_PER_DATASET_MAX).filter_map(move |file| {
-        let edition = file.newest()?;
-        tables += usize::from(!edition.tables.is_empty());
-        Some((file, edition, !edition.tables.is_empty() && tables <= TABLES_SHOWN))
-    })
+/// The file that answers for its dataset.
+#[derive(Debug)]
+struct LeadingFile {
+    name: String,
+    /// The name of its multi-file table, if it has one, so that links will include later files.
+    link_name: String,
+    /// The note on the files like it.
+    note: Markup,
 }
 
 /// The main table of a file in brief, as a dataset's page and the publisher's review show it.
@@ -141,7 +215,7 @@ impl Glance<'_> {
 
     /// Shows the map and the chart, or the chart first if the publisher chose it. `page` is the URL of
     /// the table's page.
-    fn figures(&self, frame: &Frame, page: Option<&str>) -> Markup {
+    pub(super) fn figures(&self, frame: &Frame, page: Option<&str>) -> Markup {
         let map = self.table.and_then(|table| map::glance(frame, table, page)).unwrap_or_default();
         let chart = self.chart.map(|it| visualisation::figure(frame, it)).unwrap_or_default();
         if self.schema.is_some_and(|it| matches!(it.chart, ChartChoice::Chosen(_))) {
@@ -209,7 +283,7 @@ pub(crate) fn column_title(schema: Option<&TableSchema>, column: &ColumnOutline)
 }
 
 /// The parts of a dataset's page that come from its files.
-#[derive(Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Shown {
     /// The figures of the main table, or else its first rows, and its actions.
     pub(super) lead: Markup,
@@ -219,25 +293,28 @@ pub(super) struct Shown {
 }
 
 pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown {
-    let (origins, mut shown, mut articles) = (Origins::of(view), Shown::default(), Vec::new());
+    let (origins, mut shown, mut articles) = (Origins::of(view), tables.merged.clone(), Vec::new());
+    let mut parts = Vec::new();
     let computed = tables.main.as_deref().map(Table::default_chart);
-    for (file, edition, has_rows) in listed(view) {
+    for (file, edition, has_rows) in tables.listed(view) {
         let (schema, origin) = (tables.schemas.get(&file.name), origins.of_file(&file.name));
-        let is_main = has_rows && shown.lead.0.is_empty();
+        let leading = tables.leading(file);
+        let is_part = tables.parts.contains(&file.name);
         let glance = Glance {
             name: &file.name,
             outline: edition.tables.first().filter(|_| has_rows),
             schema: schema.and_then(|schema| schema.tables.first()).filter(|_| has_rows),
             chart: computed.as_ref().or(schema.map(|it| &it.chart)).and_then(Option::as_ref),
-            table: tables.main.as_deref().filter(|_| is_main),
+            table: leading.and(tables.main.as_deref()),
         };
         let warnings = html! {
             @if let Some((origin, table)) = origin.zip(glance.outline) { (lacking(frame, origin, table)) }
             (glance.warnings(frame))
         };
-        let content = if is_main {
+        let content = if let Some(LeadingFile { link_name, note, .. }) = leading {
             let link = |form: &str| {
-                frame.url(&format!("/dataset/{}/{form}", view.summary.id), [("_file", &*file.name)])
+                frame
+                    .url(&format!("/dataset/{}/{form}", view.summary.id), [("_file", &**link_name)])
             };
             let figures = glance.figures(frame, Some(&link("table")));
             shown.image = (!figures.0.is_empty()).then(|| link("chart.png"));
@@ -247,24 +324,37 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
                 (glance.rows(frame), figures)
             };
             let quote = shown.image.as_ref().map(|_| link("quote"));
-            shown.lead = html! { div.files { (warnings) (first) (actions(frame, view, file, quote.as_deref())) } };
+            shown.lead = html! { div.files { (note) (warnings) (first) (actions(frame, view, file, (link_name, msg::SHOW_ALL), quote.as_deref())) } };
             rest
         } else {
-            html! { (actions(frame, view, file, None)) (warnings) (glance.rows(frame)) }
+            let label = if is_part { SHOW_FILE } else { msg::SHOW_ALL };
+            html! { (actions(frame, view, file, (&file.name, label), None)) (warnings) (glance.rows(frame)) }
         };
         let held = tables.holders.iter().find(|held| held.edition == edition.file);
-        articles.push(shared(
+        let samples = if is_part {
+            html! {}
+        } else {
+            for_programs(frame, view, file, edition)
+        };
+        let article = shared(
             frame,
             view,
             (file, edition, held),
             (origin, schema),
             (&glance, &content),
-        ));
+            &samples,
+        );
+        if is_part { &mut parts } else { &mut articles }.push(article);
     }
     shown.list = html! {
         @if !view.files.is_empty() {
             section.files aria-labelledby="files" {
                 h2 #files { (frame.text(msg::IN_SHORT)) }
+                (shown.list)
+                @if !parts.is_empty() { details #parts {
+                    summary { (frame.text(EACH_FILE)) " (" (parts.len()) ")" }
+                    @for article in parts { (article) }
+                } }
                 @for article in articles { (article) }
             }
         }
@@ -272,11 +362,17 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
     shown
 }
 
-fn actions(frame: &Frame, view: &DatasetView, file: &DataFile, quote: Option<&str>) -> Markup {
+fn actions(
+    frame: &Frame,
+    view: &DatasetView,
+    file: &DataFile,
+    (link_name, label): (&str, Words),
+    quote: Option<&str>,
+) -> Markup {
     html! {
         div.toolbar {
             @if file.has_table() {
-                a.main href=(table_page(frame, view, &file.name, 0)) { (frame.text(msg::SHOW_ALL)) span.hidden { ": " (file.name) } }
+                a.main href=(table_page(frame, view, link_name, 0)) { (frame.text(label)) span.hidden { ": " (file.name) } }
             }
             @if let Some(link) = quote { (table::actions::quote_link(frame, link)) }
             a href=(address(view, file)) download=(file.name) { (frame.text(general::DOWNLOAD)) span.hidden { ": " (file.name) } }
@@ -314,6 +410,7 @@ fn shared(
     (file, edition, held): (&DataFile, &Edition, Option<&FileReplicas>),
     (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
     (glance, content): (&Glance<'_>, &Markup),
+    samples: &Markup,
 ) -> Markup {
     let shown = glance.outline;
     let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
@@ -343,7 +440,7 @@ fn shared(
             }
             (sheets(frame, view, &file.name, edition, schema))
             @if let Some(table) = shown { (meanings(frame, &table.columns)) }
-            (for_programs(frame, view, file, edition))
+            (samples)
             (citations(frame, view, file))
             (checksums(frame, edition))
         }

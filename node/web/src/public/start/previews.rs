@@ -13,7 +13,7 @@ use crate::public::table::picture::{Charting, Picture};
 use crate::public::table::sheet::TableView;
 use core::cmp::Reverse;
 use dela_core::query::DatasetName;
-use dela_core::query::specifications::Specification;
+use dela_core::query::specifications::{DatasetKey, Specification};
 use dela_core::tables::Tables;
 use dela_http::request::table::TableRequest;
 use dela_tables::{Query, Request};
@@ -208,6 +208,12 @@ impl Candidate<'_> {
             .any(|column| Extent::read(&column.description).is_some_and(|extent| extent.is_part()));
         if is_extract || schema.is_some_and(|schema| !schema.warnings.is_empty()) {
             return Ok((None, None));
+        }
+        // Under the dataset's title, a figure of one month would pass for the whole.
+        let files = index.public_files(&dataset.agency, &dataset.id)?;
+        let key = DatasetKey { agency: dataset.agency, dataset: dataset.id };
+        if index.groups_among(key, &files)?.is_one_of_several(name) {
+            return Ok((None, first_rows(frame, outline, schema)));
         }
         let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
         let map = || {

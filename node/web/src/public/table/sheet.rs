@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_core::combined::CombinedTable;
-use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::tables::{OpenTable, Origin};
 use dela_http::request::table::TableRequest;
 use dela_http::url;
@@ -22,6 +21,7 @@ use crate::components::layout::Frame;
 use crate::components::visualisation::ChartOptions;
 use crate::i18n::language::Language;
 use crate::i18n::specification as msg;
+use crate::i18n::{general, multi_file};
 use crate::public::dataset::decimals::Decimals;
 
 /// The parameters that select a part of a result.
@@ -75,7 +75,7 @@ impl TableView {
         }
         let chart = ChartOptions::take(&mut question);
         let hidden = match table.origin() {
-            Origin::Edition(..) | Origin::Sql(_) => BTreeSet::new(),
+            Origin::Edition(..) | Origin::MultiFile(_) | Origin::Sql(_) => BTreeSet::new(),
             Origin::Combined(_) => combined::hidden_columns(&table)?,
         };
         let decimals = Decimals::of_table(language, &table)?;
@@ -91,14 +91,14 @@ impl TableView {
         Ok(Self { path, hidden, language, table, question, chart, decimals, translated })
     }
 
-    /// Makes the sheet of a table in a dataset's file. It reads the disk.
-    pub(crate) fn of_file(
-        shared: &SharedEdition,
+    /// Makes the sheet of a dataset's table. It reads the disk.
+    pub(crate) fn of_dataset(
         table: OpenTable,
         question: TableRequest,
         language: Language,
     ) -> Result<Self, QueryError> {
-        Self::new(format!("/dataset/{}/table", shared.dataset()), table, question, language)
+        let path = table.dataset().map(|id| format!("/dataset/{id}/table"));
+        Self::new(path.unwrap_or_default(), table, question, language)
     }
 
     /// Makes the sheet of a combined table, for the page at `path`. It reads the disk.
@@ -109,7 +109,8 @@ impl TableView {
         language: Language,
     ) -> Result<Self, QueryError> {
         // It has no files or editions of its own.
-        (question.file, question.table) = (None, 0);
+        question.file = None;
+        question.table = None;
         question.rest.retain(|(name, _)| name != "_edition");
         Self::new(path, source.into(), question, language)
     }
@@ -117,7 +118,7 @@ impl TableView {
     /// Returns the combined table, if it is one.
     pub(crate) fn combined(&self) -> Option<&CombinedTable> {
         match self.table.origin() {
-            Origin::Edition(..) | Origin::Sql(_) => None,
+            Origin::Edition(..) | Origin::MultiFile(_) | Origin::Sql(_) => None,
             Origin::Combined(source) => Some(source),
         }
     }
@@ -126,6 +127,10 @@ impl TableView {
     pub(super) fn name(&self) -> &str {
         match self.table.origin() {
             Origin::Edition(shared, _) => &shared.name,
+            Origin::MultiFile(merged) if merged.description().is_stated() => {
+                &merged.description().name
+            }
+            Origin::MultiFile(_) => multi_file::LIKE_FILES.text(self.language),
             Origin::Sql(_) => "SQL",
             Origin::Combined(source) => &source.specification.title,
         }
@@ -145,7 +150,11 @@ impl TableView {
 
     /// Returns a column's title, or else its key.
     pub(crate) fn title(&self, field: &Field) -> String {
-        let added = self.combined().and_then(|it| combined::column_title(it, field.key()));
+        let added = match self.table.origin() {
+            Origin::Combined(source) => combined::column_title(source, field.key()),
+            Origin::MultiFile(_) if field.key() == columns::FILE => Some(general::FILE),
+            _ => None,
+        };
         match added {
             Some(title) => title.text(self.language).to_owned(),
             None => cut(field.column().title().unwrap_or(field.key())),
@@ -161,9 +170,10 @@ impl TableView {
 
     /// Returns a value as people read it. A combined table stores yes and no as `true` and `false`.
     pub(crate) fn wording<'a>(&self, field: &Field, value: &'a str) -> &'a str {
-        match (self.combined(), field.column().kind(), value) {
-            (Some(_), Kind::Boolean, "true") => msg::YES.text(self.language),
-            (Some(_), Kind::Boolean, "false") => msg::NO.text(self.language),
+        let is_merged = matches!(self.table.origin(), Origin::Combined(_) | Origin::MultiFile(_));
+        match (is_merged, field.column().kind(), value) {
+            (true, Kind::Boolean, "true") => msg::YES.text(self.language),
+            (true, Kind::Boolean, "false") => msg::NO.text(self.language),
             _ => value,
         }
     }
@@ -260,12 +270,9 @@ impl TableView {
         if let Origin::Sql(sql) = self.table.origin() {
             return sql.query.parameters();
         }
-        let Origin::Edition(shared, _) = self.table.origin() else { return Vec::new() };
-        let name = &shared.name;
-        let mut pairs = vec![("_file".to_owned(), name.clone())];
-        if self.question.table > 0 {
-            pairs.push(("_table".to_owned(), self.question.table.to_string()));
-        }
+        let Some(name) = self.table.link_name() else { return Vec::new() };
+        let mut pairs = vec![("_file".to_owned(), name.to_owned())];
+        pairs.extend(self.question.table.map(|index| ("_table".to_owned(), index.to_string())));
         pairs
     }
 
@@ -338,6 +345,9 @@ impl TableView {
             Origin::Sql(_) => dela_http::paths::SQL.to_owned(),
             Origin::Edition(shared, _) => {
                 format!("/api/v1/datasets/{}/{endpoint}", shared.dataset())
+            }
+            Origin::MultiFile(merged) => {
+                format!("/api/v1/datasets/{}/{endpoint}", merged.description().named.dataset)
             }
             Origin::Combined(source) => {
                 format!("/api/v1/specifications/{}/{endpoint}", source.specification.id)

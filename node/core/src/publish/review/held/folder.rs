@@ -14,6 +14,7 @@ use dela_protocol::time::Timestamp;
 use dela_tables::schema::TableSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::publish::grouping::Membership;
 use crate::publish::storage::own_files::create_private;
 use crate::publish::{Concern, ConcernKind};
 
@@ -70,6 +71,9 @@ pub struct HeldEdition {
     /// The file whose schema, contract and redaction rules it starts from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) series: Option<String>,
+    /// The multi-file table that it joins if it is accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) membership: Option<Membership>,
     /// Whether its URL is that of a paged API.
     pub(crate) is_paged: bool,
     /// The schemas that were supplied with it.

@@ -1,0 +1,23 @@
+//! Requests about a dataset's multi-file tables.
+
+use dela_protocol::api::{DatasetTables, Job, NewJob, TableChange};
+use ureq::http::Method;
+
+use super::{ApiResult, Client};
+
+impl Client {
+    /// `GET /api/v1/datasets/{id}/tables`: returns how a dataset's files belong together.
+    pub fn dataset_tables(&self, dataset: &str) -> ApiResult<DatasetTables> {
+        self.call(Method::GET, &["datasets", dataset, "tables"], &[])
+    }
+
+    /// `PATCH /api/v1/datasets/{id}/tables`: changes which files are parts of one table.
+    pub fn change_tables(&self, dataset: &str, change: &TableChange) -> ApiResult<DatasetTables> {
+        self.call_with(Method::PATCH, &["datasets", dataset, "tables"], &[], change)
+    }
+
+    /// `POST /api/v1/jobs`: adds a job whose files are parts of a table.
+    pub(crate) fn add_job_to_table(&self, job: &NewJob, table: &str) -> ApiResult<Job> {
+        self.call_with(Method::POST, &["jobs"], &[("part_of", table)], job)
+    }
+}

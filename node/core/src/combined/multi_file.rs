@@ -1,0 +1,351 @@
+//! A built multi-file table, and the warnings that name its files.
+//!
+//! Invariant: a query has the basis that it would have in one file with the same rows. Whatever
+//! differs between the files adds a warning that names them, if it concerns a column that is used.
+
+use core::ops::Deref;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_tables::basis::{FileTally, Repeat, Tally};
+use dela_tables::specification::multi_file::{Alignment, Layout, Sheet};
+use dela_tables::{Chart, QueryError, Request, Sentence, Warning, WarningCode, Wish};
+
+use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
+use crate::basis::Basis;
+use crate::basis::messages::{append, counted, listed, naming, sentence};
+use crate::query::file_groups::MultiFileTable;
+
+/// The most warnings of single files in one result. One more names the files that have others.
+const FILE_WARNINGS_MAX: usize = 10;
+
+/// The doubts from comparing files, in Swedish and English. `{}` stands for the files.
+const DOUBTS: [(WarningCode, &str, &str); 3] = [
+    (
+        WarningCode::OverlappingPeriods,
+        "{} har liknande rader för samma månader, så rader kan finnas med två gånger.",
+        "{} have similar rows for the same months, so rows may be included twice.",
+    ),
+    (
+        WarningCode::SummaryTable,
+        "En av tabellerna i {} verkar vara en sammanställning av andra rader, och alla är med.",
+        "One of the tables in {} appears to be a summary of other rows, and all are included.",
+    ),
+    (
+        WarningCode::OppositeSigns,
+        "De flesta belopp i {} har omvänt tecken mot de andra filernas. De är inte ändrade.",
+        "Most amounts in {} have the opposite sign to the other files. They are not changed.",
+    ),
+];
+
+/// What a multi-file table is built from.
+#[derive(Debug)]
+pub(super) struct OwnColumns {
+    pub(super) table: MultiFileTable,
+    pub(super) layout: Layout,
+}
+
+impl OwnColumns {
+    pub(super) fn incomplete_columns(&self) -> Vec<(String, Vec<String>)> {
+        let columns = self.layout.definition.columns.iter().map(|term| {
+            let lacks_it = |part: &Alignment| part.definition().term(&term.name).is_none();
+            let files = self.table.files.iter().zip(&self.layout.files);
+            let files =
+                files.filter(|(_, sheets)| sheets.iter().filter_map(Sheet::part).any(lacks_it));
+            (term.name.clone(), files.map(|(name, _)| name.clone()).collect::<Vec<_>>())
+        });
+        columns.filter(|(_, files)| !files.is_empty()).collect()
+    }
+}
+
+/// The rows of a multi-file table. It dereferences to the merged table, for its sources.
+#[derive(Debug, Clone)]
+pub struct MergedFiles {
+    own: Arc<OwnColumns>,
+    merged: Arc<CombinedTable>,
+}
+
+impl Deref for MergedFiles {
+    type Target = Arc<CombinedTable>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.merged
+    }
+}
+
+impl MergedFiles {
+    pub(super) fn new(merged: Arc<CombinedTable>) -> Option<Self> {
+        Some(Self { own: merged.own_columns.clone()?, merged })
+    }
+
+    /// Returns its name, its files and its edition.
+    pub fn description(&self) -> &MultiFileTable {
+        &self.own.table
+    }
+
+    /// Returns the default chart of all rows. The first call reads the table.
+    pub fn default_chart(&self) -> Result<Option<&Chart>, QueryError> {
+        if let Some(known) = self.chart.get() {
+            return Ok(known.as_ref());
+        }
+        let (rows, _) = self.table.tally(&Request::default())?;
+        let chart = self.table.chart(&rows, &Wish::default())?;
+        Ok(self.chart.get_or_init(|| chart).as_ref())
+    }
+
+    /// Describes the rows that a query has met. It reads the disk.
+    pub(crate) fn basis(&self, mut tally: Tally) -> Result<Basis, QueryError> {
+        let files = self.filled();
+        tally.files.resize(files.len(), FileTally::default());
+        for (file, counts) in files.iter().zip(&mut tally.files) {
+            counts.repeats.retain(|kind, _| file.repeats_matter(*kind));
+        }
+        let mut basis = Basis::of_file(&self.table, &tally)?;
+        basis.warnings.splice(..0, self.about_files(&tally));
+        Ok(basis)
+    }
+}
+
+impl IncludedFile {
+    /// Returns whether its equal rows are unlikely to be equal by chance.
+    fn repeats_matter(&self, kind: Repeat) -> bool {
+        let is_mostly_copied = self.equal_rows.at_publisher > self.report.rows / 2;
+        let is_wide = self.report.mapping.matched.len() > 3;
+        self.has_transactions() || (kind == Repeat::AtPublisher && (is_mostly_copied || is_wide))
+    }
+}
+
+impl MissingData {
+    /// Returns why a multi-file table lacks rows of this file.
+    pub fn reason_for_part(&self) -> Sentence {
+        match self.reason {
+            Absence::OtherColumns => sentence(
+                "Ett blad i filen är inte med, eftersom dess kolumner har andra namn.",
+                "A sheet of the file is left out, because its columns have other names.",
+            ),
+            other => other.message(),
+        }
+    }
+}
+
+impl CombinedTable {
+    /// Returns the warnings about a list of all rows and columns.
+    pub(super) fn about_all_files(&self) -> Vec<Warning> {
+        self.about_files(&self.tally)
+    }
+
+    fn about_files(&self, tally: &Tally) -> Vec<Warning> {
+        let files = self.filled();
+        let met = files.iter().zip(&tally.files);
+        let met = met.filter(|(_, counts)| counts.selected > 0 || counts.unjudged.rows > 0);
+        let met: Vec<_> = met.map(|(file, _)| *file).collect();
+
+        let mut warnings = self.about_missing_files();
+        warnings.extend(self.about_columns(&met, &tally.columns));
+        warnings.extend(self.about_repeats(&files, tally));
+        warnings.extend(self.about_doubts(&files, tally));
+        warnings.extend(about_units(&met));
+        warnings.extend(self.about_skipped_files());
+        warnings.extend(self.inherited_warnings(&met, &tally.columns));
+        warnings
+    }
+
+    /// A partial table is partial for every query.
+    fn about_missing_files(&self) -> Vec<Warning> {
+        let mut by_reason = BTreeMap::<_, Vec<&MissingData>>::new();
+        for missing in &self.missing {
+            by_reason.entry(missing.reason.code()).or_default().push(missing);
+        }
+        let warnings = by_reason.into_values().filter_map(|all| {
+            let first = all.first()?;
+            let files = all.iter().filter_map(|missing| missing.file.as_ref());
+            let mut warning = if first.reason.makes_partial() {
+                let texts = (
+                    "Tabellen är ofullständig: rader från {} saknas.",
+                    "The table is partial: rows from {} are missing.",
+                );
+                naming(WarningCode::Partial, files, texts)
+            } else {
+                naming(WarningCode::LinkedOnly, files, ("{} är inte med.", "{} is not included."))
+            }?;
+            append(&mut warning.message, &first.reason_for_part());
+            Some(warning)
+        });
+        warnings.collect()
+    }
+
+    fn columns_lacking_in<'a>(
+        &'a self,
+        files: &[&'a IncludedFile],
+        is_used: impl Fn(&str) -> bool,
+    ) -> Vec<(&'a str, BTreeSet<&'a str>)> {
+        let terms = &self.specification.definition.columns;
+        let narrow = files.iter().filter(|file| file.report.mapping.matched.len() < terms.len());
+        let narrow = narrow.map(|file| {
+            let own = file.report.mapping.matched.iter().map(|matched| matched.term.as_str());
+            (file.file.as_str(), own.collect::<BTreeSet<_>>())
+        });
+        let narrow: Vec<_> = narrow.collect();
+
+        // A column without any value, such as one after a trailing comma, is no loss.
+        let has_values =
+            |name: &&str| self.table.field(name).is_some_and(dela_tables::Field::has_values);
+        let used = terms.iter().map(|term| term.name.as_str()).filter(|name| is_used(name));
+        let lacking = used.map(|name| {
+            let without = narrow.iter().filter(|(_, own)| !own.contains(name));
+            (name, without.map(|(file, _)| *file).collect::<BTreeSet<_>>())
+        });
+        lacking.filter(|(name, files)| !files.is_empty() && has_values(name)).collect()
+    }
+
+    /// Returns a warning if files with rows in the result lack columns that it uses.
+    fn about_columns(&self, met: &[&IncludedFile], used: &BTreeSet<String>) -> Option<Warning> {
+        /// More columns than this are named together, and not each with its own files.
+        const DETAILED_MAX: usize = 3;
+
+        let lacking = self.columns_lacking_in(met, |name| used.contains(name));
+        let mut message = sentence(
+            "Filerna har olika kolumner, och där en kolumn saknas är cellerna tomma.",
+            "The files have different columns, and the cells are empty where a column is missing.",
+        );
+        for group in lacking.chunks(if lacking.len() > DETAILED_MAX { lacking.len() } else { 1 }) {
+            let columns = listed(group.iter().map(|(name, _)| name))?;
+            let files = listed(group.iter().flat_map(|(_, files)| files))?;
+            let (swedish, english) =
+                if group.len() > 1 { ("någon av ", "some of ") } else { ("", "") };
+            let detail = sentence(
+                format!("I {} saknas {swedish}{}.", files.swedish, columns.swedish),
+                format!("Missing from {}: {english}{}.", files.english, columns.english),
+            );
+            append(&mut message, &detail);
+        }
+        Some(Warning::from_code(WarningCode::ColumnsDiffer, message).about(lacking.first()?.0))
+    }
+
+    /// Returns a warning if selected rows are equal to selected rows of another file.
+    fn about_repeats(&self, files: &[&IncludedFile], tally: &Tally) -> Option<Warning> {
+        let copies = files.iter().zip(&tally.files).filter_map(|(file, counts)| {
+            let portion = counts.repeats.get(&Repeat::AtPublisher)?;
+            file.repeats_matter(Repeat::AtPublisher).then_some((file.file.as_str(), *portion))
+        });
+        let copies: Vec<_> = copies.collect();
+        let texts = (
+            "{} har rader som också finns i en annan fil eller ett annat blad, och alla är med.",
+            "Rows of {} are also in another file or sheet, and all are included.",
+        );
+        let warning =
+            naming(WarningCode::MayCountTwice, copies.iter().map(|(file, _)| file), texts)?;
+        Some(counted(warning, &copies, &self.table, tally))
+    }
+
+    fn about_doubts(&self, files: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
+        let is_selected =
+            |index: &usize| tally.files.get(*index).is_some_and(|file| file.selected > 0);
+        let days =
+            tally.scope.days(self.specification.definition.time_column().unwrap_or_default());
+        let warnings = DOUBTS.into_iter().filter_map(|(code, swedish, english)| {
+            let mut doubted = Vec::new();
+            for doubt in
+                self.doubts.iter().filter(|doubt| doubt.code == code && is_selected(&doubt.file))
+            {
+                let other = doubt.beside.iter().copied().find(is_selected);
+                if (other.is_some() || doubt.beside.is_empty())
+                    && !doubt.days.intersection(&days).is_empty()
+                {
+                    doubted.extend(other.into_iter().chain([doubt.file]));
+                }
+            }
+            naming(code, doubted.into_iter().map(|index| &files[index].file), (swedish, english))
+        });
+        warnings.collect()
+    }
+
+    fn about_skipped_files(&self) -> impl Iterator<Item = Warning> {
+        let differing: Vec<_> = self.differing.iter().map(|skipped| &skipped.file).collect();
+        let equal = self.skipped.iter().filter(|skipped| skipped.same_as.is_some());
+        let counted_once = naming(
+            WarningCode::CountedOnce,
+            equal.map(|skipped| &skipped.file).filter(|file| !differing.contains(file)),
+            (
+                "Raderna i {} finns också i andra filer eller blad, och räknas bara en gång.",
+                "The rows of {} are also in other files or sheets, and count only once.",
+            ),
+        );
+        let texts = (
+            "{} är utelämnad som ett annat format av samma rader, men innehållet skiljer sig.",
+            "{} is left out as another format of the same rows, but their cells differ.",
+        );
+        naming(WarningCode::RepresentationsDiffer, differing, texts).into_iter().chain(counted_once)
+    }
+
+    /// Passes on the files' own warnings: one of each kind, with the files that have it.
+    fn inherited_warnings(&self, met: &[&IncludedFile], used: &BTreeSet<String>) -> Vec<Warning> {
+        let mut kinds = BTreeMap::<_, Vec<(&str, &Warning)>>::new();
+        for file in &self.sources {
+            let is_met = met.iter().any(|one| core::ptr::eq(*one, file));
+            for warning in &file.report.warnings {
+                // A file whose rows or cells are misread or hidden may lack the rows that were asked for.
+                let is_about_values =
+                    warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
+                if warning
+                    .column
+                    .as_ref()
+                    .is_none_or(|name| used.contains(name) && (is_met || !is_about_values))
+                {
+                    kinds
+                        .entry((&warning.code, &warning.column))
+                        .or_default()
+                        .push((&file.file, warning));
+                }
+            }
+        }
+
+        let mut kinds = kinds.into_values();
+        let shown = kinds.by_ref().take(FILE_WARNINGS_MAX).filter_map(|found| of_one_kind(&found));
+        let mut warnings: Vec<_> = shown.collect();
+        let texts = (
+            "Det finns fler varningar om {}. De visas om filen öppnas för sig.",
+            "There are more warnings about {}. Open a file on its own to see them.",
+        );
+        warnings.extend(naming(
+            WarningCode::FileWarnings,
+            kinds.flatten().map(|(file, _)| file),
+            texts,
+        ));
+        warnings
+    }
+}
+
+/// Joins the warnings of one kind from several files. Their numbers may differ, so one is quoted.
+fn of_one_kind(found: &[(&str, &Warning)]) -> Option<Warning> {
+    let &(first, warning) = found.first()?;
+    let mut warning = warning.clone();
+    for text in [&mut warning.message.swedish, &mut warning.message.english] {
+        *text = format!("{first}: {text}");
+    }
+    if let Some(others) = listed(found.iter().map(|(file, _)| file).filter(|file| **file != first))
+    {
+        let more = sentence(
+            format!("En liknande varning gäller {}.", others.swedish),
+            format!("There is a similar warning about {}.", others.english),
+        );
+        append(&mut warning.message, &more);
+    }
+    Some(warning)
+}
+
+/// Returns a warning if only some files say that their amounts are in thousands, or the like.
+fn about_units(files: &[&IncludedFile]) -> Option<Warning> {
+    let first = &files.first()?.profile.assumed_unit;
+    if files.iter().all(|file| file.profile.assumed_unit == *first) {
+        return None;
+    }
+    let scaled = files.iter().filter_map(|file| {
+        Some(format!("{} ({})", file.file, file.profile.assumed_unit.as_ref()?))
+    });
+    let texts = (
+        "Bara vissa filer nämner en enhet: {}. Beloppen är inte omräknade.",
+        "Only some files mention a unit: {}. The amounts are not converted.",
+    );
+    naming(WarningCode::UnitDoubtful, scaled, texts)
+}

@@ -1,0 +1,148 @@
+//! The plan of a multi-file table: the newest editions of its files, and the columns that they have.
+//!
+//! Invariant: a part's key depends only on its own file, and on the names and types of its own
+//! columns. A new month therefore leaves the other parts as they are.
+
+use std::sync::Arc;
+
+use dela_files::Instructions;
+use dela_protocol::edition::{Edition, TableOutline};
+use dela_protocol::file_grouping::FileGrouping;
+use dela_protocol::id::{Digest, EntityId};
+use dela_protocol::removal::name_hash;
+use dela_store::Change;
+use dela_tables::schema::{ColumnSchema, TableSchema};
+use dela_tables::specification::multi_file::{Alignment, Layout, Sheet, SignedTable};
+
+use super::{Content, Plan, PlannedFile, Revision};
+use crate::combined::multi_file::OwnColumns;
+use crate::combined::{FORMAT, hash_of};
+use crate::files::availability::servable_editions;
+use crate::files::cache::DatasetRef;
+use crate::files::tables::instructions;
+use crate::query::file_groups::{FileGroups, MultiFileTable, TOGETHER};
+use crate::query::similar_files::lasting_words;
+use crate::query::specifications::{DatasetKey, Specification};
+use crate::query::{Index, IndexError};
+use crate::sandbox::conform::Task;
+
+/// Does the work of [`Plan::update`].
+pub(super) fn update(
+    index: &Index,
+    dataset: EntityId,
+    name: Digest,
+    old: Option<&(Arc<Plan>, Revision)>,
+    now: Revision,
+) -> Result<Option<(Arc<Plan>, Revision)>, IndexError> {
+    if let Some((plan, then)) = old
+        && then.has_same_rules(&now)
+        && then.gaps == now.gaps
+        && let Some(changes) = then.changes(index)?
+    {
+        let concerns_it = |Change { entity, .. }: &Change| {
+            plan.file_records.contains_key(entity) || plan.descriptions.contains(entity)
+        };
+        if !changes.iter().any(concerns_it) {
+            return Ok(Some((Arc::clone(plan), now)));
+        }
+    }
+    Ok(make(index, dataset, name)?.map(|plan| (Arc::new(plan), now)))
+}
+
+fn make(index: &Index, dataset: EntityId, name: Digest) -> Result<Option<Plan>, IndexError> {
+    let Some(agency) = index.reader().agency_of(&dataset) else { return Ok(None) };
+    let named = DatasetRef { agency, dataset };
+    let Some(mut participant) = index.participant(DatasetKey { agency, dataset })? else {
+        return Ok(None);
+    };
+    let files = servable_editions(index, named).ok_or(IndexError::Incomplete(agency))?;
+    let groups = index.groups_among(participant.named, &files)?;
+    let Some(table) = find(&groups, name) else { return Ok(None) };
+
+    let mut editions = Vec::new();
+    for file in files.iter().filter(|file| table.has(&file.name)) {
+        let Some(edition) = file.newest() else { continue };
+        editions.push((&file.name, edition, instructions(index, named, &file.name, edition)?));
+    }
+    let tables: Vec<_> =
+        editions.iter().map(|(_, edition, how)| signed_tables(edition, how)).collect();
+    let layout = Layout::of(&tables, &table.renamed);
+
+    let planned = editions.iter().zip(&layout.files);
+    let planned = planned
+        .map(|((name, edition, how), sheets)| planned_file(named, name, edition, how, sheets));
+    let mut planned: Vec<_> = planned.collect();
+    planned.sort_by(|one, other| one.name.cmp(&other.name));
+    planned.dedup_by(|one, other| one.name == other.name);
+
+    // Only a link that is named like the parts may have rows that the table lacks.
+    let words: Vec<_> = table.files.iter().map(|name| lasting_words(name)).collect();
+    let is_lacking =
+        |link: &&String| groups.file(link).is_none() && words.contains(&lasting_words(link));
+    participant.links = participant.links.iter().filter(is_lacking).cloned().collect();
+
+    let specification = Specification::of_files(&table, &participant.agency_name, &layout);
+    let mut plan = Plan::of(Arc::new(specification), vec![(participant, Arc::new(Ok(planned)))]);
+    plan.file_records.insert(FileGrouping::entity(&agency, &dataset), dataset);
+    plan.own_columns = Some(Arc::new(OwnColumns { table, layout }));
+    Ok(Some(plan))
+}
+
+/// Finds a table by the hash of its name.
+fn find(groups: &FileGroups<'_>, hash: Digest) -> Option<MultiFileTable> {
+    let stated = groups.grouping().tables.iter().map(|table| table.name.clone());
+    let together = groups.files().iter().map(|file| format!("{TOGETHER}{}", file.name));
+    let mut names = stated.chain(together).chain([TOGETHER.to_owned()]);
+    groups.table(&names.find(|name| name_hash(name) == hash)?)
+}
+
+fn signed_tables(edition: &Edition, how: &Instructions) -> Vec<SignedTable> {
+    let mut schemas =
+        if let Instructions::Signed(schemas) = how { schemas.clone() } else { Vec::new() };
+    // Release 0.1.0 signed only outlines.
+    for (index, outline) in edition.tables.iter().enumerate() {
+        match schemas.get_mut(index) {
+            Some(schema) if schema.columns.is_empty() => *schema = schema_of(outline),
+            Some(_) => {}
+            None => schemas.push(schema_of(outline)),
+        }
+    }
+    let rows = edition.tables.iter().map(|table| table.rows).chain(core::iter::repeat(0));
+    schemas.into_iter().zip(rows).map(|(schema, rows)| SignedTable::new(schema, rows)).collect()
+}
+
+fn schema_of(outline: &TableOutline) -> TableSchema {
+    let mut schema = TableSchema::default();
+    for outlined in &outline.columns {
+        let mut column = ColumnSchema::default();
+        column.name.clone_from(&outlined.name);
+        column.kind = serde_json::from_value(outlined.kind.as_str().into()).ok();
+        column.unit = Some(outlined.unit.clone());
+        schema.columns.push(column);
+    }
+    schema
+}
+
+fn planned_file(
+    named: DatasetRef,
+    name: &str,
+    edition: &Edition,
+    how: &Instructions,
+    sheets: &[Sheet<Alignment>],
+) -> PlannedFile {
+    let instructions = how.key();
+    let task = Task::Aligned(sheets.to_vec());
+    PlannedFile {
+        named,
+        name: name.to_owned(),
+        edition: edition.file,
+        editions: vec![edition.file],
+        bytes: edition.bytes,
+        issued_at: edition.issued_at,
+        content: if sheets.is_empty() { Content::NoTable } else { Content::Tables(sheets.len()) },
+        loses_events: sheets.contains(&Sheet::Doubtful),
+        key: hash_of(&(FORMAT, dela_os::VERSION, name, edition.file, &instructions, &task)),
+        instructions,
+        task: Some(Arc::new(task)),
+    }
+}

@@ -1,0 +1,465 @@
+//! States which of a dataset's files are parts of one table, and which are separate.
+//!
+//! Invariants:
+//! - A change rewrites no file, so it can be undone.
+//! - A new part is signed in the same publication as its edition.
+//! - A pattern adds only new files that nobody has decided on, so it never undoes a person's choice.
+
+use dela_protocol::api::{NewJob, TableChange};
+use dela_protocol::edition::{DataFile, Editions, is_bidi_control, is_file_name};
+use dela_protocol::file_grouping::{FileGrouping, StatedTable};
+use dela_protocol::id::{Digest, EntityId};
+use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_protocol::record::Statement;
+use dela_protocol::removal::name_hash;
+use dela_tables::specification::multi_file::column_key;
+use glob::{MatchOptions, Pattern};
+use serde::{Deserialize, Serialize};
+
+use super::{PublishError, Publisher, refused};
+use crate::files::cache::DatasetRef;
+use crate::files::tables::edition_schema;
+use crate::query::file_groups::FileGroups;
+use crate::query::specifications::DatasetKey;
+use crate::query::upload_names::name_from_title;
+
+/// How the names of files are matched, here and in the folder of a job.
+pub(crate) const MATCHING: MatchOptions = MatchOptions {
+    case_sensitive: false,
+    require_literal_separator: true,
+    require_literal_leading_dot: true,
+};
+
+/// The most files that a statement names. Removed ones stay until then, so that a file from the
+/// trash returns to its table.
+const REMEMBERED_MAX: usize = 4 * FILES_PER_DATASET_MAX;
+
+/// What the submitter of a file says about it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Membership {
+    /// It is a part of the table with this name, or of the same table as the file with this name.
+    PartOf(String),
+    /// It is a table of its own.
+    Separate,
+}
+
+/// Changes how a dataset's files belong together.
+pub async fn change(
+    publisher: &Publisher,
+    dataset: EntityId,
+    change: TableChange,
+) -> Result<(), PublishError> {
+    sign(publisher, dataset, move |editor| editor.apply(&change)).await
+}
+
+/// Makes a job's present and future files parts of a table. Without a name, the table is the one that
+/// they are in, or else a new one.
+pub async fn add_job(
+    publisher: &Publisher,
+    dataset: EntityId,
+    job: &NewJob,
+    table: Option<String>,
+) -> Result<(), PublishError> {
+    let pattern =
+        if job.is_every_file() { job.label().to_owned() } else { Pattern::escape(&job.file) };
+    sign(publisher, dataset, move |editor| {
+        let files = editor.matching_pattern(&pattern)?;
+        let table = match (table, files.iter().find_map(|file| editor.index_of_file(&file.name))) {
+            (Some(name), _) => editor.find_or_add(&name)?,
+            (None, Some(known)) => known,
+            (None, None) => editor.add_table(editor.free_name())?,
+        };
+        editor.add_pattern(table, &pattern)
+    })
+    .await
+}
+
+async fn sign(
+    publisher: &Publisher,
+    dataset: EntityId,
+    edit: impl FnOnce(&mut Editor<'_>) -> Result<(), PublishError> + Send + 'static,
+) -> Result<(), PublishError> {
+    let turn = publisher.turn().await?;
+    turn.refuse_restricted(None, dataset).await?;
+    let editions = turn.editions(dataset).await?;
+    let planned = turn.blocking(move |publisher| {
+        let mut editor = Editor::new(publisher, &editions)?;
+        edit(&mut editor)?;
+        editor.statement()
+    });
+    if let Some(statement) = planned.await? {
+        turn.send(vec![statement]).await?;
+    }
+    Ok(())
+}
+
+/// A file that is about to be signed.
+#[derive(Debug)]
+pub(super) struct Arrival {
+    pub(super) name: String,
+    /// The file that it is a new edition of, if that has another name.
+    pub(super) replaces: Option<String>,
+    pub(super) is_new_file: bool,
+    pub(super) membership: Option<Membership>,
+}
+
+/// The place of such a file among the others.
+#[derive(Debug)]
+pub(super) struct Placed {
+    /// The statement to sign with it.
+    pub(super) statement: Option<Statement>,
+    /// The table that it is a part of.
+    pub(super) table: Option<String>,
+    /// The files like it that queries will not count with it, unless staff have decided that.
+    pub(super) apart_from: Vec<String>,
+}
+
+/// Places a file that `editions` already has. Reads the disk.
+pub(super) fn place(
+    publisher: &Publisher,
+    editions: &Editions,
+    file: &Arrival,
+) -> Result<Placed, PublishError> {
+    let mut editor = Editor::new(publisher, editions)?;
+    editor.place(file)?;
+    let statement = editor.statement()?;
+
+    let groups = &editor.groups;
+    let table = groups.table_of(&file.name);
+    let apart_from = match &table {
+        Some(table) => {
+            // The only file of a table may have got there by a misspelt name.
+            let mut like = groups.like(&table.files);
+            like.retain(|other| table.files.len() == 1 || !groups.grouping.is_decided(other));
+            like
+        }
+        None if groups.undecided().contains(&&*file.name) => groups.like(&[&file.name]),
+        None => Vec::new(),
+    };
+    let apart_from = apart_from.into_iter().map(str::to_owned).collect();
+    Ok(Placed { statement, table: table.map(|table| table.name), apart_from })
+}
+
+/// A statement that is being changed.
+struct Editor<'a> {
+    publisher: &'a Publisher,
+    groups: FileGroups<'a>,
+    signed: FileGrouping,
+}
+
+impl<'a> Editor<'a> {
+    fn new(publisher: &'a Publisher, editions: &'a Editions) -> Result<Self, PublishError> {
+        let named = DatasetKey { agency: publisher.index.own(), dataset: editions.dataset };
+        let groups = publisher.index.groups_among(named, &editions.files)?;
+        Ok(Self { publisher, signed: groups.grouping.clone(), groups })
+    }
+
+    fn tables(&self) -> &[StatedTable] {
+        &self.groups.grouping.tables
+    }
+
+    fn index_of(&self, table: &str) -> Option<usize> {
+        self.tables().iter().position(|stated| stated.name.to_lowercase() == table.to_lowercase())
+    }
+
+    fn index_of_file(&self, file: &str) -> Option<usize> {
+        self.index_of(&self.groups.grouping.table_of(file)?.name)
+    }
+
+    /// Makes a file a part of the table with this index, or else separate.
+    fn assign(&mut self, file: &str, table: Option<usize>) {
+        let hash = name_hash(file);
+        let FileGrouping { tables, separate, .. } = &mut self.groups.grouping;
+        let parts =
+            tables.iter_mut().zip(0..).map(|(stated, index)| (&mut stated.parts, Some(index)));
+        for (list, index) in parts.chain([(separate, None)]) {
+            if index != table {
+                list.retain(|other| *other != hash);
+            } else if !list.contains(&hash) {
+                list.push(hash);
+            }
+        }
+    }
+
+    fn place(&mut self, file: &Arrival) -> Result<(), PublishError> {
+        let name = file.name.as_str();
+        if self.groups.table(name).is_some() {
+            let reason = format!("the dataset has a multi-file table named \"{name}\"");
+            return Err(refused(reason, "share the file under another name"));
+        }
+        if let Some(former) = file.replaces.as_ref().filter(|former| self.signed.is_decided(former))
+        {
+            self.assign(name, self.index_of_file(former));
+        }
+
+        match &file.membership {
+            Some(Membership::Separate) => self.assign(name, None),
+            Some(Membership::PartOf(other)) => {
+                let table = self.find_or_add(other)?;
+                self.assign(name, Some(table));
+            }
+            None if file.is_new_file && !self.signed.is_decided(name) => {
+                if let Some(table) = self.tables().iter().position(|table| self.takes(table, name))
+                {
+                    self.assign(name, Some(table));
+                }
+            }
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// Returns whether a pattern adds a file. A document that matches it is no part, but a month that
+    /// cannot be read is one, so that the table says what it lacks.
+    fn takes(&self, table: &StatedTable, name: &str) -> bool {
+        let extension = |name: &str| name.rsplit_once('.').map(|(_, end)| end.to_lowercase());
+        let parts = self.groups.table(&table.name).map(|table| table.files).unwrap_or_default();
+        let mut patterns = table.patterns.iter().filter_map(|pattern| Pattern::new(pattern).ok());
+        patterns.any(|pattern| pattern.matches_with(name, MATCHING))
+            && (self.groups.file(name).is_some_and(DataFile::has_table)
+                || parts.iter().any(|part| extension(part) == extension(name)))
+    }
+
+    /// Returns the index of the table with this name, or of the table of the file with this name.
+    fn find_or_add(&mut self, name: &str) -> Result<usize, PublishError> {
+        if self.groups.file(name).is_none() {
+            return self.index_of(name).map_or_else(|| self.add_table(name.to_owned()), Ok);
+        }
+        let files = self.groups.joined_with(name);
+        let table = match files.iter().find_map(|file| self.index_of_file(file)) {
+            Some(table) => table,
+            None => self.add_table(self.free_name())?,
+        };
+        for file in files {
+            self.assign(&file, Some(table));
+        }
+        Ok(table)
+    }
+
+    /// Names a table after its dataset. The name of a file would outlast that file's removal.
+    fn free_name(&self) -> String {
+        let base = name_from_title(&self.publisher.dataset_title(self.signed.dataset));
+        let mut name = base.clone();
+        let mut number = 1;
+        while self.index_of(&name).is_some() || self.groups.file(&name).is_some() {
+            number += 1;
+            name = format!("{base}-{number}");
+        }
+        name
+    }
+
+    fn add_table(&mut self, name: String) -> Result<usize, PublishError> {
+        // A name with an extension is more likely a misspelt file than a new table.
+        if !is_file_name(&name) || name.contains(is_bidi_control) || name.contains('.') {
+            return Err(refused(
+                format!(
+                    "\"{}\" is no file of the dataset, and cannot be the name of a table",
+                    name.escape_debug()
+                ),
+                "name a shared file, or give the table a short name without an extension, such as invoices",
+            ));
+        }
+        let mut table = StatedTable::default();
+        table.name = name;
+        self.groups.grouping.tables.push(table);
+        Ok(self.tables().len() - 1)
+    }
+
+    fn apply(&mut self, change: &TableChange) -> Result<(), PublishError> {
+        let is_edited =
+            !(change.add.is_empty() && change.rename.is_empty() && change.drop_patterns.is_empty());
+        if change.dissolve && is_edited {
+            return Err(refused(
+                "a table cannot be both changed and dissolved",
+                "do one at a time",
+            ));
+        }
+        if change.dissolve {
+            let table = self.table_to_change(change)?;
+            self.groups.grouping.tables.remove(table);
+        } else if is_edited {
+            self.edit(change)?;
+        }
+
+        for entry in &change.separate {
+            let files = self.matching(entry)?;
+            if files.is_empty() {
+                return Err(PublishError::NoFile(entry.clone()));
+            }
+            for file in files {
+                self.assign(&file.name, None);
+            }
+        }
+        Ok(())
+    }
+
+    fn table_to_change(&mut self, change: &TableChange) -> Result<usize, PublishError> {
+        let may_add = !change.add.is_empty();
+        let names: Vec<_> = self.groups.listed_tables().map(|table| table.name.clone()).collect();
+        let found = match (change.table.as_deref(), names.as_slice()) {
+            (Some(name), _) if may_add => return self.find_or_add(name),
+            (Some(name), _) => self.index_of(name).or_else(|| self.index_of_file(name)),
+            (None, []) if may_add => return self.add_table(self.free_name()),
+            (None, [only]) => self.index_of(only),
+            (None, _) => None,
+        };
+        found.ok_or_else(|| match names.join(", ") {
+            names if names.is_empty() => {
+                refused("the dataset has no multi-file table", "add files to one first")
+            }
+            names => refused(
+                "the change names none of the dataset's tables",
+                format!("name one of: {names}"),
+            ),
+        })
+    }
+
+    fn edit(&mut self, change: &TableChange) -> Result<(), PublishError> {
+        let table = self.table_to_change(change)?;
+        for pattern in &change.drop_patterns {
+            let patterns = &mut self.groups.grouping.tables[table].patterns;
+            let Some(index) = patterns.iter().position(|known| known == pattern) else {
+                return Err(refused(
+                    format!("the table has no pattern {pattern}"),
+                    "`dela table` lists them",
+                ));
+            };
+            patterns.remove(index);
+        }
+        for entry in &change.add {
+            self.add(table, entry)?;
+        }
+        for (old, new) in &change.rename {
+            self.rename(table, old.trim(), new.trim())?;
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, table: usize, entry: &str) -> Result<(), PublishError> {
+        if let Some(file) = self.groups.file(entry) {
+            if !file.has_table() && self.index_of_file(entry) != Some(table) {
+                return Err(refused(
+                    format!("\"{entry}\" has no table"),
+                    "leave it out, or upload it as CSV or Excel",
+                ));
+            }
+            self.assign(entry, Some(table));
+            return Ok(());
+        }
+
+        self.matching(entry)?;
+        self.add_pattern(table, entry)
+    }
+
+    fn add_pattern(&mut self, table: usize, entry: &str) -> Result<(), PublishError> {
+        for file in self.matching_pattern(entry)? {
+            self.assign(&file.name, Some(table));
+        }
+        let patterns = &mut self.groups.grouping.tables[table].patterns;
+        if !patterns.iter().any(|known| known == entry) {
+            patterns.push(entry.to_owned());
+        }
+        Ok(())
+    }
+
+    /// Returns the file with this name, or the files with tables that match a pattern.
+    fn matching(&self, entry: &str) -> Result<Vec<&'a DataFile>, PublishError> {
+        if let Some(file) = self.groups.file(entry) {
+            return Ok(vec![file]);
+        }
+        if !entry.contains(['*', '?', '[']) {
+            return Err(PublishError::NoFile(entry.to_owned()));
+        }
+        self.matching_pattern(entry)
+    }
+
+    fn matching_pattern(&self, entry: &str) -> Result<Vec<&'a DataFile>, PublishError> {
+        let pattern =
+            Pattern::new(entry).ok().filter(|_| !entry.contains('/')).ok_or_else(|| {
+                refused(
+                    format!("{entry} is not a pattern for names of files"),
+                    "write one such as 2025-*.csv",
+                )
+            })?;
+        let files = self.groups.files().iter();
+        Ok(files
+            .filter(|file| file.has_table() && pattern.matches_with(&file.name, MATCHING))
+            .collect())
+    }
+
+    fn rename(&mut self, table: usize, old: &str, new: &str) -> Result<(), PublishError> {
+        let key = column_key(old);
+        let is_known = self.columns(table)?.iter().any(|name| column_key(name) == key);
+        let renamed = &mut self.groups.grouping.tables[table].renamed;
+        if !is_known
+            && renamed.iter().all(|(from, to)| column_key(from) != key && column_key(to) != key)
+        {
+            let reason = format!("no file of the table has a column \"{old}\"");
+            return Err(refused(reason, "write the name as `dela rows` shows it"));
+        }
+
+        // The opposite renaming would only swap the two columns.
+        let is_opposite =
+            |from: &str, to: &str| column_key(from) == column_key(new) && column_key(to) == key;
+        renamed.retain(|(from, to)| column_key(from) != key && !is_opposite(from, to));
+        if !new.is_empty() {
+            renamed.push((old.to_owned(), new.to_owned()));
+        }
+        Ok(())
+    }
+
+    /// Returns the names of the columns in all of a table's files.
+    fn columns(&self, table: usize) -> Result<Vec<String>, PublishError> {
+        let index = &self.publisher.index;
+        let named = DatasetRef { agency: index.own(), dataset: self.signed.dataset };
+        let mut names = Vec::new();
+        for file in
+            self.groups.files().iter().filter(|file| self.index_of_file(&file.name) == Some(table))
+        {
+            let Some(edition) = file.newest() else { continue };
+            let schema =
+                edition_schema(index, named, &file.name, &edition.file)?.unwrap_or_default();
+            names.extend(
+                schema.tables.into_iter().flat_map(|table| table.columns).map(|column| column.name),
+            );
+            names.extend(
+                edition
+                    .tables
+                    .iter()
+                    .flat_map(|table| &table.columns)
+                    .map(|column| column.name.clone()),
+            );
+        }
+        Ok(names)
+    }
+
+    /// Returns the statement to sign, unless nothing has changed.
+    fn statement(&self) -> Result<Option<Statement>, PublishError> {
+        let mut grouping = self.groups.grouping.clone();
+        let parts: usize = grouping.tables.iter().map(|table| table.parts.len()).sum();
+        if parts + grouping.separate.len() > REMEMBERED_MAX
+            || grouping.tables.len() > FILES_PER_DATASET_MAX
+        {
+            let present: Vec<Digest> =
+                self.groups.files().iter().map(|file| name_hash(&file.name)).collect();
+            for list in grouping
+                .tables
+                .iter_mut()
+                .map(|table| &mut table.parts)
+                .chain([&mut grouping.separate])
+            {
+                list.retain(|file| present.contains(file));
+            }
+        }
+        grouping.tables.retain(|table| !(table.parts.is_empty() && table.patterns.is_empty()));
+
+        let statement = grouping.statement();
+        if FileGrouping::decode(&statement.body).is_err() {
+            let reason = "the dataset would have too many tables, patterns or renamed columns";
+            return Err(refused(reason, "nothing was changed; remove some, or use shorter names"));
+        }
+        Ok((grouping != self.signed).then_some(statement))
+    }
+}

@@ -1,0 +1,263 @@
+//! How a dataset's files belong together: its multi-file tables, and the files that only look alike.
+//!
+//! Invariant: files are one table only if their publisher has signed that, or a reader asks for it.
+//! Likeness alone leads to a warning and a question, because like files may be snapshots of one register.
+
+use std::cell::OnceCell;
+
+use dela_catalogue::vocabulary::is_restricted;
+use dela_protocol::api::DatasetView;
+use dela_protocol::edition::DataFile;
+use dela_protocol::file_grouping::{FileGrouping, StatedTable};
+use dela_protocol::id::FileId;
+use dela_protocol::removal::name_hash;
+use dela_protocol::time::Timestamp;
+
+use super::similar_files::{Appearance, like_sheets};
+use super::specifications::DatasetKey;
+use super::{Index, IndexError};
+
+/// The name by which a reader asks for the first table and all files like it. Followed by the name
+/// of a file, it means those like that one. No file or stated table can have such a name.
+pub const TOGETHER: &str = "*";
+
+/// One table whose rows are in several files of a dataset.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MultiFileTable {
+    /// Its dataset.
+    pub named: DatasetKey,
+    /// Its name, which queries use like that of a file.
+    pub name: String,
+    /// The names of its files, in the order in which they were first shared. It has at least one.
+    pub files: Vec<String>,
+    /// A hash of the files' newest editions, which queries use like the edition of a file.
+    pub edition: FileId,
+    /// When the last of those was published.
+    pub issued_at: Timestamp,
+    /// Their total size.
+    pub bytes: u64,
+    pub(crate) renamed: Vec<(String, String)>,
+    has_like_sheets: bool,
+}
+
+impl MultiFileTable {
+    /// Returns whether its publisher has stated it. Otherwise a reader has asked for it.
+    pub fn is_stated(&self) -> bool {
+        !self.name.starts_with(TOGETHER)
+    }
+
+    /// Returns its only file, if there is nothing to merge.
+    pub fn lone_file(&self) -> Option<&str> {
+        match self.files.as_slice() {
+            [only] if !self.has_like_sheets => Some(only),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a file is one of its parts.
+    pub fn has(&self, file: &str) -> bool {
+        self.files.iter().any(|part| part == file)
+    }
+}
+
+/// A dataset's files, with what their publisher has stated about them.
+#[derive(Debug)]
+pub struct FileGroups<'a> {
+    named: DatasetKey,
+    files: &'a [DataFile],
+    pub(crate) grouping: FileGrouping,
+    appearances: OnceCell<Vec<(&'a DataFile, Appearance)>>,
+}
+
+impl Index {
+    /// Reads how the files of a dataset belong together. Reads the disk.
+    #[doc(hidden)]
+    pub fn file_groups<'a>(&self, view: &'a DatasetView) -> Result<FileGroups<'a>, IndexError> {
+        let named = DatasetKey { agency: view.summary.agency, dataset: view.summary.id };
+        // A restricted dataset does not even show the names of its tables and columns.
+        if view.files.is_empty()
+            && self
+                .visible_dataset(&named.agency, &named.dataset)?
+                .is_none_or(|description| is_restricted(&description))
+        {
+            return Ok(FileGroups::new(named, &[], FileGrouping::new(named.dataset)));
+        }
+        self.groups_among(named, &view.files)
+    }
+
+    /// Like [`Self::file_groups`], for a list of the dataset's files.
+    #[doc(hidden)]
+    pub fn groups_among<'a>(
+        &self,
+        named: DatasetKey,
+        files: &'a [DataFile],
+    ) -> Result<FileGroups<'a>, IndexError> {
+        let entity = FileGrouping::entity(&named.agency, &named.dataset);
+        let record = self.reader().newest_of(&named.agency, &entity)?;
+        let grouping = record.as_ref().and_then(FileGrouping::of);
+        Ok(FileGroups::new(named, files, grouping.unwrap_or(FileGrouping::new(named.dataset))))
+    }
+}
+
+impl<'a> FileGroups<'a> {
+    const fn new(named: DatasetKey, files: &'a [DataFile], grouping: FileGrouping) -> Self {
+        Self { named, files, grouping, appearances: OnceCell::new() }
+    }
+
+    /// Returns the signed statement.
+    pub const fn grouping(&self) -> &FileGrouping {
+        &self.grouping
+    }
+
+    /// Returns all files of the dataset.
+    pub const fn files(&self) -> &'a [DataFile] {
+        self.files
+    }
+
+    /// Returns the file with this name.
+    pub fn file(&self, name: &str) -> Option<&'a DataFile> {
+        self.files.iter().find(|file| file.name == name)
+    }
+
+    /// Returns the stated tables that have a file. The first answers a query that names none.
+    pub fn tables(&self) -> impl Iterator<Item = MultiFileTable> {
+        self.grouping.tables.iter().filter_map(|table| self.stated(table))
+    }
+
+    /// Returns the stated table that a file is a part of.
+    pub fn table_of(&self, file: &str) -> Option<MultiFileTable> {
+        self.stated(self.grouping.table_of(file)?)
+    }
+
+    /// Returns the table with this name, which may begin with [`TOGETHER`].
+    pub fn table(&self, name: &str) -> Option<MultiFileTable> {
+        match name.strip_prefix(TOGETHER) {
+            None => self.stated(self.grouping.tables.iter().find(|table| table.name == name)?),
+            Some("") => self.together(&self.first_table_file()?.name),
+            Some(file) => self.together(file),
+        }
+    }
+
+    /// Returns a file and all those like it as one table.
+    pub fn together(&self, name: &str) -> Option<MultiFileTable> {
+        // Files that resemble each other in a chain are one group, so that each has one name.
+        let mut group = vec![self.file(name)?.name.as_str()];
+        loop {
+            let more = self.like(&group);
+            if more.is_empty() {
+                break;
+            }
+            group.extend(more);
+        }
+        let files: Vec<_> = self.files.iter().filter(|file| group.contains(&&*file.name)).collect();
+
+        let first = &files.first()?.name;
+        let suffix = if *first == self.first_table_file()?.name { "" } else { first };
+        let stated = files.iter().find_map(|file| self.grouping.table_of(&file.name));
+        let renamed = stated.map(|table| table.renamed.clone()).unwrap_or_default();
+        self.table_with(format!("{TOGETHER}{suffix}"), &files, renamed)
+    }
+
+    /// Returns the names of the other files that resemble any of these.
+    pub fn like(&self, names: &[impl AsRef<str>]) -> Vec<&'a str> {
+        if names.len() >= self.files.len() {
+            return Vec::new();
+        }
+        let appearances = self.appearances.get_or_init(|| {
+            self.files.iter().filter_map(|file| Some((file, Appearance::of(file)?))).collect()
+        });
+        let (own, mut others): (Vec<_>, Vec<_>) = appearances
+            .iter()
+            .partition(|(file, _)| names.iter().any(|name| name.as_ref() == file.name));
+
+        let own = || own.iter().map(|(_, appearance)| appearance);
+        others.retain(|(_, other)| {
+            own().any(|one| one.resembles(other)) && !own().any(|one| one.is_other_format_of(other))
+        });
+        others.into_iter().map(|(file, _)| file.name.as_str()).collect()
+    }
+
+    /// Returns whether a file is a part of a larger table, or has others like it.
+    pub fn is_one_of_several(&self, file: &str) -> bool {
+        self.table_of(file).is_some_and(|table| table.lone_file().is_none())
+            || !self.like(&[file]).is_empty()
+    }
+
+    /// Returns the files that resemble another, and that the publisher has not decided on.
+    pub fn undecided(&self) -> Vec<&'a str> {
+        let names = || self.files.iter().map(|file| file.name.as_str());
+        let (decided, open): (Vec<_>, Vec<_>) =
+            names().partition(|name| self.grouping.is_decided(name));
+        let like_decided = self.like(&decided);
+
+        // Staff who have called several like files separate are not asked about each later one.
+        let is_open = |name: &&str| {
+            let like = self.like(&[name]);
+            if like.iter().any(|other| self.grouping.table_of(other).is_some()) {
+                like_decided.contains(name)
+            } else {
+                let separate = like.iter().filter(|other| self.grouping.is_separate(other)).count();
+                separate < like.len().min(2)
+            }
+        };
+        open.into_iter().filter(is_open).collect()
+    }
+
+    /// Returns the files of the table that an upload joins, if it belongs with the file `name`. A new
+    /// table also takes the like files that nobody has decided on.
+    pub fn joined_with(&self, name: &str) -> Vec<String> {
+        if let Some(table) = self.table_of(name) {
+            return table.files;
+        }
+        let like = self.like(&[name]);
+        let mut files = match like.iter().rev().find_map(|other| self.table_of(other)) {
+            Some(table) if !self.grouping.is_separate(name) => table.files,
+            _ => Vec::new(),
+        };
+        let open = like.into_iter().filter(|other| !self.grouping.is_decided(other));
+        files.extend(open.chain([name]).map(str::to_owned));
+        files
+    }
+
+    /// Returns the stated tables that have a file, or a pattern that will add one.
+    pub fn listed_tables(&self) -> impl Iterator<Item = &StatedTable> {
+        self.grouping
+            .tables
+            .iter()
+            .filter(|table| !table.patterns.is_empty() || self.stated(table).is_some())
+    }
+
+    fn first_table_file(&self) -> Option<&'a DataFile> {
+        self.files.iter().find(|file| file.has_table())
+    }
+
+    fn stated(&self, table: &StatedTable) -> Option<MultiFileTable> {
+        let is_part = |file: &&DataFile| table.parts.contains(&name_hash(&file.name));
+        let files: Vec<_> = self.files.iter().filter(is_part).collect();
+        self.table_with(table.name.clone(), &files, table.renamed.clone())
+    }
+
+    fn table_with(
+        &self,
+        name: String,
+        files: &[&DataFile],
+        renamed: Vec<(String, String)>,
+    ) -> Option<MultiFileTable> {
+        let editions = || files.iter().filter_map(|file| file.newest());
+        let mut hasher = blake3::Hasher::new_derive_key("dela 1 multi-file edition");
+        for (file, edition) in files.iter().zip(editions()) {
+            hasher.update(name_hash(&file.name).as_bytes()).update(edition.file.as_bytes());
+        }
+        Some(MultiFileTable {
+            named: self.named,
+            name,
+            files: files.iter().map(|file| file.name.clone()).collect(),
+            edition: FileId::from_bytes(hasher.finalize().into()),
+            issued_at: editions().map(|edition| edition.issued_at).max()?,
+            bytes: editions().map(|edition| edition.bytes).fold(0, u64::saturating_add),
+            renamed,
+            has_like_sheets: !like_sheets(&editions().next()?.tables).is_empty(),
+        })
+    }
+}

@@ -1,0 +1,220 @@
+//! Decides which table of a dataset answers a request.
+//!
+//! Invariant: if that leaves out files or sheets like the one that answers, and the request did not
+//! choose among them, every result says so.
+
+use dela_protocol::api::DatasetView;
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::{Warning, WarningCode};
+
+use super::{TableError, Tables};
+use crate::basis::messages::{listed, sentence};
+use crate::publish::storage::edition_files::SharedEdition;
+use crate::query::file_groups::{FileGroups, MultiFileTable};
+use crate::query::similar_files::like_sheets;
+
+/// What a request says about the table that it wants.
+#[derive(Debug, Clone, Default)]
+pub struct Wanted {
+    /// The name of a file or of a multi-file table.
+    pub name: Option<String>,
+    /// The hash of its edition.
+    pub edition: Option<FileId>,
+    /// The index of a table in the file.
+    pub index: Option<usize>,
+}
+
+/// The rows that answer a request.
+#[derive(Debug, Clone)]
+pub enum Target {
+    /// An edition of a file, and the index of the table in it.
+    File(Box<SharedEdition>, usize),
+    /// Several files.
+    MultiFile(Box<MultiFileTable>),
+}
+
+/// The table that answers a request, before it is opened.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Selection {
+    /// Its dataset.
+    pub dataset: EntityId,
+    /// Its rows.
+    pub target: Target,
+    /// Its name in links. A multi-file table keeps its own name while it has only one file.
+    pub name: String,
+    /// The warnings about the tables that were not chosen.
+    pub notices: Vec<Warning>,
+    /// Whether the request named its edition.
+    pub is_pinned: bool,
+}
+
+impl Tables {
+    /// Finds the table that a request means. By default that is the dataset's first multi-file
+    /// table, or else its first file with a table. It reads the disk.
+    pub fn select(&self, view: &DatasetView, wanted: &Wanted) -> Result<Selection, TableError> {
+        let groups = self.index.file_groups(view)?;
+        let Some(table) = multi_file_table(&groups, wanted) else {
+            return self.select_among_files(view, &groups, wanted);
+        };
+        self.ensure_served(view)?;
+        let notices = Vec::from_iter(about_table(&groups, &table, wanted));
+        let name = table.name.clone();
+
+        // A link that was fixed while the table had one file has the edition of that file.
+        let pinned = table.files.iter().find(|file| has_edition(&groups, file, wanted.edition));
+        let index = wanted.index.unwrap_or_default();
+        let target = if let Some(file) = pinned.map(String::as_str).or(table.lone_file()) {
+            Target::File(
+                Box::new(self.edition_in(view, Some(file), wanted.edition.as_ref())?),
+                index,
+            )
+        } else if wanted.edition.is_some_and(|edition| edition != table.edition) {
+            return Err(TableError::NoEdition);
+        } else if index > 0 {
+            return Err(TableError::NoSheets(name));
+        } else {
+            Target::MultiFile(Box::new(table))
+        };
+        Ok(Selection {
+            dataset: view.summary.id,
+            target,
+            name,
+            notices,
+            is_pinned: wanted.edition.is_some(),
+        })
+    }
+
+    /// Like [`Self::select`], for interfaces in which a table is always one file.
+    pub fn select_file(
+        &self,
+        view: &DatasetView,
+        wanted: &Wanted,
+    ) -> Result<Selection, TableError> {
+        self.select_among_files(view, &self.index.file_groups(view)?, wanted)
+    }
+
+    fn select_among_files(
+        &self,
+        view: &DatasetView,
+        groups: &FileGroups<'_>,
+        wanted: &Wanted,
+    ) -> Result<Selection, TableError> {
+        let shared = self.edition_in(view, wanted.name.as_deref(), wanted.edition.as_ref())?;
+        let mut notices = Vec::new();
+        if wanted.name.is_none() && wanted.edition.is_none() {
+            notices.extend(about_file(groups, &shared.name));
+        }
+        if wanted.index.is_none() {
+            notices.extend(about_sheets(groups, &shared));
+        }
+
+        let name = shared.name.clone();
+        let target = Target::File(Box::new(shared), wanted.index.unwrap_or_default());
+        Ok(Selection {
+            dataset: view.summary.id,
+            target,
+            name,
+            notices,
+            is_pinned: wanted.edition.is_some(),
+        })
+    }
+}
+
+fn has_edition(groups: &FileGroups<'_>, name: &str, hash: Option<FileId>) -> bool {
+    let Some((hash, file)) = hash.zip(groups.file(name)) else { return false };
+    file.editions.iter().any(|edition| edition.file == hash)
+}
+
+/// Returns the multi-file table that a request means, unless it means a file.
+fn multi_file_table(groups: &FileGroups<'_>, wanted: &Wanted) -> Option<MultiFileTable> {
+    match (&wanted.name, wanted.edition) {
+        (Some(name), _) if groups.file(name).is_some() => None,
+        (Some(name), _) => groups.table(name),
+        (None, Some(edition)) => groups.tables().find(|table| table.edition == edition),
+        (None, None) if wanted.index.is_some_and(|index| index > 0) => None,
+        (None, None) => groups.tables().next(),
+    }
+}
+
+/// `_strict` refuses a choice that neither the request nor the publisher has made.
+const fn code(is_settled: bool) -> WarningCode {
+    if is_settled { WarningCode::OtherTables } else { WarningCode::OneOfSeveral }
+}
+
+fn about_file(groups: &FileGroups<'_>, name: &str) -> Option<Warning> {
+    let table = groups.table_of(name).filter(|table| table.files.len() > 1);
+    let parts = table.iter().flat_map(|table| &table.files).map(String::as_str);
+    let like = groups.like(&[name]);
+    let others = listed(like.iter().copied().chain(parts).filter(|other| *other != name))?;
+
+    let is_separate = table.is_none() && !groups.undecided().contains(&name);
+    let message = sentence(
+        format!("Resultatet gäller bara {name}. Liknande filer är inte med: {}.", others.swedish),
+        format!(
+            "The result is only from {name}. Similar files are not included: {}.",
+            others.english
+        ),
+    );
+    Some(Warning::from_code(code(is_separate), message))
+}
+
+fn about_table(
+    groups: &FileGroups<'_>,
+    table: &MultiFileTable,
+    wanted: &Wanted,
+) -> Option<Warning> {
+    if !table.is_stated() {
+        let stated = groups.table_of(table.files.first()?);
+        if table.lone_file().is_some() || stated.is_some_and(|stated| stated.files == table.files) {
+            return None;
+        }
+        let message = sentence(
+            "Utgivaren har inte angett att filerna är delar av en tabell. Om de är versioner av samma \
+             register räknas rader flera gånger.",
+            "The publisher has not stated that these files are parts of one table. If they are \
+             versions of one register, rows count several times.",
+        );
+        return Some(Warning::from_code(WarningCode::FilesUnconfirmed, message));
+    }
+
+    // A month that was uploaded without joining the table concerns a reader who named it too.
+    let is_named = wanted.name.is_some() || wanted.edition.is_some();
+    let is_decided = |file: &&str| groups.grouping().is_decided(file);
+    let mut like = groups.like(&table.files);
+    like.retain(|file| !(is_named && is_decided(file)));
+    let others = listed(&like)?;
+    let name = &table.name;
+    let message = sentence(
+        format!(
+            "Resultatet gäller tabellen {name}. Liknande filer är inte med: {}.",
+            others.swedish
+        ),
+        format!(
+            "The result is from the table {name}. Similar files are not included: {}.",
+            others.english
+        ),
+    );
+    Some(Warning::from_code(code(is_named || like.iter().all(is_decided)), message))
+}
+
+fn about_sheets(groups: &FileGroups<'_>, shared: &SharedEdition) -> Option<Warning> {
+    let tables = &shared.edition.tables;
+    let label = |index: usize| match tables[index].title.as_str() {
+        "" => (index + 1).to_string(),
+        title => title.to_owned(),
+    };
+    let others = listed(like_sheets(tables).into_iter().map(label))?;
+    let name = &shared.name;
+    let message = sentence(
+        format!(
+            "Resultatet gäller bara den första tabellen i {name}. Filen har liknande, som {}.",
+            others.swedish
+        ),
+        format!(
+            "The result is only from the first table of {name}. It has similar ones, such as {}.",
+            others.english
+        ),
+    );
+    Some(Warning::from_code(code(groups.grouping().is_separate(name)), message))
+}

@@ -1,0 +1,18 @@
+//! The public texts about multi-file tables.
+
+use dela_catalogue::language::{Words, words};
+
+pub(crate) const FILES: [Words; 2] = [words("fil", "file"), words("filer", "files")];
+pub(crate) const LIKE_FILES: Words = words("Liknande filer tillsammans", "Similar files together");
+pub(crate) const ONE_TABLE: Words =
+    words("En tabell med raderna från", "One table with the rows of");
+pub(crate) const CHOOSE_FILE: Words = words("Visa bara en fil", "Show only one file");
+pub(crate) const ONLY: Words = words("Här visas bara", "This shows only");
+pub(crate) const WHOLE_TABLE: Words = words("Visa hela tabellen", "Show the whole table");
+pub(crate) const LEFT_OUT: Words =
+    words("Liknande filer som inte är med:", "Similar files that are not included:");
+pub(crate) const TOGETHER: Words = words("Visa filerna tillsammans", "Show the files together");
+pub(crate) const FIRST_ROWS_OF: Words = words("De första raderna i", "The first rows of");
+pub(crate) const SHOW_FILE: Words = words("Visa filens rader", "Show the file's rows");
+pub(crate) const DOWNLOAD_ALL: Words = words("Ladda ner alla rader", "Download all rows");
+pub(crate) const EACH_FILE: Words = words("Tabellens filer", "The files of the table");

@@ -1,0 +1,107 @@
+//! A multi-file table on its dataset's page.
+//!
+//! Invariant: the page never waits for a merge. It shows figures only of a table that is already
+//! built, and otherwise the signed first rows of one file.
+
+use dela_core::combined::MergedFiles;
+use dela_core::query::file_groups::MultiFileTable;
+use dela_core::tables::Wanted;
+use dela_http::app::App;
+use dela_http::error::ApiError;
+use dela_protocol::api::DatasetView;
+use dela_tables::Warning;
+use maud::{Markup, html};
+
+use super::code_samples::row_examples;
+use super::files::{Glance, rows};
+use super::{reading, url};
+use crate::components::layout::Frame;
+use crate::i18n::files::SHOW_ALL;
+use crate::i18n::multi_file as msg;
+use crate::public::table::picture::is_small;
+use crate::public::table::{actions, files};
+
+/// The largest table that a visit to its page starts to build. A crawler visits every page, so a
+/// larger one is built only when somebody asks for its rows.
+const PREPARED_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// The most rows whose chart a page computes, once for each version. That takes some milliseconds.
+const CHARTED_ROWS_MAX: usize = 500_000;
+
+/// Returns a table if it is built, and otherwise starts to build a small one for the next visit.
+pub(crate) fn at_hand(app: &App, table: &MultiFileTable) -> Option<MergedFiles> {
+    if table.bytes <= PREPARED_BYTES_MAX {
+        app.combiner().prepare_files(table)
+    } else {
+        app.combiner().current_files(table)
+    }
+}
+
+/// Shows a table, and returns the URL of a picture of its first figure. Only the leading table has
+/// figures. It reads the disk.
+pub(super) fn show(
+    app: &App,
+    frame: &Frame,
+    view: &DatasetView,
+    table: &MultiFileTable,
+    is_leading: bool,
+) -> Result<(Markup, Option<String>), ApiError> {
+    let id = view.summary.id;
+    let named = ("_file", table.name.as_str());
+    let link = |form: &str| frame.url(&format!("/dataset/{id}/{form}"), [named]);
+    let api = |format| {
+        url::with_query(&format!("/api/v1/datasets/{id}/rows"), [named, ("_format", format)])
+    };
+
+    let wanted = Wanted { name: Some(table.name.clone()), ..Wanted::default() };
+    let notices = app.tables.select(view, &wanted)?.notices;
+    let merged = if is_leading { at_hand(app, table) } else { None };
+    let drawn = merged.as_ref().map(|merged| figures(frame, merged, &link("table")));
+    let (figures, warnings) = drawn.transpose()?.unwrap_or_default();
+    let has_figures = !figures.0.is_empty();
+
+    let first = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
+    let outline = first.and_then(|file| file.newest()?.tables.first());
+    let texts = outline.iter().flat_map(|outline| &outline.columns);
+    let texts = texts.filter(|column| matches!(column.kind.as_str(), "text" | "code"));
+    let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
+
+    let markup = html! {
+        p.tags {
+            @if let Some(merged) = &merged { span.tag { (rows(frame, merged.table.rows() as u64)) } }
+            span { (files::count(frame, table)) }
+        }
+        (reading::warnings(frame, &[notices, warnings].concat()))
+        (figures)
+        @if let (true, false, Some(file)) = (is_leading, has_figures, first) {
+            p.quiet { (frame.text(msg::FIRST_ROWS_OF)) " " (file.name) }
+            (Glance { name: &file.name, outline, schema: None, chart: None, table: None }.show(frame))
+        }
+        div.toolbar {
+            a.main href=(link("table")) { (frame.text(SHOW_ALL)) span.hidden { ": " (table.name) } }
+            @if has_figures { (actions::quote_link(frame, &link("quote"))) }
+            a href=(api("csv-semicolon")) rel="nofollow" { (frame.text(msg::DOWNLOAD_ALL)) span.hidden { ": " (table.name) } }
+        }
+        @if let Some(address) = frame.absolute(&api("csv")) { (row_examples(frame, &address, &texts)) }
+    };
+    Ok((markup, has_figures.then(|| link("chart.png"))))
+}
+
+/// Returns the chart and the map of all rows, with the warnings that concern them.
+fn figures(
+    frame: &Frame,
+    merged: &MergedFiles,
+    page: &str,
+) -> Result<(Markup, Vec<Warning>), ApiError> {
+    let stored = &merged.table;
+    let chart = if stored.rows() <= CHARTED_ROWS_MAX { merged.default_chart()? } else { None };
+    let loaded = is_small(stored).then(|| stored.load()).transpose()?;
+    let glance = Glance {
+        name: "",
+        outline: None,
+        schema: Some(stored.schema()),
+        chart,
+        table: loaded.as_ref(),
+    };
+    Ok((glance.figures(frame, Some(page)), merged.warnings.clone()))
+}

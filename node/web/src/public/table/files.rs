@@ -1,0 +1,85 @@
+//! The links between a multi-file table and its files, and between files that are alike.
+//!
+//! Invariant: a page that shows one of several such files says so, even if its URL names the file.
+
+use dela_core::query::file_groups::{FileGroups, MultiFileTable};
+use dela_core::tables::Origin;
+use dela_http::request::table::EDITION;
+use maud::{Markup, html};
+
+use super::sheet::TableView;
+use crate::components::layout::Frame;
+use crate::i18n::multi_file as msg;
+
+/// How many like files are named. The dataset's page lists all.
+const NAMED_MAX: usize = 3;
+
+/// Shows which files the rows of a table page are from, and leads to the others.
+pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) -> Markup {
+    match sheet.table.origin() {
+        Origin::Edition(shared, _) => {
+            // The whole table has all the columns of a part, so the reader's query still applies.
+            let query =
+                || sheet.non_empty_pairs().filter(|(name, _)| ![EDITION, "_after"].contains(name));
+            let link = |name: &str| {
+                let mut pairs = vec![("_file", name)];
+                for pair in query() {
+                    pairs.push(pair);
+                }
+                frame.url(sheet.path(), pairs)
+            };
+            about_others(frame, groups, &shared.name, link)
+        }
+        Origin::MultiFile(merged) => html! {
+            details #parts {
+                summary { (count(frame, merged.description())) " " (frame.text(msg::CHOOSE_FILE)) }
+                ul { @for name in &merged.description().files {
+                    li { a href=(frame.url(sheet.path(), [("_file", name.as_str())])) { (name) } }
+                } }
+            }
+        },
+        Origin::Combined(_) | Origin::Sql(_) => html! {},
+    }
+}
+
+/// States how many files a table has.
+pub(crate) fn count(frame: &Frame, table: &MultiFileTable) -> String {
+    format!(
+        "{} {}.",
+        frame.text(msg::ONE_TABLE),
+        frame.counted(table.files.len() as u64, msg::FILES)
+    )
+}
+
+/// Says that a file is only one of several, if it is. `link` returns the URL for a table's name.
+pub(crate) fn about_others(
+    frame: &Frame,
+    groups: &FileGroups<'_>,
+    name: &str,
+    link: impl Fn(&str) -> String,
+) -> Markup {
+    if let Some(table) = groups.table_of(name).filter(|table| table.lone_file().is_none()) {
+        return html! { p.warning role="note" {
+            (frame.text(msg::ONLY)) " " (name) ". "
+            a href=(link(&table.name)) {
+                (frame.text(msg::WHOLE_TABLE)) " (" (frame.counted(table.files.len() as u64, msg::FILES)) ")"
+            }
+        } };
+    }
+    let like = groups.like(&[name]);
+    if like.is_empty() {
+        return html! {};
+    }
+
+    let undecided = groups.undecided();
+    let is_open = like.iter().chain([&name]).any(|file| undecided.contains(file));
+    html! { p.warning[is_open].quiet[!is_open] role="note" {
+        (frame.text(msg::ONLY)) " " (name) ". " (frame.text(msg::LEFT_OUT)) " "
+        (like[..like.len().min(NAMED_MAX)].join(", "))
+        @if like.len() > NAMED_MAX { " … (" (frame.counted(like.len() as u64, msg::FILES)) ")" }
+        ". "
+        @if is_open { @if let Some(together) = groups.together(name) {
+            a href=(link(&together.name)) rel="nofollow" { (frame.text(msg::TOGETHER)) }
+        } }
+    } }
+}
