@@ -8,7 +8,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use dela_protocol::dcat::{Distribution, Resource};
+use dela_protocol::dcat::{Distribution, Resource, term};
+use dela_protocol::description::{Description, Object};
 use dela_protocol::edition::is_bidi_control;
 use dela_protocol::limits::FILE_NAME_BYTES_MAX;
 use serde::{Deserialize, Serialize};
@@ -27,12 +28,12 @@ pub enum LeadsTo {
     Service,
 }
 
-/// The URL of a distribution.
+/// One URL of a distribution.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link<'a> {
     /// The distribution.
     pub distribution: &'a Distribution,
-    /// The download URL, or else the access URL.
+    /// A download URL, or else the access URL.
     pub address: String,
     /// The kind of resource behind the URL.
     pub leads_to: LeadsTo,
@@ -40,40 +41,81 @@ pub struct Link<'a> {
     pub file_name: String,
 }
 
+/// The most download URLs of one distribution that are followed: a file a month for fifty years.
+pub(crate) const DOWNLOADS_MAX: usize = 600;
+
 /// Returns the links of a dataset, in the order of its distributions.
 pub fn links(resource: &Resource) -> Vec<Link<'_>> {
-    let mut links: Vec<Link<'_>> = resource
-        .distribution
-        .iter()
-        .filter_map(|distribution| {
-            let (address, leads_to) = destination(distribution)?;
-            let file_name = file_name(distribution, &address, "");
-            Some(Link { distribution, address, leads_to, file_name })
-        })
-        .collect();
-    let mut named: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for link in &links {
-        named.entry(link.file_name.clone()).or_default().insert(link.address.clone());
-    }
-    for link in &mut links {
-        if named.get(&link.file_name).is_some_and(|addresses| addresses.len() > 1) {
-            let hash = blake3::hash(link.address.as_bytes()).to_hex();
-            let mark: String = ['-'].into_iter().chain(hash.chars().take(8)).collect();
-            link.file_name = file_name(link.distribution, &link.address, &mark);
+    let mut links = Vec::new();
+    for distribution in &resource.distribution {
+        for (index, (address, leads_to)) in destinations(distribution).into_iter().enumerate() {
+            let mut link = Link { distribution, address, leads_to, file_name: String::new() };
+            link.file_name = file_name(&link, "");
+            links.push((link, index == 0));
         }
     }
-    links
+
+    // Releases up to 0.4.0 followed only each distribution's first URL. Its file keeps its name, by
+    // which programs and removals know it, so only other first URLs can make that name ambiguous.
+    let mut all = BTreeMap::<String, BTreeSet<String>>::new();
+    let mut firsts = all.clone();
+    for (link, is_first) in &links {
+        for named in [&mut all].into_iter().chain(is_first.then_some(&mut firsts)) {
+            named.entry(link.file_name.clone()).or_default().insert(link.address.clone());
+        }
+    }
+    for (link, _) in &mut links {
+        let rivals =
+            firsts.get(&link.file_name).filter(|addresses| addresses.contains(&link.address));
+        if rivals.or(all.get(&link.file_name)).is_some_and(|addresses| addresses.len() > 1) {
+            let hash = blake3::hash(link.address.as_bytes()).to_hex();
+            link.file_name = file_name(link, &format!("-{:.8}", hash.as_str()));
+        }
+    }
+    links.into_iter().map(|(link, _)| link).collect()
 }
 
-/// Returns a distribution's first HTTP or HTTPS URL and the kind of resource behind it.
-pub(crate) fn destination(distribution: &Distribution) -> Option<(String, LeadsTo)> {
-    let mut addresses = distribution.download_url.iter().chain(&distribution.access_url);
-    let address = addresses.find_map(|raw| {
+/// Returns a distribution's HTTP and HTTPS download URLs, or else its first such access URL, each
+/// with the kind of resource behind it.
+pub(crate) fn destinations(distribution: &Distribution) -> Vec<(String, LeadsTo)> {
+    let destination = |raw: &String, is_download| {
         let address = vocabulary::web_address(raw)?;
-        address.get(..4)?.eq_ignore_ascii_case("http").then(|| address.into_owned())
-    })?;
-    let leads_to = leads_to(distribution, &address);
-    Some((address, leads_to))
+        let leads_to = leads_to(distribution, &address, is_download);
+        address.get(..4)?.eq_ignore_ascii_case("http").then(|| (address.into_owned(), leads_to))
+    };
+    let downloads = distribution.download_url.iter().filter_map(|raw| destination(raw, true));
+    let downloads: Vec<_> = downloads.take(DOWNLOADS_MAX).collect();
+    if downloads.is_empty() {
+        Vec::from_iter(distribution.access_url.iter().find_map(|raw| destination(raw, false)))
+    } else {
+        downloads
+    }
+}
+
+/// Returns the file of each API that is made from a download (`dcterms:source`), together with the
+/// file of that download. Both have the same rows.
+#[doc(hidden)]
+pub fn derived_files(description: &Description, links: &[Link<'_>]) -> Vec<(String, String)> {
+    let (apis, downloads): (Vec<_>, Vec<_>) = links
+        .iter()
+        .partition(|link| link.leads_to != LeadsTo::File || link.address.contains("/rowstore/"));
+    let mut pairs = BTreeSet::new();
+    let distributions = description.entity_objects(term::DCAT_DISTRIBUTION).iter();
+    for node in distributions.filter_map(Object::as_node).take(DOWNLOADS_MAX) {
+        let texts = |property| description.objects(&node, property).iter().filter_map(Object::text);
+        let sources: BTreeSet<&str> = texts(term::DCTERMS_SOURCE).collect();
+        let urls = texts(term::DCAT_DOWNLOAD_URL).chain(texts(term::DCAT_ACCESS_URL));
+        let urls: BTreeSet<_> = urls.filter_map(vocabulary::web_address).collect();
+        let Some(api) = apis.iter().find(|link| urls.contains(&*link.address)) else { continue };
+
+        for download in &downloads {
+            let mut names = download.distribution.iri.iter().chain([&download.address]);
+            if names.any(|name| sources.contains(name.as_str())) && pairs.len() < DOWNLOADS_MAX {
+                pairs.insert((api.file_name.clone(), download.file_name.clone()));
+            }
+        }
+    }
+    Vec::from_iter(pairs)
 }
 
 /// Formats that are downloaded as files. JSON and XML are missing because APIs state them too.
@@ -99,13 +141,11 @@ const FILE_FORMATS: [&str; 19] = [
     "ODT",
 ];
 
-fn leads_to(distribution: &Distribution, address: &str) -> LeadsTo {
+fn leads_to(distribution: &Distribution, address: &str, is_download: bool) -> LeadsTo {
     let states = |keys: &[&str]| {
         let mut formats = distribution.format.iter().chain(&distribution.media_type);
         formats.any(|raw| keys.contains(&&*vocabulary::format(raw).key))
     };
-    let mut downloads = distribution.download_url.iter();
-    let is_download = downloads.any(|raw| vocabulary::web_address(raw).as_deref() == Some(address));
     // Other APIs can have the same route as PxWeb.
     let has_only_route = || {
         let lower = address.to_lowercase();
@@ -141,8 +181,9 @@ const ENDS: [(&str, &str); 11] = [
 
 /// Builds a file name from a URL's host and last path segment. `mark` is a suffix that
 /// distinguishes URLs which would get the same name.
-fn file_name(distribution: &Distribution, address: &str, mark: &str) -> String {
-    let is_table = leads_to(distribution, address) == LeadsTo::Table;
+fn file_name(link: &Link<'_>, mark: &str) -> String {
+    let Link { distribution, address, .. } = link;
+    let is_table = link.leads_to == LeadsTo::Table;
     let address = vocabulary::table_of_version_2(address).unwrap_or(address);
     let place = address.split(['?', '#']).next().unwrap_or_default();
     let place = place.split_once("://").map_or(place, |(_, place)| place).trim_end_matches('/');

@@ -313,7 +313,7 @@ pub(crate) fn readable_links(entry: &Entry) -> usize {
         return 0;
     }
     let resource = Resource::of(&entry.description);
-    let links = resource.distribution.iter().filter_map(links::destination);
+    let links = resource.distribution.iter().flat_map(links::destinations);
     links.filter(|(_, leads_to)| *leads_to != LeadsTo::Service).count()
 }
 

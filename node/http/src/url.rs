@@ -2,6 +2,7 @@
 
 pub use dela_catalogue::vocabulary::web_address as followable;
 use dela_protocol::api::DatasetKind;
+use dela_protocol::dcat::Distribution;
 use dela_protocol::id::EntityId;
 
 /// Returns the path of the page about an entry.
@@ -49,6 +50,17 @@ pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> Strin
     }
     let other = other.finish();
     if other.is_empty() { other } else { format!("?{other}") }
+}
+
+/// Returns a distribution's download URLs that can be followed, or else its first such access URL.
+pub fn data_urls(distribution: &Distribution) -> Vec<String> {
+    let downloads: Vec<_> =
+        distribution.download_url.iter().filter_map(|raw| followable(raw)).collect();
+    if downloads.is_empty() {
+        Vec::from_iter(distribution.access_url.iter().find_map(|raw| followable(raw)))
+    } else {
+        downloads
+    }
 }
 
 #[cfg(test)]

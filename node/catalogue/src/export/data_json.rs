@@ -17,6 +17,7 @@ use dela_protocol::description::{Description, Node, Object};
 use serde_json::{Map, Value, json};
 
 use crate::geometry::Bounds;
+use crate::links::DOWNLOADS_MAX;
 use crate::rdf::MEDIA_TYPES;
 use crate::triples::{DescriptionExt as _, datatype_of};
 use crate::vocabulary::dcat_us::{
@@ -150,7 +151,11 @@ impl Entity<'_> {
         fields.one("isPartOf", whole.map(|whole| identifiers.name(&whole).to_owned()));
         let distributions = self.children(term::DCAT_DISTRIBUTION).zip(&resource.distribution);
         let is_imported = !self.texts_of(&format!("{POD}accessLevel")).is_empty();
-        let distributions = distributions.map(|(node, form)| node.distribution(form, is_imported));
+        let distributions = distributions.flat_map(|(node, form)| {
+            // This format has one download URL for each distribution.
+            (0..form.download_url.len().clamp(1, DOWNLOADS_MAX))
+                .map(move |index| node.distribution(form, index, is_imported))
+        });
         fields.list("distribution", distributions.collect());
         self.shared(&mut fields);
         Value::Object(fields.0)
@@ -158,13 +163,13 @@ impl Entity<'_> {
 
     /// Writes a distribution. The import of a `data.json` copies the download URL to the access URL,
     /// so the copy is left out again if the dataset `is_imported` from one.
-    fn distribution(&self, form: &Distribution, is_imported: bool) -> Value {
+    fn distribution(&self, form: &Distribution, download: usize, is_imported: bool) -> Value {
         let mut fields = Fields::new("dcat:Distribution");
         fields.one("title", self.text(term::DCTERMS_TITLE));
         fields.one("description", self.text(term::DCTERMS_DESCRIPTION));
         let is_copy = is_imported && form.access_url == form.download_url;
         fields.one("accessURL", form.access_url.first().filter(|_| !is_copy).cloned());
-        fields.one("downloadURL", form.download_url.first().cloned());
+        fields.one("downloadURL", form.download_url.get(download).cloned());
         let formats = || form.media_type.iter().chain(&form.format);
         let media_type = formats().find_map(|raw| vocabulary::media_type(raw));
         fields.one("mediaType", media_type.map(|iri| iri.replacen(MEDIA_TYPES, "", 1)));

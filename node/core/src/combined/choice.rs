@@ -93,7 +93,8 @@ pub(super) fn choose(plan: &Plan, outcomes: &HashMap<Hash, Outcome>) -> Choice {
     for (participant, files) in &plan.datasets {
         match &**files {
             Ok(files) => {
-                choice.add_dataset(participant, &FilesByOutcome::of(plan, files, outcomes));
+                let files = choice.skip_derived(participant, files);
+                choice.add_dataset(participant, &FilesByOutcome::of(plan, &files, outcomes));
             }
             Err(reason) => choice.add_missing(participant, None, *reason),
         }
@@ -111,9 +112,9 @@ struct FilesByOutcome<'a> {
 }
 
 impl<'a> FilesByOutcome<'a> {
-    fn of(plan: &Plan, files: &'a [PlannedFile], outcomes: &'a HashMap<Hash, Outcome>) -> Self {
+    fn of(plan: &Plan, files: &[&'a PlannedFile], outcomes: &'a HashMap<Hash, Outcome>) -> Self {
         let mut sorted = Self::default();
-        for file in files {
+        for &file in files {
             let is_meant_as_table = plan.own_columns.is_some() || format_rank(&file.name).is_some();
             let reason = match (file.content, outcomes.get(&file.key)) {
                 (Content::NoTable, _) if is_meant_as_table => Absence::Unreadable,
@@ -205,6 +206,36 @@ impl Choice {
         self.missing.push(MissingData { participant, file, reason });
     }
 
+    /// Leaves out the file of an API that is made from another of the files. Returns the rest.
+    fn skip_derived<'a>(
+        &mut self,
+        participant: &Participant,
+        files: &'a [PlannedFile],
+    ) -> Vec<&'a PlannedFile> {
+        let has_rows = |name: &String| {
+            files
+                .iter()
+                .any(|file| file.name == *name && matches!(file.content, Content::Tables(_)))
+        };
+        let mut rest = Vec::new();
+        for file in files {
+            match participant
+                .derived
+                .iter()
+                .find(|(api, download)| *api == file.name && has_rows(download))
+            {
+                Some((api, download)) => self.skipped.push(SkippedFile {
+                    participant: participant.clone(),
+                    file: api.clone(),
+                    table: None,
+                    same_as: Some(download.clone()),
+                }),
+                None => rest.push(file),
+            }
+        }
+        rest
+    }
+
     fn add_dataset(&mut self, participant: &Participant, sorted: &FilesByOutcome<'_>) {
         let skipped = |file: &PlannedFile, table, same_as: Option<&str>| SkippedFile {
             participant: participant.clone(),
@@ -276,7 +307,8 @@ fn unshared_link<'p>(
     let shared: BTreeSet<String> = files.map(|file| key(&file.name)).collect();
     participant.links.iter().filter(|link| format_rank(link).is_some()).find(|link| {
         let without_host = link.split_once('_').map_or("", |(_, name)| name);
-        !shared.contains(&key(link)) && !shared.contains(&key(without_host))
+        let is_derived = participant.derived.iter().any(|(api, _)| api == *link);
+        !is_derived && !shared.contains(&key(link)) && !shared.contains(&key(without_host))
     })
 }
 

@@ -4,6 +4,7 @@
 //! Likeness alone leads to a warning and a question, because like files may be snapshots of one register.
 
 use std::cell::OnceCell;
+use std::sync::Arc;
 
 use dela_catalogue::vocabulary::is_restricted;
 use dela_protocol::api::DatasetView;
@@ -67,6 +68,8 @@ pub struct FileGroups<'a> {
     named: DatasetKey,
     files: &'a [DataFile],
     pub(crate) grouping: FileGrouping,
+    /// The files of APIs that are made from downloads, each with such a download.
+    derived: Arc<[(String, String)]>,
     appearances: OnceCell<Vec<(&'a DataFile, Appearance)>>,
 }
 
@@ -96,13 +99,20 @@ impl Index {
         let entity = FileGrouping::entity(&named.agency, &named.dataset);
         let record = self.reader().newest_of(&named.agency, &entity)?;
         let grouping = record.as_ref().and_then(FileGrouping::of);
-        Ok(FileGroups::new(named, files, grouping.unwrap_or(FileGrouping::new(named.dataset))))
+        let mut groups =
+            FileGroups::new(named, files, grouping.unwrap_or(FileGrouping::new(named.dataset)));
+        if files.len() > 1
+            && let Some(participant) = self.participant(named)?
+        {
+            groups.derived = participant.derived;
+        }
+        Ok(groups)
     }
 }
 
 impl<'a> FileGroups<'a> {
-    const fn new(named: DatasetKey, files: &'a [DataFile], grouping: FileGrouping) -> Self {
-        Self { named, files, grouping, appearances: OnceCell::new() }
+    fn new(named: DatasetKey, files: &'a [DataFile], grouping: FileGrouping) -> Self {
+        Self { named, files, grouping, derived: Arc::default(), appearances: OnceCell::new() }
     }
 
     /// Returns the signed statement.
@@ -171,9 +181,16 @@ impl<'a> FileGroups<'a> {
             .iter()
             .partition(|(file, _)| names.iter().any(|name| name.as_ref() == file.name));
 
-        let own = || own.iter().map(|(_, appearance)| appearance);
-        others.retain(|(_, other)| {
-            own().any(|one| one.resembles(other)) && !own().any(|one| one.is_other_format_of(other))
+        let is_made_from = |api: &DataFile, download: &DataFile| {
+            self.derived.iter().any(|(one, other)| *one == api.name && *other == download.name)
+        };
+        others.retain(|(other_file, other)| {
+            let has_same_rows = own.iter().any(|(file, one)| {
+                one.is_other_format_of(other)
+                    || is_made_from(file, other_file)
+                    || is_made_from(other_file, file)
+            });
+            !has_same_rows && own.iter().any(|(_, one)| one.resembles(other))
         });
         others.into_iter().map(|(file, _)| file.name.as_str()).collect()
     }

@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use dela_catalogue::links::{derived_files, links};
 use dela_catalogue::organisation::Organisation;
 use dela_catalogue::vocabulary;
 use dela_protocol::api::SpecificationSummary;
@@ -155,6 +156,8 @@ pub struct Participant {
     pub(crate) units: BTreeSet<&'static str>,
     /// The names that its linked files have if they are shared.
     pub(crate) links: Arc<[String]>,
+    /// The name of the file of each API that is made from a download, and that of the download.
+    pub(crate) derived: Arc<[(String, String)]>,
 }
 
 /// The reason that a name does not identify a specification.
@@ -340,7 +343,8 @@ pub fn conforms_to(description: &Description) -> Vec<String> {
     values.filter_map(Object::text).map(str::to_owned).collect()
 }
 
-fn participant(named: DatasetKey, agency_name: String, resource: Resource) -> Participant {
+fn participant(named: DatasetKey, agency_name: String, description: &Description) -> Participant {
+    let resource = Resource::of(description);
     let licences = vocabulary::licences_of(&resource).into_iter().map(|one| one.key).collect();
     let name = resource.publisher.iter().find_map(|agent| {
         let name = Text::in_languages(&agent.name, &["sv", "en"])?.trim();
@@ -355,11 +359,10 @@ fn participant(named: DatasetKey, agency_name: String, resource: Resource) -> Pa
     let texts = resource.title.iter().chain(&resource.description);
     let units =
         texts.flat_map(|it| dela_tables::specification::mentioned_units(&it.text)).collect();
-    let links = dela_catalogue::links::links(&resource)
-        .into_iter()
-        .take(LINKS_MAX)
-        .map(|it| it.file_name)
-        .collect();
+    let mut links = links(&resource);
+    links.truncate(LINKS_MAX);
+    let derived = derived_files(description, &links).into();
+    let links = links.into_iter().map(|link| link.file_name).collect();
     Participant {
         named,
         agency_name,
@@ -370,6 +373,7 @@ fn participant(named: DatasetKey, agency_name: String, resource: Resource) -> Pa
         licences,
         units,
         links,
+        derived,
     }
 }
 

@@ -3,7 +3,7 @@
 use dela_catalogue::prose::plain;
 use dela_catalogue::shared_files::with_files;
 use dela_catalogue::vocabulary;
-use dela_http::url::followable;
+use dela_http::url::{data_urls, followable};
 use dela_protocol::api::DatasetView;
 use dela_protocol::dcat::{Distribution, Text};
 use serde_json::{Map, Value, json};
@@ -73,13 +73,15 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
                 .then(|| format!("{}/{}", part(&period.start), part(&period.end)))
         })),
     );
-    set("distribution", resource.distribution.iter().filter_map(download).collect());
+    let downloads = resource
+        .distribution
+        .iter()
+        .flat_map(|one| data_urls(one).into_iter().map(move |address| download(one, &address)));
+    set("distribution", downloads.collect());
     fields
 }
 
-fn download(one: &Distribution) -> Option<Value> {
-    let content = one.download_url.iter().chain(&one.access_url);
-    let address = content.into_iter().find_map(|url| followable(url))?;
+fn download(one: &Distribution, address: &str) -> Value {
     let mut fields = Map::new();
     fields.insert("@type".to_owned(), json!("DataDownload"));
     fields.insert("contentUrl".to_owned(), json!(address));
@@ -94,7 +96,7 @@ fn download(one: &Distribution) -> Option<Value> {
     if let Some(size) = one.byte_size.as_ref().filter(is_number) {
         fields.insert("contentSize".to_owned(), json!(format!("{size} B")));
     }
-    Some(Value::Object(fields))
+    Value::Object(fields)
 }
 
 /// Returns a format as search engines expect it: its media type, or its name.

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use dela_protocol::dcat::Resource;
 use dela_protocol::record::RecordKind;
 use dela_protocol::time::Timestamp;
 use dela_tables::specification::iri_key;
@@ -36,7 +35,8 @@ impl Weighed for Option<Arc<Candidate>> {
             .chain(participant.title.iter().map(|title| &title.text))
             .chain(participant.title.iter().flat_map(|title| &title.language))
             .chain(&participant.licences)
-            .chain(participant.links.iter());
+            .chain(participant.links.iter())
+            .chain(participant.derived.iter().flat_map(|(api, download)| [api, download]));
         let text_bytes: usize = texts.map(|text| size_of::<String>() + text.capacity()).sum();
         size_of::<Candidate>() + text_bytes
     }
@@ -62,7 +62,7 @@ impl Index {
             Ok(Some(Arc::new(Candidate {
                 iri: description.iri().to_owned(),
                 keys: conforms_to(&description).iter().map(|iri| iri_key(iri)).collect(),
-                participant: participant(named, agency_name, Resource::of(&description)),
+                participant: participant(named, agency_name, &description),
                 signed_at: record.issued_at(),
             })))
         })

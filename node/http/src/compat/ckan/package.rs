@@ -21,7 +21,7 @@ use serde::Serialize;
 
 use super::organization::{Group, OrganizationBrief};
 use crate::public_url::PublicAddress;
-use crate::url::{followable, segment};
+use crate::url::{data_urls, followable, segment};
 
 /// The maximum number of resources in a package. A dataset may have a file for each of a year's
 /// 8,760 hours.
@@ -216,16 +216,16 @@ impl PackageResource {
     }
 }
 
-/// Returns a resource for each distribution that has a usable URL.
+/// Returns a resource for each download URL, or else for the access URL of a distribution.
 fn resources(entry: &Entry) -> Vec<PackageResource> {
     let mut occurrences = BTreeMap::new();
     let mut found = Vec::new();
-    for form in entry.resource.distribution.iter().take(RESOURCES_MAX) {
-        let addresses = form.download_url.iter().chain(&form.access_url);
-        let Some(url) = addresses.into_iter().find_map(|address| followable(address)) else {
-            continue;
-        };
-        let name = form.iri.as_deref().unwrap_or(&url);
+    let forms = entry.resource.distribution.iter();
+    let all = forms.flat_map(|form| {
+        data_urls(form).into_iter().enumerate().map(move |(index, url)| (form, index, url))
+    });
+    for (form, index, url) in all.take(RESOURCES_MAX) {
+        let name = if index == 0 { form.iri.as_deref().unwrap_or(&url) } else { &url };
         // The URL of a shared file differs between nodes, so its id is derived from the file name
         // alone.
         let shared = format!("/dataset/{}/file/", entry.id);

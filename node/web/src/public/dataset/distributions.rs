@@ -245,7 +245,9 @@ fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {
     html! {
         @for url in &downloads {
             a.button.second[is_metadata(one)] href=(url) rel="external noopener" {
-                (frame.text(general::DOWNLOAD)) span.hidden { ": " (name) }
+                (frame.text(general::DOWNLOAD))
+                @if downloads.len() > 1 { " " (last_segment(url)) }
+                span.hidden { ": " (name) }
             }
         }
         @for url in others.filter_map(|url| url::followable(url)) {
