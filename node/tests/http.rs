@@ -52,6 +52,7 @@ mod links;
 mod maps;
 mod marks;
 mod mcp;
+mod multi_file;
 mod network;
 mod notes;
 mod notices;

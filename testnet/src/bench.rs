@@ -167,6 +167,8 @@ enum Measurement {
     Analysis,
     /// CPU time to share and query a table with ten times the columns
     WideTables,
+    /// CPU time of a query on a table of 36 files, beside one file with the same rows
+    MultiFile,
     /// CPU time that a contract and a redaction add to an upload
     Safeguards,
     /// Peak memory while ten visitors query large tables and two download
@@ -230,6 +232,7 @@ impl Measurement {
             Self::Tables => tables::measure(settings),
             Self::Analysis => tables::analysis::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
+            Self::MultiFile => tables::multi_file::measure(settings),
             Self::Safeguards => tables::safeguards::measure(settings),
             Self::TableVisitors => tables::visitors::measure(settings),
             Self::Combined => tables::combined::measure(settings),
@@ -265,6 +268,7 @@ impl Measurement {
             Self::Tables => tables::NAME,
             Self::Analysis => tables::analysis::NAME,
             Self::WideTables => tables::wide::NAME,
+            Self::MultiFile => tables::multi_file::NAME,
             Self::Safeguards => tables::safeguards::NAME,
             Self::TableVisitors => tables::visitors::NAME,
             Self::Combined => tables::combined::NAME,

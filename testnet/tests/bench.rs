@@ -12,6 +12,7 @@ const NEED_LINUX: [&str; 7] = [
     "--skip=crowd",
     "--skip=hubs",
     "--skip=wide-tables",
+    "--skip=multi-file",
     "--skip=table-visitors",
     "--skip=combined",
     "--skip=safeguards",

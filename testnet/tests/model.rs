@@ -23,8 +23,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
 /// handover and the renaming have sequences of their own.
-const UNSUITED: &str =
-    "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency";
+const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,split";
 
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
@@ -210,6 +209,13 @@ fn a_backup_leaves_out_the_bytes_that_the_privacy_check_stopped() {
 fn data_outlive_an_agency_that_hands_them_over_and_closes() {
     let file = root().join("testnet/model/handover-and-keep.txt");
     assert!(model_after(&fs::read_to_string(&file).unwrap()).nodes[1].is_kept);
+    let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
+fn a_removed_or_restricted_part_leaves_its_table_at_every_node() {
+    let file = root().join("testnet/model/multi-file-table.txt");
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }

@@ -53,7 +53,7 @@ fn turtle(name: &str, publisher: &str, more: &str) -> String {
 }
 
 /// Publishes a specification of ledgers, and returns its id.
-async fn add_specification(node: &Node, iri: &str) -> String {
+pub(super) async fn add_specification(node: &Node, iri: &str) -> String {
     let fields =
         [("id", "string"), ("datum", "date"), ("leverantör", "string"), ("belopp", "number")];
     let fields = fields.map(|(name, kind)| json!({ "name": name, "type": kind }));
@@ -129,7 +129,7 @@ impl Ledgers {
     }
 }
 
-fn each(list: &Value, field: &str) -> Vec<String> {
+pub(super) fn each(list: &Value, field: &str) -> Vec<String> {
     let all = list.as_array().unwrap().iter();
     all.map(|one| one[field].as_str().unwrap_or_default().to_owned()).collect()
 }
@@ -339,7 +339,7 @@ async fn one_representation_counts_with_all_its_parts() {
 }
 
 /// Returns a zip file with uncompressed members.
-fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {
+pub(super) fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {
     let short = |number: usize| u16::try_from(number).unwrap().to_le_bytes();
     let long = |number: usize| u32::try_from(number).unwrap().to_le_bytes();
     let (mut file, mut directory) = (Vec::<u8>::new(), Vec::<u8>::new());

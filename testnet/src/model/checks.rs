@@ -33,6 +33,7 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
         Check::other_files,
         Check::redirects,
         Check::combined_table,
+        Check::multi_file_tables,
         Check::figures,
         Check::summary,
         Check::routes,

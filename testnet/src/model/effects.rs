@@ -64,6 +64,7 @@ impl Model {
                 });
             }
             Kind::Patch | Kind::Nightly => dataset.title = self.serial,
+            Kind::Join | Kind::Split => dataset.is_one_table = operation.kind == Kind::Join,
             Kind::HandOver => self.hand_over(operation),
             Kind::Restrict | Kind::Withdraw => {
                 let is_restricted = operation.kind == Kind::Restrict;

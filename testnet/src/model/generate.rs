@@ -66,6 +66,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Reopen | Kind::EmptyTrash => &[Kind::Withdraw, Kind::Reopen],
         Kind::Restrict | Kind::Withdraw => &[Kind::Reopen],
         Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
+        Kind::Join | Kind::Split => &[Kind::Join, Kind::Remove],
         Kind::UploadPage => &[Kind::Remove],
         Kind::HandOver => &[Kind::EmptyTrash, Kind::Revoke],
         Kind::Run | Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing => {

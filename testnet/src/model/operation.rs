@@ -35,6 +35,10 @@ pub enum Kind {
     Edit,
     /// Change a dataset's title with PATCH, whatever its access rights
     Patch,
+    /// State that all of a dataset's present and future files are parts of one table
+    Join,
+    /// Dissolve that table
+    Split,
     /// Run a nightly script that publishes a dataset as JSON, and then uploads an edition
     Nightly,
     /// Make a dataset non-public
@@ -154,6 +158,8 @@ impl Kind {
             Self::Publish
             | Self::Edit
             | Self::Patch
+            | Self::Join
+            | Self::Split
             | Self::Restrict
             | Self::Withdraw
             | Self::HandOver

@@ -101,6 +101,8 @@ impl Model {
         match operation.kind {
             Kind::Publish => dataset.access == Access::Unpublished,
             Kind::Edit | Kind::Restrict => is_public,
+            Kind::Join => is_public && !dataset.is_one_table,
+            Kind::Split => is_public && dataset.is_one_table,
             Kind::Withdraw | Kind::Patch => dataset.is_listed(),
             Kind::Nightly => dataset.is_listed() && !is_job_busy,
             Kind::Reopen => dataset.is_closed(),

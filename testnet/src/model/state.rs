@@ -84,6 +84,8 @@ pub struct Dataset {
     pub title: usize,
     /// The node that first published it, if it was handed over.
     pub origin: Option<usize>,
+    /// Whether its files are parts of one table.
+    pub is_one_table: bool,
     pub files: [File; FILES.len()],
 }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use dela_cli::{PublishOptions, Upload};
-use dela_protocol::api::NewDataset;
+use dela_protocol::api::{NewDataset, TableChange};
 use dela_protocol::dcat::Text;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -166,6 +166,18 @@ impl Node {
 
     /// Shares a CSV file in a dataset, or a new edition of it.
     pub(super) fn put(&self, dataset: &str, path: &Path) -> anyhow::Result<()> {
+        self.put_as(dataset, FILE, path)
+    }
+
+    /// States that all of a dataset's files are parts of one table.
+    pub(super) fn join_files(&self, dataset: &str) -> anyhow::Result<()> {
+        let mut change = TableChange::default();
+        change.add.push("*".to_owned());
+        Ok(self.member().client.change_tables(dataset, &change).map(drop)?)
+    }
+
+    /// Like [`Self::put`], under another name.
+    pub(super) fn put_as(&self, dataset: &str, name: &str, path: &Path) -> anyhow::Result<()> {
         let mut file = File::open(path)?;
         let upload = Upload {
             bytes: file.metadata()?.len(),
@@ -174,7 +186,7 @@ impl Node {
             format: None,
             base: None,
         };
-        self.member().client.put(dataset, FILE, false, None, upload)?;
+        self.member().client.put(dataset, name, false, None, upload)?;
         Ok(())
     }
 

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Check;
 use crate::model::edition::{EditionId, markers};
 use crate::model::operation::NODES;
-use crate::model::state::{Harvested, Standing};
+use crate::model::state::{Access, Harvested, Standing};
 use crate::model::system::{TITLE_WORD, items, text, title};
 use crate::model::violation::Invariant;
 
@@ -138,6 +138,55 @@ impl Check<'_> {
             }
             Ok(())
         })
+    }
+
+    /// Checks that a dataset with several files answers from all of them if they are one table, and
+    /// otherwise says that it does not. This also builds the tables that later checks search for leaks.
+    pub(super) fn multi_file_tables(self) -> anyhow::Result<()> {
+        for publisher in (0..self.model.nodes.len()).filter(|node| self.is_current(*node)) {
+            for (index, dataset) in
+                self.model.nodes[publisher].catalogue.datasets.iter().enumerate()
+            {
+                let newest = dataset.files.iter().filter_map(|file| file.editions.last());
+                let newest: BTreeSet<EditionId> = newest.copied().collect();
+                if dataset.access == Access::Public && newest.len() > 1 {
+                    let rows = format!(
+                        "/api/v1/datasets/{}/rows",
+                        self.system.datasets[&(publisher, index)]
+                    );
+                    self.system.wait(|| self.answers_from(&rows, &newest, dataset.is_one_table))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn answers_from(
+        self,
+        rows: &str,
+        newest: &BTreeSet<EditionId>,
+        is_one_table: bool,
+    ) -> anyhow::Result<()> {
+        let node = NODES[self.node];
+        if !is_one_table && let Ok(first) = self.system.apis[self.node].get(rows)?.json() {
+            let warns =
+                items(&first["warnings"]).iter().any(|warning| warning["code"] == "one-of-several");
+            Invariant::OneAnswer
+                .require(warns, || format!("{rows} at {node} does not name the other file"))?;
+        }
+
+        let path = format!(
+            "{rows}?name__groupby&amount__sum{}",
+            if is_one_table { "" } else { "&_file=*" }
+        );
+        let Some(table) = self.whole_answer(&path)? else { return Ok(()) };
+        let shown = markers(table["rows"].to_string().as_bytes());
+        let sum: u64 =
+            items(&table["rows"]).iter().filter_map(|row| row["amount__sum"].as_u64()).sum();
+        let expected: usize = newest.iter().map(|id| self.model.editions[*id].sum()).sum();
+        Invariant::OneAnswer.require(shown == *newest && sum == expected as u64, || {
+        format!("{path} at {node} gives {sum} of the editions {shown:?}, not {expected} of {newest:?}")
+    })
     }
 
     /// Returns an answer that claims to be whole. Any other is a violation unless it has a cause.

@@ -90,6 +90,9 @@ impl Check<'_> {
                 format!("/api/v1/specifications/{specification}/rows?_limit=1000"),
                 format!("/api/v1/datasets/{id}"),
                 format!("/dataset/{id}"),
+                format!("/api/v1/datasets/{id}/rows"),
+                format!("/api/v1/datasets/{id}/rows?_file=*"),
+                format!("/dataset/{id}/embed?name__groupby&amount__sum"),
             ]);
             let files =
                 &self.model.nodes[edition.publisher].catalogue.datasets[edition.dataset].files;

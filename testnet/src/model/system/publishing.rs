@@ -60,6 +60,16 @@ impl System {
             .require(response.is_success(), || format!("taking data away is refused: {response}"))
     }
 
+    pub(super) fn group_files(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let change = if step.operation.kind == Kind::Join {
+            r#"{"add": ["*"]}"#
+        } else {
+            r#"{"dissolve": true}"#
+        };
+        let path = format!("{}/tables", self.dataset_path(step));
+        self.send(step, "PATCH", &path, "application/json", change)?.json().map(drop)
+    }
+
     pub(super) fn change_dataset(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
         let index = step.operation.dataset;

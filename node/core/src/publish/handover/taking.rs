@@ -355,7 +355,7 @@ impl Publisher {
         let original = DatasetKey { agency: former, dataset: read.named.dataset };
         let mut grouping = self.index.groups_among(original, &[])?.grouping;
         grouping.dataset = dataset;
-        if grouping != FileGrouping::new(dataset) && !copy.files.is_empty() {
+        if grouping != FileGrouping::new(dataset) && !is_restricted(&copy.description) {
             statements.push(grouping.statement());
         }
         if !copy.files.is_empty() || !self.own_files.signed(&dataset)?.is_empty() {

@@ -126,13 +126,20 @@ struct CellReader<'a> {
     target: Column,
     decimal_comma: Option<bool>,
     month_first: Option<bool>,
+    date_format: Format,
 }
 
 impl<'a> CellReader<'a> {
     fn new(term: &'a Term, cells: Cells<'a>) -> Self {
         let source = cells.column;
-        let mut reader =
-            Self { term, source, target: blank(term), decimal_comma: None, month_first: None };
+        let mut reader = Self {
+            term,
+            source,
+            target: blank(term),
+            decimal_comma: None,
+            month_first: None,
+            date_format: Format::Any,
+        };
         match term.kind {
             kind if kind == source.kind => reader.month_first = Some(source.writing.month_first),
             Kind::Number => {
@@ -141,7 +148,21 @@ impl<'a> CellReader<'a> {
             Kind::Date => reader.month_first = Order::of(cells).settle(Order::Open, term),
             _ => {}
         }
+        if term.kind == Kind::Date && reader.has_only_days(cells) {
+            reader.date_format = Format::Day;
+        }
         reader
+    }
+
+    /// Returns whether no date has a time other than midnight, which some programs add to every day.
+    fn has_only_days(&self, cells: Cells<'_>) -> bool {
+        let mut are_days = true;
+        cells.each(0..cells.column.ranked, |_, cell| {
+            are_days = are_days
+                && notation::date(cell.trim(), self.month_first, Format::Day)
+                    .is_ok_and(|(_, has_time)| !has_time);
+        });
+        are_days
     }
 
     fn rewrite<'t>(&self, code: u32, cell: &'t str) -> Cow<'t, str> {
@@ -163,7 +184,7 @@ impl<'a> CellReader<'a> {
                 Some(notation::number(&plain, Some(false), None).unwrap_or(plain))
             }
             Kind::Number => self.number_in_text(cell),
-            Kind::Date => Some(notation::date(cell, self.month_first, Format::Any).ok()?.0),
+            Kind::Date => Some(notation::date(cell, self.month_first, self.date_format).ok()?.0),
             _ => Some((rank(cell, Kind::Boolean, Writing::default())? > 0.0).to_string()),
         }
     }

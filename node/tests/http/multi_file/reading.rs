@@ -1,0 +1,113 @@
+//! A table through the API, SQL, MCP and the compatibility APIs.
+
+use super::*;
+use crate::http::mcp;
+
+fn local(url: &Value) -> String {
+    let url = url.as_str().unwrap();
+    format!("/{}", url.splitn(4, '/').last().unwrap())
+}
+
+#[tokio::test]
+async fn every_interface_has_all_months_and_can_choose_one() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 3).await;
+    assert_eq!(ledger.sum().await, 1820.25);
+    let february = ledger.rows("Datum=2025-02&_strict=true").await;
+    assert_eq!(each(&february["rows"], "source_file"), ["02.csv"; 3]);
+    assert_eq!((&february["file"], &february["partial"]), (&json!("year"), &json!(false)));
+    assert_eq!(ledger.rows("_file=02.csv").await["total"], 3);
+    assert_eq!(ledger.rows("_search=csv").await["total"], 0, "names of files are not searched");
+    assert_eq!(ledger.status("_file=year&_table=1").await, StatusCode::BAD_REQUEST);
+
+    for format in ["csv", "jsonl", "parquet", "xlsx"] {
+        let download = ledger.get(&format!("/rows?_format={format}")).await;
+        assert_eq!(download.header("x-total-count"), "9");
+        assert_has(download.header("content-disposition"), &[&format!("year.{format}")]);
+        assert_eq!(download.header("x-table-version"), "", "released clients rely on that");
+    }
+    assert_eq!(each(&ok(&ledger.get("/schema").await)["fields"], "name").len(), 5);
+
+    let sum =
+        json!({ "dataset": ledger.id, "aggregates": [{ "function": "sum", "column": "Belopp" }] });
+    let result = mcp::call(&node, "query_rows", sum).await;
+    assert_has(&result.to_string(), &["1820.25", "table?_file=year&_edition="]);
+    let described = mcp::call(&node, "get_dataset", json!({ "dataset": ledger.id })).await;
+    assert!(mcp::has_note(&described, "several files") && !mcp::has_note(&described, "only one"));
+
+    let rowstore = get(&node, &format!("/rowstore/dataset/{}/json", ledger.id)).await;
+    assert_eq!(ok(&rowstore)["resultCount"], 3);
+    assert_eq!(rowstore.header("x-table-warnings"), "one-of-several");
+}
+
+#[tokio::test]
+async fn a_choice_of_file_reaches_downloads_assistants_and_caches() {
+    let node = empty_node();
+    let ledger = Dataset::with_months(&node, 1, "").await;
+    let alone = ledger.get("/rows?__count").await;
+    ledger.put("02.csv", month(2)).await;
+    let one_of_two = ledger.get("/rows?__count").await;
+    assert_ne!(alone.header("etag"), one_of_two.header("etag"));
+    assert_warns(&ok(&one_of_two), "one-of-several", &["02.csv"]);
+    for path in ["/rows.csv", "/rows.parquet", "/rows?_format=xlsx"] {
+        assert_eq!(ledger.get(path).await.header("x-table-warnings"), "one-of-several", "{path}");
+    }
+    for tool in ["query_rows", "get_dataset"] {
+        let result = mcp::call(&node, tool, json!({ "dataset": ledger.id })).await;
+        assert_has(&result.to_string(), &["one-of-several"]);
+    }
+}
+
+#[tokio::test]
+async fn a_continuation_stays_on_its_rows_or_is_gone() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    let changes = [
+        json!({ "add": ["03.csv"] }),
+        json!({ "rename": { "Konto": "Slag" } }),
+        json!({ "dissolve": true }),
+    ];
+    ledger.put("03.csv", month(3)).await;
+    for change in changes {
+        let first = ledger.rows("_limit=4").await;
+        let [edition, version] = ["edition", "version"].map(|field| first[field].as_str().unwrap());
+        // The released client sends no name.
+        let unnamed = ledger.path(&format!("/rows?_after=4&_edition={edition}&_version={version}"));
+        let continuations = [local(&first["next"]), unnamed];
+        for path in &continuations {
+            assert_eq!(ok(&get(&node, path).await)["rows"][0]["Datum"], "2025-02-15");
+        }
+        ledger.change(change).await;
+        for path in &continuations {
+            assert_eq!(get(&node, path).await.status, StatusCode::GONE, "{path}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_dataset_and_each_file_give_urls_that_work() {
+    let node = empty_node();
+    let ledger = Dataset::with_months(&node, 1, "").await;
+    ledger.put("f%C3%B6r%20%26%20%23.csv", month(2)).await;
+    assert!(ok(&ledger.get("").await)["download_url"].is_null(), "no file is the whole");
+    let tag = ledger.get("").await.header("etag").to_owned();
+    ledger.change(json!({ "add": ["*"] })).await;
+    assert_ne!(ledger.get("").await.header("etag"), tag);
+
+    let dataset = ok(&ledger.get("").await);
+    let files = ok(&ledger.get("/files").await);
+    assert_eq!(each(&files["files"], "part_of"), ["fakturor-2025"; 2]);
+    for (owner, rows) in [
+        (&dataset, 6),
+        (&dataset["tables"][0], 6),
+        (&dataset["files"][1], 3),
+        (&files["files"][1], 3),
+    ] {
+        assert_eq!(ok(&get(&node, &local(&owner["rows_url"])).await)["total"], rows);
+        assert_eq!(
+            get(&node, &local(&owner["download_url"])).await.text().lines().count(),
+            rows + 1
+        );
+        assert_has(&get(&node, &local(&owner["page_url"])).await.text(), &["Fakturor 2025"]);
+    }
+}
