@@ -86,8 +86,8 @@ pub(crate) enum Command {
     #[command(alias = "jobs")]
     Job(job::JobArgs),
     Held(held::HeldArgs),
-    #[command(alias = "contracts")]
     Table(multi_file::TableArgs),
+    #[command(alias = "contracts")]
     Contract(contract::ContractArgs),
     Redact(redact::RedactArgs),
     Withdraw(withdraw::WithdrawArgs),

@@ -25,6 +25,7 @@ use crate::counts::Counts;
 use crate::dcat::{Agent, Resource};
 use crate::description::Description;
 use crate::edition::{Editions, is_file_name};
+use crate::file_grouping::FileGrouping;
 use crate::file_replicas::{Offer, wire as replica_wire};
 use crate::handover::Handover;
 use crate::head::Head;
@@ -168,7 +169,7 @@ pub fn specification(data: &[u8]) {
     }
 }
 
-/// Checks the input as the body of a campaign, a monthly summary and a handover.
+/// Checks the input as the body of a campaign, a monthly summary, a handover and a file grouping.
 pub fn later_bodies(data: &[u8]) {
     if data.len() > DESCRIPTION_BYTES_MAX {
         return;
@@ -193,6 +194,9 @@ pub fn later_bodies(data: &[u8]) {
         let signer = FIXTURE.agency.id();
         let read = read_signed(data, body.statement(&signer), Handover::of);
         assert_eq!(read, (other != signer).then_some(body));
+    }
+    if let Ok(body) = FileGrouping::decode(data) {
+        assert_eq!(read_signed(data, body.statement(), FileGrouping::of), Some(body));
     }
 }
 

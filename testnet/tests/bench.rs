@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-const NEED_LINUX: [&str; 7] = [
+const NEED_LINUX: [&str; 8] = [
     "--skip=night",
     "--skip=crowd",
     "--skip=hubs",
@@ -61,6 +61,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
     if cfg!(target_os = "linux") {
         assert_eq!(targets("memory"), 4, "{talk}");
         assert_eq!(targets("wide-tables"), 4, "{talk}");
+        assert_eq!(targets("multi-file"), 2, "{talk}");
         assert_eq!(targets("table-visitors"), 3, "{talk}");
         assert_eq!(targets("combined"), 6, "{talk}");
         assert_eq!(targets("safeguards"), 1, "{talk}");

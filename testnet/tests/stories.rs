@@ -171,3 +171,8 @@ fn files() {
 fn agency() {
     play("agency");
 }
+
+#[test]
+fn table() {
+    play("table");
+}

@@ -224,7 +224,18 @@ mod tests {
     #[test]
     fn a_name_does_not_change_the_text_direction() {
         let address = "https://a.example/r%E2%80%AEvsc.exe";
-        assert_eq!(file_name(&at(address, "CSV"), address, ""), "a.example_r-vsc.exe");
+        assert_eq!(names(&[(address, "CSV")]), ["a.example_r-vsc.exe"]);
+    }
+
+    #[test]
+    fn further_download_urls_do_not_rename_the_file_of_the_first() {
+        let urls = (0..=DOWNLOADS_MAX).map(|month| format!("https://a.example/{month}/rows.csv"));
+        let distribution = Distribution { download_url: urls.collect(), ..Distribution::default() };
+        let resource = Resource { distribution: vec![distribution], ..Resource::default() };
+        let links = links(&resource);
+        assert_eq!(links[0].file_name, "a.example_rows.csv");
+        let names: BTreeSet<_> = links.iter().map(|link| &link.file_name).collect();
+        assert_eq!(names.len(), DOWNLOADS_MAX);
     }
 
     fn at(address: &str, format: &str) -> Distribution {
@@ -320,9 +331,9 @@ mod tests {
         ] {
             let address = format!("https://a.example{path}");
             let mut distribution = at(&address, format);
-            assert_eq!(leads_to(&distribution, &address), as_access, "{path} {format}");
+            assert_eq!(destinations(&distribution)[0].1, as_access, "{path} {format}");
             distribution.download_url.push(address.clone());
-            assert_eq!(leads_to(&distribution, &address), as_download, "{path} {format}");
+            assert_eq!(destinations(&distribution)[0].1, as_download, "{path} {format}");
         }
     }
 
@@ -334,7 +345,7 @@ mod tests {
             ("https://a.example/sparql", "", LeadsTo::Service),
             ("https://a.example/pxweb/api/v1/sv/a/b.px", "", LeadsTo::Table),
         ] {
-            assert_eq!(leads_to(&at(address, format), address), leads, "{address}");
+            assert_eq!(leads_to(&at(address, format), address, false), leads, "{address}");
         }
     }
 }

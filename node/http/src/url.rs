@@ -54,13 +54,12 @@ pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> Strin
 
 /// Returns a distribution's download URLs that can be followed, or else its first such access URL.
 pub fn data_urls(distribution: &Distribution) -> Vec<String> {
-    let downloads: Vec<_> =
-        distribution.download_url.iter().filter_map(|raw| followable(raw)).collect();
-    if downloads.is_empty() {
-        Vec::from_iter(distribution.access_url.iter().find_map(|raw| followable(raw)))
-    } else {
-        downloads
+    let url = |raw: &String| followable(raw).map(String::from);
+    let mut urls: Vec<_> = distribution.download_url.iter().filter_map(url).collect();
+    if urls.is_empty() {
+        urls.extend(distribution.access_url.iter().find_map(url));
     }
+    urls
 }
 
 #[cfg(test)]

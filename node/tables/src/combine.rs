@@ -169,7 +169,7 @@ fn write(
                 )?;
             }
             Origin::Added(index) => {
-                merger.merge(&column, &vec![index; filled.len()], false, None)?
+                merger.merge(&column, &vec![index; filled.len()], false, None)?;
             }
             Origin::Source(text) => merger.repeat(&column, text)?,
             Origin::Duplicate => {

@@ -1,6 +1,7 @@
 //! Link checking and fetching, from a distribution's URL to a table that every node serves. The
 //! tests cover how a web server's responses change from day to day, and how the node reports that.
 
+mod downloads;
 mod failures;
 mod statistics;
 mod succession;

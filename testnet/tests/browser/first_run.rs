@@ -361,3 +361,32 @@ fn next_months_file_is_published_with_two_clicks_after_it_is_dropped() {
     assert!(clerk.browser.has("p.done"), "{}", clerk.browser.text("main"));
     clerk.expect("main", "Bad nov");
 }
+
+#[test]
+fn a_clerk_adds_a_month_to_a_table_and_can_undo_that() {
+    let node = NewNode::start();
+    let clerk = Clerk { browser: Browser::of(PHONE), axe: axe(), clicks: Cell::new(0) };
+    publish(&clerk, &node.sign_in_link());
+    let drop_month = |month: u32| {
+        let path = node.folder.path().join(format!("bad-2025-{month}.csv"));
+        fs::write(&path, format!("Dag;Badande\n2025-{month}-01;310\n2025-{month}-30;2{month}\n"))
+            .unwrap();
+        clerk.browser.go(&format!("{}/share", node.http));
+        clerk.choose_file(&path);
+    };
+    drop_month(10);
+    clerk.follow(".dataset-form .buttons button");
+    clerk.follow("form[action^='/share/dataset/publish'] button");
+    drop_month(11);
+    clerk.follow("button[name=joins]");
+    clerk.follow("form[action^='/share/files/share'] .buttons button");
+
+    clerk.follow("#tables");
+    clerk.follow("button[value=dissolve]");
+    clerk.follow("main .by a");
+    clerk.follow("#like-files button[value=parts]");
+    clerk.follow("main a[href*='/table?']");
+    clerk.expect("main", "4 rader");
+    clerk.follow("main a[href^='/dataset/']:not([href*='/table'])");
+    clerk.expect("main", "En tabell med raderna från 2 filer");
+}

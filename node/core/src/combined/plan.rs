@@ -418,6 +418,7 @@ mod tests {
     fn file(agency: u8, name: &str, bytes: u64) -> PlannedFile {
         let (id, dataset) = (AgencyId::from_bytes([agency; 32]), EntityId::from_bytes([1; 16]));
         PlannedFile {
+            task: None,
             editions: Vec::new(),
             named: DatasetRef { agency: id, dataset },
             name: name.to_owned(),

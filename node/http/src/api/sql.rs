@@ -98,7 +98,7 @@ async fn respond(
     here: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    if parameters.file.is_some() || parameters.table > 0 || parameters.take(EDITION).is_some() {
+    if parameters.file.is_some() || parameters.index() > 0 || parameters.take(EDITION).is_some() {
         let hint = "state them for each table, as NAME.file, NAME.table and NAME.edition";
         return Err(ApiError::bad_request("_file, _table and _edition do not apply to SQL", hint));
     }

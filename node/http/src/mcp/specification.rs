@@ -128,7 +128,7 @@ pub(super) async fn search(
 pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Reply, ToolError> {
     let found = find(server, &arguments.specification).await?;
     let (file, offset) = (found.table.clone(), arguments.column_offset);
-    let described = blocking_query(move || table::describe(&file, 0, offset)).await?;
+    let described = blocking_query(move || table::describe(&file, &[], 0, offset)).await?;
     let population = &server.app.population_of(&found).dataset;
     let absent = found
         .absent_municipalities()

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::query::{DatasetName, IndexError};
-use dela_core::tables::{OpenTable, Selection, Wanted};
+use dela_core::tables::{Selection, Wanted};
 use dela_protocol::api::DatasetView;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::schema::{ColumnSchema, Status, Summing};
@@ -150,7 +150,12 @@ pub(super) fn is_temporary(error: &ApiError) -> bool {
 }
 
 /// Describes a stored table, from the column at `offset`. It reads the disk.
-pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiResult<Description> {
+pub(super) fn describe(
+    table: &TableFile,
+    notices: &[Warning],
+    index: usize,
+    offset: usize,
+) -> ApiResult<Description> {
     let (outline, fields) = (table.outline(), table.fields());
     let (mut columns, mut ranges) = (Vec::new(), 0);
     let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
@@ -187,7 +192,7 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
         "first_rows": fit(first_rows, SECTION_BYTES_MAX),
         "primary_key": excerpt(outline.primary_key().iter().map(String::as_str), VALUES_BYTES_MAX),
         "schema_status": outline.status(),
-        "warnings": warnings(&[&table.basis(&Request::default())?.warnings, outline.warnings()].concat()),
+        "warnings": warnings(&[notices, outline.warnings()].concat()),
         "remarks": excerpt(remarks, SECTION_BYTES_MAX),
     });
     let next_column = (end < fields.len()).then_some(end);

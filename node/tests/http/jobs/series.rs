@@ -432,3 +432,24 @@ async fn the_review_says_that_a_new_job_replaces_that_of_its_file() {
     let review = review_first_run(&browser, &form).await;
     assert_has(&review, &["it will be fetched from the new source"]);
 }
+
+#[tokio::test]
+async fn a_job_adds_each_month_to_its_table() {
+    let ledger = Ledger::without_job().await;
+    let dataset = format!("/api/v1/datasets/{}", ledger.dataset);
+    for (folder, tables) in [("unknown", 0), ("ut", 1)] {
+        let from = format!("folder:{folder}/m-*.csv");
+        let job = json!({ "dataset": ledger.dataset, "file": "*", "from": from }).to_string();
+        write(&ledger.node, "POST", "/api/v1/jobs?part_of=year", "application/json", &job).await;
+        let listed: Value = get(&ledger.node, &format!("{dataset}/tables")).await.json();
+        assert_eq!(listed["tables"].as_array().unwrap().len(), tables, "{folder}");
+    }
+
+    ledger.run().await;
+    for month in 1..=3 {
+        ledger.export(month, &table(20, month as u64));
+        ledger.run().await;
+        let rows: Value = get(&ledger.node, &format!("{dataset}/rows")).await.json();
+        assert_eq!(rows["total"], 20 * month);
+    }
+}

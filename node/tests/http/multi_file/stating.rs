@@ -141,7 +141,7 @@ async fn a_part_keeps_its_place_under_a_new_name_and_through_a_hold() {
     ledger.put("04.csv", month(4).replace("Belopp", "Summa")).await;
     let held = ledger.try_put("04.csv&guard=true&part_of=01.csv", month(4)).await;
     assert_eq!((held.status, ledger.count().await), (StatusCode::CONFLICT, json!(9)));
-    let id = only_waiting(&node).await["id"].take();
-    ok(&call(&node, "POST", &format!("/api/v1/held/{}/accept", id.as_str().unwrap())).await);
+    let (held, _) = only_waiting(&node).await;
+    ok(&call(&node, "POST", &format!("{held}/accept")).await);
     assert_eq!(ledger.count().await, 12);
 }

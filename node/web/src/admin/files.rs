@@ -615,7 +615,7 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     let job = file.planned_job();
     let former = file.placement.replaced();
     let upload = file.upload().cloned();
-    if let Some(job) = &job {
+    if let Some((job, _)) = &job {
         app.jobs()?.check_in_place_of(job, Some(id), former.as_deref())?;
     }
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);

@@ -134,7 +134,8 @@ impl WaitingFile {
         let options =
             EditionOptions::new(Some(dataset), name, Submitter::Person, Language::English);
         let plan = publisher.prepare(EditionSource::Current, options).await?;
-        blocking(move || Ok(Self::new(Origin::Shared(dataset), Placement::Adds, None, plan))).await
+        blocking(move || Ok(Self::new(Origin::Shared(dataset), Placement::Adds(None), None, plan)))
+            .await
     }
 
     /// Reads the disk if the edition was shared without a schema.

@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Context as _, ensure};
 use dela_cli::{InputFormat, PublishOptions, Upload};
-use dela_protocol::api::{NewCampaign, SpecificationList, SpecificationView};
+use dela_protocol::api::{NewCampaign, SpecificationList, SpecificationView, TableChange};
 use serde::Serialize;
 use serde_json::json;
 
@@ -70,6 +70,12 @@ pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::R
             } else {
                 share(&host.client, file)?;
             }
+        }
+        if dataset.files.len() > 1 {
+            let mut change = TableChange::default();
+            change.table = Some("fakturor-2025".to_owned());
+            change.add.push("fakturor-2025-*".to_owned());
+            host.client.change_tables(dataset.iri, &change)?;
         }
         count += 1;
     }

@@ -8,8 +8,7 @@ use super::{Problem, quoted};
 use crate::ops::health::Localiser;
 use crate::publish::Publisher;
 use crate::query::specifications::DatasetKey;
-use crate::query::versioned_cache::VersionedCache;
-use crate::query::{Index, IndexError};
+use crate::query::{Index, IndexError, VersionedCache};
 
 pub(crate) const KIND: &str = "like-files";
 

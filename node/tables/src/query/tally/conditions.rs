@@ -36,7 +36,7 @@ pub type RowTest<'a> = Box<dyn Fn(RowSet) -> Result<RowSet, QueryError> + 'a>;
 
 /// One condition of a query.
 pub struct Condition<'a> {
-    columns: Vec<(String, Needs)>,
+    pub(super) columns: Vec<(String, Needs)>,
     test: RowTest<'a>,
 }
 

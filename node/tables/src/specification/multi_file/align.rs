@@ -143,7 +143,7 @@ impl<'a> CellReader<'a> {
         match term.kind {
             kind if kind == source.kind => reader.month_first = Some(source.writing.month_first),
             Kind::Number => {
-                reader.decimal_comma = notation::decimal_comma(cells, term).or(term.decimal_comma)
+                reader.decimal_comma = notation::decimal_comma(cells, term).or(term.decimal_comma);
             }
             Kind::Date => reader.month_first = Order::of(cells).settle(Order::Open, term),
             _ => {}

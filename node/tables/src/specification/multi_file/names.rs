@@ -105,7 +105,7 @@ impl<'a> Matcher<'a> {
                 let old = column_key(name);
                 match self.renamed.get(&old) {
                     Some(new) if column_key(new) == old || keys.insert(column_key(new)) => {
-                        *name = new
+                        *name = new;
                     }
                     _ => break,
                 }
