@@ -42,9 +42,13 @@ pub(super) async fn update(clerk: &Browser<'_>, name: &str, file: &str, replaces
 }
 
 pub(super) async fn answer_and_accept(clerk: &Browser<'_>, question: &str, replaces: &str) {
-    assert_has(question, &[&format!("name=\"replaces\" value=\"{replaces}\"")]);
+    let (button, value) = match replaces {
+        "" => ("joins", hidden_field(question, "joins")),
+        name => ("replaces", name.to_owned()),
+    };
+    assert_has(question, &[&format!("name=\"{button}\" value=\"{value}\"")]);
     let [draft, dataset] = ["draft", "dataset"].map(|name| hidden_field(question, name));
-    let answer = [("draft", &*draft), ("dataset", &dataset), ("replaces", replaces)];
+    let answer = [("draft", &*draft), ("dataset", &dataset), (button, &value)];
     let review = clerk.follow(&clerk.post("/share/files/update", &answer).await).await.text();
     let shown = hidden_field(&review, "shown");
     let done = clerk.post("/share/files/share", &[("dataset", &dataset), ("shown", &shown)]).await;

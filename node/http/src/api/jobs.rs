@@ -2,6 +2,7 @@
 
 use core::time::Duration;
 
+use axum::body::Body;
 use axum::http::{HeaderMap, StatusCode};
 use axum::{Extension, Json};
 use dela_core::jobs::{JobError, without_parameters};
@@ -14,7 +15,7 @@ use super::multi_file::PartOf;
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::middleware::auth::About;
-use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking};
+use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, sent};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -70,10 +71,11 @@ async fn add_job(
     app: App,
     Extension(about): Extension<About>,
     mut parameters: Parameters,
-    JsonBody(new): JsonBody<NewJob>,
+    headers: HeaderMap,
+    body: Body,
 ) -> ApiResult<(StatusCode, Json<Job>)> {
     let PartOf { part_of } = PartOf::read(&mut parameters)?;
-    parameters.finish()?;
+    let new: NewJob = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
     if part_of.is_some() {
         // A job that would be refused must not leave a table behind.

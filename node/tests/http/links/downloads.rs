@@ -51,11 +51,11 @@ async fn every_download_url_is_checked_fetched_and_exported() {
 async fn a_file_and_its_outdated_api_count_once() {
     let (node, site) = (empty_node(), Site::start());
     let api = "/rowstore/dataset/11111111-2222-4333-8444-555555555555";
-    site.serve(
-        api,
-        JSON,
-        r#"[{"id":"11","datum":"2025-01-01","leverantör":"Taxi AB","belopp":"10"}]"#,
-    );
+    let row = serde_json::json!({ "id": "11", "datum": "2025-01-01", "leverantör": "Taxi AB", "belopp": "10" });
+    let page = serde_json::json!({ "results": [row], "resultCount": 1, "limit": 100, "offset": 0 });
+    for rest in ["", "?*", "/json", "/json?*"] {
+        site.serve(&format!("{api}{rest}"), JSON, page.to_string());
+    }
     let distributions = format!(
         ":csv, :api . :csv a dcat:Distribution ; dcat:downloadURL <{}> .
          :api a dcat:Distribution ; dct:source :csv ; dcat:accessURL <{}>",

@@ -23,7 +23,9 @@ async fn every_interface_has_all_months_and_can_choose_one() {
     for format in ["csv", "jsonl", "parquet", "xlsx"] {
         let download = ledger.get(&format!("/rows?_format={format}")).await;
         assert_eq!(download.header("x-total-count"), "9");
-        assert_has(download.header("content-disposition"), &[&format!("year.{format}")]);
+        // JSON Lines has no file name, as for one file.
+        let is_named = download.header("content-disposition").contains(&format!("year.{format}"));
+        assert_eq!(is_named, format != "jsonl");
         assert_eq!(download.header("x-table-version"), "", "released clients rely on that");
     }
     assert_eq!(each(&ok(&ledger.get("/schema").await)["fields"], "name").len(), 5);

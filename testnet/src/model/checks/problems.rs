@@ -10,7 +10,8 @@ use crate::model::violation::Invariant;
 
 /// The kinds of problems that every run has: no agency has a contact address, the federation has one
 /// hub and one seat, and time passes without backups.
-const BACKGROUND: [&str; 4] = ["export", "hubs", "council", "backup"];
+/// Its files all look alike.
+const BACKGROUND: [&str; 5] = ["export", "hubs", "council", "backup", "like-files"];
 
 impl Check<'_> {
     pub(super) fn relevant_problems(self) -> anyhow::Result<Vec<Value>> {
