@@ -124,7 +124,7 @@ impl Style {
             _ => "jsonl",
         };
         converter.put("a.csv&anyway=true", self.text(payments, ";")).await;
-        (format, converter.get(&format!("/rows?_format={format}")).await.body.to_vec())
+        (format, converter.get(&format!("/rows?_format={format}")).await.body)
     }
 }
 
