@@ -38,7 +38,7 @@ const DOUBTS: [(WarningCode, &str, &str); 3] = [
     ),
 ];
 
-/// What a multi-file table is built from.
+/// The files and columns of a multi-file table.
 #[derive(Debug)]
 pub(super) struct OwnColumns {
     pub(super) table: MultiFileTable,

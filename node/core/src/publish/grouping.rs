@@ -34,7 +34,7 @@ pub(crate) const MATCHING: MatchOptions = MatchOptions {
 /// trash returns to its table.
 const REMEMBERED_MAX: usize = 4 * FILES_PER_DATASET_MAX;
 
-/// What the submitter of a file says about it.
+/// A file's place among the others, as its submitter states it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -212,7 +212,7 @@ impl<'a> Editor<'a> {
     }
 
     /// Returns whether a pattern adds a file. A document that matches it is no part, but a month that
-    /// cannot be read is one, so that the table says what it lacks.
+    /// cannot be read is one, so that the table is marked as partial.
     fn takes(&self, table: &StatedTable, name: &str) -> bool {
         let extension = |name: &str| name.rsplit_once('.').map(|(_, end)| end.to_lowercase());
         let parts = self.groups.table(&table.name).map(|table| table.files).unwrap_or_default();

@@ -13,7 +13,7 @@ use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::file_groups::{FileGroups, MultiFileTable};
 use crate::query::similar_files::like_sheets;
 
-/// What a request says about the table that it wants.
+/// The parameters by which a request selects a table.
 #[derive(Debug, Clone, Default)]
 pub struct Wanted {
     /// The name of a file or of a multi-file table.

@@ -1,4 +1,4 @@
-//! What a table reads and stores, and how it follows removals.
+//! Building, storing and evicting a table, and removing its parts.
 
 use core::time::Duration;
 

@@ -9,7 +9,7 @@ use super::names::{ColumnNames, Matcher};
 use crate::schema::TableSchema;
 use crate::text::kind::Kind;
 
-/// What becomes of one table of a file.
+/// The role of one table of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Sheet<T> {
