@@ -11,6 +11,8 @@ use super::Part;
 use super::digest::{hash_rows, terms};
 use crate::store::copies;
 use crate::store::spool::{Scratch, Spool};
+use crate::text::kind::Kind;
+use crate::text::number;
 
 /// About this many rows are compared in memory at a time.
 const BUCKET_ROWS: usize = if cfg!(test) { 64 } else { 256 * 1024 };
@@ -45,7 +47,11 @@ pub(super) fn find(
     let mut bytes = 0;
     for (part, index) in parts.iter().zip(0..) {
         let scan = part.table.scan();
-        let hashes = hash_rows(part.table.rows(), terms(&scan), |_, _, text| state.hash_one(text));
+        let hashes = hash_rows(part.table.rows(), terms(&scan), |column, code, text| {
+            // One file may have 900.50 where another has 900.5.
+            let is_number = column.kind == Kind::Number && code < column.ranked;
+            state.hash_one(if is_number { number::shortest(text) } else { text })
+        });
         scan.into_fault().map_or(Ok(()), Err)?;
         // Equal rows become one entry, so that no bucket is much larger than the others.
         let mut hashed: Vec<(u64, u32)> = hashes.into_iter().zip(&mut numbers).collect();

@@ -89,6 +89,16 @@ pub(super) fn number(
     mark: Option<bool>,
     prescribed: Option<bool>,
 ) -> Result<String, Fault> {
+    let plain = number_with_zeros(text, mark, prescribed)?;
+    Ok(number::shortest(&plain).to_owned())
+}
+
+/// Like [`number`], but keeps the zeros at the end of the decimals, as in `900.50`.
+pub(super) fn number_with_zeros(
+    text: &str,
+    mark: Option<bool>,
+    prescribed: Option<bool>,
+) -> Result<String, Fault> {
     let readings = number::readings(text).ok_or(Fault::NotANumber)?;
     let is_comma = match (mark, readings.with_comma, readings.with_point) {
         (Some(is_comma), ..) => is_comma,
@@ -97,17 +107,12 @@ pub(super) fn number(
         }
         (None, with_comma, _) => with_comma.is_some(),
     };
-    let mut plain = number::plain(text, is_comma).ok_or(Fault::NotANumber)?;
-    if plain.contains('e') {
-        plain = without_exponent(&plain).ok_or(Fault::OutOfRange)?;
+    let plain = number::plain(text, is_comma).ok_or(Fault::NotANumber)?;
+    if !plain.contains('e') {
+        return Ok(plain);
     }
-    if plain.contains('.') {
-        plain.truncate(plain.trim_end_matches('0').trim_end_matches('.').len());
-    }
-    if plain == "-0" {
-        plain.remove(0);
-    }
-    Ok(plain)
+    let written_out = without_exponent(&plain).ok_or(Fault::OutOfRange)?;
+    Ok(number::shortest(&written_out).to_owned())
 }
 
 /// Writes out `1.5e3`, unless that takes more digits than can be summed exactly.

@@ -215,6 +215,13 @@ pub(crate) fn is_code(text: &str) -> bool {
         || ((has_sign || digits.len() > 15) && digits.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
+/// Returns a plain number without trailing zeros in its decimals, and zero without a sign.
+pub(crate) fn shortest(plain: &str) -> &str {
+    let trimmed =
+        if plain.contains('.') { plain.trim_end_matches('0').trim_end_matches('.') } else { plain };
+    if trimmed == "-0" { "0" } else { trimmed }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

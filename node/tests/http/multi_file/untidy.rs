@@ -136,3 +136,17 @@ async fn the_like_sheets_of_a_part_are_included_and_its_code_list_is_not() {
     ledger.add("rest.zip", archive(&format!("Dag;Firma;Slag;Summa\n{}", payments(3)))).await;
     assert_warns(&ledger.rows("").await, "partial", &["rest.zip", "other names"]);
 }
+
+#[tokio::test]
+async fn amounts_keep_their_decimals_and_are_compared_by_value() {
+    let node = empty_node();
+    let rents = Dataset::new(&node, "rents").await;
+    rents.add("jan.csv", "Lokal;Belopp\nSkolan;900,50\nBadet;250,00\nTorget;50,10\n").await;
+    rents.add("feb.csv", "Lokal,Belopp\nSkolan,900.5\nBadet,250\nParken,7.2\n").await;
+
+    assert_has(&rents.get("/rows.csv").await.text(), &["Skolan,900.50,", "Skolan,900.5,"]);
+    assert_has(&rents.get("/rows.csv?Belopp__sum").await.text(), &["2358.30"]);
+    assert_eq!(rents.rows("Belopp=900.5").await["total"], 2);
+    assert_eq!(rents.rows("Belopp__groupby&__count").await["total"], 4);
+    assert_warns(&rents.rows("Belopp__sum").await, "may-count-twice", &["feb.csv"]);
+}

@@ -181,7 +181,7 @@ impl<'a> CellReader<'a> {
         match self.term.kind {
             Kind::Number if self.source.kind == Kind::Number => {
                 let plain = self.source.plain_number(cell)?;
-                Some(notation::number(&plain, Some(false), None).unwrap_or(plain))
+                Some(notation::number_with_zeros(&plain, Some(false), None).unwrap_or(plain))
             }
             Kind::Number => self.number_in_text(cell),
             Kind::Date => Some(notation::date(cell, self.month_first, self.date_format).ok()?.0),
@@ -200,7 +200,7 @@ impl<'a> CellReader<'a> {
         if unit.is_some() && !units::may_be_mixed(expected, unit) {
             return None;
         }
-        notation::number(bare, self.decimal_comma, None).ok()
+        notation::number_with_zeros(bare, self.decimal_comma, None).ok()
     }
 
     /// Returns a cell in a form that is no value, whichever unit another file gives the column.
