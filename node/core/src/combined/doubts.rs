@@ -17,6 +17,9 @@ const AGREEING_MIN: usize = 16;
 /// The most tables that one is compared with for each month.
 const COMPARED_MAX: usize = 32;
 
+/// A month is outside a file's own period if its fullest month has this many times more rows.
+const STRAY_RATIO: u64 = 10;
+
 /// Öre are a hundred times kronor, so this leaves a margin.
 const RATIO_MAX: f64 = 50.0;
 
@@ -113,22 +116,42 @@ fn alike(files: &[&IncludedFile]) -> Vec<Doubt> {
     doubts
 }
 
+/// One file's rows for a month.
+#[derive(Clone, Copy)]
+struct FileMonth<'a> {
+    file: usize,
+    profile: &'a MonthProfile,
+    /// Whether they are only a few rows beside the file's own period, such as late invoices.
+    is_stray: bool,
+}
+
+impl FileMonth<'_> {
+    /// Two files' late invoices often agree by chance. Equal rows have a warning of their own.
+    fn may_repeat(self, other: Self) -> bool {
+        !(self.is_stray && other.is_stray) && self.profile.resembles(other.profile)
+    }
+}
+
 /// Finds the months that a publisher appears to have in two files.
 fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
-    let mut earlier = BTreeMap::<DayRange, Vec<(usize, &MonthProfile)>>::new();
+    let mut earlier = BTreeMap::<DayRange, Vec<FileMonth<'_>>>::new();
     let mut pairs = BTreeMap::<(usize, usize), Vec<DayRange>>::new();
     for &(index, file) in files {
-        for month in &file.profile.dated {
-            let days = month.days.widened(1);
+        let most_rows = file.profile.dated.iter().map(|month| month.rows).fold(0, u64::max);
+        for profile in &file.profile.dated {
+            let is_stray = profile.rows < most_rows / STRAY_RATIO;
+            let month = FileMonth { file: index, profile, is_stray };
+
+            let days = profile.days.widened(1);
             let others = earlier.entry(days).or_default();
-            let similar =
-                others.iter().rev().take(COMPARED_MAX).find(|(_, other)| month.resembles(other));
-            if let Some((other, _)) = similar {
-                pairs.entry((index, *other)).or_default().push(days);
+            let mut compared = others.iter().rev().take(COMPARED_MAX);
+            if let Some(similar) = compared.find(|other| month.may_repeat(**other)) {
+                pairs.entry((index, similar.file)).or_default().push(days);
             }
-            others.push((index, month));
+            others.push(month);
         }
     }
+
     let doubts = pairs.into_iter().map(|((file, other), days)| Doubt {
         days: DaySet::from_iter(days),
         ..Doubt::new(WarningCode::OverlappingPeriods, file, vec![other])

@@ -150,3 +150,16 @@ async fn amounts_keep_their_decimals_and_are_compared_by_value() {
     assert_eq!(rents.rows("Belopp__groupby&__count").await["total"], 4);
     assert_warns(&rents.rows("Belopp__sum").await, "may-count-twice", &["feb.csv"]);
 }
+
+#[tokio::test]
+async fn late_invoices_for_the_same_day_are_no_overlap() {
+    let node = empty_node();
+    let ledger = Dataset::new(&node, "ledger").await;
+    for month in [3, 4] {
+        let row = |day| format!("2025-{month:02}-{day:02};Taxi AB;Resor;{month}{day},25\n");
+        let rows: Vec<_> = (1..=28).map(row).collect();
+        let late = format!("2025-01-31;Skolmat AB;Inköp;{month}00,75\n");
+        ledger.add(&format!("{month}.csv"), format!("{HEADER}{late}{}", rows.concat())).await;
+    }
+    assert_eq!(codes(&ledger.rows("Belopp__sum").await), Vec::<String>::new());
+}
