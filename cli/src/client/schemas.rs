@@ -99,6 +99,8 @@ pub(crate) struct TableChanges {
     pub(crate) edition: String,
     pub(crate) since: String,
     pub(crate) difference: dela_tables::diff::Difference,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warnings: Vec<dela_tables::Warning>,
 }
 
 impl Client {

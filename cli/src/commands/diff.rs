@@ -8,7 +8,7 @@ use crate::args::Global;
 use crate::client::{TableChanges, present};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Cut, Left, Output, Right, Table, clean, count};
+use crate::output::{Cut, Left, Output, Right, Table, clean, count, localised};
 
 /// Show the rows that differ between two editions of a file
 ///
@@ -53,6 +53,10 @@ impl DiffArgs {
 }
 
 fn show(changes: &TableChanges, output: &mut Output) -> Result<(), Error> {
+    for warning in &changes.warnings {
+        output.warning(&localised(&warning.message, output.language()));
+    }
+
     let difference = &changes.difference;
     output.heading(&clean(&changes.name))?;
     output.field("from", &changes.since)?;

@@ -27,7 +27,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::exports::Exports;
 pub use self::open::{Conditions, OpenTable, Origin, Rows};
 pub use self::provenance::Provenance;
-pub use self::selection::{Selection, Target, Wanted};
+pub use self::selection::{Notices, Selection, Target, Wanted};
 use crate::combined::{CombinedSettings, CombinedTable, Combiner};
 use crate::files::availability::ensure_served;
 use crate::files::cache::DatasetRef;

@@ -18,7 +18,7 @@ use dela_protocol::dcat::Text;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::time::Timestamp;
 use dela_tables::diff::Difference;
-use dela_tables::{QueryError, Table, diff};
+use dela_tables::{QueryError, Table, Warning, diff};
 
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
@@ -51,6 +51,8 @@ pub struct Compared {
     pub new: Edition,
     /// The changes to the table.
     pub difference: Difference,
+    /// The warnings that similar files or sheets were not compared.
+    pub notices: Vec<Warning>,
 }
 
 #[doc(hidden)]
@@ -190,16 +192,21 @@ impl App {
         dataset: DatasetName,
         question: &TableRequest,
     ) -> ApiResult<Compared> {
-        question.edition()?;
-        let (app, since) = (self.clone(), question.hash("_since")?);
-        let new = self.edition(dataset, question).await?;
-        let find = move || app.tables.earlier_edition(&new, since).map(|old| (old, new));
-        let (old, new) = blocking(find).await?;
+        let app = self.clone();
+        let wanted = question.wanted()?;
+        let since = question.hash("_since")?;
+        let find = move || {
+            let (new, notices) = app.tables.edition_of(&app.index.dataset(&dataset)?, &wanted)?;
+            let old = app.tables.earlier_edition(&new, since)?;
+            Ok::<_, TableError>((old, new, notices.to_vec()))
+        };
+        let (old, new, notices) = blocking(find).await?;
+
         let before = self.table(&old, question.index()).await?;
         let after = self.table(&new, question.index()).await?;
         let compare = move || Ok::<_, QueryError>(diff::compare(&before.load()?, &after.load()?));
         let difference = blocking_large(compare).await?;
-        Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference })
+        Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference, notices })
     }
 
     /// Returns the folder that holds an intact copy of a file, with its tables. A missing or

@@ -90,7 +90,11 @@ async fn show(app: App, id: String, mut request: PageRequest) -> PageResult {
         return Ok(Redirect::to(&location).into_response());
     }
     let sheet = Arc::new(sheet);
-    let contents = Box::pin(contents(&app, &sheet, state)).await?;
+    let mut contents = Box::pin(contents(&app, &sheet, state)).await?;
+    if let Ok(listing) = &mut contents.listing {
+        table::files::drop_repeated_notice(&sheet, &mut listing.warnings);
+    }
+
     let render = move || {
         let view = app.index.dataset(&id.parse::<DatasetName>()?)?;
         let related = related::same_data(&frame, &app.index, &view, Some(sheet.table.schema()));

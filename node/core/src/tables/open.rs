@@ -1,5 +1,6 @@
 //! An open table, of one edition or combined from many, and the results of queries on it.
 
+use super::selection::Notices;
 use super::sql::SqlOrigin;
 use crate::query::upload_names::name_from_title;
 use core::ops::Deref;
@@ -39,7 +40,7 @@ pub struct OpenTable {
     /// See [`Selection::name`].
     link_name: Option<String>,
     /// See [`Selection::notices`].
-    notices: Vec<Warning>,
+    notices: Notices,
 }
 
 /// The result of a query.
@@ -74,8 +75,8 @@ impl From<Arc<CombinedTable>> for OpenTable {
 }
 
 impl OpenTable {
-    const fn new(file: TableFile, origin: Origin) -> Self {
-        Self { origin, file, link_name: None, notices: Vec::new() }
+    fn new(file: TableFile, origin: Origin) -> Self {
+        Self { origin, file, link_name: None, notices: Notices::default() }
     }
 
     /// Opens a multi-file table. Without any of its files it would only give zeros, so that is an error.
@@ -101,7 +102,7 @@ impl OpenTable {
     }
 
     /// Returns the warnings about the tables that were not selected.
-    pub fn notices(&self) -> &[Warning] {
+    pub const fn notices(&self) -> &Notices {
         &self.notices
     }
 
@@ -206,7 +207,7 @@ impl OpenTable {
         match &self.origin {
             Origin::Sql(sql) => Ok(sql.basis.clone()),
             _ if self.is_tallied(request) => self.basis_of(self.file.tally(request)?.1),
-            _ => Ok(Basis { warnings: self.notices.clone(), ..Basis::default() }),
+            _ => Ok(Basis { warnings: self.notices.to_vec(), ..Basis::default() }),
         }
     }
 
@@ -217,7 +218,7 @@ impl OpenTable {
             Origin::Combined(combined) => combined.basis(tally),
             Origin::Sql(sql) => sql.basis.clone(),
         };
-        basis.warnings.splice(..0, self.notices.iter().cloned());
+        basis.warnings.splice(..0, self.notices.to_vec());
         Ok(basis)
     }
 

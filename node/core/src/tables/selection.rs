@@ -44,9 +44,37 @@ pub struct Selection {
     /// Its name in links. A multi-file table keeps its own name while it has only one file.
     pub name: String,
     /// The warnings about the tables that were not chosen.
-    pub notices: Vec<Warning>,
+    pub notices: Notices,
     /// Whether the request named its edition.
     pub is_pinned: bool,
+}
+
+/// The warnings of a [`Selection`].
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Notices {
+    /// About the dataset's other files.
+    pub files: Option<Warning>,
+    /// About the file's other sheets.
+    pub sheets: Option<Warning>,
+}
+
+impl Notices {
+    fn of_file(groups: &FileGroups<'_>, shared: &SharedEdition, wanted: &Wanted) -> Self {
+        let mut notices = Self::default();
+        if wanted.name.is_none() && wanted.edition.is_none() {
+            notices.files = about_file(groups, &shared.name);
+        }
+        if wanted.index.is_none() {
+            notices.sheets = about_sheets(groups, shared);
+        }
+        notices
+    }
+
+    /// Returns both.
+    pub fn to_vec(&self) -> Vec<Warning> {
+        self.files.iter().chain(&self.sheets).cloned().collect()
+    }
 }
 
 impl Tables {
@@ -58,7 +86,7 @@ impl Tables {
             return self.select_among_files(view, &groups, wanted);
         };
         self.ensure_served(view)?;
-        let notices = Vec::from_iter(about_table(&groups, &table, wanted));
+        let notices = Notices { files: about_table(&groups, &table, wanted), sheets: None };
         let name = table.name.clone();
 
         // A link that was fixed while the table had one file has the edition of that file.
@@ -94,6 +122,17 @@ impl Tables {
         self.select_among_files(view, &self.index.file_groups(view)?, wanted)
     }
 
+    /// Like [`Self::select_file`], for a caller that needs the edition and not its rows.
+    pub fn edition_of(
+        &self,
+        view: &DatasetView,
+        wanted: &Wanted,
+    ) -> Result<(SharedEdition, Notices), TableError> {
+        let shared = self.edition_in(view, wanted.name.as_deref(), wanted.edition.as_ref())?;
+        let notices = Notices::of_file(&self.index.file_groups(view)?, &shared, wanted);
+        Ok((shared, notices))
+    }
+
     fn select_among_files(
         &self,
         view: &DatasetView,
@@ -101,13 +140,7 @@ impl Tables {
         wanted: &Wanted,
     ) -> Result<Selection, TableError> {
         let shared = self.edition_in(view, wanted.name.as_deref(), wanted.edition.as_ref())?;
-        let mut notices = Vec::new();
-        if wanted.name.is_none() && wanted.edition.is_none() {
-            notices.extend(about_file(groups, &shared.name));
-        }
-        if wanted.index.is_none() {
-            notices.extend(about_sheets(groups, &shared));
-        }
+        let notices = Notices::of_file(groups, &shared, wanted);
 
         let name = shared.name.clone();
         let target = Target::File(Box::new(shared), wanted.index.unwrap_or_default());

@@ -164,7 +164,7 @@ pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, Q
                 all.publishers.push(publisher);
             }
         }
-        warnings.extend_from_slice(table.notices());
+        warnings.extend(table.notices().to_vec());
         warnings.extend_from_slice(table.outline().warnings());
         for mut warning in warnings {
             if tables.len() > 1 {

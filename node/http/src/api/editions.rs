@@ -16,6 +16,7 @@ use dela_tables::schema::Status;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::rows::page::ResultWarning;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
 use crate::public_url::PublicAddress;
@@ -194,6 +195,10 @@ pub(crate) struct TableChanges {
     /// the columns in `key`, or whole if it is empty.
     #[schema(value_type = Object)]
     difference: Difference,
+    /// The warnings that similar files or sheets were not compared.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    warnings: Vec<ResultWarning>,
 }
 
 /// Compare two editions of a table
@@ -222,7 +227,8 @@ pub(crate) async fn changes(
 ) -> ApiResult<Json<TableChanges>> {
     let question = TableRequest::read(&request.query)?;
     question.allow_only(&["_edition", "_since"])?;
-    let Compared { name, old, new, difference } =
+    let Compared { name, old, new, difference, notices } =
         Box::pin(app.compare_editions(id.parse::<DatasetName>()?, &question)).await?;
-    Ok(Json(TableChanges { name, edition: new.file, since: old.file, difference }))
+    let warnings = notices.into_iter().map(ResultWarning::from).collect();
+    Ok(Json(TableChanges { name, edition: new.file, since: old.file, difference, warnings }))
 }

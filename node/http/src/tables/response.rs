@@ -95,7 +95,7 @@ pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
 pub(crate) fn table_headers(table: &OpenTable) -> HeaderMap {
     let mut headers = edition_headers(table);
     headers.extend(
-        warning_codes(&[table.notices(), table.outline().warnings()].concat())
+        warning_codes(&[&table.notices().to_vec(), table.outline().warnings()].concat())
             .map(|codes| (WARNINGS, codes)),
     );
     headers

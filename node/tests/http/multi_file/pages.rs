@@ -30,6 +30,7 @@ async fn the_pages_lead_to_the_whole_table_and_say_when_they_show_a_part() {
     ledger.change(json!({ "dissolve": true })).await;
     assert_has(&page(ledger, "?").await, &["not included: 02.csv", "Show the files together"]);
     assert_has(&page(ledger, figure).await, &["only from 01.csv"]);
+    assert_eq!(page(ledger, "/table?").await.matches("not included: 02.csv").count(), 1);
 }
 
 #[tokio::test]

@@ -113,3 +113,15 @@ async fn a_dataset_and_each_file_give_urls_that_work() {
         assert_has(&get(&node, &local(&owner["page_url"])).await.text(), &["Fakturor 2025"]);
     }
 }
+
+#[tokio::test]
+async fn a_comparison_of_editions_says_which_files_it_leaves_out() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    ledger.put("01.csv", month(1).replace("101,25", "111,25")).await;
+
+    assert_warns(&ok(&ledger.get("/changes").await), "one-of-several", &["01.csv", "02.csv"]);
+    assert_eq!(ok(&ledger.get("/changes?_file=01.csv").await)["warnings"], Value::Null);
+    let page = get(&node, &format!("/dataset/{}/changes?lang=en", ledger.id)).await;
+    assert_has(&page.text(), &["not included: 02.csv"]);
+}

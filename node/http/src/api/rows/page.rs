@@ -9,7 +9,9 @@ use dela_core::tables::{OpenTable, Origin, Rows};
 use dela_protocol::api::{CombinedSources, PublisherBasis, SqlSource};
 use dela_protocol::id::FileId;
 use dela_tables::schema::Status;
-use dela_tables::{Batch, Field, Kind, Request, Sentence, Value, write_json, write_json_value};
+use dela_tables::{
+    Batch, Field, Kind, Request, Sentence, Value, Warning, write_json, write_json_value,
+};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -60,7 +62,7 @@ struct ResultColumn<'a> {
 
 /// A warning about a result.
 #[derive(Debug, Serialize, ToSchema)]
-struct ResultWarning {
+pub(in crate::api) struct ResultWarning {
     /// Its kind, such as `includes-totals`.
     code: String,
     /// The column that it concerns.
@@ -68,6 +70,12 @@ struct ResultWarning {
     /// Its text, by language.
     #[schema(value_type = BTreeMap<String, String>)]
     message: Sentence,
+}
+
+impl From<Warning> for ResultWarning {
+    fn from(warning: Warning) -> Self {
+        Self { code: warning.code, column: warning.column, message: warning.message }
+    }
 }
 
 /// The origin of the rows of a dataset's table.
@@ -229,11 +237,7 @@ pub(super) fn body(
     rows: Rows,
     next: Option<&str>,
 ) -> ApiResult<Vec<u8>> {
-    let warnings = rows.warnings().into_iter().map(|warning| ResultWarning {
-        code: warning.code,
-        column: warning.column,
-        message: warning.message,
-    });
+    let warnings = rows.warnings().into_iter().map(ResultWarning::from);
     let cursor = rows.cursor;
     let columns = cursor.fields().iter().map(|field| ResultColumn {
         name: field.key(),

@@ -162,7 +162,7 @@ fn entity_tag(table: &OpenTable, parts: &Parts, metadata: &str) -> ApiResult<Opt
     }
     let version = Version::of("rows").with(parts.uri.to_string()).with(metadata);
     // Another file changes the warnings, although the rows stay the same.
-    let version = version.with(serde_json::json!(table.notices()).to_string());
+    let version = version.with(serde_json::json!(table.notices().to_vec()).to_string());
     Ok(Some(version.with(&*page::origin_json(table)?).entity_tag()))
 }
 

@@ -34,7 +34,7 @@ pub(super) fn address(frame: &Frame, view: &DatasetView, name: &str, edition: Fi
 
 /// Returns the page.
 pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Markup {
-    let Compared { name, old, new, difference } = compared;
+    let Compared { name, old, new, difference, notices } = compared;
     let (title, lang) = frame.title(&view.summary.title);
     let heading = format!("{} {name}", frame.text(msg::CHANGES));
     let dataset = format!("/dataset/{}", view.summary.id);
@@ -50,6 +50,7 @@ pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Ma
                 (frame.text(msg::OLD_EDITION)) " " (date(&old.issued_at.to_string())) ": "
                 strong { (counts(frame, difference.counts)) } "."
             }
+            (super::reading::warnings(frame, notices))
             (caveats(frame, difference))
             (rows(frame, difference, ROWS_SHOWN))
             p.buttons {

@@ -54,7 +54,7 @@ pub(super) fn show(
     };
 
     let wanted = Wanted { name: Some(table.name.clone()), ..Wanted::default() };
-    let notices = app.tables.select(view, &wanted)?.notices;
+    let notices = app.tables.select(view, &wanted)?.notices.to_vec();
     let merged = if is_leading { at_hand(app, table) } else { None };
     let drawn = merged.as_ref().map(|merged| figures(frame, merged, &link("table")));
     let (figures, warnings) = drawn.transpose()?.unwrap_or_default();

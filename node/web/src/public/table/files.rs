@@ -5,6 +5,7 @@
 use dela_core::query::file_groups::{FileGroups, MultiFileTable};
 use dela_core::tables::Origin;
 use dela_http::request::table::EDITION;
+use dela_tables::Warning;
 use maud::{Markup, html};
 
 use super::sheet::TableView;
@@ -39,6 +40,15 @@ pub(crate) fn switch(frame: &Frame, groups: &FileGroups<'_>, sheet: &TableView) 
             }
         },
         Origin::Combined(_) | Origin::Sql(_) => html! {},
+    }
+}
+
+/// Removes the warning about other files, since [`switch`] has the same with links to them.
+pub(crate) fn drop_repeated_notice(sheet: &TableView, warnings: &mut Vec<Warning>) {
+    if let Origin::Edition(shared, _) = sheet.table.origin()
+        && sheet.name() == shared.name
+    {
+        warnings.retain(|warning| Some(warning) != sheet.table.notices().files.as_ref());
     }
 }
 
