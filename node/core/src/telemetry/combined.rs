@@ -1,4 +1,4 @@
-//! The metrics of combined tables.
+//! The metrics of combined tables, including multi-file tables.
 
 use super::samples::Sample;
 
@@ -6,7 +6,7 @@ use super::samples::Sample;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CombinedFigures {
-    /// The specifications that have files on the disk.
+    /// The tables that have files on the disk.
     pub tables: u64,
     /// The disk space of those files.
     pub bytes: u64,
@@ -25,7 +25,7 @@ pub struct CombinedFigures {
 impl CombinedFigures {
     pub(super) const fn gauges(&self) -> [Sample; 3] {
         [
-            ("combined_tables", "Specifications with a combined table on the disk", self.tables),
+            ("combined_tables", "Combined and multi-file tables on the disk", self.tables),
             ("combined_bytes", "Disk space of combined tables and their parts", self.bytes),
             (
                 "combined_files_waiting",
@@ -37,7 +37,11 @@ impl CombinedFigures {
 
     pub(super) const fn counters(&self) -> [Sample; 4] {
         [
-            ("combined_files_read", "Files conformed to a specification", self.parts_made),
+            (
+                "combined_files_read",
+                "Files read as parts of combined and multi-file tables",
+                self.parts_made,
+            ),
             ("combined_merges", "Merges of combined tables", self.merges),
             (
                 "combined_merge_milliseconds",

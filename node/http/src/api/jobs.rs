@@ -78,7 +78,8 @@ async fn add_job(
     let new: NewJob = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
     if part_of.is_some() {
-        // A job that would be refused must not leave a table behind.
+        // The table comes first, because a stored job runs at once. Signing it again changes nothing,
+        // so the request can be repeated. A job that would be refused must not leave a table behind.
         app.jobs()?.check_in_place_of(&new, Some(dataset), None)?;
         grouping::add_job(&app.publisher, dataset, &new, part_of).await?;
     }
