@@ -296,7 +296,8 @@ impl Combiner {
         definition: &Definition,
         file: &ReadFile,
     ) -> Result<Vec<Report>, CombineError> {
-        let (publisher, tables) = (&self.specifications.files.publisher, file.open_tables()?);
+        let publisher = &self.specifications.files.publisher;
+        let tables = file.open_tables()?;
         let files = publisher.files();
         files.demand_room(tables.metadata()?.len()).map_err(|_| CombineError::NoRoom)?;
         let output = files.draft();

@@ -340,7 +340,8 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     // These keep a new upload or schema from changing the table between two pages.
     let (name, edition) = file.file_and_edition().unzip();
     let pins = json!({ "file": name, "edition": edition, "version": file.version() });
-    let (id, index) = (view.summary.id, location.index());
+    let id = view.summary.id;
+    let index = location.index();
     let mut selector = file.pins();
     selector.retain(|(name, _)| name != VERSION);
     selector.extend((index > 0).then(|| ("_table".to_owned(), index.to_string())));

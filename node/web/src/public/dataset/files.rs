@@ -293,7 +293,9 @@ pub(super) struct Shown {
 }
 
 pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown {
-    let (origins, mut shown, mut articles) = (Origins::of(view), tables.merged.clone(), Vec::new());
+    let origins = Origins::of(view);
+    let mut shown = tables.merged.clone();
+    let mut articles = Vec::new();
     let mut parts = Vec::new();
     let computed = tables.main.as_deref().map(Table::default_chart);
     for (file, edition, has_rows) in tables.listed(view) {
