@@ -148,7 +148,7 @@ async fn amounts_keep_their_decimals_and_are_compared_by_value() {
     assert_has(&rents.get("/rows.csv?Belopp__sum").await.text(), &["2358.30"]);
     assert_eq!(rents.rows("Belopp=900.5").await["total"], 2);
     assert_eq!(rents.rows("Belopp__groupby&__count").await["total"], 4);
-    assert_warns(&rents.rows("Belopp__sum").await, "may-count-twice", &["feb.csv"]);
+    assert_warns(&rents.rows("Belopp__sum").await, "may-count-twice", &["2 rows"]);
 }
 
 #[tokio::test]
@@ -161,5 +161,5 @@ async fn late_invoices_for_the_same_day_are_no_overlap() {
         let late = format!("2025-01-31;Skolmat AB;Inköp;{month}00,75\n");
         ledger.add(&format!("{month}.csv"), format!("{HEADER}{late}{}", rows.concat())).await;
     }
-    assert_eq!(codes(&ledger.rows("Belopp__sum").await), Vec::<String>::new());
+    assert_eq!(codes(&ledger.rows("Belopp__sum").await), ["sum-unconfirmed"]);
 }
