@@ -271,7 +271,7 @@ impl Jobs {
                 entry.store(target);
             }
             if is_published && let Some(series) = &mut entry.series {
-                series.known_removal = Some(publisher.latest_removal());
+                series.known_removal = Some(publisher.own_files().latest_removal());
             }
             let path = jobs.0.folder.join(&entry.id);
             JOB.write(&path, &entry)?;

@@ -41,6 +41,7 @@ use tokio::task::JoinError;
 use self::descriptions::{identity_numbers, losses, messages};
 use self::editions::file_warnings;
 use self::review::{guards, held};
+use self::storage::Storage;
 use crate::control::command::{Command, PublishRefused};
 use crate::erased::Erased;
 use crate::files::tables::TableReader;
@@ -83,8 +84,9 @@ pub use precondition::{Precondition, dataset_version};
 #[doc(hidden)]
 pub use redaction::gaps::RedactionGaps;
 pub use redaction::rules::StoredRules;
-pub use redaction::{Redacted, RedactionChange, lost_rules};
+pub use redaction::{Redacted, RedactionChange, Redactor, lost_rules};
 pub use released::NewEdition;
+pub use review::Review;
 pub use review::concerns::{Concern, ConcernKind};
 pub use review::contracts::ContractTerm;
 pub use review::guards::GuardSettings;
@@ -253,6 +255,9 @@ pub struct Publisher {
     shares: Shares,
     held: held::HeldFolder,
     guards: guards::Guards,
+    review: Arc<Review>,
+    redactor: Arc<Redactor>,
+    storage: Arc<Storage>,
 }
 
 impl Publisher {
@@ -265,20 +270,51 @@ impl Publisher {
         commands: mpsc::Sender<Command>,
     ) -> Self {
         let data = atomic_file::folder_of(files.folder());
+        let tables = TableReader::new(readers.clone());
+        let own_files = OwnFiles::new(index.clone(), files.clone());
+        let uploads = Uploads::among(files.clone());
+        let held = held::HeldFolder(data.join(data_folder::HELD));
+        let guards = guards::Guards(data.join(data_folder::GUARDS));
+
+        let review = Review {
+            index: index.clone(),
+            files: files.clone(),
+            own_files: own_files.clone(),
+            tables: tables.clone(),
+            held: held.clone(),
+            guards: guards.clone(),
+        };
+        let redactor = Redactor {
+            index: index.clone(),
+            own_files: own_files.clone(),
+            held: held.clone(),
+            guards: guards.clone(),
+        };
+        let storage = Storage {
+            index: index.clone(),
+            files: files.clone(),
+            own_files: own_files.clone(),
+            uploads: uploads.clone(),
+            held: held.clone(),
+            review: review.clone(),
+        };
         Self {
-            tables: TableReader::new(readers.clone()),
-            own_files: OwnFiles::new(index.clone(), files.clone()),
-            uploads: Uploads::among(files.clone()),
             commands: Erased::new(commands),
             turn: Arc::default(),
             awaits_room: watch::Sender::new(false),
             counted_month: Arc::default(),
             shares: Shares::default(),
-            held: held::HeldFolder(data.join(data_folder::HELD)),
-            guards: guards::Guards(data.join(data_folder::GUARDS)),
             index,
             readers,
+            tables,
             files,
+            own_files,
+            uploads,
+            held,
+            guards,
+            review: Arc::new(review),
+            redactor: Arc::new(redactor),
+            storage: Arc::new(storage),
         }
     }
 
@@ -287,6 +323,7 @@ impl Publisher {
     #[must_use]
     pub fn with_tasks(mut self, tasks: &Tasks) -> Self {
         self.tables.tasks = tasks.clone();
+        Arc::make_mut(&mut self.review).tables = self.tables.clone();
         self
     }
 
@@ -302,6 +339,18 @@ impl Publisher {
     /// Returns the bounds of the real time, given that the system clock has shown `now`.
     pub(crate) fn time_bounds(&self, now: Timestamp) -> TimeBounds {
         self.index.clock().bounds(now)
+    }
+
+    /// Returns the service that checks new editions.
+    #[doc(hidden)]
+    pub fn review(&self) -> &Review {
+        &self.review
+    }
+
+    /// Returns the service that keeps the redaction rules.
+    #[doc(hidden)]
+    pub fn redactor(&self) -> &Redactor {
+        &self.redactor
     }
 
     /// Returns the parser sandbox.

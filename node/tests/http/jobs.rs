@@ -437,7 +437,7 @@ async fn a_restore_does_not_bring_back_a_superseded_held_edition() {
     only_waiting(&steward.node).await;
 
     tokio::spawn(publisher.clone().tidy(stop.clone()));
-    poll_until(|| publisher.pending_editions().unwrap().is_empty()).await;
+    poll_until(|| publisher.review().pending_editions().unwrap().is_empty()).await;
 }
 
 #[tokio::test]

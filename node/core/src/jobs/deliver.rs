@@ -164,7 +164,7 @@ impl Jobs {
             names
                 .iter()
                 .flatten()
-                .map(|name| publisher.redaction_rules(dataset, name))
+                .map(|name| publisher.redactor().redaction_rules(dataset, name))
                 .collect::<Result<Vec<_>, _>>()
         });
         let rules_changed_at = rules.await?.iter().filter_map(|rules| rules.changed_at).max();

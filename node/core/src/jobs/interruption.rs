@@ -100,7 +100,8 @@ impl Jobs {
         let public = editions.first().map(|edition| edition.file);
         if let Some(last) = target.state.delivered.as_mut().filter(|last| Some(last.file) != public)
         {
-            let contract = self.0.publisher.stored_contract(target.dataset, &target.name)?;
+            let contract =
+                self.0.publisher.review().stored_contract(target.dataset, &target.name)?;
             let file = contract.published_form(last.file);
             if contract.job_edition == Some(file) {
                 last.original = last.original.or(contract.job_originals.first().copied());
@@ -118,7 +119,7 @@ impl Jobs {
     ) -> Result<Option<Delivery>, PublishError> {
         let Some(fetched) = target.state.held else { return Ok(None) };
         // The contract remembers an edition that has expired.
-        let contract = self.0.publisher.stored_contract(target.dataset, &target.name)?;
+        let contract = self.0.publisher.review().stored_contract(target.dataset, &target.name)?;
         // The same original may have been published before, under other rules.
         let is_since = Some(contract.job_edition_at) >= target.state.held_at;
         let held = if is_since { contract.published_form(fetched) } else { fetched };
@@ -151,7 +152,8 @@ impl Jobs {
 
     /// Returns whether a file has a removal that its job has not acknowledged.
     pub(super) fn is_removed(&self, target: &Target) -> bool {
-        self.0.publisher.last_removal(target.dataset, &target.name) > target.state.known_removal
+        self.0.publisher.own_files().last_removal(target.dataset, &target.name)
+            > target.state.known_removal
     }
 
     /// Lets a job fetch a file again after its removals, but not publish it without a review.

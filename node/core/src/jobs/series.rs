@@ -240,7 +240,8 @@ impl Jobs {
     ) -> Result<Inventory, JobError> {
         let jobs = self.clone();
         blocking(move || {
-            let is_held = |name: &String| jobs.0.publisher.has_held_edition(&dataset, name);
+            let is_held =
+                |name: &String| jobs.0.publisher.review().has_held_edition(&dataset, name);
             let held = names.into_iter().filter(is_held).collect();
             Ok(Inventory { public: jobs.public_files(dataset)?, held })
         })

@@ -218,7 +218,7 @@ impl Jobs {
     ) -> FileHealth {
         let was_held = target.state.held.is_some();
         let is_waiting =
-            was_held && self.0.publisher.has_held_edition(&target.dataset, &target.name);
+            was_held && self.0.publisher.review().has_held_edition(&target.dataset, &target.name);
         // Any other edition was uploaded by a person.
         let is_outdated = |files: &[DataFile]| {
             editions_of(files, &target.name).is_empty() || delivery_age(&target, files) == Some(0)

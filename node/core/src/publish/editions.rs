@@ -13,7 +13,7 @@ use dela_protocol::record::{Record, RecordKind, Statement};
 use super::storage::own_files::{DatasetVisibility, hashes, restricts};
 use super::{PublishError, PublishGuard, Publisher, ReadFile, refused};
 use crate::files::uploads::Uploads;
-use crate::query::DatasetName;
+use crate::query::{DatasetName, Index};
 
 pub(super) mod commit;
 pub(super) mod file_warnings;
@@ -53,19 +53,19 @@ impl Publisher {
     /// Resolves a name to the id of one of this agency's datasets. Fails for any other entry.
     pub async fn own_dataset(&self, name: DatasetName) -> Result<EntityId, PublishError> {
         let find = |Self { index, .. }: &Self| Ok(index.record(&index.own_first(name)?)?);
-        self.own_dataset_id(&self.blocking(find).await?)
+        own_dataset_id(&self.index, &self.blocking(find).await?)
     }
+}
 
-    /// Returns the id of a record's entity. Fails unless it is one of this agency's datasets.
-    pub(super) fn own_dataset_id(&self, record: &Record) -> Result<EntityId, PublishError> {
-        if record.agency() != self.index.own() {
-            return Err(PublishError::NotOwn(record.entity()));
-        }
-        if record.kind() != RecordKind::Dataset {
-            return Err(PublishError::NoDataset(record.entity()));
-        }
-        Ok(record.entity())
+/// Returns the id of a record's entity. Fails unless it is one of this agency's datasets.
+pub(super) fn own_dataset_id(index: &Index, record: &Record) -> Result<EntityId, PublishError> {
+    if record.agency() != index.own() {
+        return Err(PublishError::NotOwn(record.entity()));
     }
+    if record.kind() != RecordKind::Dataset {
+        return Err(PublishError::NoDataset(record.entity()));
+    }
+    Ok(record.entity())
 }
 
 impl PublishGuard {

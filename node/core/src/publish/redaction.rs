@@ -14,11 +14,24 @@ use dela_tables::Sentence;
 use dela_tables::redaction::{Redaction, Report, Rule};
 
 use self::rules::StoredRules;
+use super::review::guards::Guards;
+use super::review::held::HeldFolder;
+use super::storage::own_files::OwnFiles;
+use crate::query::Index;
 
 pub(super) mod changing;
 pub(super) mod gaps;
 mod reading;
 pub(super) mod rules;
+
+/// Keeps the redaction rules. Its methods use the disk, and sign nothing.
+#[derive(Debug)]
+pub struct Redactor {
+    pub(super) index: Index,
+    pub(super) own_files: OwnFiles,
+    pub(super) held: HeldFolder,
+    pub(super) guards: Guards,
+}
 
 /// A change to a file's redaction rules.
 #[derive(Debug, Clone)]

@@ -265,6 +265,12 @@ impl Publisher {
         Ok(Box::pin(self.publish_entry(kind, description, options, plan)).await?)
     }
 
+    /// See [`Review::pending_editions`](super::Review::pending_editions).
+    #[doc(hidden)]
+    pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
+        self.review.pending_editions()
+    }
+
     /// Returns a held edition and the path of its bytes. Unlike [`Self::held_download`], it cannot
     /// redact, and so refuses an original.
     #[doc(hidden)]

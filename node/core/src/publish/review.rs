@@ -11,3 +11,21 @@ pub(super) mod contracts;
 pub(super) mod guards;
 pub(super) mod held;
 mod profiles;
+
+use dela_files::Files;
+
+use super::storage::own_files::OwnFiles;
+use crate::files::tables::TableReader;
+use crate::query::Index;
+
+/// Checks new editions against what has been accepted, and lists those that wait for a person. Its
+/// methods use the disk, and sign nothing.
+#[derive(Debug, Clone)]
+pub struct Review {
+    pub(super) index: Index,
+    pub(super) files: Files,
+    pub(super) own_files: OwnFiles,
+    pub(super) tables: TableReader,
+    pub(super) held: held::HeldFolder,
+    pub(super) guards: guards::Guards,
+}

@@ -187,7 +187,7 @@ impl PreparedPublication {
         let mut is_redescribed = statements.len() > 100 || statements.iter().any(is_marked);
         for statement in &mut statements {
             if let Some(dataset) = Editions::dataset_of(&statement.iri) {
-                publisher.reissue_removed(statement)?;
+                publisher.storage.reissue_removed(statement)?;
                 datasets.insert(dataset);
                 continue;
             }
@@ -202,7 +202,7 @@ impl PreparedPublication {
             datasets.insert(dataset);
             is_redescribed = true;
             if ends_files(statement) {
-                publisher.refuse_while_fetching(&dataset)?;
+                publisher.storage.refuse_while_fetching(&dataset)?;
                 withdrawals.push(withdraw_editions(&dataset));
             }
         }
@@ -215,7 +215,7 @@ impl PreparedPublication {
             lost.extend(own_files.update(dataset, before)?);
         }
         let listed = statements.iter().filter_map(|statement| Editions::dataset_of(&statement.iri));
-        let lists = publisher.replaced_lists(listed)?;
+        let lists = publisher.storage.replaced_lists(listed)?;
         Ok(Self { statements, lists, datasets, lost, is_redescribed })
     }
 }

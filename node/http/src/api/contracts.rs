@@ -94,7 +94,7 @@ async fn get_contract(
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let name = app.publisher.name_or_only_file(dataset, name).await?;
-    let terms = blocking(move || app.publisher.contract_terms(dataset, &name)).await?;
+    let terms = blocking(move || app.publisher.review().contract_terms(dataset, &name)).await?;
     Ok(Json(FileContract::new(&terms, language)))
 }
 

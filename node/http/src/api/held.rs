@@ -124,7 +124,7 @@ async fn list_held(app: App, mut parameters: Parameters) -> ApiResult<Json<Waiti
     let language = parameters.language()?;
     parameters.finish()?;
     blocking(move || {
-        let pending = app.publisher.pending_editions()?;
+        let pending = app.publisher.review().pending_editions()?;
         let editions = pending.iter().map(|one| WaitingEdition::new(&app.publisher, one, language));
         Ok::<_, ApiError>(Json(WaitingEditions { editions: editions.collect() }))
     })

@@ -183,7 +183,7 @@ async fn get_redaction(
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     let name = app.publisher.name_or_only_file(dataset, name).await?;
-    let rules = blocking(move || app.publisher.redaction_rules(dataset, &name)).await?;
+    let rules = blocking(move || app.publisher.redactor().redaction_rules(dataset, &name)).await?;
     Ok(Json(FileRedaction::new(&rules, language)))
 }
 

@@ -58,7 +58,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let is_saved = signed.param("done") == "saved";
     let publisher = app.publisher.clone();
     let page = move |_: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
-        let terms = publisher.contract_terms(dataset, &name)?;
+        let terms = publisher.review().contract_terms(dataset, &name)?;
         let title = format!("{} {name}", ui.text(NAME));
         let back = ui.path_with(files::PATH, [("dataset", dataset.to_string().as_str())]);
         let choice = |term: &ContractTerm| {

@@ -156,8 +156,10 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             UnderReview { file, following: &following, job_notice }
         });
         let editions = held::of_dataset(ui, &publisher, &view)?;
-        let unredacted =
-            view.files.iter().map(|file| publisher.less_redacted_editions(view.summary.id, file));
+        let unredacted = view
+            .files
+            .iter()
+            .map(|file| publisher.redactor().less_redacted_editions(view.summary.id, file));
         let unredacted = unredacted.collect::<Result<Vec<_>, _>>()?;
         let id = view.summary.id;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
@@ -200,7 +202,7 @@ fn shown(
     unredacted: &[Vec<FileId>],
     publisher: &Publisher,
 ) -> Result<Markup, ApiError> {
-    let gaps = publisher.redaction_gaps(view.summary.id)?;
+    let gaps = publisher.redactor().redaction_gaps(view.summary.id)?;
     let id = view.summary.id.to_string();
     let address = ui.path(&format!("/dataset/{id}"));
     let notice = match done {

@@ -91,7 +91,7 @@ pub(super) fn routes() -> Router<App> {
 async fn list(app: App, signed: SignedIn) -> Response {
     let (done, publisher) = (signed.param("done"), app.publisher.clone());
     let page = move |ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
-        let pending = publisher.pending_editions()?;
+        let pending = publisher.review().pending_editions()?;
         let result = match done.as_str() {
             "kept" => Some(KEPT),
             "discarded" => Some(DISCARDED),
@@ -177,7 +177,7 @@ pub(super) fn of_dataset(
     publisher: &Publisher,
     view: &DatasetView,
 ) -> Result<Sections, ApiError> {
-    let (dataset, all) = (view.summary.id, publisher.pending_editions()?);
+    let (dataset, all) = (view.summary.id, publisher.review().pending_editions()?);
     let settings = publisher.guard_settings(&dataset)?;
     let choices = [
         ("hold", HOLD_UPLOADS, settings.holds_uploads),

@@ -304,7 +304,7 @@ async fn begin(app: &App, submitted: &Submitted) -> PageResult {
     let mut file = file.map_err(|error| review_failed(error, language))?;
     if fields.one("do") == "inherit" {
         let publisher = app.publisher.clone();
-        let gaps = run_blocking(move || Ok(publisher.redaction_gaps(id)?)).await?;
+        let gaps = run_blocking(move || Ok(publisher.redactor().redaction_gaps(id)?)).await?;
         let missing = gaps.files.into_iter().filter(|(name, _)| name == file.name());
         let mut rules = file.read.redaction_rules().redaction.rules.clone();
         rules.extend(missing.flat_map(|(_, rules)| rules));

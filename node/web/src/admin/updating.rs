@@ -112,7 +112,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
                 // Without it, only the period is missing.
                 @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
                 @let about = contents.as_ref().map(|read| &read.about);
-                @let rules = publisher.redaction_rules(similar.dataset, &similar.file.name)?;
+                @let rules = publisher.redactor().redaction_rules(similar.dataset, &similar.file.name)?;
                 @let notice = job_notice(jobs.as_ref(), &file, similar.dataset, &similar.file.name);
                 (choice(ui, &draft, &file, &similar, about, notice))
                 @if rules.are_in_force() { p.warning { (ui.text(IS_REDACTED)) } }

@@ -11,7 +11,7 @@ pub(crate) const KIND: &str = "edition";
 /// Returns one problem for each file with a held edition or an unreviewed change. It lasts until
 /// the file is right again, however many doubtful editions arrive meanwhile.
 pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>, PublishError> {
-    let pending = publisher.pending_editions()?;
+    let pending = publisher.review().pending_editions()?;
     let mut found: Vec<_> = pending.iter().map(|one| waiting(publisher, one, say)).collect();
     for link in publisher.paused_links().links {
         let (name, title) = (quoted(&link.name), quoted(&publisher.dataset_title(link.dataset)));

@@ -8,8 +8,8 @@ pub(crate) const KIND: &str = "redaction";
 
 pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>, PublishError> {
     let mut found = Vec::new();
-    for dataset in publisher.redacted_datasets()? {
-        if publisher.redaction_gaps(dataset)?.is_empty() {
+    for dataset in publisher.redactor().redacted_datasets()? {
+        if publisher.redactor().redaction_gaps(dataset)?.is_empty() {
             continue;
         }
         let title = quoted(&publisher.dataset_title(dataset));

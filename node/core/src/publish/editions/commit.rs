@@ -270,8 +270,8 @@ impl PublishGuard {
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         let plan = self.blocking(move |this| {
-            *plan.comparison = this.compare_plan(&plan, Some(dataset))?;
-            this.check_rules(dataset, &plan)?;
+            *plan.comparison = this.review.compare_plan(&plan, Some(dataset))?;
+            this.redactor.check_rules(dataset, &plan)?;
             Ok(plan)
         });
         let plan = plan.await?;
@@ -316,8 +316,10 @@ impl PublishGuard {
                 guard.doubtful.remove(former.as_ref().unwrap_or(&name));
                 guard.doubtful.extend(doubtful.map(|doubtful| (name.clone(), doubtful)));
             })?;
-            publisher.save_contract(dataset, &name, contract)?;
-            former.iter().try_for_each(|former| publisher.delete_contract(dataset, former))?;
+            publisher.review.save_contract(dataset, &name, contract)?;
+            former
+                .iter()
+                .try_for_each(|former| publisher.review.delete_contract(dataset, former))?;
             if is_accepted_link {
                 let links = publisher.index.links();
                 links.update_file(&dataset, &name, |entry| entry.accept(hash, bytes, now()))?;
@@ -364,7 +366,7 @@ impl PublishGuard {
                 if hides_more {
                     flagged.extend(earlier_editions(&file));
                 } else {
-                    flagged.extend(this.less_redacted_editions(dataset, &file)?);
+                    flagged.extend(this.redactor.less_redacted_editions(dataset, &file)?);
                 }
             }
             Ok((this.files.condition(&hash) == Condition::Intact, Vec::from_iter(flagged)))
@@ -408,7 +410,7 @@ impl PublishGuard {
             review: comparison.review,
             since: file.edition.issued_at,
             known_editions: Vec::new(),
-            known_removal: Some(self.publisher.latest_removal()),
+            known_removal: Some(self.publisher.own_files.latest_removal()),
             is_paged: options.is_paged,
             schemas: options.file.schemas,
             declared: options.declared,
@@ -418,9 +420,9 @@ impl PublishGuard {
         let upload = file.into_submitted().draft;
         self.blocking(move |this| {
             if rules.is_changed {
-                this.save_rules(dataset, &held.name, &rules.after)?;
+                this.redactor.save_rules(dataset, &held.name, &rules.after)?;
             }
-            held.known_editions = this.shared_editions(&held)?;
+            held.known_editions = this.review.shared_editions(&held)?;
             let held = this.held.hold(held, upload.path())?;
             upload.forget();
             Ok(held)
@@ -442,7 +444,7 @@ impl PublishGuard {
         limit_editions(&mut editions, &signed, &file, kept);
         let expired: BTreeSet<FileId> = &hashes(&signed.files) - &hashes(&editions.files);
         if let Some(dropped) = dropped_editions(&signed, &editions, &file) {
-            self.blocking(move |this| Ok(this.note_expired(dataset, &dropped)?)).await?;
+            self.blocking(move |this| Ok(this.storage.note_expired(dataset, &dropped)?)).await?;
         }
         let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
         let intent = FileIntent { released: expired, uploaded };
@@ -450,7 +452,7 @@ impl PublishGuard {
         // The rules come before the edition, which would otherwise show them as lost.
         let name = file.name.clone();
         let rules = file.rules.after.clone();
-        self.blocking(move |this| this.save_rules(dataset, &name, &rules)).await?;
+        self.blocking(move |this| this.redactor.save_rules(dataset, &name, &rules)).await?;
         // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
         let upload = self.store(file).await?;
         let editions = (editions != signed).then(|| editions.statement());

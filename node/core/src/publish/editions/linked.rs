@@ -109,7 +109,7 @@ impl Publisher {
             intent.released.extend(hashes(&retired));
             let retire = move |this: &Self| {
                 this.own_files.trash_unlinked(&dataset, retired.clone())?;
-                this.retract_files(dataset, &retired)
+                this.storage.retract_files(dataset, &retired)
             };
             self.blocking(retire).await?;
             statements.push(without_files(&editions));

@@ -261,7 +261,7 @@ impl Publisher {
                     }
                 }
                 // A new reading of a page is still a page.
-                signed = this.signed_schemas(
+                signed = this.own_files.signed_schemas(
                     dataset,
                     file.replaces.as_ref().unwrap_or(&file.name),
                     &hash,
@@ -290,7 +290,7 @@ impl Publisher {
                 is_submitted,
                 is_linked,
             };
-            *plan.comparison = this.compare_plan(&plan, dataset)?;
+            *plan.comparison = this.review.compare_plan(&plan, dataset)?;
             Ok(plan)
         })
         .await
@@ -311,7 +311,7 @@ impl Publisher {
                 files.filter(|file| file.name == wanted).flat_map(|file| file.editions);
             let missing = || PublishError::NoFile(format!("{wanted}, edition {hash}"));
             let edition = editions.find(|edition| edition.file == hash).ok_or_else(missing)?;
-            Ok((edition.media_type, this.signed_schemas(dataset, &wanted, &hash)?))
+            Ok((edition.media_type, this.own_files.signed_schemas(dataset, &wanted, &hash)?))
         });
         let (media_type, mut schemas) = found.await?;
         if !is_redacted(&schemas) {

@@ -434,7 +434,7 @@ impl Publisher {
             let confirmed = signed.map(EditionSchema::confirmed).find(|all| !all.is_empty());
             let confirmed = match confirmed {
                 Some(confirmed) => confirmed,
-                None => this.stored_contract(dataset, &name)?.confirmed,
+                None => this.review.stored_contract(dataset, &name)?.confirmed,
             };
             Ok(Some(PreviousEdition { name, edition, how, confirmed }))
         })

@@ -10,6 +10,7 @@ use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use dela_tables::redaction::{Rule, SourceTable};
 
+use crate::publish::redaction::Redactor;
 use crate::publish::{PublishError, Publisher};
 
 /// The public data that a dataset's rules have not reached.
@@ -32,6 +33,19 @@ impl RedactionGaps {
 }
 
 impl Publisher {
+    /// Records that a dataset's gaps are intended.
+    #[doc(hidden)]
+    pub async fn accept_redaction_gaps(&self, dataset: EntityId) -> Result<(), PublishError> {
+        let _turn = self.lock().await;
+        self.blocking(move |this| {
+            let through = this.redactor.redaction_gaps(dataset)?.tightened_at;
+            Ok(this.guards.update(&dataset, |guard| guard.gaps_accepted_through = through)?)
+        })
+        .await
+    }
+}
+
+impl Redactor {
     /// Returns the datasets that have stored rules. Reads the disk.
     pub(crate) fn redacted_datasets(&self) -> Result<BTreeSet<EntityId>, PublishError> {
         let paths = list_folder(&self.rules_folder())?;
@@ -41,7 +55,6 @@ impl Publisher {
 
     /// Returns a dataset's gaps, unless a person has accepted them since it last got a rule. Reads
     /// the disk.
-    #[doc(hidden)]
     pub fn redaction_gaps(&self, dataset: EntityId) -> Result<RedactionGaps, PublishError> {
         let files = self.index.public_files(&self.index.own(), &dataset)?;
         let all = files.iter().map(|file| self.redaction_rules(dataset, &file.name));
@@ -54,7 +67,7 @@ impl Publisher {
         for (file, own) in files.iter().zip(&all) {
             gaps.has_earlier_editions |= !self.less_redacted_editions(dataset, file)?.is_empty();
             let Some(newest) = file.newest().filter(|_| !own.is_lost) else { continue };
-            let schemas = self.signed_schemas(dataset, &file.name, &newest.file)?;
+            let schemas = self.own_files.signed_schemas(dataset, &file.name, &newest.file)?;
             let tables: Vec<_> = schemas.iter().map(SourceTable::from_schema).collect();
             let others = all.iter().filter(|other| {
                 other.tightened_at > own.merged_at && other.redaction.is_made_for(&tables)
@@ -70,16 +83,5 @@ impl Publisher {
             }
         }
         Ok(gaps)
-    }
-
-    /// Records that a dataset's gaps are intended.
-    #[doc(hidden)]
-    pub async fn accept_redaction_gaps(&self, dataset: EntityId) -> Result<(), PublishError> {
-        let _turn = self.lock().await;
-        self.blocking(move |this| {
-            let through = this.redaction_gaps(dataset)?.tightened_at;
-            Ok(this.guards.update(&dataset, |guard| guard.gaps_accepted_through = through)?)
-        })
-        .await
     }
 }

@@ -20,7 +20,7 @@ impl Publisher {
         let EditionOptions { dataset, name, file, .. } = options.clone();
         let read = move |this: &Self| {
             dataset
-                .map(|dataset| this.rules_for(dataset, &name, file.replaces.as_deref()))
+                .map(|dataset| this.redactor.rules_for(dataset, &name, file.replaces.as_deref()))
                 .transpose()
         };
         let before = self.blocking(read).await?.unwrap_or_default();
@@ -48,7 +48,8 @@ impl Publisher {
             && !matches!(options.redaction, Some(RedactionChange::Replace(_)));
         let Some(dataset) = options.dataset.filter(|_| is_open) else {
             if let Some(dataset) = options.dataset.filter(|_| options.series.is_some()) {
-                let read = move |this: &Self| this.redaction_rules(dataset, NewJob::EVERY_FILE);
+                let read =
+                    move |this: &Self| this.redactor.redaction_rules(dataset, NewJob::EVERY_FILE);
                 let is_replaced =
                     !matches!(options.redaction, None | Some(RedactionChange::Add(_)));
                 let for_every_file = self.blocking(read).await?;
@@ -68,7 +69,9 @@ impl Publisher {
         };
         let inherit = |tables: Vec<SourceTable>| {
             let series = options.series.clone();
-            self.blocking(move |this| this.inherited_rules(dataset, series.as_deref(), &tables))
+            self.blocking(move |this| {
+                this.redactor.inherited_rules(dataset, series.as_deref(), &tables)
+            })
         };
         let (_, of_series) = inherit(Vec::new()).await?;
         rules.after = of_series.changed(options.redaction.as_ref(), options.language)?;
@@ -207,7 +210,8 @@ impl Publisher {
     ) -> Result<Vec<TableSchema>, PublishError> {
         let Some(dataset) = options.dataset else { return Ok(Vec::new()) };
         let name = options.file.replaces.as_ref().unwrap_or(&options.name).clone();
-        self.blocking(move |this| Ok(this.signed_schemas(dataset, &name, &edition)?)).await
+        self.blocking(move |this| Ok(this.own_files.signed_schemas(dataset, &name, &edition)?))
+            .await
     }
 
     async fn was_redacted(

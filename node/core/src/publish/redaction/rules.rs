@@ -27,7 +27,8 @@ use super::{PlannedRules, RedactionChange};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::file_schemas;
 use crate::publish::editions::earlier_editions;
-use crate::publish::{EditionPlan, PublishError, Publisher, in_language, refused};
+use crate::publish::redaction::Redactor;
+use crate::publish::{EditionPlan, PublishError, in_language, refused};
 
 const RULES: StateFile<StoredRules> = StateFile::declared("redactions/*");
 
@@ -122,7 +123,7 @@ impl StoredRules {
     }
 }
 
-impl Publisher {
+impl Redactor {
     pub(super) fn rules_folder(&self) -> PathBuf {
         self.index.reader().removals().data_folder().join(data_folder::REDACTIONS)
     }
@@ -132,7 +133,6 @@ impl Publisher {
     }
 
     /// Returns the redaction rules of a file, which need not be shared yet. Reads the disk.
-    #[doc(hidden)]
     pub fn redaction_rules(
         &self,
         dataset: EntityId,
@@ -160,7 +160,6 @@ impl Publisher {
 
     /// Returns the earlier editions of a file that were published before one of its rules was added.
     /// Reads the disk.
-    #[doc(hidden)]
     pub fn less_redacted_editions(
         &self,
         dataset: EntityId,
@@ -275,7 +274,9 @@ impl Publisher {
             && self
                 .less_redacted_editions(
                     dataset,
-                    &self.signed_file(dataset, file.replaces.as_ref().unwrap_or(&file.name))?,
+                    &self
+                        .own_files
+                        .signed_file(dataset, file.replaces.as_ref().unwrap_or(&file.name))?,
                 )?
                 .contains(&file.edition.file)
         {

@@ -8,7 +8,8 @@ use super::concerns::{self, Shape};
 use super::content_kind::ContentKind;
 use super::contracts::FileContract;
 use super::guards::{Baseline, DoubtfulFile, Guard};
-use crate::publish::{Concern, ConcernKind, EditionPlan, PublishError, Publisher, Submitter};
+use crate::publish::review::Review;
+use crate::publish::{Concern, ConcernKind, EditionPlan, PublishError, Submitter};
 use crate::query::similar_files::{are_nested, intersect, period_of, series_of};
 
 /// The result of comparing a file with its contract and its public editions.
@@ -31,7 +32,7 @@ pub(crate) struct Comparison {
     pub(crate) review: Option<Concern>,
 }
 
-impl Publisher {
+impl Review {
     /// Compares a planned edition with the contract of its file. Reads the disk.
     pub(crate) fn compare_plan(
         &self,
@@ -178,13 +179,13 @@ impl Publisher {
         else {
             return Ok(Vec::new());
         };
-        let schemas = self.signed_schemas(dataset, &signed.name, &newest.file)?;
+        let schemas = self.own_files.signed_schemas(dataset, &signed.name, &newest.file)?;
         let old = Shape { outlines: &newest.tables, schemas: &schemas };
         let new = plan.shape();
         let mut found = Vec::from_iter(plan.failure(Some(&old), contract));
         found.extend(concerns::partial(Some(&old), &new));
         found.extend(concerns::broken_off(&new, plan.content));
-        let schemas = self.signed_schemas(dataset, &signed.name, &approved.file)?;
+        let schemas = self.own_files.signed_schemas(dataset, &signed.name, &approved.file)?;
         let approved = Shape { outlines: &[], schemas: &schemas };
         found.extend(concerns::left_specifications(&approved, &new, &plan.joining.specifications));
         found.extend(plan.deviations(Contract::check, contract, guard));

@@ -23,6 +23,7 @@ use dela_tables::schema::{Status, TableSchema};
 use serde::{Deserialize, Serialize};
 
 use super::guards::Guard;
+use crate::publish::review::Review;
 use crate::publish::{Concern, PublishError, Publisher, refused};
 
 const CONTRACT: StateFile<FileContract> = StateFile::declared("contracts/*");
@@ -92,6 +93,58 @@ impl FileContract {
 }
 
 impl Publisher {
+    /// Returns `name`, or without one the name of the dataset's only file.
+    #[doc(hidden)]
+    pub async fn name_or_only_file(
+        &self,
+        dataset: EntityId,
+        name: Option<String>,
+    ) -> Result<String, PublishError> {
+        self.blocking(move |this| match (name, this.own_files.signed(&dataset)?.as_slice()) {
+            (Some(name), _) => Ok(name),
+            (None, [only]) => Ok(only.name.clone()),
+            (None, []) => Err(refused("the dataset has no files", "share a file first")),
+            (None, files) => {
+                let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
+                Err(refused(
+                    "the dataset has several files",
+                    format!("name one of {}", names.join(", ")),
+                ))
+            }
+        })
+        .await
+    }
+
+    /// Turns the named rules of a shared file's contract off and on, and returns all rules.
+    #[doc(hidden)]
+    pub async fn change_contract(
+        &self,
+        dataset: EntityId,
+        name: String,
+        relax: &[String],
+        enforce: &[String],
+    ) -> Result<Vec<ContractTerm>, PublishError> {
+        let relax = parse_rules(relax)?;
+        let enforce = parse_rules(enforce)?;
+        if let Some(both) = relax.intersection(&enforce).next() {
+            let message = format!("the rule `{}` is to be both relaxed and enforced", both.name());
+            return Err(refused(message, "name each rule once"));
+        }
+        let lock = self.lock().await;
+        self.blocking(move |this| {
+            let _lock = lock;
+            let file = this.own_files.signed_file(dataset, &name)?;
+            let mut stored =
+                this.review.current_contract(dataset, &file, &this.guards.read(&dataset)?)?;
+            stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
+            this.review.save_contract(dataset, &name, stored)?;
+            this.review.contract_terms(dataset, &name)
+        })
+        .await
+    }
+}
+
+impl Review {
     fn contract_path(&self, dataset: EntityId, name: Digest) -> PathBuf {
         let folder = self.index.reader().removals().data_folder().join(data_folder::CONTRACTS);
         folder.join(format!("{dataset}-{name}"))
@@ -186,7 +239,7 @@ impl Publisher {
         name: &str,
         edition: &Edition,
     ) -> Result<(), PublishError> {
-        stored.keep_confirmed(&self.signed_schemas(dataset, name, &edition.file)?);
+        stored.keep_confirmed(&self.own_files.signed_schemas(dataset, name, &edition.file)?);
         self.restore_tables(dataset, name, edition)?;
         if let Some(profile) = self.shared_profile(edition) {
             // The edition may have been a correction.
@@ -203,7 +256,7 @@ impl Publisher {
         name: &str,
         mut contract: FileContract,
     ) -> io::Result<()> {
-        contract.known_removal = self.last_removal(dataset, name);
+        contract.known_removal = self.own_files.last_removal(dataset, name);
         CONTRACT.write(&self.contract_path(dataset, name_hash(name)), &contract)
     }
 
@@ -212,47 +265,16 @@ impl Publisher {
         state_file::remove(&self.contract_path(dataset, name_hash(name)))
     }
 
-    pub(crate) fn signed_file(
-        &self,
-        dataset: EntityId,
-        name: &str,
-    ) -> Result<DataFile, PublishError> {
-        let found = self.own_files.signed(&dataset)?.into_iter().find(|file| file.name == name);
-        found.ok_or_else(|| PublishError::NoFile(name.to_owned()))
-    }
-
-    /// Returns `name`, or without one the name of the dataset's only file.
-    #[doc(hidden)]
-    pub async fn name_or_only_file(
-        &self,
-        dataset: EntityId,
-        name: Option<String>,
-    ) -> Result<String, PublishError> {
-        self.blocking(move |this| match (name, this.own_files.signed(&dataset)?.as_slice()) {
-            (Some(name), _) => Ok(name),
-            (None, [only]) => Ok(only.name.clone()),
-            (None, []) => Err(refused("the dataset has no files", "share a file first")),
-            (None, files) => {
-                let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
-                Err(refused(
-                    "the dataset has several files",
-                    format!("name one of {}", names.join(", ")),
-                ))
-            }
-        })
-        .await
-    }
-
     /// Returns the rules of a shared file's contract. Reads the disk.
-    #[doc(hidden)]
     pub fn contract_terms(
         &self,
         dataset: EntityId,
         name: &str,
     ) -> Result<Vec<ContractTerm>, PublishError> {
         let guard = self.guards.read(&dataset)?;
-        let contract =
-            self.current_contract(dataset, &self.signed_file(dataset, name)?, &guard)?.contract;
+        let contract = self
+            .current_contract(dataset, &self.own_files.signed_file(dataset, name)?, &guard)?
+            .contract;
         let term = |(rule, text)| ContractTerm {
             rule,
             text,
@@ -260,33 +282,6 @@ impl Publisher {
             is_relaxed_by_guard: guard.settings.relaxes(rule),
         };
         Ok(contract.terms().into_iter().map(term).collect())
-    }
-
-    /// Turns the named rules of a shared file's contract off and on, and returns all rules.
-    #[doc(hidden)]
-    pub async fn change_contract(
-        &self,
-        dataset: EntityId,
-        name: String,
-        relax: &[String],
-        enforce: &[String],
-    ) -> Result<Vec<ContractTerm>, PublishError> {
-        let relax = parse_rules(relax)?;
-        let enforce = parse_rules(enforce)?;
-        if let Some(both) = relax.intersection(&enforce).next() {
-            let message = format!("the rule `{}` is to be both relaxed and enforced", both.name());
-            return Err(refused(message, "name each rule once"));
-        }
-        let lock = self.lock().await;
-        self.blocking(move |this| {
-            let _lock = lock;
-            let file = this.signed_file(dataset, &name)?;
-            let mut stored = this.current_contract(dataset, &file, &this.guards.read(&dataset)?)?;
-            stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
-            this.save_contract(dataset, &name, stored)?;
-            this.contract_terms(dataset, &name)
-        })
-        .await
     }
 }
 

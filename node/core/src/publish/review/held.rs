@@ -10,13 +10,11 @@ use dela_files::Draft;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
-use dela_tables::schema::TableSchema;
 
 use super::concerns;
 use super::guards::{Baseline, GuardSettings};
-use crate::files::cache::DatasetRef;
-use crate::files::tables::edition_schema;
 use crate::links::entry::LinkEntry;
+use crate::publish::review::Review;
 use crate::publish::storage::dataset_state;
 use crate::publish::{
     CommitError, Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError,
@@ -99,77 +97,6 @@ impl PendingEdition {
 }
 
 impl Publisher {
-    /// Lists the held editions, and then the unreviewed changes. Reads the disk.
-    #[doc(hidden)]
-    pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
-        let held = self.held.all()?;
-        let mut all: Vec<_> = held.into_iter().map(PendingEdition::Held).collect();
-        for dataset in dataset_state::datasets(&self.guards.0)? {
-            let guard = self.guards.read(&dataset)?;
-            for file in self.own_files.signed(&dataset)? {
-                if let Some(baseline) = guard.baseline(&file) {
-                    let change = self.unreviewed(dataset, &file, baseline, guard.settings)?;
-                    all.extend(change.map(PendingEdition::Published));
-                }
-            }
-        }
-        Ok(all)
-    }
-
-    /// Returns how the newest edition of a file differs from its baseline.
-    fn unreviewed(
-        &self,
-        dataset: EntityId,
-        file: &DataFile,
-        baseline: &Baseline,
-        settings: GuardSettings,
-    ) -> Result<Option<UnreviewedChange>, PublishError> {
-        let Some(newest) = file.newest().filter(|newest| newest.file != baseline.edition) else {
-            return Ok(None);
-        };
-        let stored = self.stored_contract(dataset, &file.name)?;
-        let mut concerns = stored.unreviewed;
-        if concerns.is_empty() {
-            concerns.push(concerns::unspecified_change());
-        }
-        let is_relaxed = |rule| settings.relaxes(rule) || stored.contract.relaxed.contains(&rule);
-        concerns.retain(|concern| !concern.rule.is_some_and(is_relaxed));
-        Ok((!concerns.is_empty()).then(|| UnreviewedChange {
-            dataset,
-            name: file.name.clone(),
-            edition: newest.file,
-            previous: baseline.edition,
-            concerns,
-            since: baseline.since,
-        }))
-    }
-
-    /// Makes a published change part of its file's contract, unless another edition has come since.
-    fn approve(&self, change: &UnreviewedChange) -> Result<(), PublishError> {
-        let UnreviewedChange { dataset, name, edition, .. } = change;
-        let file = self.signed_file(*dataset, name)?;
-        let newest = file.newest().filter(|newest| newest.file == *edition).ok_or_else(|| {
-            refused(format!("\"{name}\" was replaced meanwhile"), "look at the file again")
-        })?;
-        let mut stored = self.current_contract(*dataset, &file, &self.guards.read(dataset)?)?;
-        self.learn_shared(&mut stored, *dataset, name, newest)?;
-        self.save_contract(*dataset, name, stored)?;
-        Ok(self.guards.update(dataset, |guard| {
-            guard.doubtful.entry(name.clone()).and_modify(|file| file.baseline = None);
-        })?)
-    }
-
-    /// Returns the signed schemas of an edition of one of the agency's files.
-    pub(crate) fn signed_schemas(
-        &self,
-        dataset: EntityId,
-        name: &str,
-        edition: &FileId,
-    ) -> Result<Vec<TableSchema>, IndexError> {
-        let named = DatasetRef { agency: self.index.own(), dataset };
-        Ok(edition_schema(&self.index, named, name, edition)?.unwrap_or_default().tables)
-    }
-
     /// Returns the title of a dataset, or its id if it is withdrawn. Reads the disk.
     #[doc(hidden)]
     pub fn dataset_title(&self, dataset: EntityId) -> String {
@@ -180,7 +107,7 @@ impl Publisher {
     /// Finds a pending edition by its id.
     #[doc(hidden)]
     pub async fn pending_edition(&self, id: &str) -> Result<PendingEdition, CommitError> {
-        let all = self.blocking(Self::pending_editions).await?;
+        let all = self.blocking(|this| this.review.pending_editions()).await?;
         let found = all.into_iter().find(|pending| pending.id() == id);
         found.ok_or_else(|| CommitError::NotPending(id.to_owned()))
     }
@@ -274,7 +201,7 @@ impl Publisher {
             PendingEdition::Published(change) => {
                 let change = change.clone();
                 let _lock = self.lock().await;
-                self.blocking(move |this| this.approve(&change)).await?;
+                self.blocking(move |this| this.review.approve(&change)).await?;
             }
         }
         Ok(pending)
@@ -303,11 +230,6 @@ impl Publisher {
         Ok(pending)
     }
 
-    /// Returns whether a file has a held edition. Reads the disk.
-    pub(crate) fn has_held_edition(&self, dataset: &EntityId, name: &str) -> bool {
-        self.held.find(dataset, name).is_some()
-    }
-
     /// Deletes the held editions that `is_obsolete` selects.
     pub(crate) async fn drop_held(
         &self,
@@ -318,26 +240,6 @@ impl Publisher {
             obsolete.try_for_each(|held| publisher.held.delete(&held.dataset, &held.name))
         })
         .await
-    }
-
-    /// Returns the shared editions of a held edition's file.
-    pub(crate) fn shared_editions(&self, held: &HeldEdition) -> Result<Vec<FileId>, IndexError> {
-        let files = self.own_files.signed(&held.dataset)?.into_iter();
-        let editions = files.filter(|file| file.name == held.name).flat_map(|file| file.editions);
-        Ok(editions.map(|edition| edition.file).collect())
-    }
-
-    /// Deletes the held editions that a later one has superseded, and that a restore has brought back.
-    pub(crate) fn drop_superseded_holds(&self) -> Result<(), PublishError> {
-        for held in self.held.all()? {
-            let known = &held.known_editions;
-            if !known.is_empty()
-                && self.shared_editions(&held)?.iter().any(|file| !known.contains(file))
-            {
-                self.held.delete(&held.dataset, &held.name)?;
-            }
-        }
-        Ok(())
     }
 
     /// Returns how sharp changes in a dataset's files are treated. Reads the disk.
@@ -372,6 +274,92 @@ impl Publisher {
     ) -> Result<T, PublishError> {
         let _lock = self.lock().await;
         self.blocking(move |this| work(this).map_err(PublishError::Disk)).await
+    }
+}
+
+impl Review {
+    /// Lists the held editions, and then the unreviewed changes. Reads the disk.
+    pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
+        let held = self.held.all()?;
+        let mut all: Vec<_> = held.into_iter().map(PendingEdition::Held).collect();
+        for dataset in dataset_state::datasets(&self.guards.0)? {
+            let guard = self.guards.read(&dataset)?;
+            for file in self.own_files.signed(&dataset)? {
+                if let Some(baseline) = guard.baseline(&file) {
+                    let change = self.unreviewed(dataset, &file, baseline, guard.settings)?;
+                    all.extend(change.map(PendingEdition::Published));
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// Returns how the newest edition of a file differs from its baseline.
+    fn unreviewed(
+        &self,
+        dataset: EntityId,
+        file: &DataFile,
+        baseline: &Baseline,
+        settings: GuardSettings,
+    ) -> Result<Option<UnreviewedChange>, PublishError> {
+        let Some(newest) = file.newest().filter(|newest| newest.file != baseline.edition) else {
+            return Ok(None);
+        };
+        let stored = self.stored_contract(dataset, &file.name)?;
+        let mut concerns = stored.unreviewed;
+        if concerns.is_empty() {
+            concerns.push(concerns::unspecified_change());
+        }
+        let is_relaxed = |rule| settings.relaxes(rule) || stored.contract.relaxed.contains(&rule);
+        concerns.retain(|concern| !concern.rule.is_some_and(is_relaxed));
+        Ok((!concerns.is_empty()).then(|| UnreviewedChange {
+            dataset,
+            name: file.name.clone(),
+            edition: newest.file,
+            previous: baseline.edition,
+            concerns,
+            since: baseline.since,
+        }))
+    }
+
+    /// Makes a published change part of its file's contract, unless another edition has come since.
+    fn approve(&self, change: &UnreviewedChange) -> Result<(), PublishError> {
+        let UnreviewedChange { dataset, name, edition, .. } = change;
+        let file = self.own_files.signed_file(*dataset, name)?;
+        let newest = file.newest().filter(|newest| newest.file == *edition).ok_or_else(|| {
+            refused(format!("\"{name}\" was replaced meanwhile"), "look at the file again")
+        })?;
+        let mut stored = self.current_contract(*dataset, &file, &self.guards.read(dataset)?)?;
+        self.learn_shared(&mut stored, *dataset, name, newest)?;
+        self.save_contract(*dataset, name, stored)?;
+        Ok(self.guards.update(dataset, |guard| {
+            guard.doubtful.entry(name.clone()).and_modify(|file| file.baseline = None);
+        })?)
+    }
+
+    /// Returns whether a file has a held edition. Reads the disk.
+    pub(crate) fn has_held_edition(&self, dataset: &EntityId, name: &str) -> bool {
+        self.held.find(dataset, name).is_some()
+    }
+
+    /// Returns the shared editions of a held edition's file.
+    pub(crate) fn shared_editions(&self, held: &HeldEdition) -> Result<Vec<FileId>, IndexError> {
+        let files = self.own_files.signed(&held.dataset)?.into_iter();
+        let editions = files.filter(|file| file.name == held.name).flat_map(|file| file.editions);
+        Ok(editions.map(|edition| edition.file).collect())
+    }
+
+    /// Deletes the held editions that a later one has superseded, and that a restore has brought back.
+    pub(crate) fn drop_superseded_holds(&self) -> Result<(), PublishError> {
+        for held in self.held.all()? {
+            let known = &held.known_editions;
+            if !known.is_empty()
+                && self.shared_editions(&held)?.iter().any(|file| !known.contains(file))
+            {
+                self.held.delete(&held.dataset, &held.name)?;
+            }
+        }
+        Ok(())
     }
 }
 

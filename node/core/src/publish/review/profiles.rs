@@ -15,7 +15,8 @@ use tokio::runtime::Handle;
 
 use crate::files::cache::DatasetRef;
 use crate::files::tables::instructions;
-use crate::publish::{PublishError, Publisher, ReadFile};
+use crate::publish::review::Review;
+use crate::publish::{PublishError, ReadFile};
 
 /// Enough of a file's end to tell text from compressed bytes.
 const ENDING_BYTES: usize = 256;
@@ -30,7 +31,7 @@ impl ReadFile {
     }
 }
 
-impl Publisher {
+impl Review {
     /// Parses an earlier edition again if its tables were dropped. It must run on a blocking thread.
     pub(super) fn restore_tables(
         &self,
@@ -44,7 +45,7 @@ impl Publisher {
             let named = DatasetRef { agency: self.index.own(), dataset };
             let how = instructions(&self.index, named, name, edition)?;
             let runtime = Handle::try_current().map_err(io::Error::other)?;
-            runtime.block_on(self.tables().read_again(&self.files, (name, edition), how, 0))?;
+            runtime.block_on(self.tables.read_again(&self.files, (name, edition), how, 0))?;
         }
         Ok(())
     }

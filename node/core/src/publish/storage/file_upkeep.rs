@@ -79,8 +79,8 @@ impl Publisher {
             own_files.secure_restricted()
         });
         let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
-        self.blocking(Self::purge_trash).await?;
-        self.blocking(Self::drop_superseded_holds).await?;
+        self.blocking(|this| this.storage.purge_trash()).await?;
+        self.blocking(|this| this.review.drop_superseded_holds()).await?;
         turn.retract_withdrawn_lists().await?;
         if !withdrawals.is_empty() {
             tracing::warn!(

@@ -15,12 +15,40 @@ use dela_protocol::id::{EntityId, FileId};
 use super::own_files::{DatasetVisibility, RecoveryState};
 use crate::control::command::PublishRefused;
 use crate::publish::editions::file_warnings;
+use crate::publish::storage::Storage;
 use crate::publish::{PublishError, Publisher};
 
 /// How long after a restore a failed fetch is not final. The node has yet to find the holders.
 const EXPECTED_AFTER_RESTORE: Duration = Duration::from_secs(60 * 60);
 
 impl Publisher {
+    /// Returns a warning for each of these datasets that has editions which cannot reach the trash.
+    pub(in crate::publish) async fn missing_warnings(
+        &self,
+        datasets: Vec<EntityId>,
+        language: Language,
+    ) -> Result<Vec<Finding>, PublishError> {
+        self.blocking(move |this| {
+            let mut warnings = Vec::new();
+            for dataset in datasets {
+                let mut names: Vec<String> = this
+                    .storage
+                    .missing_editions(&dataset)?
+                    .into_iter()
+                    .map(|(name, _)| name)
+                    .collect();
+                names.dedup();
+                if !names.is_empty() {
+                    warnings.push(file_warnings::not_trashed(dataset, &names, language));
+                }
+            }
+            Ok(warnings)
+        })
+        .await
+    }
+}
+
+impl Storage {
     /// Returns the uploaded editions of a public dataset that are not on the disk, with their names.
     fn missing_editions(&self, dataset: &EntityId) -> Result<Vec<(String, FileId)>, PublishError> {
         let mut missing = Vec::new();
@@ -71,26 +99,5 @@ impl Publisher {
             return Err(PublishRefused::Recovering { reason }.into());
         }
         Ok(())
-    }
-
-    /// Returns a warning for each of these datasets that has editions which cannot reach the trash.
-    pub(in crate::publish) async fn missing_warnings(
-        &self,
-        datasets: Vec<EntityId>,
-        language: Language,
-    ) -> Result<Vec<Finding>, PublishError> {
-        self.blocking(move |this| {
-            let mut warnings = Vec::new();
-            for dataset in datasets {
-                let mut names: Vec<String> =
-                    this.missing_editions(&dataset)?.into_iter().map(|(name, _)| name).collect();
-                names.dedup();
-                if !names.is_empty() {
-                    warnings.push(file_warnings::not_trashed(dataset, &names, language));
-                }
-            }
-            Ok(warnings)
-        })
-        .await
     }
 }

@@ -28,6 +28,7 @@ use crate::query::{Index, IndexError, decoded};
 
 mod check;
 mod damage;
+mod lookup;
 mod manifest;
 mod trash;
 

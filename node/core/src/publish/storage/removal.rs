@@ -26,7 +26,8 @@ use super::own_files::{FileIntent, TrashEntry, hashes};
 use crate::control::command::{Command, request};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::file_schemas;
-use crate::publish::editions::without_files;
+use crate::publish::editions::{own_dataset_id, without_files};
+use crate::publish::storage::Storage;
 use crate::publish::{
     CommitError, EditionPlan, HeldEdition, Precondition, PublishError, PublishGuard, Publisher,
     blocking,
@@ -85,8 +86,8 @@ impl Publisher {
     ) -> Result<RemovalReport, PublishError> {
         let is_personal_data = request.is_personal_data;
         let chosen = self.blocking(move |this| {
-            let chosen = this.choose(&request)?;
-            let retractions = this.retractions_for(&request, &chosen)?;
+            let chosen = this.storage.choose(&request)?;
+            let retractions = this.storage.retractions_for(&request, &chosen)?;
             Ok((chosen, retractions))
         });
         let (chosen, retractions) = chosen.await?;
@@ -97,36 +98,14 @@ impl Publisher {
     #[doc(hidden)]
     pub fn is_removed_as_personal_data(&self, file: &FileId) -> bool {
         let is_it = |removal: &Removal| removal.is_personal_data && removal.file == *file;
-        self.own_removals().is_some_and(|set| set.removals().any(is_it))
+        self.own_files.own_removals().is_some_and(|set| set.removals().any(is_it))
     }
 
     /// Returns whether the link that delivers a file must not be fetched, because the file was
     /// removed and nobody has resumed the link.
     #[doc(hidden)]
     pub fn is_link_paused(&self, dataset: EntityId, name: &str) -> bool {
-        self.own_removals().is_some_and(|set| set.is_paused(dataset, name))
-    }
-
-    /// Returns when a file, or an edition of it, was last removed.
-    pub(crate) fn last_removal(&self, dataset: EntityId, name: &str) -> Option<Timestamp> {
-        let set = self.own_removals()?;
-        let name = name_hash(name);
-        set.removals()
-            .filter(|removal| removal.dataset == dataset && removal.name == name)
-            .map(|removal| removal.removed_at)
-            .max()
-    }
-
-    /// Returns the time of the agency's latest removal, or zero. Every later one has a later time,
-    /// whatever the clock shows.
-    pub(crate) fn latest_removal(&self) -> Timestamp {
-        let set = self.own_removals();
-        let removals = set.iter().flat_map(|set| set.removals());
-        removals.map(|removal| removal.removed_at).max().unwrap_or_default()
-    }
-
-    fn next_removal_time(&self) -> Timestamp {
-        now().max(self.latest_removal().after(core::time::Duration::from_millis(1)))
+        self.own_files.own_removals().is_some_and(|set| set.is_paused(dataset, name))
     }
 
     /// Commits a job's file if that `is_wanted` under the publishing lock, which removals take too.
@@ -177,7 +156,7 @@ impl Publisher {
     #[doc(hidden)]
     pub async fn resume_ordinary_links(&self) -> Result<(), PublishError> {
         let mut links = self.paused_links().links;
-        let set = self.own_removals();
+        let set = self.own_files.own_removals();
         links.retain(|link| {
             let mut removals = set.iter().flat_map(|set| set.removals());
             let dataset = link.dataset;
@@ -193,7 +172,7 @@ impl Publisher {
         if links.is_empty() {
             return Ok(());
         }
-        self.change_removals(|set| {
+        self.storage.change_removals(|set| {
             for link in links {
                 set.resume(link.dataset, &link.name);
             }
@@ -211,8 +190,15 @@ impl Publisher {
         .await
     }
 
-    fn own_removals(&self) -> Option<Arc<RemovalSet>> {
-        self.index.reader().removals().of(&self.index.own())
+    /// Waits until the driver has signed and stored the removals.
+    async fn save_removals(&self) -> Result<(), PublishError> {
+        request(&self.commands, |reply| Command::Turn { reply }).await.ok_or(PublishError::Stopped)
+    }
+}
+
+impl Storage {
+    fn next_removal_time(&self) -> Timestamp {
+        now().max(self.own_files.latest_removal().after(core::time::Duration::from_millis(1)))
     }
 
     fn change_removals(&self, change: impl Fn(&mut RemovalSet)) -> Result<(), PublishError> {
@@ -221,11 +207,6 @@ impl Publisher {
         let catalogue = reader.catalogue(&own).ok_or(IndexError::Incomplete(own))?;
         reader.removals().change(&catalogue.agency, change);
         Ok(())
-    }
-
-    /// Waits until the driver has signed and stored the removals.
-    async fn save_removals(&self) -> Result<(), PublishError> {
-        request(&self.commands, |reply| Command::Turn { reply }).await.ok_or(PublishError::Stopped)
     }
 
     /// Fails for a name that still leads visitors to a renamed file, so that the file does not seem to
@@ -301,14 +282,14 @@ impl Publisher {
 
     /// Returns whether an edition belongs to an earlier file of its name, which was removed.
     fn is_of_removed_file(&self, (dataset, name, edition): &Placed) -> bool {
-        self.own_removals().is_some_and(|set| {
+        self.own_files.own_removals().is_some_and(|set| {
             set.retracting(*dataset, name, edition.issued_at).any(|found| found.name().is_some())
         })
     }
 
     /// Returns the editions of a file that were removed, but not as personal data.
     fn ordinarily_removed(&self, dataset: EntityId, name: &str) -> Vec<Placed> {
-        let set = self.own_removals();
+        let set = self.own_files.own_removals();
         let removals = set.iter().flat_map(|set| set.removals()).filter(|removal| {
             !removal.is_personal_data
                 && removal.dataset == dataset
@@ -322,7 +303,7 @@ impl Publisher {
     fn dataset_to_remove_from(&self, name: &DatasetName) -> Result<EntityId, PublishError> {
         let own = self.index.own();
         match self.index.record(&self.index.own_first(name.clone())?) {
-            Ok(record) => self.own_dataset_id(&record),
+            Ok(record) => own_dataset_id(&self.index, &record),
             Err(IndexError::Withdrawn { iri, .. } | IndexError::Hidden { iri, .. }) => {
                 Ok(EntityId::of(&own, &iri))
             }
@@ -431,7 +412,7 @@ impl Publisher {
     /// Gives an edition that is shared again after its removal a later time than that removal
     /// covers. It may come from the trash, or the clock may have been set back.
     pub(crate) fn reissue_removed(&self, statement: &mut Statement) -> Result<(), PublishError> {
-        let set = self.own_removals().filter(|_| statement.kind == RecordKind::Editions);
+        let set = self.own_files.own_removals().filter(|_| statement.kind == RecordKind::Editions);
         let Some((set, mut editions)) = set.zip(Editions::decode(&statement.body).ok()) else {
             return Ok(());
         };
@@ -474,8 +455,8 @@ impl PublishGuard {
         if deleted.is_empty() {
             return Ok(());
         }
-        let removed_at = self.publisher.next_removal_time();
-        self.publisher.change_removals(|set| {
+        let removed_at = self.publisher.storage.next_removal_time();
+        self.publisher.storage.change_removals(|set| {
             for (dataset, name, edition) in &deleted {
                 set.add_own(Removal::new(*dataset, name, edition, removed_at));
             }
@@ -495,11 +476,11 @@ impl PublishGuard {
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
         let added = retractions.clone();
-        blocking(move || of.add_removals(&editions, &added, is_personal_data)).await?;
+        blocking(move || of.storage.add_removals(&editions, &added, is_personal_data)).await?;
         publisher.save_removals().await?;
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
-        let deleted = blocking(move || of.delete_bytes(&editions, &retractions)).await;
+        let deleted = blocking(move || of.storage.delete_bytes(&editions, &retractions)).await;
         let released = chosen.iter().map(|(.., edition)| edition.file).collect();
         let published = self.publish_removals(FileIntent { released, uploaded: None }).await;
         if let Err(error) = &published {
@@ -537,7 +518,7 @@ fn report(publisher: &Publisher, chosen: &[Placed], is_pending: bool) -> Removal
         }
     }
     let files: Vec<FileId> = chosen.iter().map(|(.., edition)| edition.file).collect();
-    if let Some(set) = publisher.own_removals() {
+    if let Some(set) = publisher.own_files.own_removals() {
         let datasets: Vec<EntityId> = chosen.iter().map(|(dataset, ..)| *dataset).collect();
         let former = FormerHolder::all(publisher.index.reader().removals().data_folder(), &set);
         let views = former.iter().filter_map(|former| former.view(&datasets, &files));

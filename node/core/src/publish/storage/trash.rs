@@ -15,6 +15,7 @@ use super::own_files::{DatasetVisibility, TrashEntry, TrashOrigin, hashes};
 use super::removal::trashed_editions;
 use crate::publish::editions::file_warnings;
 use crate::publish::editions::{UploadReport, add};
+use crate::publish::storage::Storage;
 use crate::publish::{PublishError, Publisher, ReadFile, blocking};
 use crate::query::{DatasetName, IndexError};
 
@@ -72,23 +73,12 @@ impl Publisher {
         let mut views = Vec::new();
         for entry in &entries {
             let mut view = entry.view();
-            if view.reason == "unlisted" && self.was_dropped(entry, &view)? {
+            if view.reason == "unlisted" && self.storage.was_dropped(entry, &view)? {
                 "removed".clone_into(&mut view.reason);
             }
             views.push(view);
         }
         Ok(views.into())
-    }
-
-    /// Returns whether the agency had signed a later list of the dataset's files without this one,
-    /// as after a restore. Release 0.2.0 leaves no other trace of a removal.
-    fn was_dropped(&self, entry: &TrashEntry, view: &TrashedFile) -> Result<bool, IndexError> {
-        let (own, Some(origin)) = (self.index.own(), entry.origin()) else { return Ok(false) };
-        let entity = EntityId::of(&own, &Editions::iri(&origin.dataset));
-        Ok(self.index.reader().newest_of(&own, &entity)?.is_some_and(|record| {
-            let is_earlier = |edition: &Edition| edition.issued_at < record.issued_at();
-            record.issued_at() <= view.trashed_at && origin.file.editions.iter().all(is_earlier)
-        }))
     }
 
     /// Finds an entry by its id, the name of its file, or the hash of an edition.
@@ -164,7 +154,7 @@ impl Publisher {
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
         let turn = self.turn().await?;
-        self.blocking(Self::purge_trash).await?;
+        self.blocking(|this| this.storage.purge_trash()).await?;
         let entry = self.trashed(name).await?;
         if !request.anyway
             && entry.editions.iter().any(|edition| self.is_removed_as_personal_data(edition))
@@ -190,7 +180,7 @@ impl Publisher {
         more.repaired = present.is_some();
         more.warnings = newest.warnings(request.language);
         let origin = entry.origin().map(|origin| origin.dataset);
-        if self.blocking(move |this| this.has_missed_changes(origin)).await? {
+        if self.blocking(move |this| this.storage.has_missed_changes(origin)).await? {
             more.warnings.insert(0, file_warnings::from_backup(&name, request.language));
         }
         let base = EditionReport {
@@ -218,18 +208,6 @@ impl Publisher {
         })
         .await?;
         Ok(Extended { base, more })
-    }
-
-    /// Returns whether a dataset or its files last changed between a restored backup and its restore.
-    fn has_missed_changes(&self, dataset: Option<EntityId>) -> Result<bool, PublishError> {
-        let reader = self.index.reader();
-        let point = RestorePoint::read(reader.removals().data_folder())?;
-        let Some((dataset, point)) = dataset.zip(point) else { return Ok(false) };
-        let own = self.index.own();
-        let list = EntityId::of(&own, &Editions::iri(&dataset));
-        let records = [reader.newest_of(&own, &dataset)?, reader.newest_of(&own, &list)?];
-        let missed = point.state_at..=point.restored_at;
-        Ok(records.iter().flatten().any(|record| missed.contains(&record.issued_at())))
     }
 
     /// Returns the dataset to recover a file to, and its description if that must be published.
@@ -282,6 +260,31 @@ impl Publisher {
             all.push(file.meant(request.anyway, request.language)?);
         }
         Ok(all)
+    }
+}
+
+impl Storage {
+    /// Returns whether the agency had signed a later list of the dataset's files without this one,
+    /// as after a restore. Release 0.2.0 leaves no other trace of a removal.
+    fn was_dropped(&self, entry: &TrashEntry, view: &TrashedFile) -> Result<bool, IndexError> {
+        let (own, Some(origin)) = (self.index.own(), entry.origin()) else { return Ok(false) };
+        let entity = EntityId::of(&own, &Editions::iri(&origin.dataset));
+        Ok(self.index.reader().newest_of(&own, &entity)?.is_some_and(|record| {
+            let is_earlier = |edition: &Edition| edition.issued_at < record.issued_at();
+            record.issued_at() <= view.trashed_at && origin.file.editions.iter().all(is_earlier)
+        }))
+    }
+
+    /// Returns whether a dataset or its files last changed between a restored backup and its restore.
+    fn has_missed_changes(&self, dataset: Option<EntityId>) -> Result<bool, PublishError> {
+        let reader = self.index.reader();
+        let point = RestorePoint::read(reader.removals().data_folder())?;
+        let Some((dataset, point)) = dataset.zip(point) else { return Ok(false) };
+        let own = self.index.own();
+        let list = EntityId::of(&own, &Editions::iri(&dataset));
+        let records = [reader.newest_of(&own, &dataset)?, reader.newest_of(&own, &list)?];
+        let missed = point.state_at..=point.restored_at;
+        Ok(records.iter().flatten().any(|record| missed.contains(&record.issued_at())))
     }
 }
 

@@ -13,7 +13,7 @@ use dela_protocol::time::Timestamp;
 
 use super::shared_edition::SharedEdition;
 use super::{Placed, former};
-use crate::publish::Publisher;
+use crate::publish::storage::Storage;
 use crate::publish::storage::dataset_state;
 
 const EXPIRED: StateFile<Vec<SharedEdition>> = StateFile::declared("expired/*");
@@ -27,7 +27,7 @@ pub(super) const fn bare_edition(file: FileId, issued_at: Timestamp) -> Edition 
     Edition { file, issued_at, sha256, bytes: 0, media_type: String::new(), tables: Vec::new() }
 }
 
-impl Publisher {
+impl Storage {
     fn expired_folder(&self) -> PathBuf {
         self.index.reader().removals().data_folder().join("expired")
     }

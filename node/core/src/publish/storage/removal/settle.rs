@@ -14,6 +14,7 @@ use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use tokio::time::{Instant, sleep};
 
 use crate::publish::editions::without_files;
+use crate::publish::storage::Storage;
 use crate::publish::storage::own_files::{FileIntent, TrashEntry};
 use crate::publish::{HeldEdition, PublishError, PublishGuard, Publisher};
 use crate::tasks::{Backoff, Work};
@@ -40,10 +41,10 @@ impl Publisher {
         loop {
             let revision = self.index.reader().removals().revision_of(&self.index.own());
             let may_publish = live.borrow().is_whole();
-            let state = (revision, may_publish, self.is_incomplete());
+            let state = (revision, may_publish, self.storage.is_incomplete());
             let is_due = seen.replace(state) != Some(state)
                 || retry_at.is_some_and(|at| at <= Instant::now());
-            if is_due && self.own_removals().is_some() {
+            if is_due && self.own_files.own_removals().is_some() {
                 let pause = match Box::pin(self.settle()).await {
                     Err(error) if error.is_not_ready() => Some(RETRY),
                     settled => reporter.record(settled),
@@ -56,10 +57,12 @@ impl Publisher {
 
     async fn settle(&self) -> Result<(), PublishError> {
         let turn = self.lock().await;
-        let purged = self.blocking(Self::purge).await;
+        let purged = self.blocking(|this| this.storage.purge()).await;
         turn.publish_removals(FileIntent::default()).await.and(purged)
     }
+}
 
+impl Storage {
     /// Returns whether the store lacks some of the agency's records.
     pub(super) fn is_incomplete(&self) -> bool {
         let live = self.index.driver_status();
@@ -69,7 +72,7 @@ impl Publisher {
     /// Deletes the removed editions that are still on the disk. They pass through the trash, where
     /// their labels distinguish them from later uploads of the same bytes.
     fn purge(&self) -> Result<(), PublishError> {
-        if let Some(set) = self.own_removals().filter(|_| !self.is_incomplete()) {
+        if let Some(set) = self.own_files.own_removals().filter(|_| !self.is_incomplete()) {
             let present = set.removals().filter(|removal| self.files.find(&removal.file).is_some());
             let mut datasets: BTreeSet<EntityId> = present.map(|removal| removal.dataset).collect();
             let covered = self.index.reader().covered_records(&set)?;
@@ -86,7 +89,7 @@ impl Publisher {
     /// Deletes the removed editions in the trash, the held editions that would bring them back, and
     /// their traces in contracts.
     pub(in crate::publish) fn purge_trash(&self) -> Result<(), PublishError> {
-        let Some(set) = self.own_removals() else { return Ok(()) };
+        let Some(set) = self.own_files.own_removals() else { return Ok(()) };
         let purge = || -> io::Result<()> {
             for entry in self.own_files.trash().entries()? {
                 let editions = entry.editions.iter().copied();
@@ -110,7 +113,7 @@ impl Publisher {
         };
         let purged = purge();
         self.own_files.forget_check();
-        purged.map_err(PublishError::Disk).and(self.purge_contracts())
+        purged.map_err(PublishError::Disk).and(self.review.purge_contracts())
     }
 }
 
@@ -118,7 +121,7 @@ impl PublishGuard {
     /// Replaces the records that still list removed editions.
     pub(super) async fn publish_removals(&self, intent: FileIntent) -> Result<(), PublishError> {
         let statements = self.blocking(move |this| {
-            let Some(set) = this.own_removals() else { return Ok(Vec::new()) };
+            let Some(set) = this.own_files.own_removals() else { return Ok(Vec::new()) };
             let mut all = this.index.reader().covered_records(&set)?;
             // Only the newest edition is signed with its tables, and that may be another one now.
             let files = all.iter_mut().flat_map(|covered| &mut covered.remaining.files);

@@ -12,9 +12,10 @@ use dela_protocol::time::Timestamp;
 use super::{Placed, RemovalRequest, trashed_editions};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::file_schemas;
-use crate::publish::{PublishError, Publisher};
+use crate::publish::PublishError;
+use crate::publish::storage::Storage;
 
-impl Publisher {
+impl Storage {
     /// Returns the retractions for a request whose editions are `chosen`. The removal of one edition
     /// has none.
     pub(super) fn retractions_for(
@@ -31,7 +32,7 @@ impl Publisher {
         // A retraction that reaches into the future would cover the file's later uploads. An edition
         // that a fast clock has dated is removed by its hash instead.
         let time = self.index.clock().bounds(now());
-        let is_retracted_ahead = self.own_removals().is_some_and(|set| {
+        let is_retracted_ahead = self.own_files.own_removals().is_some_and(|set| {
             set.retracting(dataset, &request.name, time.latest).next().is_some()
         });
         // Peers may have later editions than an incomplete catalogue.
