@@ -54,7 +54,7 @@ pub(crate) use gaps::GapLog;
 pub(crate) use held::{GuardChange, WaitingEdition, WaitingEditions};
 pub(crate) use own_agency::Suggestion;
 pub use publishing::{CheckOptions, ImportOptions, PublishOptions, Withdrawing};
-pub(crate) use redaction::FileRedaction;
+pub(crate) use redaction::{FileRedaction, RedactedFile};
 pub use replicas::RuleSubject;
 pub use rows::{RowColumn, RowFormat, RowPage, RowStream};
 pub(crate) use rows::{RowDownload, TableName};
@@ -379,7 +379,9 @@ impl Client {
 
     /// Sends a request once, with the timeouts for its kind.
     fn run(&self, request: Request<impl AsSendBody>) -> Result<Response<Body>, ClientError> {
-        let is_upload = matches!(*request.method(), Method::POST | Method::PUT);
+        // New redaction rules rewrite every file of a series.
+        let is_upload = matches!(*request.method(), Method::POST | Method::PUT)
+            || (request.method() == Method::PATCH && request.uri().path().ends_with("/redaction"));
         let is_stream = request.uri().path().ends_with("/api/v1/events");
         let is_prepared_first = request.extensions().get::<PreparedFirst>().is_some();
         let mut configured = request.with_agent(&self.agent).configure();

@@ -109,6 +109,11 @@ impl Error {
         }
     }
 
+    /// Returns what went wrong, without the hints.
+    pub(crate) fn message(&self) -> &str {
+        &self.message
+    }
+
     /// Adds any number of hints.
     pub(crate) fn hints(mut self, hints: impl IntoIterator<Item = String>) -> Self {
         self.hints.extend(hints);

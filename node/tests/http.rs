@@ -67,6 +67,7 @@ mod quoting;
 mod removal;
 mod replicas;
 mod requests;
+mod restrictions;
 mod roles;
 mod schema_pages;
 mod second_time;

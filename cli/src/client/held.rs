@@ -83,9 +83,11 @@ impl Client {
         dataset: &str,
         name: &str,
         edition: &FileId,
+        anyway: bool,
     ) -> ApiResult<EditionReport> {
         let edition = edition.to_string();
-        let query = [("name", name), ("edition", edition.as_str())];
+        let mut query = vec![("name", name), ("edition", edition.as_str())];
+        query.extend(flag("anyway", anyway));
         self.call(Method::POST, &["datasets", dataset, "files", "current"], &query)
     }
 

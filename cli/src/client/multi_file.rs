@@ -16,8 +16,8 @@ impl Client {
         self.call_with(Method::PATCH, &["datasets", dataset, "tables"], &[], change)
     }
 
-    /// `POST /api/v1/jobs`: adds a job whose files are parts of a table.
-    pub(crate) fn add_job_to_table(&self, job: &NewJob, table: &str) -> ApiResult<Job> {
-        self.call_with(Method::POST, &["jobs"], &[("part_of", table)], job)
+    /// `POST /api/v1/jobs`: adds a job that joins a table, or gets another job's rules.
+    pub(crate) fn add_job_with(&self, job: &NewJob, query: &[(&str, &str)]) -> ApiResult<Job> {
+        self.call_with(Method::POST, &["jobs"], query, job)
     }
 }

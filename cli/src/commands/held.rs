@@ -121,11 +121,7 @@ impl HeldArgs {
             Some(HeldSubcommand::Accept { edition, force, rules }) => {
                 let answer =
                     client.accept_held(&edition.id, rules.parameter()?.as_deref(), *force)?;
-                decided(&answer, ["Published the held edition", "Kept the new edition"], output)?;
-                if rules.change()?.is_some() {
-                    output.suggest("any earlier editions stay public; `dela redact --remove-earlier` deletes them");
-                }
-                Ok(())
+                decided(&answer, ["Published the held edition", "Kept the new edition"], output)
             }
             Some(HeldSubcommand::Discard(edition)) => {
                 let done = ["Deleted the held edition", "Went back to the earlier edition"];

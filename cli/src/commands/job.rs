@@ -1,16 +1,17 @@
 //! `dela job`: files that the node fetches and publishes on a schedule.
 
+mod adding;
+
 use core::time::Duration;
 
 use clap::{Args, Subcommand};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobOutcome, JobState, NewJob};
 
-use super::redact::RuleArgs;
+use self::adding::{AddArgs, CopyArgs};
 use super::sources::parse_minutes;
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
 use crate::error::Error;
-use crate::lookup::DatasetName;
 use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, number};
 
 /// Publish a file on a schedule, from a URL, database, folder or command
@@ -26,32 +27,18 @@ pub(crate) struct JobArgs {
 enum JobSubcommand {
     /// List the jobs, and the sources that the operator has defined
     List(TokenArgs),
-    /// Add a job; its first run starts at once
-    Add {
-        /// The dataset: its id, id prefix, IRI, exact title or page URL
-        #[arg(long, value_name = "DATASET")]
-        dataset: DatasetName,
-        /// The name of the file; for a database or an API, end it with .csv, .json or .geojson
-        #[arg(long, value_name = "NAME", required_unless_present = "every_file")]
-        file: Option<String>,
-        /// Publish every matching file of a folder under its own name, instead of only the newest
-        #[arg(long, conflicts_with = "file")]
-        every_file: bool,
-        /// Make its files parts of the multi-file table with this name; `dela table` changes that later
-        #[arg(long, value_name = "TABLE")]
-        part_of: Option<String>,
-        /// An HTTP or PostgreSQL URL, `database:NAME`, `folder:NAME/PATTERN` or `command:NAME`
-        #[arg(long, value_name = "SOURCE")]
-        from: String,
-        #[command(flatten)]
-        settings: Settings,
-        #[command(flatten)]
-        token: TokenArgs,
-        #[command(flatten)]
-        rules: Box<RuleArgs>,
-    },
+    /// Add a job; at a terminal, it first shows the file and asks
+    Add(Box<AddArgs>),
+    /// Add a job like another, with its redaction rules, as for next year's dataset
+    Copy(Box<CopyArgs>),
     /// Run a job now and wait; exits with 1 if the run fails or its file is held
-    Run(OneJob),
+    Run {
+        #[command(flatten)]
+        job: OneJob,
+        /// Fetch the file and show its first rows and findings, without publishing it
+        #[arg(long)]
+        dry_run: bool,
+    },
     /// Show a job's latest runs
     Log(OneJob),
     /// List the files of a job that publishes every matching file
@@ -100,10 +87,12 @@ struct Settings {
 
 impl JobArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        use JobSubcommand::{Add, Files, List, Log, Remove, Run, Set};
+        use JobSubcommand::{Add, Copy, Files, List, Log, Remove, Run, Set};
         let client = match &self.subcommand {
-            List(token) | Add { token, .. } => global.writing_client(token, output),
-            Run(job) | Log(job) | Files(job) | Remove(job) | Set { job, .. } => {
+            List(token) => global.writing_client(token, output),
+            Add(args) => global.writing_client(&args.adding.token, output),
+            Copy(args) => global.writing_client(&args.adding.token, output),
+            Run { job, .. } | Log(job) | Files(job) | Remove(job) | Set { job, .. } => {
                 global.writing_client(&job.token, output)
             }
         };
@@ -112,28 +101,13 @@ impl JobArgs {
             List(_) => return output.json_or(&client.jobs().map_err(old)?, list),
             Log(job) => return output.json_or(&client.job_log(&job.id)?, log),
             Files(job) => return output.json_or(&client.job(&job.id)?, files),
-            Run(job) => return run(&client, &job.id, output),
-            Add {
-                dataset,
-                file,
-                part_of,
-                from,
-                settings: Settings { query, every, at },
-                rules,
-                ..
-            } => {
-                let mut new = NewJob::default();
-                new.dataset = dataset.resolve_own(&client)?;
-                new.file = file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
-                new.from = from;
-                (new.query, new.every_minutes, new.at) = (query, every, at);
-                rules.set_for_job(&client, &new, output)?;
-                let added = match part_of {
-                    Some(table) => client.add_job_to_table(&new, &table),
-                    None => client.add_job(&new),
-                };
-                ("Added", added.map_err(old)?)
+            Run { job, dry_run: false } => return run(&client, &job.id, output),
+            Run { job, dry_run: true } => {
+                let definition = client.job(&job.id)?.value.definition;
+                return adding::dry_run(&client, &definition, &[], output);
             }
+            Add(args) => return args.run(&client, output),
+            Copy(args) => return args.run(&client, output),
             Set { from, settings: Settings { query, every, at }, pause, resume, job } => {
                 let mut change = JobChange::default();
                 (change.from, change.is_paused) = (from, (pause || resume).then_some(pause));
@@ -146,11 +120,7 @@ impl JobArgs {
             Remove(job) => ("Removed", client.remove_job(&job.id)?),
         };
         let id = clean(&answer.value.id);
-        output.json_or_done(&answer.json, &format!("{verb} job {id}"))?;
-        if verb == "Added" && !output.is_json() {
-            output.suggest(&format!("`dela job run {id}` waits for a run, and shows its result"));
-        }
-        Ok(())
+        Ok(output.json_or_done(&answer.json, &format!("{verb} job {id}"))?)
     }
 }
 

@@ -118,7 +118,7 @@ pub(crate) struct PutArgs {
     guard: bool,
     /// Make the earlier edition --edition of the shared file with this name current again
     #[arg(long, value_name = "NAME", requires = "edition", conflicts_with_all = [
-        "file", "new", "name", "replaces", "schema", "save_schema", "force", "guard", "dry_run",
+        "file", "new", "name", "replaces", "schema", "save_schema", "guard", "dry_run",
         "conforms_to",
     ])]
     revert: Option<String>,
@@ -162,7 +162,7 @@ impl PutArgs {
         if let (Some(dataset), Some(name), Some(hash)) =
             (&dataset, &self.revert, &self.removal.edition)
         {
-            let answer = client.make_current(dataset, name, hash)?;
+            let answer = client.make_current(dataset, name, hash, self.force)?;
             if output.is_json() {
                 return Ok(output.json(&answer.json)?);
             }

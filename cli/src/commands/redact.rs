@@ -1,5 +1,7 @@
 //! `dela redact`, and the flags for redaction rules that other commands share with it.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use dela_protocol::api::NewJob;
 use dela_protocol::id::FileId;
@@ -9,17 +11,20 @@ use serde_json::{Value, json};
 use super::federation::confirm::ConfirmArgs;
 use super::tables;
 use crate::args::{Global, TokenArgs};
-use crate::client::{Client, FileRedaction};
+use crate::client::{Client, FileRedaction, RedactedFile};
 use crate::error::Error;
 use crate::lookup::DatasetName;
-use crate::output::{Output, clean, number};
+use crate::output::{Left, Output, Right, Table, clean, count, number};
 
 const HEADING: &str = "Redaction (the rules also apply to every later edition)";
 
-/// Mask or leave out parts of a file, now and in every later edition
+/// How many of the values in a masked column are printed. `--json` has all.
+const VALUES_SHOWN: usize = 30;
+
+/// Mask or leave out parts of a file or of all files in a series, now and in every later edition
 ///
-/// The node publishes a new file that it writes itself, and never the original. Without rules, this
-/// shows those that the file has. New rules are added to them, and are applied to the public edition.
+/// The node publishes new files that it writes itself, and never the originals. Without rules, this
+/// shows those that exist. New rules are added to them, and are applied to the public editions.
 /// To redact a file from its first edition, give the same flags to `dela put` or `dela job add`.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -27,7 +32,7 @@ pub(crate) struct RedactArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
-    /// The name of the file, unless it is the dataset's only one
+    /// A file or a multi-file table [default: all files, if they are one series]
     #[arg(value_name = "FILE")]
     file: Option<String>,
     /// Remove all rules, so that later editions are published as they are
@@ -36,13 +41,16 @@ pub(crate) struct RedactArgs {
     /// Allow the name of a file that is not shared yet
     #[arg(long, requires = "file")]
     future: bool,
-    /// Permanently delete the earlier editions, which lack the new rules
+    /// Apply the rules that exist to any public file or edition that does not follow them
+    #[arg(long, conflicts_with = "end")]
+    apply: bool,
+    /// Permanently delete the earlier editions that show more, instead of keeping them in the trash
     #[arg(long, conflicts_with_all = ["dry_run", "end"])]
     remove_earlier: bool,
     /// Show the result without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Add a rule although it matches no row
+    /// Add a rule although it matches no row, or fits only some files
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -111,10 +119,6 @@ impl RuleArgs {
         let Some(change) = self.change()? else { return Ok(()) };
         let query = [("name", job.file.as_str()), ("future", "true")];
         let redaction = client.redaction(&job.dataset, &query, Some(&change))?.value;
-        if redaction.file.as_ref().is_some_and(|file| !file.more.editions_with_findings.is_empty())
-        {
-            output.warning("the file's earlier editions stay public; `dela redact --remove-earlier` deletes them");
-        }
         if output.is_json() { Ok(()) } else { show(&redaction, output) }
     }
 
@@ -149,8 +153,8 @@ impl RedactArgs {
             return Err(Error::usage("--replace-rules needs the new rules")
                 .hint("state them all, or remove all rules with --end"));
         }
-        let without_rules =
-            (self.end || self.remove_earlier).then(|| json!({"rules": [], "replace": self.end}));
+        let without_rules = (self.end || self.apply || self.remove_earlier)
+            .then(|| json!({"rules": [], "replace": self.end}));
         let change = stated.or(without_rules);
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.resolve_own(&client)?;
@@ -174,15 +178,10 @@ impl RedactArgs {
         } else {
             self.show_result(&answer.value, change.is_some(), output)?;
         }
-        match answer.value.file.filter(|_| has_rules && !self.dry_run) {
-            Some(file) => self.remove_earlier(
-                &client,
-                (&dataset, &file.name),
-                &file.more.editions_with_findings,
-                output,
-            ),
-            None => Ok(()),
+        if has_rules && !self.dry_run {
+            self.remove_earlier(&client, &dataset, &answer.value, output)?;
         }
+        Ok(())
     }
 
     fn show_result(
@@ -197,6 +196,12 @@ impl RedactArgs {
             Some(file) if file.is_new => {
                 output.done(&format!("Shared a redacted edition of {}", clean(&file.name)))?;
             }
+            None if !redaction.files.is_empty() => {
+                output.done(&format!(
+                    "Checked {}",
+                    count(redaction.files.len() as u64, "file", "files")
+                ))?;
+            }
             _ => output.done("Saved the rules, which apply from the next edition")?,
         }
         if redaction.rules.is_empty() && !redaction.is_lost {
@@ -207,32 +212,64 @@ impl RedactArgs {
             tables::outlines(&file.edition, None, output)?;
             let warnings = file.more.warnings.iter();
             tables::warn(
-                warnings.filter(|warning| warning.rule != "earlier-edition-has-findings"),
+                warnings.filter(|warning| {
+                    !["earlier-edition-has-findings", "editions-superseded"]
+                        .contains(&&*warning.rule)
+                }),
                 output,
             );
+        } else if redaction.file.is_none() && !redaction.files.is_empty() {
+            show_files(&redaction.files, output)?;
+        }
+
+        let others = redaction.other_files.len() as u64;
+        if others > 0 && !redaction.rules.is_empty() {
+            let others = count(others, "other file", "other files");
+            output.warning(&format!("the series has {others}, which did not change"));
+            output.suggest("leave out the file's name, or name its table, to change them all");
         }
         Ok(())
     }
 
+    /// Deletes the earlier editions that have moved to the trash, or that are public with findings.
     fn remove_earlier(
         &self,
         client: &Client,
-        (dataset, name): (&str, &str),
-        editions: &[FileId],
+        dataset: &str,
+        redaction: &FileRedaction,
         output: &mut Output,
     ) -> Result<(), Error> {
+        let private = redaction.files.iter().flat_map(|file| {
+            file.private_editions.iter().map(|edition| (file.name.as_str(), *edition))
+        });
+        let private: BTreeSet<(&str, FileId)> = private.collect();
+        let listed = redaction.file.iter().flat_map(|file| {
+            file.more.editions_with_findings.iter().map(|edition| (file.name.as_str(), *edition))
+        });
+        let mut editions: BTreeSet<_> = listed.filter(|one| !private.contains(one)).collect();
+
+        if self.remove_earlier {
+            editions.extend(private);
+        } else if !editions.is_empty() {
+            let fact = format!(
+                "earlier editions without these rules are still public: {}",
+                editions.len()
+            );
+            if !self.confirm.offer(&[&fact], "permanently delete them?", output)? {
+                output.warning(&format!("{fact}; --remove-earlier deletes them"));
+                return Ok(());
+            }
+        } else if !private.is_empty() {
+            output.suggest(&format!(
+                "earlier editions that are no longer public are in the trash: {}; --remove-earlier deletes them",
+                private.len()
+            ));
+        }
         if editions.is_empty() {
             return Ok(());
         }
-        let fact =
-            format!("earlier editions without these rules are still public: {}", editions.len());
-        if !self.remove_earlier
-            && !self.confirm.offer(&[&fact], "permanently delete them?", output)?
-        {
-            output.warning(&format!("{fact}; --remove-earlier deletes them"));
-            return Ok(());
-        }
-        for edition in editions {
+
+        for (name, edition) in &editions {
             client.take_back_edition(dataset, name, edition)?;
         }
         output.say(&format!("earlier editions removed: {}", editions.len()));
@@ -240,12 +277,49 @@ impl RedactArgs {
     }
 }
 
+/// Prints the effect of changed rules on each file of a series.
+fn show_files(files: &[RedactedFile], output: &mut Output) -> Result<(), Error> {
+    let mut table = Table::new([Left("FILE"), Right("ROWS HIDDEN"), Left("RESULT")]);
+    for file in files {
+        table.row([
+            file.name.clone(),
+            file.rows.map(number).unwrap_or_default(),
+            file.outcome.clone(),
+        ]);
+    }
+    output.line("")?;
+    output.table(&table)?;
+
+    for file in files {
+        for message in &file.messages {
+            output.warning(&clean(&format!("{}: {message}", file.name)));
+        }
+    }
+    if files.iter().any(|file| file.outcome == "awaits-original") {
+        output.warning(
+            "some files are still public as they were, because a rule needs a column that only \
+             their originals have; run their job, or upload them again",
+        );
+    }
+    Ok(())
+}
+
 /// Prints a file's rules, with the number of rows that each has selected.
 pub(super) fn show(redaction: &FileRedaction, output: &mut Output) -> Result<(), Error> {
     output.field("rules from", &clean(redaction.inherited_from.as_deref().unwrap_or_default()))?;
-    for rule in &redaction.rules {
+    for (index, rule) in redaction.rules.iter().enumerate() {
         let rows = rule.rows.map(|rows| format!(" (rows: {})", number(rows))).unwrap_or_default();
         output.field("redaction", &format!("{}{rows}", clean(&rule.text)))?;
+        if let Some(partial) = redaction.partial_rules.iter().find(|it| it.index == index) {
+            output.field("not in", &clean(&partial.not_in.join(", ")))?;
+        }
+    }
+    for visible in &redaction.visible_values {
+        let shown = &visible.values[..visible.values.len().min(VALUES_SHOWN)];
+        let is_cut = visible.has_more || shown.len() < visible.values.len();
+        let more = if is_cut { "; … (--json lists more)" } else { "" };
+        let values = format!("{}: {}{more}", visible.column, shown.join("; "));
+        output.field("still shown", &clean(&values))?;
     }
     output.field("original has", &clean(&redaction.original_columns.join(", ")))?;
     if redaction.is_lost {

@@ -6,7 +6,7 @@ use dela_protocol::api::Finding;
 use dela_protocol::edition::Edition;
 use dela_tables::diff::{Counts, Difference};
 use dela_tables::schema::{ColumnSchema, Dialect, Summing, TableSchema};
-use dela_tables::{Kind, exchange};
+use dela_tables::{Kind, exchange, mask_identity_numbers};
 use serde_json::Value;
 
 use crate::client::ListedFile;
@@ -36,6 +36,23 @@ pub(super) fn outlines(
         output.field(&clean(title), &format!("{rows}: {}{more}", names.join(", ")))?;
     }
     output.field("no table", &clean(no_table.unwrap_or_default()))
+}
+
+/// Prints the first rows of an edition's main table, without identity numbers.
+pub(super) fn first_rows(edition: &Edition, output: &mut Output) -> io::Result<()> {
+    let Some(outline) = edition.tables.first() else { return Ok(()) };
+    let names: Vec<_> = outline.columns.iter().map(|column| clean(&column.name)).collect();
+    let mut table = Table::new(names.iter().map(|name| Cut(name)).collect::<Vec<_>>());
+    for row in &outline.first_rows {
+        table.row(row.iter().map(|cell| mask_identity_numbers(cell)));
+    }
+
+    output.line("")?;
+    let hidden = output.wide_table(table)? as u64;
+    if hidden > 0 {
+        output.say(&format!("{} not shown; --json has them", count(hidden, "column", "columns")));
+    }
+    output.line("")
 }
 
 /// Prints warnings to stderr.

@@ -33,7 +33,7 @@ mod publisher;
 mod services;
 mod spellings;
 
-pub use access::is_restricted;
+pub use access::{is_restricted, is_stated_public};
 pub(crate) use address::unescaped;
 pub use address::{web_address, written};
 pub use concepts::{

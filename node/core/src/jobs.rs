@@ -160,6 +160,15 @@ impl Jobs {
             .any(|job| job.dataset == dataset && job.definition.file == name)
     }
 
+    /// Returns the files that a dataset has from the jobs that publish every file of a folder.
+    pub fn folder_files(&self, dataset: EntityId) -> Vec<String> {
+        let entries = self.0.entries.lock();
+        let folders = entries.values().filter(|job| job.dataset == dataset);
+        let members = folders.filter_map(|job| job.series.as_ref()).flat_map(|job| &job.members);
+        let submitted = members.filter(|(_, member)| member.was_submitted());
+        submitted.map(|(name, _)| name.clone()).collect()
+    }
+
     /// Returns a job's latest runs.
     pub fn log(&self, id: &str) -> Result<JobLog, JobError> {
         let mut log = JobLog::default();

@@ -38,9 +38,10 @@ use dela_store::StoreError;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinError;
 
+use self::dataset_states::DatasetStates;
 use self::descriptions::{identity_numbers, losses, messages};
 use self::editions::file_warnings;
-use self::review::{guards, held};
+use self::review::held;
 use self::storage::Storage;
 use crate::control::command::{Command, PublishRefused};
 use crate::erased::Erased;
@@ -52,6 +53,7 @@ use crate::sandbox::{ReadError, Sandbox};
 use crate::tasks::{self, Tasks, spawn_blocking};
 
 pub mod community;
+mod dataset_states;
 pub mod descriptions;
 mod editions;
 pub mod grouping;
@@ -60,37 +62,41 @@ pub mod own_records;
 mod precondition;
 mod redaction;
 mod released;
+mod restrictions;
 pub(crate) mod review;
+pub mod series;
 mod statistics;
 pub mod storage;
 mod transaction;
 
 pub use community::notes::NoteOutcome;
+pub use dataset_states::GuardSettings;
 pub use descriptions::filled_in::follow_other_file;
 pub(crate) use descriptions::plan::is_marked;
-pub use descriptions::plan::{Held, ImportScope, UploadPolicy, Withdraw, title_of};
+pub use descriptions::plan::{ImportScope, PublishedEntries, UploadPolicy, Withdraw, title_of};
 pub use descriptions::postponed::Withdrawals;
 pub use descriptions::shares::Shares;
 pub use descriptions::shrink::is_suspicious;
 pub use descriptions::strict::refuse_errors;
 pub use descriptions::write::{DatasetFields, EntryChange, WriteOptions, WrittenEntry};
-pub use editions::commit::{CommitError, Verdict};
+pub use editions::commit::CommitError;
 pub use editions::file_warnings::table_warning;
 pub(crate) use editions::linked::{LinkedFile, Supplier};
 pub use editions::prepare::{EditionOptions, EditionPlan, EditionSource, Submitter};
 pub use editions::reading::{FileOptions, ReadFile};
 pub use editions::{UploadReport, earlier_with_findings, in_language};
 pub use precondition::{Precondition, dataset_version};
-#[doc(hidden)]
-pub use redaction::gaps::RedactionGaps;
+pub use redaction::changing::{ChangedFile, FileOutcome};
+pub use redaction::exposure::Exposure;
+pub use redaction::rules::SeriesRules;
 pub use redaction::rules::StoredRules;
 pub use redaction::{Redacted, RedactionChange, Redactor, lost_rules};
 pub use released::NewEdition;
 pub use review::Review;
 pub use review::concerns::{Concern, ConcernKind};
 pub use review::contracts::ContractTerm;
-pub use review::guards::GuardSettings;
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
+pub use review::verdict::Verdict;
 pub use storage::removal::RemovalRequest;
 pub use storage::trash::{RecoverRequest, TrashError};
 pub(crate) use transaction::{PublishGuard, takes_away};
@@ -254,7 +260,7 @@ pub struct Publisher {
     counted_month: Arc<AtomicU32>,
     shares: Shares,
     held: held::HeldFolder,
-    guards: guards::Guards,
+    states: DatasetStates,
     review: Arc<Review>,
     redactor: Arc<Redactor>,
     storage: Arc<Storage>,
@@ -274,7 +280,7 @@ impl Publisher {
         let own_files = OwnFiles::new(index.clone(), files.clone());
         let uploads = Uploads::among(files.clone());
         let held = held::HeldFolder(data.join(data_folder::HELD));
-        let guards = guards::Guards(data.join(data_folder::GUARDS));
+        let states = DatasetStates(data.join(data_folder::GUARDS));
 
         let review = Review {
             index: index.clone(),
@@ -282,14 +288,10 @@ impl Publisher {
             own_files: own_files.clone(),
             tables: tables.clone(),
             held: held.clone(),
-            guards: guards.clone(),
+            states: states.clone(),
         };
-        let redactor = Redactor {
-            index: index.clone(),
-            own_files: own_files.clone(),
-            held: held.clone(),
-            guards: guards.clone(),
-        };
+        let redactor =
+            Redactor { index: index.clone(), own_files: own_files.clone(), held: held.clone() };
         let storage = Storage {
             index: index.clone(),
             files: files.clone(),
@@ -311,7 +313,7 @@ impl Publisher {
             own_files,
             uploads,
             held,
-            guards,
+            states,
             review: Arc::new(review),
             redactor: Arc::new(redactor),
             storage: Arc::new(storage),
@@ -422,7 +424,7 @@ impl Publisher {
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
-        let held = Arc::new(turn.held().await?);
+        let held = Arc::new(turn.published_entries().await?);
         let withdraw = if request.adds_only {
             Withdraw::These(BTreeSet::new())
         } else if has_rows(&reading) {

@@ -39,6 +39,9 @@ pub struct Deviation {
     pub rule: Rule,
     /// One sentence with the figures.
     pub message: Sentence,
+    /// For new columns, their names.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub columns: Vec<String>,
 }
 
 /// How an edition came to be published.
@@ -181,7 +184,8 @@ impl Contract {
         Some(&self.tables.first()?.editions.first()?.sketch)
     }
 
-    /// Forgets the rows of all editions but the last, which is the first of its own file.
+    /// Forgets the rows of all editions but the last, which is the first of its own file. The traits
+    /// that were accepted in the earlier files stay accepted.
     pub fn begin_next_file(&mut self) {
         self.habits.replaces_periods = false;
         for table in &mut self.tables {
@@ -190,7 +194,9 @@ impl Contract {
                     && new.digest != last.digest
                     && new.sketch.shares_most(&last.sketch);
             }
-            table.editions.truncate(1);
+            for earlier in table.editions.split_off(table.editions.len().min(1)) {
+                table.earlier_files.add(&earlier);
+            }
         }
     }
 

@@ -5,7 +5,7 @@
 //!
 //! Invariants:
 //! - If any rule does not fit the file, nothing is written.
-//! - No message repeats a cell.
+//! - No message repeats a cell, except the details for a reviewer.
 //! - The same file and rules give the same bytes.
 
 mod evidence;
@@ -17,6 +17,7 @@ mod output;
 mod rule;
 mod schemas;
 mod selection;
+mod visible;
 mod workbook;
 
 use std::io::{self, Write};
@@ -29,6 +30,7 @@ pub use self::notices::{is_notice, is_redacted};
 use self::output::Format;
 pub use self::rule::{Action, Rule};
 use self::selection::Selection;
+pub use self::visible::{VisibleValues, visible_values};
 use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::privacy::has_identity_number;
@@ -90,7 +92,11 @@ pub struct Report {
     pub misfit: Option<Sentence>,
     /// Signs that a rule misses rows that it is meant for.
     pub doubts: Vec<Sentence>,
-    /// For each rule that selects rows, their number.
+    /// The new rules that hide nothing.
+    pub idle: Vec<IdleRule>,
+    /// Facts for a person who reviews the file. Unlike other messages, they may quote cells.
+    pub details: Vec<Sentence>,
+    /// For each rule that selects rows, their number. A new rule counts only those that it changes.
     pub rows: Vec<Option<usize>>,
     /// The schemas of the new file, with the notices for its readers as warnings.
     pub schemas: Vec<TableSchema>,
@@ -98,14 +104,35 @@ pub struct Report {
     pub next: Redaction,
 }
 
+/// A new rule that hides nothing in a file.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct IdleRule {
+    /// The rule.
+    pub rule: Rule,
+    /// The finding, for people.
+    pub message: Sentence,
+    /// Whether it masks persons, and the file shows that all its rows are about organisations.
+    pub has_nothing_to_hide: bool,
+}
+
 impl Redaction {
-    /// Adds the rules of another file of the same kind.
-    pub fn merge(&mut self, other: &Self) -> Result<(), Sentence> {
+    /// Takes over the facts about the originals of another file of the same kind.
+    pub fn learn_from(&mut self, other: &Self) {
         self.evidence.merge(&other.evidence);
         if self.layouts.is_empty() {
             self.take_layouts(other);
         }
-        self.add(&other.rules)
+    }
+
+    /// Returns whether a rule has been tried on the file, and selected no row.
+    pub fn is_idle(&self, rule: &Rule) -> bool {
+        self.evidence.is_idle(rule)
+    }
+
+    /// Returns whether the last original had all the columns that a rule names.
+    pub fn had_columns_of(&self, rule: &Rule) -> bool {
+        rule.has_columns(|name| self.evidence.had_column(name))
     }
 
     /// Reads originals as an earlier reading of the same file did.
@@ -147,8 +174,7 @@ pub fn media_type(name: &str) -> Option<&'static str> {
 /// Applies the rules to tables without writing a file, and reports only the rows and the doubts.
 pub fn check(tables: &[Table], task: &Task) -> Result<Report, Sentence> {
     let selection = Selection::new(tables, task)?;
-    let doubts = task.redaction.evidence.clone().update(&selection, task);
-    Ok(Report { doubts, rows: selection.row_counts(), ..Report::default() })
+    Ok(task.redaction.evidence.clone().update(&selection, task))
 }
 
 /// Redacts a file, and writes the result to `out`.
@@ -191,17 +217,15 @@ fn redact_by(
     };
     let written = format.write(&selection.tables, &input.ends(), out)?;
     let mut next = task.redaction.clone();
-    let doubts = next.evidence.update(&selection, task);
+    let effects = next.evidence.update(&selection, task);
     if next.layouts.is_empty() && task.applied.is_empty() {
         next.layouts = schemas::layouts(&selection.tables, stated, task);
     }
     Ok(Report {
         tables: listed,
-        misfit: None,
-        doubts,
-        rows: selection.row_counts(),
         schemas: schemas::for_redacted(&selection.tables, written, task),
         next,
+        ..effects
     })
 }
 

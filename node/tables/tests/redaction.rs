@@ -79,7 +79,8 @@ impl Outcome {
 
     fn doubts(&self) -> String {
         assert_eq!(self.report.misfit, None);
-        self.report.doubts.iter().map(ToString::to_string).collect()
+        let idle = self.report.idle.iter().map(|idle| &idle.message);
+        self.report.doubts.iter().chain(idle).map(ToString::to_string).collect()
     }
 
     fn codes(&self) -> Vec<&str> {
@@ -365,4 +366,38 @@ fn a_table_below_a_range_stays_out_of_later_editions() {
     let shorter = file.replace("Öst;95;c\nVäst;70;d\nNy;8;e\n", "");
     assert_eq!(shown(&run(&next, &shorter).table())[2..], ["Norr|320", "Söder|410"]);
     assert!(run(&next, shorter.replace("Intern", "Namn")).misfit().contains("chosen cells"));
+}
+
+#[test]
+fn a_new_mask_that_hides_nobody_says_whether_it_could_have() {
+    let masks = task("f.csv", &[mask("leverantör orgnr")]);
+    let companies =
+        LEDGER.replace("Berit Zyx;121212-1212", "Städ AB;556000-0001").replace("ring Zyx", "");
+    let internal = "leverantör;orgnr;belopp\nBygg AB;10004001;5\nBerit Prov;10004002;6\n";
+    for (file, has_nothing_to_hide) in [(&*companies, true), (internal, false)] {
+        let report = run(&masks, file).report;
+        assert_eq!(report.idle[0].has_nothing_to_hide, has_nothing_to_hide, "{file}");
+        assert_eq!(run(&after(masks.clone(), file), file).doubts(), "", "it is asked once");
+    }
+}
+
+#[test]
+fn a_new_filter_on_a_masked_file_counts_only_its_own_rows() {
+    let public = run(&usual(), LEDGER).text().to_owned();
+    let outcome = |rule: Rule| {
+        let mut task = after(usual(), LEDGER);
+        task.applied = task.redaction.rules.clone();
+        task.redaction.add(&[rule]).unwrap();
+        run(&task, &public)
+    };
+
+    let supplier = outcome(mask("leverantör").with_condition("firma|leverantör", "provby bygg ab"));
+    assert_eq!(supplier.report.rows.last(), Some(&Some(1)));
+    assert!(!supplier.text().contains("Provby") && supplier.report.details.is_empty());
+    assert!(
+        outcome(mask("leverantör").with_condition("nämnd", "Sosial")).doubts().contains("no row")
+    );
+
+    let dropped = outcome(drop_rows("leverantör", "Provby Bygg AB"));
+    assert!(dropped.report.details[0].english.contains("could not be tested on 1 of the rows"));
 }

@@ -29,6 +29,8 @@ const SECOND: &str = "Plats;Halt\nÅviken;3\nAlsjön;4\n";
 const PERSONAL: &str = "Namn;Personnummer\nEva Provperson;19121212-1212\n";
 const NON_PUBLIC: &str = "; <http://purl.org/dc/terms/accessRights> \
     <http://publications.europa.eu/resource/authority/access-right/NON_PUBLIC>";
+const PUBLIC: &str = "; <http://purl.org/dc/terms/accessRights> \
+    <http://publications.europa.eu/resource/authority/access-right/PUBLIC>";
 
 type Imported = Extended<ImportReport, ImportFiles>;
 type Uploaded = Extended<EditionReport, UploadNotices>;
@@ -374,7 +376,7 @@ async fn restricting_a_dataset_withdraws_its_editions_and_keeps_the_bytes() {
     let restore = "/api/v1/trash/prover.csv/restore";
     assert_eq!(call(&node, "POST", restore).await.status, StatusCode::UNPROCESSABLE_ENTITY);
 
-    import(&node, "add_only", &turtle("bad", "")).await;
+    import(&node, "add_only", &turtle("bad", PUBLIC)).await;
     assert_eq!(view(&node, "bad").await.files, [], "only a person shares it again");
     assert_eq!(call(&node, "POST", restore).await.status, StatusCode::OK);
     assert_eq!(download(&node, "").await.text(), SECOND);
@@ -422,7 +424,9 @@ async fn files_from_links_follow_their_dataset_at_once_and_skip_the_trash() {
     assert_eq!(files_after(&format!("{link} {NON_PUBLIC}")).await, 0);
     assert_eq!(site.asked("/prover.csv"), 1, "a restricted dataset's links are not read");
     node.link_reader.links().turn(true, now).unwrap();
-    assert_eq!(files_after(&link).await, 1);
+    assert_eq!(files_after(&link).await, 0, "nobody has said that it is public");
+    node.link_reader.links().turn(true, now).unwrap();
+    assert_eq!(files_after(&format!("{link} {PUBLIC}")).await, 1);
 
     let report = import(&node, "", &turtle("skolor", "")).await;
     assert_eq!((report.withdrawn, report.more), (1, ImportFiles::default()));

@@ -290,7 +290,6 @@ async fn a_replacement_that_also_covers_another_file_has_a_warning() {
 
 #[tokio::test]
 async fn a_rule_for_one_month_is_offered_to_the_others() {
-    const PROBLEM: &str = "is still in other files or editions";
     let node = empty_node();
     let clerk = named(&node).await;
     let id = publish(&clerk, "april.csv", &month(4), &[]).await;
@@ -299,18 +298,15 @@ async fn a_rule_for_one_month_is_offered_to_the_others() {
     let path = format!("/api/v1/datasets/{id}/redaction?name=april.csv");
     assert_eq!(super::write(&node, "PATCH", &path, "application/json", rules).await.status, 200);
     let page = format!("/share/files?lang=en&dataset={id}");
-    assert_has(&clerk.get(&page).await.text(), &["may.csv</strong> lacks rules"]);
+    assert_has(&clerk.get(&page).await.text(), &["applies to only some of the files"]);
 
-    clerk
-        .post("/share/files/review", &[("dataset", &id), ("name", "may.csv"), ("do", "inherit")])
-        .await;
-    clerk.post("/share/files/share", &[("dataset", &id)]).await;
+    let form = clerk.get(&format!("/share/files/rules?lang=en&dataset={id}&name=may.csv")).await;
+    assert_has(&form.text(), &["Does not apply to: may.csv", "Apply to all files"]);
+    let rule = r#"{"action": "drop-columns", "columns": ["Place"]}"#;
+    let fields = [("dataset", &*id), ("name", "may.csv"), ("do", "extend"), ("rule", rule)];
+    clerk.post("/share/files/rules", &fields).await;
     let may = download(&node, &id, "may.csv").await;
     assert!(may.contains("2025-05-01") && !may.contains("Pool"), "{may}");
-    assert!(!clerk.get(&page).await.text().contains("lacks rules"));
-
-    // The earlier editions are still public.
-    assert_has(&clerk.get("/share?lang=en").await.text(), &[PROBLEM]);
-    clerk.post("/share/files/accept-gaps", &[("dataset", &id)]).await;
-    assert!(!clerk.get("/share?lang=en").await.text().contains(PROBLEM));
+    assert!(!clerk.get(&page).await.text().contains("only some of the files"));
+    assert!(!clerk.get(&format!("/api/v1/datasets/{id}/files")).await.text().contains("Pool"));
 }

@@ -265,7 +265,7 @@ async fn a_schema_goes_with_its_edition_and_comes_back_from_the_trash() {
     assert_eq!(record(&node, "prover.csv").kind(), RecordKind::Withdrawal);
     let events = get(&node, "/api/v1/events/latest").await.text();
     assert!(events.contains("example.org/bad") && !events.contains("urn:dela:"), "{events}");
-    describe(&node, "bad", "").await;
+    describe(&node, "bad", &restricted.replace("NON_PUBLIC", "PUBLIC")).await;
     ok(&write(&node, "POST", "/api/v1/trash/prover.csv/restore", "application/json", "").await);
     assert_eq!(read(&node, "rows").await["rows"][0]["Halt"], 1.75);
 }

@@ -49,10 +49,10 @@ mod overview;
 mod placement;
 mod places;
 mod preview;
-mod redaction_gaps;
 mod removal;
 mod replicas;
 mod review;
+mod series_rules;
 mod setup;
 mod sign_in;
 mod sources;
@@ -163,7 +163,6 @@ pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/share", get(overview::page))
         .route(unpublished::DISCARD_PATH, post(unpublished::discard))
-        .route(redaction_gaps::ACCEPT_PATH, post(redaction_gaps::accept))
         .merge(sign_in::routes())
         .route(setup::DISMISS_PATH, post(setup::dismiss))
         .route("/share/dataset", get(dataset::form).post(dataset::submit))
@@ -231,6 +230,7 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route(jobs::address::PATH, post(jobs::address::identify))
         .merge(held::routes())
         .merge(contract::routes())
+        .merge(series_rules::routes())
         .merge(multi_file::routes())
         .route(health::MAIL_PATH, post(health::test_mail))
         .route("/share/dataset/publish", post(dataset::publish))

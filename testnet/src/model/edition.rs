@@ -50,6 +50,8 @@ pub struct Edition {
     pub name: String,
     /// Whether its file has redaction rules.
     pub is_redacted: bool,
+    /// Whether a later rule masks another row.
+    pub masks_more: bool,
 }
 
 impl Edition {
@@ -65,7 +67,10 @@ impl Edition {
 
     /// Returns the file's public content.
     pub fn text(&self) -> String {
-        let text = self.plain_text();
+        let mut text = self.plain_text();
+        if self.masks_more {
+            text = text.replace("Plats 2", "***");
+        }
         if self.is_redacted { format!("\u{feff}{}", text.replace("Plats 1", "***")) } else { text }
     }
 

@@ -6,7 +6,7 @@ use super::edition::{Edition, EditionId, Shape};
 use super::operation::{DATASETS, FILES, Kind, Operation};
 use super::state::{
     Access, Catalogue, Disk, EDITIONS_KEPT, File, HUB, Harvested, Held, Job, Model, Node, Process,
-    Reason, Secret, Source, Standing, Store,
+    Reason, Rules, Secret, Source, Standing, Store,
 };
 
 impl Model {
@@ -203,7 +203,8 @@ impl Model {
                     self.share(operation, edition, true);
                 }
             }
-            Kind::Redact => self.nodes[index].redacts = true,
+            Kind::Redact => self.nodes[index].rules = Rules::First,
+            Kind::MaskMore => self.mask_more(index),
             Kind::Discard => self.nodes[index].drop_held(),
             Kind::NextHour | Kind::NextMonth => {
                 (0..self.nodes.len()).for_each(|node| self.run_on_schedule(node));
@@ -244,7 +245,7 @@ impl Model {
                 let agency = &mut self.nodes[publisher];
                 agency.current_at.remove(&index);
                 let secrets = agency.catalogue.secrets.values_mut();
-                for secret in secrets.filter(|secret| secret.reason >= Reason::Closed) {
+                for secret in secrets.filter(|secret| secret.reason >= Reason::Superseded) {
                     secret.reached.remove(&index);
                 }
             }
@@ -292,13 +293,25 @@ impl Model {
         let id = self.editions.len();
         let name = self.file(target).name.clone();
         let Operation { node: publisher, dataset, file, .. } = target;
-        let is_redacted = self.nodes[publisher].redacts && dataset == 0 && file == 0;
-        self.editions.push(Edition { id, shape, publisher, dataset, file, name, is_redacted });
+        let is_redacted = self.nodes[publisher].redacts() && dataset == 0;
+        let masks_more = is_redacted && self.nodes[publisher].rules == Rules::Extended;
+        let edition =
+            Edition { id, shape, publisher, dataset, file, name, is_redacted, masks_more };
+        self.editions.push(edition);
         id
     }
 
     /// Makes an edition the newest of its file, which supersedes a held one.
     fn share(&mut self, target: Operation, edition: EditionId, is_chosen: bool) {
+        // Every edition has other rows, so a redacted file keeps only its newest in public.
+        if self.editions[edition].is_redacted {
+            for earlier in std::mem::take(&mut self.file(target).editions) {
+                let secret =
+                    Secret { reason: Reason::Superseded, reached: BTreeSet::from([target.node]) };
+                self.nodes[target.node].catalogue.secrets.insert(earlier, secret);
+            }
+        }
+
         let file = self.file(target);
         file.is_chosen = is_chosen;
         file.is_corrected = false;
@@ -310,6 +323,18 @@ impl Model {
         if target.dataset == 0 && target.file == 0 {
             self.nodes[target.node].drop_held();
             self.nodes[target.node].local.may_need_review = is_chosen;
+        }
+    }
+
+    /// The rewritten editions keep their markers and their sums, and so their ids.
+    fn mask_more(&mut self, index: usize) {
+        let node = &mut self.nodes[index];
+        node.rules = Rules::Extended;
+        node.current_at = BTreeSet::from([index]);
+        // Its rules would be outdated.
+        node.backup = None;
+        for edition in node.catalogue.datasets[0].files.iter().flat_map(|file| &file.editions) {
+            self.editions[*edition].masks_more = true;
         }
     }
 

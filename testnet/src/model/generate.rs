@@ -73,7 +73,8 @@ const fn companions(kind: Kind) -> &'static [Kind] {
             &[Kind::Run]
         }
         Kind::Repoint | Kind::NextHour => &[Kind::Run, Kind::NextHour],
-        Kind::Redact => &[Kind::Run, Kind::RunPrivate, Kind::BackUp],
+        Kind::Redact => &[Kind::Run, Kind::RunPrivate, Kind::BackUp, Kind::MaskMore],
+        Kind::MaskMore => &[Kind::Run],
         Kind::DamageJob => &[Kind::Run, Kind::BackUp],
         Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],
         Kind::DropSource | Kind::DamageSource => &[Kind::Harvest],

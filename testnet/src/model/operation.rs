@@ -67,8 +67,10 @@ pub enum Kind {
     Erase,
     /// Remove a file's newest edition as personal data
     EraseEdition,
-    /// Give the job's file redaction rules, before its first edition
+    /// Give the files of the job's dataset redaction rules, before their first editions
     Redact,
+    /// Add a rule that masks another row of those files, once they are public
+    MaskMore,
     /// Add or resume the job, and run it on a good export
     Run,
     /// Run the job on an export that has lost most rows

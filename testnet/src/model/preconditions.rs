@@ -6,7 +6,7 @@
 use super::edition::Shape;
 use super::operation::{Kind, Operation};
 use super::state::{
-    Access, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Source, Standing, Store,
+    Access, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Rules, Source, Standing, Store,
 };
 
 /// The most submissions in a run at one node. It accepts five from one network.
@@ -112,15 +112,25 @@ impl Model {
             }
             Kind::UploadPage => is_public && !is_job_busy && !node.catalogue.secrets.is_empty(),
             Kind::Expire => is_public && !is_job_busy && !file.editions.is_empty(),
-            // The job's file keeps its name.
-            Kind::Rename => is_public && !is_job_file && !file.editions.is_empty(),
+            // The job's file keeps its name, and a backup would lack the rules under a new one.
+            Kind::Rename => {
+                let is_redacted = node.redacts() && operation.dataset == 0;
+                is_public && !is_job_file && !is_redacted && !file.editions.is_empty()
+            }
             Kind::Revert | Kind::EraseEdition => {
                 is_public && !is_job_busy && file.editions.len() > 1
             }
             Kind::Redact => {
                 let is_unused =
                     self.editions.iter().all(|edition| edition.publisher != operation.node);
-                is_public && is_unused && !node.redacts && node.backup.is_none()
+                is_public && is_unused && !node.redacts() && node.backup.is_none()
+            }
+            Kind::MaskMore => {
+                node.rules == Rules::First
+                    && node.standing == Standing::Member
+                    && is_public
+                    && self.is_calm()
+                    && self.has_whole_job_file(node)
             }
             Kind::Run => is_public && node.local.job != Some(Job::Damaged),
             // A contract learns that a table often shrinks.

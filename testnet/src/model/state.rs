@@ -36,8 +36,7 @@ pub struct Node {
     /// The files that the job can read, of which it should use the last. `None` is a missing file.
     pub exports: Vec<Option<EditionId>>,
     pub accepted_holds: usize,
-    /// Whether its job's file has redaction rules.
-    pub redacts: bool,
+    pub rules: Rules,
     pub standing: Standing,
     /// Whether it is revoked, and the council keeps its records.
     pub is_kept: bool,
@@ -50,6 +49,17 @@ pub struct Node {
     pub frozen: BTreeSet<EditionId>,
     /// Whether an urgent problem may remain from something that the model no longer tracks.
     pub may_need_person: bool,
+}
+
+/// The redaction rules of the files in the job's dataset.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Rules {
+    #[default]
+    None,
+    /// Those that were set before the first edition.
+    First,
+    /// Those, and one that was added later.
+    Extended,
 }
 
 /// The state that peers return after a restore.
@@ -127,6 +137,8 @@ pub enum Reason {
     Unpublished,
     /// It is in an export that a person has told the job not to publish.
     Overruled,
+    /// Its file is redacted, and a later edition lacks its rows.
+    Superseded,
     /// Its dataset is restricted or withdrawn.
     Closed,
     /// Its agency is revoked, which affects only the other nodes.
@@ -293,7 +305,13 @@ impl Model {
                     agency.current_at.insert(node);
                 }
                 for secret in agency.catalogue.secrets.values_mut() {
-                    if self.is_supplied(node, publisher, &secret.reached) {
+                    // Only the new list of editions ends a superseded one.
+                    let has_heard = if secret.reason == Reason::Superseded {
+                        agency.current_at.contains(&node)
+                    } else {
+                        self.is_supplied(node, publisher, &secret.reached)
+                    };
+                    if has_heard {
                         secret.reached.insert(node);
                     }
                 }
@@ -304,6 +322,10 @@ impl Model {
 }
 
 impl Node {
+    pub fn redacts(&self) -> bool {
+        self.rules != Rules::None
+    }
+
     pub fn is_running(&self) -> bool {
         self.process != Process::Stopped
     }

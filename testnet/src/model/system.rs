@@ -151,7 +151,7 @@ impl System {
             Kind::HandOver => self.hand_over(step)?,
             Kind::Nightly => return self.run_script(step),
             Kind::UploadPage => self.upload_page(step)?,
-            Kind::Redact => self.redact(step)?,
+            Kind::Redact | Kind::MaskMore => self.redact(step)?,
             Kind::Revert => self.revert(step)?,
             Kind::Remove | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
             Kind::EmptyTrash => self.empty_trash(node)?,

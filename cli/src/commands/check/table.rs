@@ -207,7 +207,11 @@ fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
     output.line(&format!("{rows} in {columns_in_all}"))?;
     let mut shown = output::Table::new([Cut("COLUMN"), Left("KIND"), Cut("FIRST VALUES")]);
     for column in columns {
-        shown.row([column.name().to_owned(), kind(column.kind()).to_owned(), first(column, table)]);
+        shown.row([
+            mask_identity_numbers(column.name()),
+            kind(column.kind()).to_owned(),
+            first(column, table),
+        ]);
     }
     output.table(&shown)?;
     for warning in table.warnings() {
@@ -221,5 +225,5 @@ fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
 
 fn first(column: &Column, table: &Table) -> String {
     let rows = 0..table.rows().min(ROWS_SHOWN);
-    rows.map(|row| column.value(row)).collect::<Vec<_>>().join(" | ")
+    rows.map(|row| mask_identity_numbers(column.value(row))).collect::<Vec<_>>().join(" | ")
 }

@@ -60,6 +60,14 @@ pub fn is_restricted(description: &Description) -> bool {
     })
 }
 
+/// Returns whether an entry states that it is public, instead of omitting its access rights.
+#[doc(hidden)]
+pub fn is_stated_public(description: &Description) -> bool {
+    let has_rights = !description.entity_objects(term::DCTERMS_ACCESS_RIGHTS).is_empty()
+        || !description.entity_objects(&format!("{POD}accessLevel")).is_empty();
+    has_rights && !is_restricted(description)
+}
+
 fn restricts(value: &Object) -> bool {
     value.text().is_some_and(restricts_text)
 }

@@ -14,6 +14,8 @@ use tokio::sync::{mpsc, oneshot};
 #[derive(Debug)]
 pub enum Command {
     /// Confirm that the loop runs, after signing and storing any new removals.
+    ///
+    /// It is a barrier, and unrelated to the publishing lock. Its name is part of the released API.
     Turn {
         /// Receives the confirmation.
         reply: oneshot::Sender<()>,

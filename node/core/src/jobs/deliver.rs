@@ -12,10 +12,10 @@ use super::fetch::{Previous, cancelled};
 use super::interruption::{Interruption, editions_of};
 use super::source::{is_folder, not_a_folder};
 use super::target::{Delivery, Target};
-use super::{Fetched, JobError, Jobs, Reason, RunHandle, series};
+use super::{Fetched, JobError, Jobs, Reason, RunHandle};
 use crate::publish::review::concerns;
 use crate::publish::{
-    CommitError, Concern, EditionOptions, EditionSource, PublishError, Submitter,
+    CommitError, Concern, EditionOptions, EditionPlan, EditionSource, PublishError, Submitter,
 };
 use crate::query::DatasetName;
 use crate::tasks::blocking;
@@ -66,6 +66,30 @@ impl Jobs {
         let result = self.deliver_file(&mut target, attempt, run).await;
         job.store(target);
         result
+    }
+
+    /// Fetches and reviews a job's file as a run would, without storing or signing anything. Of a folder
+    /// it takes the newest file.
+    pub async fn dry_run(
+        &self,
+        job: NewJob,
+        mut options: EditionOptions,
+    ) -> Result<EditionPlan, JobError> {
+        let handle = self.handle();
+        let _cancel_on_drop = handle.stop.clone().drop_guard();
+        let fetched = self.preview(job.clone(), handle).await?;
+
+        if job.is_every_file() {
+            options.name = fetched.name.ok_or_else(not_a_folder)?;
+            options.series = Some(NewJob::EVERY_FILE.to_owned());
+        } else {
+            options.name = job.file;
+        }
+        options.declared = fetched.declared;
+        options.is_paged = fetched.is_paged;
+        options.dry_run = true;
+        Ok(Box::pin(self.0.publisher.prepare(EditionSource::New(fetched.received), options))
+            .await?)
     }
 
     /// Brings a job's state up to date, and returns its dataset's shared files. Fails if the job may
@@ -210,11 +234,6 @@ impl Jobs {
             && self.removals(target.dataset).iter().any(|removal| removal.file == hash)
         {
             return Some(concerns::overruled());
-        }
-        if attempt.predecessor.is_some()
-            && let Some(original) = attempt.files.iter().find(|file| is_among(&file.editions))
-        {
-            return Some(series::copy_of(&original.name));
         }
         let is_older = fetched.modified_at? < target.state.delivered.as_ref()?.modified_at?;
         is_older.then(concerns::older_file)

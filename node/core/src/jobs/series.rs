@@ -24,7 +24,7 @@ use super::run::end_run;
 use super::source::check_file_name;
 use super::target::{Target, TargetState};
 use super::{JobError, Jobs, Reason, RunHandle};
-use crate::publish::{Concern, ConcernKind, PublishError};
+use crate::publish::PublishError;
 use crate::tasks::blocking;
 
 /// The most matching files. Each is part of the job's stored state, and a dataset has room for far fewer.
@@ -58,7 +58,7 @@ impl Member {
         Target { dataset, name: name.to_owned(), state: self.state.clone() }
     }
 
-    const fn was_submitted(&self) -> bool {
+    pub(super) const fn was_submitted(&self) -> bool {
         self.state.delivered.is_some() || self.state.held.is_some()
     }
 }
@@ -95,15 +95,6 @@ impl Series {
         // A dataset lists its files in the order of their addition, and the last maximum wins.
         siblings.max_by_key(|file| (has_table(file), is_delivered(file))).map(|file| &*file.name)
     }
-}
-
-/// Returns the concern about a new file that has the bytes of another.
-pub(super) fn copy_of(original: &str) -> Concern {
-    Concern::new(
-        ConcernKind::SharpChange,
-        format!("Filen är en kopia av {original}, så raderna skulle räknas två gånger."),
-        format!("The file is a copy of {original}, so its rows would be counted twice."),
-    )
 }
 
 /// The files of a dataset at one moment of a run.

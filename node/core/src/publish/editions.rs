@@ -10,8 +10,8 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, FILES_PER_DATASET_MAX};
 use dela_protocol::record::{Record, RecordKind, Statement};
 
-use super::storage::own_files::{DatasetVisibility, hashes, restricts};
-use super::{PublishError, PublishGuard, Publisher, ReadFile, refused};
+use super::storage::own_files::{DatasetVisibility, hashes};
+use super::{PublishError, PublishGuard, Publisher, ReadFile, description_of};
 use crate::files::uploads::Uploads;
 use crate::query::{DatasetName, Index};
 
@@ -47,7 +47,7 @@ impl Publisher {
     }
 
     pub(super) async fn refuse_restricted(&self, dataset: EntityId) -> Result<(), PublishError> {
-        if self.is_restricted(dataset).await? { Err(restricted()) } else { Ok(()) }
+        self.blocking(move |this| this.require_open(&dataset, None)).await
     }
 
     /// Resolves a name to the id of one of this agency's datasets. Fails for any other entry.
@@ -75,11 +75,8 @@ impl PublishGuard {
         entry: Option<&Statement>,
         dataset: EntityId,
     ) -> Result<(), PublishError> {
-        match entry {
-            Some(entry) if restricts(&entry.body) => Err(restricted()),
-            Some(_) => Ok(()),
-            None => self.publisher.refuse_restricted(dataset).await,
-        }
+        let new = entry.map(description_of);
+        self.blocking(move |this| this.require_open(&dataset, new.as_ref())).await
     }
 
     /// Stores a file among the agency's own, and returns the upload that it came from.
@@ -96,14 +93,6 @@ impl PublishGuard {
         self.blocking(move |this| Ok(Editions { dataset, files: this.own_files.signed(&dataset)? }))
             .await
     }
-}
-
-/// The error for a file of a dataset with restricted access.
-fn restricted() -> PublishError {
-    refused(
-        "the dataset's access rights are restricted or non-public, but shared files are public",
-        "nothing was shared; if the data are open, set the access rights to PUBLIC first",
-    )
 }
 
 /// Returns the earlier editions of a file that had privacy findings when they were shared.

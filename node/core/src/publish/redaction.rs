@@ -1,6 +1,8 @@
-//! Redaction of the agency's files: `rules` stores each file's rules, `reading` applies them to a new
-//! edition, and `changing` changes them for a file that is already shared. `gaps` finds the files
-//! and editions that a rule has not reached.
+//! Redaction of the agency's files.
+//!
+//! `list` stores a dataset's rules, each with the files that it applies to, and `rules` finds those of
+//! one file. `reading` applies them to a new edition, and `changing` to files that are already shared.
+//! `exposure` finds the public editions that still show what is hidden.
 //!
 //! Invariants:
 //! - An original is never signed, served or backed up. It is deleted when its edition is signed.
@@ -14,13 +16,13 @@ use dela_tables::Sentence;
 use dela_tables::redaction::{Redaction, Report, Rule};
 
 use self::rules::StoredRules;
-use super::review::guards::Guards;
 use super::review::held::HeldFolder;
 use super::storage::own_files::OwnFiles;
 use crate::query::Index;
 
 pub(super) mod changing;
-pub(super) mod gaps;
+pub(super) mod exposure;
+mod list;
 mod reading;
 pub(super) mod rules;
 
@@ -30,7 +32,6 @@ pub struct Redactor {
     pub(super) index: Index,
     pub(super) own_files: OwnFiles,
     pub(super) held: HeldFolder,
-    pub(super) guards: Guards,
 }
 
 /// A change to a file's redaction rules.
@@ -41,6 +42,8 @@ pub enum RedactionChange {
     Add(Vec<Rule>),
     /// Replaces all rules. An empty list ends the redaction.
     Replace(Vec<Rule>),
+    /// Adds the rules of another file, with the facts about its originals.
+    Copy(Box<Redaction>),
     /// Replaces the rules during a review. Rules that somebody else has stored meanwhile are kept.
     Reviewed {
         /// The rules, and the layout that an earlier reading has recorded.
@@ -78,9 +81,9 @@ pub(crate) struct PlannedRules {
 }
 
 impl PlannedRules {
-    /// Returns whether the earlier editions have something that this one hides.
+    /// Returns whether it has a rule that has not been applied to the public edition.
     pub(crate) fn hides_more(&self) -> bool {
-        self.after.tightened_at != self.before.tightened_at
+        !self.before.is_lost && self.before.unapplied(&self.after.redaction.rules).next().is_some()
     }
 }
 

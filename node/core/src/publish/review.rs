@@ -1,16 +1,21 @@
-//! Doubts about a new edition, and the editions that wait for a person because of them.
+//! The review of new editions, and the editions that wait for a person.
 //!
-//! `comparison` finds the doubts, from an edition's `content_kind`, its `profiles` and its file's
-//! `contracts`, and `concerns` describes them. `guards` has each dataset's settings, and `held` keeps an
-//! edition until it is accepted or discarded.
+//! ```text
+//! history(file, series) ─► findings(edition, history) ─► verdict(findings, submitter) ─► learning
+//! ```
+//!
+//! `findings` uses an edition's `content_kind`, its `profiles` and its file's `contracts`, and
+//! `concerns` has their texts. `held` keeps an edition until it is accepted or discarded.
 
-pub(super) mod comparison;
 pub(crate) mod concerns;
 pub(crate) mod content_kind;
 pub(super) mod contracts;
-pub(super) mod guards;
+pub(super) mod findings;
 pub(super) mod held;
+pub(super) mod history;
+mod learning;
 mod profiles;
+pub(super) mod verdict;
 
 use dela_files::Files;
 
@@ -27,5 +32,5 @@ pub struct Review {
     pub(super) own_files: OwnFiles,
     pub(super) tables: TableReader,
     pub(super) held: held::HeldFolder,
-    pub(super) guards: guards::Guards,
+    pub(super) states: super::dataset_states::DatasetStates,
 }

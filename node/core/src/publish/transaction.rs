@@ -15,7 +15,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::OwnedMutexGuard;
 
-use super::descriptions::plan::{Held, ImportPlan, ImportScope, Withdraw, is_marked};
+use super::descriptions::plan::{ImportPlan, ImportScope, PublishedEntries, Withdraw, is_marked};
 use super::editions::schemas;
 use super::storage::own_files::{FileIntent, restricts};
 use super::storage::removal::whole_dataset::ReplacedLists;
@@ -74,15 +74,15 @@ impl PublishGuard {
     }
 
     /// Reads the agency's published entries.
-    pub(crate) async fn held(&self) -> Result<Held, PublishError> {
-        self.blocking(move |this| Ok(Held::read(&this.index)?)).await
+    pub(crate) async fn published_entries(&self) -> Result<PublishedEntries, PublishError> {
+        self.blocking(move |this| Ok(PublishedEntries::read(&this.index)?)).await
     }
 
     /// Plans the changes that make a part of the catalogue match `reading`. An incomplete reading
     /// withdraws nothing.
     pub(crate) async fn plan(
         &self,
-        held: Arc<Held>,
+        held: Arc<PublishedEntries>,
         reading: Arc<Reading>,
         mut part: ImportScope,
         dry_run: bool,
@@ -194,6 +194,8 @@ impl PreparedPublication {
             let dataset = statement.entity(&own);
             if statement.kind == RecordKind::Withdrawal {
                 own_files.keep_restriction(&dataset)?;
+            }
+            if matches!(statement.kind, RecordKind::Withdrawal | RecordKind::Dataset) {
                 publisher.remember_access_rights(&dataset)?;
             }
             if own_files.signed(&dataset)?.is_empty() {

@@ -1,6 +1,6 @@
 //! Finds files that resemble each other, and the agency's files that an upload may be an update of.
 //!
-//! Invariant: a match is only ever a question to the publisher, or a warning to a reader.
+//! Invariant: likeness never adds files up. It leads to checks, redaction, a question or a warning.
 
 use core::cmp::Reverse;
 use std::cell::LazyCell;
@@ -12,7 +12,7 @@ use dela_protocol::edition::{DataFile, Editions, TableOutline};
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
 use dela_tables::About;
-use dela_tables::specification::multi_file::{ColumnNames, column_key};
+use dela_tables::specification::multi_file::ColumnNames;
 
 use super::{Index, IndexError};
 
@@ -44,19 +44,14 @@ pub(crate) fn lasting_words(name: &str) -> Vec<String> {
     words.filter(|word| !word.is_empty() && MONTHS.split(' ').all(|month| month != word)).collect()
 }
 
-fn stem(file: &DataFile) -> Vec<String> {
-    lasting_words(file.name.rsplit_once('.').map_or(&file.name, |(stem, _)| stem))
+/// Returns a file's name without its extension.
+pub(crate) fn stem(name: &str) -> &str {
+    name.rsplit_once('.').map_or(name, |(stem, _)| stem)
 }
 
-fn name_words(file: &DataFile) -> BTreeSet<String> {
-    let stem = file.name.rsplit_once('.').map_or(&*file.name, |(stem, _)| stem);
-    let words = stem.split(|letter: char| !letter.is_alphanumeric());
+fn name_words(name: &str) -> BTreeSet<String> {
+    let words = stem(name).split(|letter: char| !letter.is_alphanumeric());
     words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
-}
-
-fn columns(file: &DataFile) -> BTreeSet<String> {
-    let table = file.newest().and_then(|edition| edition.tables.first());
-    table.iter().flat_map(|table| &table.columns).map(|column| column_key(&column.name)).collect()
 }
 
 fn column_names(table: &TableOutline) -> ColumnNames {
@@ -76,9 +71,9 @@ pub(crate) fn like_sheets(tables: &[TableOutline]) -> Vec<usize> {
     others.iter().zip(1..).filter(|(table, _)| is_like(table)).map(|(_, index)| index).collect()
 }
 
-/// The facts by which two files of a dataset look like parts of one table.
+/// The facts by which two files look like editions or parts of one table.
 #[derive(Debug)]
-pub(super) struct Appearance {
+pub struct Appearance {
     /// The name without its extension.
     stem: String,
     lasting_words: Vec<String>,
@@ -88,35 +83,71 @@ pub(super) struct Appearance {
 }
 
 impl Appearance {
-    /// Returns `None` for a file without a table.
-    pub(super) fn of(file: &DataFile) -> Option<Self> {
-        let table = file.newest()?.tables.first()?;
+    /// Describes a file by its name and the columns of its main table.
+    pub(crate) fn new<'a>(name: &str, columns: impl IntoIterator<Item = &'a str>) -> Self {
         let is_year = |digits: &str| {
             digits.len() >= 4 && (digits.starts_with("19") || digits.starts_with("20"))
         };
-        let words = name_words(file);
-        Some(Self {
-            stem: file.name.rsplit_once('.').map_or(&*file.name, |(stem, _)| stem).to_lowercase(),
-            lasting_words: stem(file),
-            names_period: file.name.split(|letter: char| !letter.is_ascii_digit()).any(is_year)
+        let words = name_words(name);
+        Self {
+            stem: stem(name).to_lowercase(),
+            lasting_words: lasting_words(stem(name)),
+            names_period: name.split(|letter: char| !letter.is_ascii_digit()).any(is_year)
                 || MONTHS.split(' ').any(|month| words.contains(month)),
-            columns: column_names(table),
-            rows: table.rows,
-        })
+            columns: ColumnNames::new(columns),
+            rows: 0,
+        }
     }
 
+    /// Returns `None` for a file without a table.
+    pub fn of(file: &DataFile) -> Option<Self> {
+        let table = file.newest()?.tables.first()?;
+        let columns = table.columns.iter().map(|column| column.name.as_str());
+        Some(Self { rows: table.rows, ..Self::new(&file.name, columns) })
+    }
+
+    /// Returns whether it may be the next file after an earlier one. This is the one definition of
+    /// similar files.
+    ///
+    /// Its further columns do not count against it, because they may be new or about to be left out.
     /// Columns are renamed over the years, so names that differ only in their period are enough.
-    pub(super) fn resembles(&self, other: &Self) -> bool {
-        let shared = self.columns.percent_shared(&other.columns);
-        let are_periods = self.names_period && other.names_period;
-        shared >= LIKE_PERCENT_MIN
-            || (self.lasting_words == other.lasting_words && (are_periods || shared > 50))
+    pub(crate) fn continues(&self, earlier: &Self) -> bool {
+        let kept = earlier.columns.percent_in(&self.columns);
+        let are_periods = self.names_period && earlier.names_period;
+        let has_like_columns = kept >= LIKE_PERCENT_MIN
+            && (earlier.columns.count() > 1 || self.columns == earlier.columns);
+        let has_like_name = self.lasting_words == earlier.lasting_words;
+        has_like_columns || (has_like_name && (are_periods || kept > 50))
+    }
+
+    /// Returns whether either file may be the next after the other.
+    pub(crate) fn resembles(&self, other: &Self) -> bool {
+        self.continues(other) && other.continues(self)
     }
 
     /// Returns whether both are the same table, as `a.csv` and `a.xlsx` usually are.
     pub(super) fn is_other_format_of(&self, other: &Self) -> bool {
         self.stem == other.stem && self.rows == other.rows
     }
+}
+
+/// Returns the files that a new one continues. The first is its predecessor: the last that was added
+/// among those that have the most in common with it.
+pub fn like_files<'a>(new: &Appearance, files: &'a [DataFile]) -> Vec<&'a DataFile> {
+    let ranked = files.iter().rev().filter_map(|file| {
+        let earlier = Appearance::of(file).filter(|earlier| new.continues(earlier))?;
+        Some((earlier.columns.percent_shared(&new.columns), file))
+    });
+    let mut ranked: Vec<_> = ranked.collect();
+    ranked.sort_by_key(|(shared, _)| Reverse(*shared));
+    ranked.into_iter().map(|(_, file)| file).collect()
+}
+
+/// Returns the name of an upload's predecessor, if one schema reads both.
+pub fn with_same_columns(upload: &DataFile, files: &[DataFile]) -> Option<String> {
+    let new = Appearance::of(upload)?;
+    let predecessor = *like_files(&new, files).first()?;
+    (Appearance::of(predecessor)?.columns == new.columns).then(|| predecessor.name.clone())
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -132,9 +163,9 @@ impl NameLikeness {
     fn between(upload: &DataFile, published: &DataFile) -> Self {
         if upload.name == published.name {
             Self::Same
-        } else if name_words(published).is_subset(&name_words(upload)) {
+        } else if name_words(&published.name).is_subset(&name_words(&upload.name)) {
             Self::Extended
-        } else if stem(upload) == stem(published) {
+        } else if lasting_words(stem(&upload.name)) == lasting_words(stem(&published.name)) {
             Self::OtherPeriod
         } else {
             Self::Different
@@ -142,28 +173,31 @@ impl NameLikeness {
     }
 }
 
-/// How much two files resemble each other. The fields are in order of weight.
+/// The rank of a file among those that an upload may update. The fields are in order of weight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Likeness {
     name: NameLikeness,
     has_same_columns: bool,
-    shared_columns: usize,
+    percent_shared: usize,
 }
 
 impl Likeness {
     fn between(upload: &DataFile, published: &DataFile) -> Option<Self> {
-        let [new, old] = [upload, published].map(columns);
-        let shared_columns = new.intersection(&old).count();
-        let has_same_stem = stem(upload) == stem(published);
-        let has_like_name =
-            has_same_stem && (shared_columns > 0 || new.is_empty() && old.is_empty());
-        // Extra columns in the upload do not count against it, since a redaction may leave them out.
-        let has_like_columns = shared_columns >= 2 && shared_columns * 4 >= old.len() * 3;
-        (has_like_name || has_like_columns).then_some(Self {
-            name: NameLikeness::between(upload, published),
-            has_same_columns: shared_columns > 0 && new == old,
-            shared_columns,
-        })
+        let name = NameLikeness::between(upload, published);
+        match (Appearance::of(upload), Appearance::of(published)) {
+            (Some(new), Some(old)) if new.continues(&old) => Some(Self {
+                name,
+                has_same_columns: new.columns == old.columns,
+                percent_shared: new.columns.percent_shared(&old.columns),
+            }),
+            // Documents have only their names.
+            (None, None)
+                if lasting_words(stem(&upload.name)) == lasting_words(stem(&published.name)) =>
+            {
+                Some(Self { name, has_same_columns: false, percent_shared: 0 })
+            }
+            _ => None,
+        }
     }
 }
 
@@ -206,7 +240,7 @@ impl Index {
 }
 
 /// The first and the last date in a file.
-type Period = (String, String);
+pub(crate) type Period = (String, String);
 
 /// Returns the period of a shared file, if it has one and has been read here. Reads the disk.
 pub(crate) fn period_of(file: &DataFile, stored: &Files) -> Option<Period> {
@@ -222,26 +256,4 @@ pub(crate) fn are_nested(one: &Period, other: &Period) -> bool {
 /// Returns whether two periods have a day in common.
 pub(crate) fn intersect(one: &Period, other: &Period) -> bool {
     one.0 <= other.1 && other.0 <= one.1
-}
-
-/// Returns the tables that resemble `upload`: first the newest with the most columns in common.
-pub fn series_of<'a>(upload: &DataFile, files: &'a [DataFile]) -> Vec<&'a DataFile> {
-    let rank = |file: &DataFile| {
-        let likeness =
-            Likeness::between(upload, file).filter(|likeness| likeness.shared_columns > 0)?;
-        Some((likeness.has_same_columns, likeness.shared_columns, file.newest()?.issued_at))
-    };
-    let mut series: Vec<_> = files.iter().filter(|file| rank(file).is_some()).collect();
-    series.sort_by_cached_key(|file| Reverse(rank(file)));
-    series
-}
-
-/// Returns the name of the newest of these files that has the same columns as `upload`.
-pub fn predecessor(upload: &DataFile, files: &[DataFile]) -> Option<String> {
-    let alike = files.iter().filter(|file| {
-        Likeness::between(upload, file).is_some_and(|likeness| likeness.has_same_columns)
-    });
-    alike
-        .max_by_key(|file| file.newest().map(|edition| edition.issued_at))
-        .map(|file| file.name.clone())
 }

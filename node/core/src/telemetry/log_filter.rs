@@ -120,7 +120,7 @@ mod tests {
     fn a_filter_follows_modules_within_the_core() {
         for (target, selected, other) in [
             ("core::harvest", "links::checker::fetch", "links::entry"),
-            ("core::publish::held", "publish::review::held", "publish::review::guards"),
+            ("core::publish::held", "publish::review::held", "publish::review::contracts"),
             (
                 "core::publish::held::folder",
                 "publish::review::held::folder",

@@ -196,7 +196,7 @@ pub(super) const MOVED_IN_CORE: &[(&str, &str)] = &[
     ("publish::file_repair", "publish::storage::file_repair"),
     ("publish::file_upkeep", "publish::storage::file_upkeep"),
     ("publish::file_warnings", "publish::editions::file_warnings"),
-    ("publish::guards", "publish::review::guards"),
+    ("publish::guards", "publish::dataset_states"),
     ("publish::held", "publish::review::held"),
     ("publish::identity_numbers", "publish::descriptions::identity_numbers"),
     ("publish::inbox", "publish::community::inbox"),

@@ -123,7 +123,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "changed|change which files are one table in {dataset}",
     ),
     (
-        &["PATCH /api/v1/datasets/{id}/redaction"],
+        &["POST /share/files/rules", "PATCH /api/v1/datasets/{id}/redaction"],
         "ändrade|ändra maskeringen av {file} i {dataset}",
         "changed|change the redaction of {file} in {dataset}",
     ),
@@ -148,7 +148,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "confirmed|confirm the columns of {dataset}",
     ),
     (
-        &["POST /api/v1/previews"],
+        &["POST /api/v1/previews", "POST /api/v1/job-previews"],
         "förhandsgranskade|förhandsgranska {file}",
         "previewed|preview {file}",
     ),
@@ -391,6 +391,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "discarded|discard an unpublished file",
     ),
     (
+        // Only the logs of release 0.4.0 have this.
         &["POST /share/files/accept-gaps"],
         "behöll|behålla omaskerade filer i {dataset}",
         "kept|keep unredacted files in {dataset}",

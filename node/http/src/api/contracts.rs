@@ -4,8 +4,11 @@ use axum::Json;
 use axum::body::Body;
 use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
+use dela_core::publish::series::Scope;
 use dela_core::publish::{ContractTerm, in_language};
 use dela_core::query::DatasetName;
+use dela_protocol::api::NewJob;
+use dela_protocol::id::EntityId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
@@ -76,12 +79,12 @@ struct ContractChange {
     security(("token" = ["read"])),
     params(
         DatasetPath,
-        ("name" = Option<String>, Query, description = "The file, if the dataset has several"),
+        ("name" = Option<String>, Query, description = "A file or a multi-file table; by default all files, if they are one series"),
         LanguageParameter,
     ),
     responses(
         (status = 200, body = FileContract, description = "The contract"),
-        (status = 422, description = "No file is named, and the dataset does not have exactly one"),
+        (status = 422, description = "Nothing is named, and the files are not one series"),
     )
 )]
 async fn get_contract(
@@ -93,7 +96,18 @@ async fn get_contract(
     let language = parameters.language()?;
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let name = app.publisher.name_or_only_file(dataset, name).await?;
+    let scope = super::redaction::scope(&app, dataset, name).await?;
+    describe(app, dataset, &scope, language).await
+}
+
+/// Returns the contract of a file, or of the last file in a series, which the next one starts from.
+async fn describe(
+    app: App,
+    dataset: EntityId,
+    scope: &Scope,
+    language: Language,
+) -> ApiResult<Json<FileContract>> {
+    let name = scope.files().last().map_or(NewJob::EVERY_FILE, String::as_str).to_owned();
     let terms = blocking(move || app.publisher.review().contract_terms(dataset, &name)).await?;
     Ok(Json(FileContract::new(&terms, language)))
 }
@@ -109,7 +123,7 @@ async fn get_contract(
     security(("token" = ["publish"])),
     params(
         DatasetPath,
-        ("name" = Option<String>, Query, description = "The file, if the dataset has several"),
+        ("name" = Option<String>, Query, description = "A file or a multi-file table; by default all files, if they are one series"),
         LanguageParameter,
     ),
     request_body(content = ContractChange, description = "The rules to change"),
@@ -129,8 +143,8 @@ async fn change_contract(
     let language = parameters.language()?;
     let change: ContractChange = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let name = app.publisher.name_or_only_file(dataset, name).await?;
-    let terms =
-        app.publisher.change_contract(dataset, name, &change.relax, &change.enforce).await?;
-    Ok(Json(FileContract::new(&terms, language)))
+    let scope = super::redaction::scope(&app, dataset, name).await?;
+    let files = scope.files().to_vec();
+    app.publisher.change_contract(dataset, files, &change.relax, &change.enforce).await?;
+    describe(app, dataset, &scope, language).await
 }

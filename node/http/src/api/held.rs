@@ -9,7 +9,9 @@ use axum::Json;
 use axum::extract::{Extension, Request};
 use axum::response::Response;
 use dela_catalogue::language::Language;
-use dela_core::publish::{Concern, GuardSettings, PendingEdition, Publisher, UploadReport};
+use dela_core::publish::{
+    Concern, EditionOptions, GuardSettings, PendingEdition, Publisher, Submitter, UploadReport,
+};
 use dela_core::query::DatasetName;
 use dela_protocol::api::{EditionReport, Finding};
 use dela_protocol::id::{EntityId, FileId};
@@ -157,7 +159,7 @@ async fn compare_held(
     parameters.finish()?;
     let plan = Box::pin(app.publisher.prepare_held_with(&id, false, redaction, language)).await?;
     let (plan, tables) = schemas::describe(plan).await?;
-    Ok(Json(FilePreview::new(plan, tables, language)))
+    Ok(Json(FilePreview::for_review(plan, tables, language)))
 }
 
 /// Download a held edition
@@ -187,7 +189,8 @@ async fn download_held(
 
 /// Accept an edition that waits for review
 ///
-/// Publishes a held edition. One that is already published stays so, and leaves the list.
+/// Publishes a held edition. One that is already published stays so, and leaves the list. If corrected
+/// rules reveal findings that the hold did not have, the edition is held again for those.
 #[utoipa::path(
     post,
     path = "/api/v1/held/{id}/accept",
@@ -203,6 +206,7 @@ async fn download_held(
     ),
     responses(
         (status = 200, body = WaitingEdition, description = "The accepted edition"),
+        (status = 409, description = "It is held again, for new `findings`"),
         (status = 422, description = "It has `findings` that need `anyway`"),
     )
 )]
@@ -247,7 +251,8 @@ async fn discard_held(
 
 /// Make an earlier edition current
 ///
-/// Publishes it again as the file's newest edition. The editions after it stay available.
+/// Publishes it again as the file's newest edition. The editions after it stay available. An edition of a
+/// redacted file that has moved to the trash needs `anyway`, and gets today's rules.
 #[utoipa::path(
     post,
     path = "/api/v1/datasets/{id}/files/current",
@@ -258,6 +263,7 @@ async fn discard_held(
         DatasetPath,
         ("name" = String, Query, description = "The name of the file"),
         ("edition" = String, Query, description = "The BLAKE3 hash of the edition"),
+        ("anyway" = Option<bool>, Query, description = "Publish it despite privacy findings"),
         LanguageParameter,
     ),
     responses((status = 200, body = EditionReport, description = "The edition"))
@@ -273,9 +279,13 @@ async fn make_current(
             let hint = "add ?edition=HASH; GET /api/v1/datasets/{id}/files lists the editions";
             ApiError::bad_request("no edition is named", hint)
         })?;
+    let anyway = parameters.flag("anyway")?;
     parameters.finish()?;
+
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let work = async move { app.publisher.make_current(dataset, &name, edition, language).await };
+    let mut options = EditionOptions::new(Some(dataset), &name, Submitter::Reviewer, language);
+    options.anyway = anyway;
+    let work = async move { app.publisher.revert(options, edition).await };
     run_to_completion(Box::pin(work)).await.map(Json)
 }
 

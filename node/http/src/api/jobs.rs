@@ -5,22 +5,29 @@ use core::time::Duration;
 use axum::body::Body;
 use axum::http::{HeaderMap, StatusCode};
 use axum::{Extension, Json};
+use dela_catalogue::language::Language;
 use dela_core::jobs::{JobError, without_parameters};
-use dela_core::publish::grouping;
+use dela_core::publish::{EditionOptions, RedactionChange, Submitter, Verdict, grouping};
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob, Role};
+use serde::Serialize;
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::multi_file::PartOf;
+use super::redaction::{self, RedactParameter};
+use super::schemas::{self, FilePreview};
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::middleware::auth::About;
+use crate::request::openapi::LanguageParameter;
 use crate::request::{JsonBody, NoParameters, Parameters, Segment, blocking, sent};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(list_jobs, add_job))
         .routes(routes!(get_job, change_job, remove_job))
+        .routes(routes!(preview_job))
         .routes(routes!(run_job))
         .routes(routes!(job_log))
 }
@@ -55,6 +62,71 @@ fn audited(about: &About, job: Job) -> Json<Job> {
     Json(job)
 }
 
+#[derive(IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RulesOf {
+    /// The id of a job whose redaction rules this one gets, such as last year's
+    rules_of: Option<String>,
+}
+
+impl RulesOf {
+    async fn read(app: &App, parameters: &mut Parameters) -> ApiResult<Option<RedactionChange>> {
+        let parameter = Self { rules_of: parameters.one("rules_of")? };
+        let Some(id) = parameter.rules_of else { return Ok(None) };
+        let jobs = app.jobs()?;
+        let original = blocking(move || jobs.get(&id)).await?.definition;
+
+        let dataset = app.publisher.own_dataset(original.dataset.parse()?).await?;
+        let scope = redaction::scope(app, dataset, Some(original.file)).await?;
+        Ok(Some(app.publisher.rules_like(dataset, scope).await?))
+    }
+}
+
+/// The result of a job's dry run.
+#[derive(Debug, Serialize, ToSchema)]
+struct JobPreview {
+    /// Whether a run would publish the file. Otherwise it would be held, for the `warnings`.
+    would_publish: bool,
+    #[serde(flatten)]
+    file: FilePreview,
+}
+
+/// Preview a job's file
+///
+/// Fetches the file as a run would, and returns its first rows and its findings. Nothing is stored or
+/// published. For a job with every file of a folder, this is the newest file.
+#[utoipa::path(
+    post,
+    path = "/api/v1/job-previews",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(RedactParameter, RulesOf, LanguageParameter),
+    request_body = NewJob,
+    responses((status = 200, body = JobPreview, description = "The preview"))
+)]
+async fn preview_job(
+    app: App,
+    Extension(about): Extension<About>,
+    mut parameters: Parameters,
+    headers: HeaderMap,
+    body: Body,
+) -> ApiResult<Json<JobPreview>> {
+    let language = parameters.language()?;
+    let stated = RedactParameter::read(&mut parameters)?;
+    let copied = RulesOf::read(&app, &mut parameters).await?;
+    let job: NewJob = sent(parameters, &headers, body).await?;
+    about.file(job.label());
+    about.set_target(&job.from);
+
+    let dataset = app.publisher.own_dataset(job.dataset.parse()?).await?;
+    let mut options = EditionOptions::new(Some(dataset), &job.file, Submitter::Job, language);
+    options.redaction = stated.or(copied);
+    let plan = Box::pin(app.jobs()?.dry_run(job, options)).await?;
+    let would_publish = matches!(plan.verdict(), Ok(Verdict::Publish));
+    let (plan, tables) = schemas::describe(plan).await?;
+    Ok(Json(JobPreview { would_publish, file: FilePreview::for_review(plan, tables, language) }))
+}
+
 /// Add a job
 ///
 /// Its first run starts at once, and publishes the file unless that has a finding.
@@ -63,7 +135,7 @@ fn audited(about: &About, job: Job) -> Json<Job> {
     path = "/api/v1/jobs",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(PartOf),
+    params(PartOf, RulesOf),
     request_body = NewJob,
     responses((status = 201, body = Job, description = "The job"))
 )]
@@ -75,8 +147,17 @@ async fn add_job(
     body: Body,
 ) -> ApiResult<(StatusCode, Json<Job>)> {
     let PartOf { part_of } = PartOf::read(&mut parameters)?;
+    let copied = RulesOf::read(&app, &mut parameters).await?;
     let new: NewJob = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
+
+    if let Some(rules) = copied {
+        app.jobs()?.check(&new, Some(dataset))?;
+        let mut options =
+            EditionOptions::new(Some(dataset), &new.file, Submitter::Job, Language::English);
+        options.redaction = Some(rules);
+        app.publisher.redact_future_file(dataset, options, true).await?;
+    }
     if part_of.is_some() {
         // The table comes first, because a stored job runs at once. Signing it again changes nothing,
         // so the request can be repeated. A job that would be refused must not leave a table behind.

@@ -1,4 +1,4 @@
-//! API endpoints for a file's redaction rules, and the parameter that changes them with an upload.
+//! API endpoints for the redaction rules of a file or a series, and the parameter that changes them with an upload.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,15 @@ use axum::body::Body;
 use axum::extract::Extension;
 use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
+use dela_core::publish::series::{self, Scope, Series, SeriesFinder};
 use dela_core::publish::{
-    EditionOptions, ReadFile, RedactionChange, StoredRules, Submitter, UploadReport, in_language,
+    ChangedFile, EditionOptions, FileOutcome, PublishError, ReadFile, RedactionChange, SeriesRules,
+    StoredRules, Submitter, UploadReport, in_language,
 };
 use dela_core::query::DatasetName;
-use dela_protocol::api::EditionReport;
-use dela_tables::redaction::{Action, Rule};
+use dela_protocol::api::{EditionReport, NewJob};
+use dela_protocol::id::{EntityId, FileId};
+use dela_tables::redaction::{Action, Rule, VisibleValues};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -35,7 +38,7 @@ struct RedactionRule {
     /// `drop-columns`, `drop-sheet`, `drop-rows` or `mask`.
     #[schema(value_type = String)]
     action: Action,
-    /// The columns to leave out or to mask.
+    /// The columns to leave out or to mask. Here and in a filter, `a|b` is a column with either name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     columns: Vec<String>,
     /// The conditions that a row must all meet, as in the rows API: `{"konto__startswith": "45"}`.
@@ -50,6 +53,28 @@ struct RedactionRule {
     /// The number of rows that it has just selected. It is ignored in a request.
     #[serde(skip_serializing_if = "Option::is_none")]
     rows: Option<usize>,
+}
+
+/// A rule that only some files of a series have.
+#[derive(Debug, Serialize, ToSchema)]
+struct PartialRule {
+    /// Its position in `rules`, from 0.
+    index: usize,
+    /// The files that it does not apply to.
+    not_in: Vec<String>,
+}
+
+impl RedactionRule {
+    fn new(rule: &Rule, language: Language) -> Self {
+        Self {
+            action: rule.action,
+            columns: rule.columns.clone(),
+            filter: rule.filter.clone(),
+            sheet: rule.sheet.clone(),
+            text: Some(in_language(&rule.describe(), language)),
+            rows: None,
+        }
+    }
 }
 
 /// A change to a file's redaction rules.
@@ -98,11 +123,15 @@ impl RedactParameter {
     }
 }
 
-/// The redaction rules of a file.
-#[derive(Debug, Serialize, ToSchema)]
+/// The redaction rules of a file or a series.
+#[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct FileRedaction {
     /// The rules.
     rules: Vec<RedactionRule>,
+    /// For a series: the rules that some of its files lack.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    partial_rules: Vec<PartialRule>,
     /// Whether the file has had rules that the node no longer knows. No edition is then published until
     /// the rules are replaced.
     is_lost: bool,
@@ -112,20 +141,39 @@ pub(crate) struct FileRedaction {
     /// The columns of the original, if the rules do not fit it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     original_columns: Vec<String>,
+    /// In a review: for each masked `column`, the distinct `values` that it still shows.
+    #[schema(value_type = Vec<Object>, required = false)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) visible_values: Vec<VisibleValues>,
 }
 
 impl FileRedaction {
     fn new(stored: &StoredRules, language: Language) -> Self {
-        let rule = |rule: &Rule| RedactionRule {
-            action: rule.action,
-            columns: rule.columns.clone(),
-            filter: rule.filter.clone(),
-            sheet: rule.sheet.clone(),
-            text: Some(in_language(&rule.describe(), language)),
-            rows: None,
-        };
-        let rules = stored.redaction.rules.iter().map(rule).collect();
-        Self { rules, is_lost: stored.is_lost, inherited_from: None, original_columns: Vec::new() }
+        let rules = stored.redaction.rules.iter().map(|rule| RedactionRule::new(rule, language));
+        Self { rules: rules.collect(), is_lost: stored.is_lost, ..Self::default() }
+    }
+
+    /// Describes the rules of a series, with the rows that they have just selected in its files.
+    fn of_series(series: SeriesRules, changed: &[ChangedFile], language: Language) -> Self {
+        let counts = || changed.iter().flat_map(|file| &file.rows);
+        let mut listed = series.rules;
+        // A dry run has not stored its rules.
+        for (rule, _) in counts() {
+            if listed.iter().all(|(known, _)| known != rule) {
+                listed.push((rule.clone(), Vec::new()));
+            }
+        }
+
+        let mut described = Self { is_lost: series.is_lost, ..Self::default() };
+        for (index, (rule, not_in)) in listed.into_iter().enumerate() {
+            let own = counts().filter(|(counted, _)| *counted == rule).map(|(_, rows)| *rows);
+            let rows = own.reduce(usize::saturating_add);
+            described.rules.push(RedactionRule { rows, ..RedactionRule::new(&rule, language) });
+            if !not_in.is_empty() {
+                described.partial_rules.push(PartialRule { index, not_in });
+            }
+        }
+        described
     }
 
     /// Describes the rules under which a file was read, and their effect on it.
@@ -152,9 +200,64 @@ struct ChangedRedaction {
     #[schema(value_type = Option<EditionReport>)]
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<UploadReport>,
+    /// The effect on each shared file that the request was for.
+    files: Vec<RedactedFile>,
+    /// For one file: the other files of its series, which the request has not changed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    other_files: Vec<String>,
 }
 
-/// Get a file's redaction rules
+/// The effect of changed rules on one file.
+#[derive(Debug, Serialize, ToSchema)]
+struct RedactedFile {
+    /// Its name.
+    name: String,
+    /// `redacted` if it has got a new edition, `unchanged`, `awaits-original` if a rule needs a column
+    /// that only the original has, or `skipped` if a rule does not fit it.
+    outcome: &'static str,
+    /// The number of rows that the new rules hide, if they select rows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rows: Option<usize>,
+    /// The reason that it was skipped, or facts about its redaction.
+    messages: Vec<String>,
+    /// Its earlier editions that are no longer public, and that the trash keeps.
+    private_editions: Vec<FileId>,
+}
+
+impl RedactedFile {
+    /// Reads the disk.
+    fn new(
+        app: &App,
+        dataset: EntityId,
+        file: &ChangedFile,
+        language: Language,
+    ) -> Result<Self, PublishError> {
+        let (outcome, messages) = match &file.outcome {
+            FileOutcome::Redacted(report) => {
+                let about_rules = report.more.warnings.iter().filter(|it| it.rule == "redaction");
+                let messages = about_rules.map(|warning| warning.message.clone()).collect();
+                (if report.is_new { "redacted" } else { "unchanged" }, messages)
+            }
+            FileOutcome::AwaitsOriginal => ("awaits-original", Vec::new()),
+            FileOutcome::Skipped(reason) => ("skipped", vec![in_language(reason, language)]),
+        };
+        Ok(Self {
+            name: file.name.clone(),
+            outcome,
+            rows: file.hidden_rows(),
+            messages,
+            private_editions: app.publisher.own_files().superseded_editions(dataset, &file.name)?,
+        })
+    }
+}
+
+/// Resolves the parameter `name` to a file or a series.
+pub(crate) async fn scope(app: &App, dataset: EntityId, name: Option<String>) -> ApiResult<Scope> {
+    Ok(series::scope(&app.publisher, dataset, name, app.folder_files(dataset)).await?)
+}
+
+/// Get the redaction rules of a file or a series
 ///
 /// The rules are local to this node. Readers see only that the file is redacted.
 #[utoipa::path(
@@ -165,12 +268,12 @@ struct ChangedRedaction {
     security(("token" = ["publish"])),
     params(
         DatasetPath,
-        ("name" = Option<String>, Query, description = "The file, unless it is the dataset's only one"),
+        ("name" = Option<String>, Query, description = "A file, a multi-file table, or `*` for the files of a folder's job; by default all files, if they are one series"),
         LanguageParameter,
     ),
     responses(
         (status = 200, body = FileRedaction, description = "The rules"),
-        (status = 422, description = "No file is named, and the dataset does not have exactly one"),
+        (status = 422, description = "Nothing is named, and the files are not one series"),
     )
 )]
 async fn get_redaction(
@@ -182,16 +285,26 @@ async fn get_redaction(
     let language = parameters.language()?;
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let name = app.publisher.name_or_only_file(dataset, name).await?;
-    let rules = blocking(move || app.publisher.redactor().redaction_rules(dataset, &name)).await?;
-    Ok(Json(FileRedaction::new(&rules, language)))
+    let scope = scope(&app, dataset, name).await?;
+    blocking(move || {
+        let redactor = app.publisher.redactor();
+        Ok::<_, PublishError>(Json(match scope {
+            Scope::File(name) => {
+                FileRedaction::new(&redactor.redaction_rules(dataset, &name)?, language)
+            }
+            Scope::Series(series) => {
+                FileRedaction::of_series(redactor.series_rules(dataset, &series)?, &[], language)
+            }
+        }))
+    })
+    .await
 }
 
-/// Change a file's redaction rules
+/// Change the redaction rules of a file or a series
 ///
-/// The rules apply to every later edition, whoever submits it. An added rule is also applied to the
-/// public edition, which gives a new one. `file.editions_with_findings` then lists the earlier editions,
-/// which stay public until they are removed. A removed rule has effect from the next upload.
+/// The rules apply to every later edition and file, whoever submits it. An added rule is also applied
+/// to the public editions, which gives new ones. Earlier editions that show more move to the trash, and
+/// `file.editions_with_findings` lists them for removal. A removed rule has effect from the next upload.
 #[utoipa::path(
     patch,
     path = "/api/v1/datasets/{id}/redaction",
@@ -200,10 +313,10 @@ async fn get_redaction(
     security(("token" = ["publish"])),
     params(
         DatasetPath,
-        ("name" = Option<String>, Query, description = "The file, unless it is the dataset's only one"),
+        ("name" = Option<String>, Query, description = "A file, a multi-file table, or `*` for the files of a folder's job; by default all files, if they are one series"),
         ("future" = Option<bool>, Query,
             description = "Allow the name of a file that is not shared yet, such as a new job's"),
-        ("anyway" = Option<bool>, Query, description = "Add a rule although it matches no row"),
+        ("anyway" = Option<bool>, Query, description = "Add a rule although it matches no row, or fits only some files"),
         DryRunParameter,
         LanguageParameter,
     ),
@@ -224,27 +337,105 @@ async fn change_redaction(
     let name = parameters.one("name")?;
     let may_be_future = parameters.flag("future")?;
     let language = parameters.language()?;
-    let mut options = EditionOptions::new(None, "", Submitter::Person, language);
+    let mut options = EditionOptions::new(None, "", Submitter::Reviewer, language);
     options.anyway = parameters.flag("anyway")?;
     options.dry_run = parameters.flag("dry_run")?;
     options.redaction = Some(sent::<NewRedactionRules>(parameters, &headers, body).await?.into());
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     options.dataset = Some(dataset);
-    options.name = app.publisher.name_or_only_file(dataset, name).await?;
-    about.file(&options.name);
-    let may_be_future =
-        may_be_future || app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, &options.name));
-    let work = async move {
-        let publisher = &app.publisher;
-        let Some(plan) = publisher.prepare_redaction(options.clone()).await? else {
-            let rules = publisher.redact_future_file(dataset, options, may_be_future).await?;
-            return Ok(ChangedRedaction {
-                redaction: FileRedaction::new(&rules, language),
-                file: None,
-            });
-        };
-        let redaction = FileRedaction::from_file(&plan.file, language);
-        Ok::<_, ApiError>(ChangedRedaction { redaction, file: Some(publisher.commit(plan).await?) })
+
+    match scope(&app, dataset, name).await? {
+        Scope::File(name) => {
+            about.file(&name);
+            options.name = name;
+            run_to_completion(Box::pin(change_file(app, dataset, options, may_be_future))).await
+        }
+        Scope::Series(series) => {
+            about.file(NewJob::EVERY_FILE);
+            run_to_completion(Box::pin(change_series(app, dataset, series, options))).await
+        }
+    }
+    .map(Json)
+}
+
+async fn change_file(
+    app: App,
+    dataset: EntityId,
+    options: EditionOptions,
+    may_be_future: bool,
+) -> ApiResult<ChangedRedaction> {
+    let language = options.language;
+    let publisher = &app.publisher;
+    let Some(plan) = publisher.prepare_redaction(options.clone()).await? else {
+        let has_job = app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, &options.name));
+        let rules =
+            publisher.redact_future_file(dataset, options, may_be_future || has_job).await?;
+        let redaction = FileRedaction::new(&rules, language);
+        return Ok(ChangedRedaction {
+            redaction,
+            file: None,
+            files: Vec::new(),
+            other_files: Vec::new(),
+        });
     };
-    run_to_completion(Box::pin(work)).await.map(Json)
+
+    let redaction = FileRedaction::from_file(&plan.file, language);
+    let mut changed = ChangedFile::planned(&plan);
+    let mut report = publisher.commit(plan).await?;
+    changed.outcome = FileOutcome::Redacted(Box::new(report.clone()));
+    blocking(move || {
+        let described = RedactedFile::new(&app, dataset, &changed, language)?;
+        let mut other_files = app.series_with(dataset, &changed.name)?.files;
+        other_files.retain(|name| *name != changed.name);
+
+        // Released clients delete these editions for `--remove-earlier`.
+        report.more.editions_with_findings.extend(&described.private_editions);
+        let files = vec![described];
+        Ok::<_, PublishError>(ChangedRedaction {
+            redaction,
+            file: Some(report),
+            files,
+            other_files,
+        })
+    })
+    .await
+}
+
+async fn change_series(
+    app: App,
+    dataset: EntityId,
+    series: Series,
+    options: EditionOptions,
+) -> ApiResult<ChangedRedaction> {
+    let language = options.language;
+    let changed = app.publisher.redact_series(dataset, &series, options).await?;
+    blocking(move || {
+        let rules = app.publisher.redactor().series_rules(dataset, &series)?;
+        let files = changed.iter().map(|file| RedactedFile::new(&app, dataset, file, language));
+        Ok::<_, PublishError>(ChangedRedaction {
+            redaction: FileRedaction::of_series(rules, &changed, language),
+            file: None,
+            files: files.collect::<Result<_, _>>()?,
+            other_files: Vec::new(),
+        })
+    })
+    .await
+}
+
+#[doc(hidden)]
+impl App {
+    /// Returns the files that a dataset has from jobs that publish every file of a folder.
+    pub fn folder_files(&self, dataset: EntityId) -> Vec<String> {
+        self.jobs().map(|jobs| jobs.folder_files(dataset)).unwrap_or_default()
+    }
+
+    /// Returns the series of one of the agency's files. It is empty for a file without a table. Reads
+    /// the disk.
+    pub fn series_with(&self, dataset: EntityId, name: &str) -> Result<Series, PublishError> {
+        let files = self.index.public_files(&self.index.own(), &dataset)?;
+        let folder_files = self.folder_files(dataset);
+        let all = SeriesFinder::new(&self.index, dataset, &files, &folder_files)?.all();
+        let has_file = |series: &Series| series.files.iter().any(|file| file == name);
+        Ok(all.into_iter().find(has_file).unwrap_or_default())
+    }
 }

@@ -6,7 +6,7 @@ use axum::http::HeaderMap;
 use dela_catalogue::language::Language;
 use dela_core::files::uploads::{UploadError, UploadId};
 use dela_core::publish::{
-    EditionOptions, EditionPlan, EditionSource, Submitter, UploadReport, in_language,
+    EditionOptions, EditionPlan, EditionSource, PublishError, Submitter, UploadReport, in_language,
 };
 use dela_core::query::DatasetName;
 use dela_core::tables::Tables;
@@ -70,7 +70,13 @@ pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, Table
         let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
         let schemas = tables.map_while(|table| exchange::export_stored(&table).ok()).collect();
         let difference = file.difference.clone();
-        let redaction = file.redacted().map(|_| FileRedaction::from_file(file, plan.language()));
+        let mut redaction =
+            file.redacted().map(|_| FileRedaction::from_file(file, plan.language()));
+        if let Some(redaction) = &mut redaction
+            && plan.is_preview()
+        {
+            redaction.visible_values = file.visible_values().map_err(PublishError::Disk)?;
+        }
         let notices = TableNotices { schemas, difference, conformance: Vec::new(), redaction };
         Ok::<_, ApiError>((plan, notices))
     })
@@ -268,6 +274,12 @@ pub(crate) struct FilePreview {
 }
 
 impl FilePreview {
+    /// Like [`Self::new`], for a file whose privacy findings nobody has confirmed.
+    pub(crate) fn for_review(plan: EditionPlan, tables: TableNotices, language: Language) -> Self {
+        let warnings = plan.review_warnings();
+        Self { warnings, ..Self::new(plan, tables, language) }
+    }
+
     pub(crate) fn new(plan: EditionPlan, tables: TableNotices, language: Language) -> Self {
         let (warnings, name) = (plan.warnings(), plan.file.name().to_owned());
         let no_table = plan.file.contents.refusal.map(|it| in_language(&it.message, language));

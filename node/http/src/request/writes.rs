@@ -15,7 +15,7 @@ use crate::error::{ApiError, ApiResult, Kind};
 const REMARKS: [&str; 2] = ["reason", "language"];
 
 /// The parameters of other writes that would delete or publish more if they were empty.
-const WIDENING: [&str; 4] = ["allow_shrink", "withdraw_files", "redact", "dataset"];
+const WIDENING: [&str; 5] = ["allow_shrink", "withdraw_files", "redact", "rules_of", "dataset"];
 
 /// A parameter that a route declares.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -64,9 +64,9 @@ pub const REGISTRY: &[Name] = &[
     .with_cells(Cells::Erased),
     Name::new(
         "guards/*",
-        "A dataset's settings for sharp changes",
-        "Set the dataset's guard again. Until then, a damaged one holds uploads with a sharp \
-         change.",
+        "A dataset's settings for checks, and its earlier restriction",
+        "Set the dataset's checks again. Until then, a damaged one holds uploads with a sharp \
+         change. A dataset without files takes none until its access rights are stated as public.",
     )
     .sealed("dela guard 1")
     .warns("Ställ in datamängdens skydd igen. Tills dess stoppas filer med stora ändringar."),
@@ -80,8 +80,8 @@ pub const REGISTRY: &[Name] = &[
     .warns("Kontrollerna lärs in igen från de sparade utgåvorna. Se över regler och enheter."),
     Name::new(
         "redactions/*",
-        "A file's redaction rules",
-        "No edition of the file is published until you state its rules again.",
+        "A dataset's redaction rules",
+        "No edition of its files is published until you state their rules again.",
     )
     .sealed("dela redaction 1")
     .urgent("Ingen utgåva av filen publiceras förrän du har angett reglerna för maskering igen."),

@@ -47,6 +47,9 @@ pub(super) fn check(known: &TableHistory, table: &TableProfile) -> Vec<Deviation
     }
     for (old, new) in &pairs {
         found.extend(check_fill(old, new, table.rows, fewer).or_else(|| check_variety(old, new)));
+        if new.is_identifier {
+            continue;
+        }
         found.extend(
             check_magnitude(old, new)
                 .or_else(|| check_sign(old, new))

@@ -49,6 +49,27 @@ pub(super) struct TableHistory {
     pub(super) wording: u64,
     /// Newest first.
     pub(super) editions: Vec<EditionFigures>,
+    pub(super) earlier_files: AcceptedTraits,
+}
+
+/// The traits of the earlier files of a series, such as last year's months.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct AcceptedTraits {
+    /// The hashes of the reader's warnings.
+    pub(super) warnings: BTreeSet<u64>,
+    /// The highest share of repeated rows.
+    pub(super) repeats: f32,
+    /// Whether one of them ended without a line break.
+    pub(super) has_open_ending: bool,
+}
+
+impl AcceptedTraits {
+    pub(super) fn add(&mut self, edition: &EditionFigures) {
+        self.warnings.extend(&edition.warnings);
+        self.repeats = self.repeats.max(edition.repeats);
+        self.has_open_ending |= edition.ends_with_newline == Some(false);
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -204,6 +225,9 @@ impl ColumnHistory {
 
     /// Returns whether a table can lack it merely because no row has a value.
     pub(super) fn is_optional_in(&self, table: &TableProfile) -> bool {
-        table.has_optional_columns && !self.is_well_filled()
+        // Stray cells at the end of some rows make a column without a name.
+        let number = self.name.strip_prefix("column_");
+        let is_unnamed = number.is_some_and(|number| number.parse::<u16>().is_ok());
+        (table.has_optional_columns || is_unnamed) && !self.is_well_filled()
     }
 }

@@ -13,7 +13,7 @@ use crate::model::role::{Dictionary as _, Role};
 use crate::model::table::{Table, fold_name};
 use crate::privacy::{self, Finding, mask_identity_numbers};
 use crate::read::layout::{ABOVE, BELOW};
-use crate::schema::{ColumnSchema, Status};
+use crate::schema::{ColumnRole, ColumnSchema, Status};
 use crate::store::scan::{BLOCK, Cells, Scan};
 use crate::store::{QueryError, TableFile};
 use crate::text::kind::Kind;
@@ -81,6 +81,8 @@ pub(super) struct ColumnProfile {
     /// The median size of its numbers other than zero or of its first coordinates, or else the median
     /// length of its cells.
     pub(super) size: Option<f64>,
+    /// Whether its numbers only identify something, so that their size means nothing.
+    pub(super) is_identifier: bool,
     /// For a measure, how many of the sampled rows that size is based on.
     pub(super) amounts: usize,
     /// For a measure with many values, the [`HIGH_RANK`]th largest and the largest.
@@ -284,6 +286,11 @@ impl ColumnProfile {
         if matches!(column.kind, Kind::Number | Kind::Geometry) && cells.role() != Role::Time {
             self.amounts = sizes.len();
         }
+        if column.kind == Kind::Number && sizes.iter().all(|size| size.fract() == 0.0) {
+            let is_stated =
+                matches!(column.meaning().role, Some(ColumnRole::Identifier | ColumnRole::Code));
+            self.is_identifier = is_stated || names_identifier(&self.name);
+        }
         if column.kind == Kind::Number
             && cells.role() == Role::Measure
             && column.ranked >= 5 * HIGH_RANK
@@ -294,6 +301,21 @@ impl ColumnProfile {
                 .zip(number(1))
                 .filter(|(high, largest)| *high > 0.0 && largest.is_finite());
         }
+    }
+}
+
+/// Returns whether a name ends as "Transaction number" and "Fakturanr" do. "Number" alone is a count.
+fn names_identifier(name: &str) -> bool {
+    let name = name.to_lowercase();
+    let words: Vec<_> = name
+        .split(|letter: char| !letter.is_alphabetic())
+        .filter(|word| !word.is_empty())
+        .collect();
+    match words.as_slice() {
+        ["total", "number"] => false,
+        [_, .., "number" | "no"] | [.., "id"] => true,
+        [.., last] => last.ends_with("nummer") || last.ends_with("nr"),
+        [] => false,
     }
 }
 

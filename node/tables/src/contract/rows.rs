@@ -159,7 +159,7 @@ pub(super) fn check_count(known: &TableHistory, rows: usize) -> Option<Deviation
 }
 
 fn highest_repeats(known: &TableHistory) -> f32 {
-    known.editions.iter().map(|edition| edition.repeats).fold(0.0, f32::max)
+    known.editions.iter().map(|edition| edition.repeats).fold(known.earlier_files.repeats, f32::max)
 }
 
 /// Returns the largest share of rows that may repeat another. Doubling a table always exceeds it.
@@ -214,7 +214,7 @@ fn resembled_edition<'a>(
 fn check_ending(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
     let endings =
         known.editions.iter().take(RECENT).filter_map(|edition| edition.ends_with_newline);
-    let had_newline = endings.min() == Some(true);
+    let had_newline = endings.min() == Some(true) && !known.earlier_files.has_open_ending;
     let is_short = table.is_last_cell_empty
         && known.columns.last().is_some_and(|column| column.lowest_fill() >= 1.0)
         && table.columns.last().is_some_and(|column| column.filled + 1 == table.rows);
@@ -229,7 +229,9 @@ fn check_ending(known: &TableHistory, table: &TableProfile) -> Option<Deviation>
 
 fn check_warnings(known: &TableHistory, table: &TableProfile) -> Option<Deviation> {
     let mut new = table.warnings.iter().filter(|warning| {
-        known.editions.iter().all(|edition| !edition.warnings.contains(&warning_hash(warning)))
+        let hash = warning_hash(warning);
+        !known.earlier_files.warnings.contains(&hash)
+            && known.editions.iter().all(|edition| !edition.warnings.contains(&hash))
     });
     let (_, swedish, english) =
         new.find_map(|warning| DAMAGE.iter().find(|(code, ..)| warning.is(*code)))?;

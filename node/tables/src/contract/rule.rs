@@ -85,6 +85,6 @@ impl Rule {
     }
 
     pub(super) const fn broken(self, message: Sentence) -> Deviation {
-        Deviation { rule: self, message }
+        Deviation { rule: self, message, columns: Vec::new() }
     }
 }

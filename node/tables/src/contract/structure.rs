@@ -162,11 +162,13 @@ fn check_columns(known: &TableHistory, table: &TableProfile) -> Vec<Deviation> {
         found.push(Rule::Columns.broken(message));
     }
     if !new.is_empty() {
-        let names = list(new);
-        found.push(Rule::NewColumns.broken(sentence!(
+        let names = list(new.iter().copied());
+        let message = sentence!(
             "Filen har kolumner som ingen har granskat: {names}.",
             "The file has columns that nobody has reviewed: {names}."
-        )));
+        );
+        let columns = new.into_iter().map(str::to_owned).collect();
+        found.push(Deviation { columns, ..Rule::NewColumns.broken(message) });
     }
     found
 }

@@ -10,12 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use super::original::Original;
 use super::selection::{RedactedTable, Selection, codes_in, find, header};
-use super::{Action, Rule, SourceTable, Task};
+use super::{Action, IdleRule, Report, Rule, SourceTable, Task};
 use crate::contract::sketch::hash;
 use crate::model::table::{Table, fold_name};
+use crate::privacy::mask_identity_numbers;
 use crate::store::bits::Bits;
 use crate::text::kind::Kind;
-use crate::text::sentence::{Sentence, is_blank, say, sentence};
+use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
 
 /// A column with more values than this is not a list of categories, such as departments.
 const CATEGORIES_MAX: usize = 30;
@@ -54,35 +55,121 @@ pub(super) struct Effect {
     pub(super) categories: BTreeSet<u64>,
 }
 
+/// The effect of one rule on the file that is being redacted, with the facts that are not kept.
+#[derive(Debug, Default)]
+pub(super) struct Observation {
+    pub(super) effect: Effect,
+    /// The selected rows that were not already masked.
+    pub(super) changed_rows: usize,
+    /// The rows that it would change if they matched, but whose filtered cell is already masked.
+    pub(super) untested_rows: usize,
+    /// Whether it looks for persons in a table that has the numbers of organisations.
+    pub(super) has_organisations: bool,
+    /// Whether it selects named parties. Those come and go, so their rows have no usual share.
+    pub(super) selects_by_name: bool,
+    /// An example of each of the effect's categories.
+    examples: BTreeMap<u64, String>,
+}
+
+impl Observation {
+    pub(super) fn add_categories(&mut self, categories: BTreeMap<u64, String>) {
+        self.effect.categories.extend(categories.keys());
+        self.examples.extend(categories);
+    }
+
+    fn idle(&self, rule: &Rule) -> Option<IdleRule> {
+        if self.effect.rows.is_none() || self.changed_rows > 0 {
+            return None;
+        }
+        let end = if !rule.filter.is_empty() {
+            say("träffar ingen rad. Kontrollera stavningen.", "matches no row. Check its spelling.")
+        } else if self.has_organisations {
+            say(
+                "träffar ingen rad, eftersom filen inte har några personnummer.",
+                "matches no row, because the file has no identity numbers.",
+            )
+        } else {
+            say(
+                "träffar ingen rad. Utan person- eller organisationsnummer går personer inte att skilja \
+                 från företag, så alla namn syns.",
+                "matches no row. Without identity or organisation numbers, persons cannot be told from \
+                 companies, so all names are shown.",
+            )
+        };
+        let message = about(rule, end);
+        Some(IdleRule { rule: rule.clone(), message, has_nothing_to_hide: self.has_organisations })
+    }
+
+    /// Names the values that a filter's columns have not had before.
+    fn new_values(&self, rule: &Rule, known: &Effect) -> Option<Sentence> {
+        let new = self.examples.iter().filter(|(hash, _)| !known.categories.contains(hash));
+        let values: BTreeSet<_> = new.map(|(_, text)| text.as_str()).collect();
+        if values.is_empty() || !known.has_categories() {
+            return None;
+        }
+        let values = Vec::from_iter(values).join(", ");
+        let end = sentence!(
+            "släpper igenom de här nya värdena: {values}.",
+            "lets through these new values: {values}."
+        );
+        Some(about(rule, end))
+    }
+
+    fn untested(&self, rule: &Rule) -> Option<Sentence> {
+        let rows = self.untested_rows;
+        let end = sentence!(
+            "gick inte att pröva på {rows} av raderna, där den kolumnen redan är maskerad.",
+            "could not be tested on {rows} of the rows, in which that column is already masked."
+        );
+        (rows > 0).then(|| about(rule, end))
+    }
+}
+
 impl Evidence {
-    /// Records an original, and returns the doubts about it.
-    pub(super) fn update(&mut self, selection: &Selection<'_>, task: &Task) -> Vec<Sentence> {
-        let mut doubts = Vec::new();
+    /// Records an original. Returns a report with the rules' effects and the doubts about them.
+    pub(super) fn update(&mut self, selection: &Selection<'_>, task: &Task) -> Report {
+        let mut report = Report::default();
         if task.applied.is_empty() {
             let originals = || selection.tables.iter().map(|table| table.original);
             self.sheets = originals().map(|table| name_hash(&table.source)).collect();
             self.columns = originals().flat_map(column_hashes).collect();
-            doubts = self.original.update(&selection.tables);
+            report.doubts = self.original.update(&selection.tables);
         }
+
         let mut effects = BTreeMap::new();
-        for (rule, effect) in task.redaction.rules.iter().zip(&selection.effects) {
-            let known = self.effects.get(&key(rule));
+        for (rule, seen) in task.redaction.rules.iter().zip(&selection.effects) {
+            let mut effect = seen.effect.clone();
             // A corrected copy of the redacted file says nothing about the number of left-out rows.
-            let uncounted = Effect { rows: Some(0), searched_rows: 0, ..effect.clone() };
             let is_copy = selection.is_redacted_copy
                 && rule.action == Action::DropRows
                 && effect.rows == Some(0);
-            let effect = if is_copy { &uncounted } else { effect };
-            // An earlier redaction may have removed the identity numbers that a new rule looks for.
-            let needs_match = !rule.filter.is_empty() || !task.applied.is_empty();
-            if let Some(Sentence { swedish, english }) = effect.doubt(known, needs_match) {
-                let Sentence { swedish: swedish_rule, english: english_rule } = subject(rule);
-                doubts.push(sentence!("{swedish_rule} {swedish}", "{english_rule} {english}"));
+            if is_copy {
+                effect.searched_rows = 0;
             }
+
+            let known = self.effects.get(&key(rule));
+            if let Some(known) = known {
+                let doubt = effect.doubt(known, seen.selects_by_name);
+                report.doubts.extend(doubt.map(|end| about(rule, end)));
+                report.details.extend(seen.new_values(rule, known));
+                report.rows.push(effect.rows);
+            } else {
+                report.idle.extend(seen.idle(rule));
+                report.rows.push(effect.rows.and(Some(seen.changed_rows)));
+            }
+            report.details.extend(seen.untested(rule));
             effects.insert(key(rule), effect.merged(known));
         }
         self.effects = effects;
-        doubts
+        report
+    }
+
+    pub(super) fn is_idle(&self, rule: &Rule) -> bool {
+        self.effects.get(&key(rule)).is_some_and(|effect| effect.rows == Some(0))
+    }
+
+    pub(super) fn had_column(&self, name: &str) -> bool {
+        self.columns.contains(&name_hash(name))
     }
 
     /// Takes over the facts about another file's rules, so that they do not count as new.
@@ -128,21 +215,17 @@ impl Effect {
     }
 
     /// Returns the end of a sentence about the rule.
-    fn doubt(&self, known: Option<&Self>, needs_match: bool) -> Option<Sentence> {
-        let Some(known) = known else {
-            return (self.rows == Some(0) && needs_match).then(|| {
-                say(
-                    "träffar ingen rad. Kontrollera stavningen.",
-                    "matches no row. Check its spelling.",
-                )
-            });
-        };
+    fn doubt(&self, known: &Self, selects_by_name: bool) -> Option<Sentence> {
         if self.other_tables > known.other_tables {
             return Some(say(
                 "gäller inte i ett blad som är nytt eller har andra kolumner än förut.",
                 "does not apply to a sheet that is new, or has other columns than before.",
             ));
         }
+        if selects_by_name {
+            return None;
+        }
+
         let rows = self.rows?;
         let expected = self.expected_rows(known);
         if expected >= EXPECTED_ROWS_MIN && rows * FALL_FACTOR < expected {
@@ -178,9 +261,11 @@ impl Effect {
     }
 }
 
-/// Returns the hashes of the texts that a filter's columns have outside the `selected` rows.
-pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeSet<u64> {
-    let mut hashes = BTreeSet::new();
+/// Returns the hashes of the texts that a filter's columns have outside the `selected` rows, each with
+/// an example.
+pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeMap<u64, String> {
+    let example = |text: &str| excerpt(&mask_identity_numbers(text));
+    let mut hashes = BTreeMap::new();
     for filter in rule.conditions() {
         for (_, column) in find(table, &filter.column) {
             let codes =
@@ -189,11 +274,14 @@ pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeSe
             match column.kind {
                 // These may be names, so only their number is recorded.
                 Kind::Text if codes.count() > CATEGORIES_MAX => {
-                    hashes.extend((0..).take(CATEGORIES_MAX + 1));
+                    hashes
+                        .extend((0..).take(CATEGORIES_MAX + 1).map(|hash| (hash, "…".to_owned())));
                 }
-                Kind::Text => hashes.extend(texts.map(name_hash)),
+                Kind::Text => hashes.extend(texts.map(|text| (name_hash(text), example(text)))),
                 Kind::Code | Kind::Number if !filter.comparison.is_order() => {
-                    hashes.extend(texts.filter(|text| !is_blank(text)).map(format_hash));
+                    for code in texts.filter(|text| !is_blank(text)) {
+                        hashes.entry(format_hash(code)).or_insert_with(|| example(code));
+                    }
                 }
                 _ => {}
             }
@@ -207,11 +295,15 @@ fn format_hash(code: &str) -> u64 {
     hash(0, code.trim().replace(char::is_numeric, "0").replace(char::is_alphabetic, "a"))
 }
 
-/// Names a rule without the values of its filter, which may be private.
-fn subject(rule: &Rule) -> Sentence {
+/// Completes a sentence about a rule. It lacks the values of the filter, which may be private.
+fn about(rule: &Rule, end: Sentence) -> Sentence {
     let filtered: Vec<_> = rule.conditions().map(|filter| filter.column).collect();
     let names = if filtered.is_empty() { &rule.columns } else { &filtered }.join(", ");
-    sentence!("Regeln för maskering efter ”{names}”", "The redaction rule on “{names}”")
+    let Sentence { swedish, english } = end;
+    sentence!(
+        "Regeln för maskering efter ”{names}” {swedish}",
+        "The redaction rule on “{names}” {english}"
+    )
 }
 
 fn key(rule: &Rule) -> u64 {

@@ -51,6 +51,14 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
     rows
 }
 
+/// Returns whether a table identifies several organisations by their numbers. One is only the buyer.
+pub(super) fn has_organisation_numbers(table: &Table) -> bool {
+    table.columns.iter().any(|column| {
+        privacy::lists_legal_ids(header(column), column)
+            && column.different().filter(|id| privacy::has_organisation_number(id)).nth(1).is_some()
+    })
+}
+
 /// Returns the rows with a name that nothing shows to be an organisation's. A person's number may be
 /// missing, partial or rounded by a spreadsheet.
 fn unidentified_rows(table: &Table, ids: &Column, names: &Column) -> Bits {

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::selection::header;
 use super::{Redaction, SourceTable};
 use crate::limits::{FILTERS_MAX, REDACTION_BYTES_MAX, REDACTION_RULES_MAX};
+use crate::model::column::Column;
 use crate::model::table::fold_name;
 use crate::privacy::has_identity_number;
 use crate::query::{Comparison, Filter};
@@ -33,7 +35,7 @@ pub enum Action {
 pub struct Rule {
     /// Its effect.
     pub action: Action,
-    /// The columns to leave out or to mask.
+    /// The columns to leave out or to mask. Here and in a filter, `a|b` is a column with either name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub columns: Vec<String>,
     /// The conditions that a row must all meet, as parameters of a query.
@@ -71,12 +73,32 @@ impl Rule {
         self.columns.iter().cloned().chain(self.conditions().map(|filter| filter.column)).collect()
     }
 
+    /// Returns whether each of its columns has a name that `exists`.
+    pub(super) fn has_columns(&self, exists: impl Fn(&str) -> bool) -> bool {
+        self.named_columns().iter().all(|name| alternatives(name).any(&exists))
+    }
+
+    /// Returns whether some table has its sheet and all its columns.
+    pub fn fits(&self, tables: &[SourceTable]) -> bool {
+        tables.iter().any(|table| {
+            self.sheet.as_ref().is_none_or(|sheet| fold_name(sheet) == fold_name(&table.name))
+                && self.has_columns(|name| has_name(&table.columns, name))
+        })
+    }
+
+    /// Returns whether it changes or filters on the column with this name.
+    pub fn names_column(&self, column: &str) -> bool {
+        let column = fold_name(column);
+        let names = self.named_columns();
+        names.iter().flat_map(|name| alternatives(name)).any(|name| fold_name(name) == column)
+    }
+
     /// Returns whether it removes everything that another rule does.
     pub fn covers(&self, other: &Self) -> bool {
         self.selects_like(other) && other.columns.iter().all(|name| has_name(&self.columns, name))
     }
 
-    fn selects_like(&self, other: &Self) -> bool {
+    pub(super) fn selects_like(&self, other: &Self) -> bool {
         self.action == other.action && self.filter == other.filter && self.sheet == other.sheet
     }
 
@@ -182,6 +204,17 @@ impl Rule {
             Comparison::Matches => say("matchar", "matches"),
         }
     }
+}
+
+/// Returns the names that a rule accepts for a column. A column's own name may contain the separator.
+fn alternatives(name: &str) -> impl Iterator<Item = &str> {
+    core::iter::once(name).chain(name.split('|').filter(|part| !is_blank(part)))
+}
+
+/// Returns whether a column has one of the names in `stated`, in its file or in its schema.
+pub(super) fn is_named(column: &Column, stated: &str) -> bool {
+    let own = [header(column), column.key(), column.name()].map(fold_name);
+    alternatives(stated).any(|name| own.contains(&fold_name(name)))
 }
 
 fn has_name(names: &[String], name: &str) -> bool {

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::evidence::{Effect, categories};
+use super::evidence::{Effect, Observation, categories};
+use super::rule::is_named;
 use super::{Action, MASK, Rule, Task, identities};
 use crate::model::column::Column;
 use crate::model::table::{Table, fold_name};
@@ -16,7 +17,7 @@ use crate::text::sentence::{Sentence, excerpt, say, sentence};
 pub(super) struct Selection<'t> {
     pub(super) tables: Vec<RedactedTable<'t>>,
     /// One for each rule.
-    pub(super) effects: Vec<Effect>,
+    pub(super) effects: Vec<Observation>,
     /// Whether the file already has the masks, and lacks the columns, that the rules would give it.
     pub(super) is_redacted_copy: bool,
 }
@@ -51,10 +52,6 @@ impl<'t> RedactedColumn<'t> {
 }
 
 impl<'t> Selection<'t> {
-    pub(super) fn row_counts(&self) -> Vec<Option<usize>> {
-        self.effects.iter().map(|effect| effect.rows).collect()
-    }
-
     /// Applies the rules, or returns the reason that one does not fit.
     pub(super) fn new(tables: &'t [Table], task: &Task) -> Result<Self, Sentence> {
         let rules = &task.redaction.rules;
@@ -67,10 +64,10 @@ impl<'t> Selection<'t> {
         let mut effects = Vec::new();
         for rule in rules {
             if task.applied.iter().any(|applied| applied.covers(rule)) {
-                effects.push(Effect::default());
+                effects.push(Observation::default());
                 continue;
             }
-            let mut effect = Effect::default();
+            let mut seen = Observation::default();
             let mut is_used = rule.action == Action::DropSheet
                 && tables.iter().any(|table| is_in_scope(rule, table));
             for table in &mut kept {
@@ -78,19 +75,19 @@ impl<'t> Selection<'t> {
                 if is_in_scope(rule, table.original)
                     && names.iter().any(|name| find(table.original, name).next().is_some())
                 {
-                    table.apply(rule, task, &mut effect)?;
+                    table.apply(rule, task, &mut seen)?;
                     is_used = true;
                 } else if rule.action != Action::DropSheet {
-                    effect.other_tables += 1;
+                    seen.effect.other_tables += 1;
                 }
             }
             if !is_used {
                 if !evidence.shows_removal(rule, &kept) {
                     return Err(unused(rule, tables));
                 }
-                effect = Effect::default();
+                seen.effect = Effect::default();
             }
-            effects.push(effect);
+            effects.push(seen);
         }
         kept.retain(|table| !table.columns().is_empty());
         if kept.is_empty() {
@@ -142,7 +139,7 @@ impl<'t> RedactedTable<'t> {
         self.dropped_columns.is_empty() && self.columns().iter().all(is_masked_already)
     }
 
-    fn apply(&mut self, rule: &Rule, task: &Task, effect: &mut Effect) -> Result<(), Sentence> {
+    fn apply(&mut self, rule: &Rule, task: &Task, seen: &mut Observation) -> Result<(), Sentence> {
         let table = self.original;
         let mut targets = Vec::new();
         for name in &rule.columns {
@@ -152,19 +149,42 @@ impl<'t> RedactedTable<'t> {
             self.dropped_columns.extend(targets.iter().map(|(index, _)| index));
             return Ok(());
         }
+
         let columns: Vec<&Column> = targets.iter().map(|(_, column)| *column).collect();
+        let masks: Vec<Bits> = columns.iter().map(|column| masked_rows(table, column)).collect();
+        let is_changed =
+            |row: &u32| masks.is_empty() || masks.iter().any(|mask| !mask.contains(*row));
         let mut rows = if rule.filter.is_empty() {
+            seen.has_organisations |= identities::has_organisation_numbers(table);
             identities::rows(table, &columns)
         } else {
-            matching_rows(table, rule, task)?
+            matching_rows(table, rule)?
         };
-        // In a file that was redacted before, the masks are the only trace of those rows.
-        for column in columns {
-            rows.union(&rows_where(table, column, |text| text == MASK));
+
+        // In a file that was redacted before, the masks are the only trace of the rows that this
+        // rule's selection has met. A new filter has not met any.
+        let is_new_filter = !task.applied.is_empty()
+            && !rule.filter.is_empty()
+            && !task.applied.iter().any(|applied| applied.selects_like(rule));
+        if is_new_filter {
+            let untested = untestable_rows(table, rule);
+            let exposed = untested.iter_from(0).filter(|row| !rows.contains(*row));
+            seen.untested_rows += exposed.filter(is_changed).count();
+        } else if !task.applied.is_empty() {
+            masks.iter().for_each(|mask| rows.union(mask));
         }
-        *effect.rows.get_or_insert(0) += rows.count();
-        effect.searched_rows += table.rows;
-        effect.categories.extend(categories(table, rule, &rows));
+        seen.changed_rows += rows.iter_from(0).filter(is_changed).count();
+        if task.applied.is_empty() {
+            masks.iter().for_each(|mask| rows.union(mask));
+        }
+
+        *seen.effect.rows.get_or_insert(0) += rows.count();
+        seen.effect.searched_rows += table.rows;
+        seen.selects_by_name |= selects_by_name(table, rule, &task.redaction.rules);
+        if !seen.selects_by_name {
+            seen.add_categories(categories(table, rule, &rows));
+        }
+
         if rule.action == Action::DropRows {
             self.dropped_rows.union(&rows);
             self.drops_rows = true;
@@ -223,10 +243,8 @@ pub(super) fn find<'t>(
     table: &'t Table,
     name: &str,
 ) -> impl Iterator<Item = (usize, &'t Column)> + use<'t> {
-    let name = fold_name(name);
-    table.columns.iter().enumerate().filter(move |(_, column)| {
-        [header(column), column.key(), column.name()].iter().any(|own| fold_name(own) == name)
-    })
+    let name = name.to_owned();
+    table.columns.iter().enumerate().filter(move |(_, column)| is_named(column, &name))
 }
 
 fn demand<'t>(table: &'t Table, name: &str) -> Result<Vec<(usize, &'t Column)>, Sentence> {
@@ -259,20 +277,35 @@ pub(super) fn rows_flagged(table: &Table, column: &Column, flags: &[bool]) -> Bi
     rows
 }
 
-fn matching_rows(table: &Table, rule: &Rule, task: &Task) -> Result<Bits, Sentence> {
-    let is_known = task
-        .applied
-        .iter()
-        .any(|applied| applied.filter == rule.filter && applied.action == rule.action);
+fn masked_rows(table: &Table, column: &Column) -> Bits {
+    rows_where(table, column, |text| text == MASK)
+}
+
+/// Returns the rows in which an earlier redaction has masked a cell that a rule filters on.
+fn untestable_rows(table: &Table, rule: &Rule) -> Bits {
+    let mut rows = Bits::none(table.rows);
+    for (_, column) in rule.conditions().flat_map(|filter| find(table, &filter.column)) {
+        rows.union(&masked_rows(table, column));
+    }
+    rows
+}
+
+/// Returns whether a rule filters on a column that is masked, as a rule for one supplier does.
+fn selects_by_name(table: &Table, rule: &Rule, all: &[Rule]) -> bool {
+    let masks = all.iter().filter(|rule| rule.action == Action::Mask);
+    let mut filtered = rule.conditions().flat_map(|filter| find(table, &filter.column));
+    filtered.any(|(_, column)| {
+        masks.clone().flat_map(|mask| &mask.columns).any(|name| is_named(column, name))
+    })
+}
+
+fn matching_rows(table: &Table, rule: &Rule) -> Result<Bits, Sentence> {
     let mut rows = Bits::all(table.rows);
     for filter in rule.conditions() {
         let mut in_any = Bits::none(table.rows);
         for (_, column) in demand(table, &filter.column)? {
-            let is_hidden = !task.applied.is_empty()
-                && !is_known
-                && column.different().any(|text| text == MASK);
             let name = excerpt(&filter.column);
-            let found = meeting(table, column, &filter).filter(|_| !is_hidden).ok_or_else(|| {
+            let found = meeting(table, column, &filter).ok_or_else(|| {
                 sentence!(
                     "Villkoret för ”{name}” går inte att pröva på alla rader. Kontrollera dess värde och \
                      kolumnens celler.",

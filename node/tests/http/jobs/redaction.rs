@@ -148,26 +148,18 @@ async fn an_added_rule_rewrites_the_public_edition_and_the_job_goes_on() {
     expect(&steward.rows("belopp__sum").await, 200, "rows-redacted");
     let earlier = changed["file"]["editions_with_findings"].as_array().unwrap();
     assert_eq!(earlier.len(), 2);
-    let mut fields = vec![("name", "natt.csv")];
     for hash in earlier.iter().map(|hash| hash.as_str().unwrap()) {
-        let revert = steward.path(&format!("files/current?name=natt.csv&edition={hash}"));
-        expect(&call(&steward.node, "POST", &revert).await, 422, "newer than that edition");
-        fields.push(("edition", hash));
-    }
-    assert_eq!(steward.export(&ledger(45)).await, "published");
+        let download = format!("/dataset/{}/file/natt.csv?edition={hash}", steward.dataset);
+        assert_eq!(get(&steward.node, &download).await.status, 404);
+        let revert =
+            steward.path(&format!("files/current?language=en&name=natt.csv&edition={hash}"));
+        expect(&call(&steward.node, "POST", &revert).await, 422, "later editions");
 
-    let dataset = steward.dataset.to_string();
-    let browser = Browser::sign_in(&steward.node).await;
-    assert!(
-        browser
-            .get(&format!("/share/files?dataset={dataset}"))
-            .await
-            .text()
-            .contains(r#"id="unredacted""#)
-    );
-    fields.push(("dataset", &dataset));
-    let page = browser.follow(&browser.post("/share/files/take-back", &fields).await).await;
-    assert!(page.status == 200 && !page.text().contains(r#"id="unredacted""#));
+        // Release 0.4.0's client does this for `--remove-earlier`.
+        steward.send("DELETE", &format!("/files?name=natt.csv&edition={hash}"), "").await;
+    }
+    expect(&call(&steward.node, "GET", "/api/v1/trash").await, 200, r#""files":[]"#);
+    assert_eq!(steward.export(&ledger(45)).await, "published");
 }
 
 #[tokio::test]

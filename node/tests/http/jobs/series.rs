@@ -20,6 +20,9 @@ use crate::http::requests::{assert_has, call};
 use crate::http::share::Browser;
 use crate::http::{get, write};
 
+mod rules;
+mod submitters;
+
 /// A dataset, and a folder with files such as `m-01.csv`.
 struct Ledger {
     node: Node,
@@ -389,7 +392,7 @@ async fn a_rule_for_any_month_reaches_the_next_and_one_for_every_file_reaches_al
     assert_eq!(ledger.run().await, ["unchanged", "unchanged", "published"]);
     drop_row("*", "3").await;
     ledger.export(4, &table(20, 1));
-    assert_eq!(ledger.run().await, ["published", "published", "published", "held"], "a copy");
+    assert_eq!(ledger.run().await, ["unchanged", "unchanged", "unchanged", "held"], "a copy");
     assert_eq!([rows(1).await, rows(2).await, rows(3).await], [18, 18, 17]);
 }
 
@@ -399,9 +402,9 @@ async fn a_column_that_is_left_out_of_every_file_holds_none() {
     let path = format!("/api/v1/datasets/{}/redaction?name=*", ledger.dataset);
     let rules = r#"{"rules": [{"action": "drop-columns", "columns": ["badplats"]}]}"#;
     assert_eq!(write(&ledger.node, "PATCH", &path, "application/json", rules).await.status, 200);
-    ledger.export(2, &table(21, 2));
-    assert_eq!(ledger.run().await, ["published", "published"]);
     assert!(!ledger.public(1).await.unwrap().contains("Strand"));
+    ledger.export(2, &table(21, 2));
+    assert_eq!(ledger.run().await, ["unchanged", "published"]);
 }
 
 #[tokio::test]

@@ -93,6 +93,6 @@ async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let id = own_dataset(&app, dataset, language).await?;
     let rules = Rule::ALL.iter().map(|rule| rule.name().to_owned());
     let (enforce, relax): (Vec<_>, Vec<_>) = rules.partition(|rule| fields.one(rule) == "yes");
-    app.publisher.change_contract(id, name.to_owned(), &relax, &enforce).await?;
+    app.publisher.change_contract(id, vec![name.to_owned()], &relax, &enforce).await?;
     redirect(language, PATH, [("dataset", dataset), ("name", name), ("done", "saved")], "")
 }

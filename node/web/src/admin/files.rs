@@ -30,7 +30,7 @@ use super::joining::{Following, combined_link};
 use super::layout::{csrf_field, redirect, reject_with};
 use super::waiting::{Acceptance, Arrival, Placement, WaitingFile};
 use super::{AdminUi, held, jobs, placement, removal, review, updating};
-use super::{redaction_gaps, unpublished};
+use super::{series_rules, unpublished};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
@@ -156,20 +156,17 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             UnderReview { file, following: &following, job_notice }
         });
         let editions = held::of_dataset(ui, &publisher, &view)?;
-        let unredacted = view
-            .files
-            .iter()
-            .map(|file| publisher.redactor().less_redacted_editions(view.summary.id, file));
-        let unredacted = unredacted.collect::<Result<Vec<_>, _>>()?;
+        let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
         let id = view.summary.id;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let main = html! {
             (heading(ui, &view))
             @if waiting.is_none() { (super::multi_file::summary(&node, ui, &view)?) }
-            (shown(ui, (&view, &membership, &editions), &done, waiting, &unredacted, &publisher)?)
+            (shown(ui, (&view, &membership, &editions), &done, waiting, &rule_alerts, &publisher))
             @if waiting.is_none() {
                 (jobs::of_dataset(ui, &all_jobs, id))
                 (editions.guard)
+                (rule_links)
                 (membership.section(ui))
                 h2 { (ui.text(crate::i18n::uses::TITLE)) }
                 @if used.uses.total() == 0 { p { (ui.text(msg::NOT_USED)) } }
@@ -199,10 +196,9 @@ fn shown(
     (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
     done: &str,
     waiting: Option<UnderReview<'_>>,
-    unredacted: &[Vec<FileId>],
+    rule_alerts: &Markup,
     publisher: &Publisher,
-) -> Result<Markup, ApiError> {
-    let gaps = publisher.redactor().redaction_gaps(view.summary.id)?;
+) -> Markup {
     let id = view.summary.id.to_string();
     let address = ui.path(&format!("/dataset/{id}"));
     let notice = match done {
@@ -219,7 +215,7 @@ fn shown(
         "left" => Some(joining::HAS_LEFT),
         _ => None,
     };
-    Ok(html! {
+    html! {
     @if let Some(notice) = notice {
         p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
     }
@@ -230,10 +226,9 @@ fn shown(
         p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
     }
     (removal::notices(ui, publisher, view, done))
-    @if done == "corrected" && unredacted.iter().all(Vec::is_empty) { (removal::offer_after_correction(ui, view)) }
-    @for (file, unredacted) in view.files.iter().zip(unredacted) {
-        (removal::offer_after_redaction(ui, &id, &file.name, unredacted))
-        @for edition in earlier_with_findings(publisher.files(), file).into_iter().filter(|hash| !unredacted.contains(hash)) {
+    @if done == "corrected" { (removal::offer_after_correction(ui, view)) }
+    @for file in &view.files {
+        @for edition in earlier_with_findings(publisher.files(), file) {
             div.errors role="alert" {
                 p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
                 (take_back_form(ui, &id, file, Some(edition)))
@@ -241,7 +236,7 @@ fn shown(
         }
     }
     @if let Some(file) = waiting { (decide(ui, (&id, &view.files), file, done)) }
-    @else { (redaction_gaps::section(ui, &id, &gaps)) (editions.pending) }
+    @else { (rule_alerts) (editions.pending) }
     section {
         h2 { (ui.text(msg::UPDATE_DATA)) }
         (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
@@ -266,7 +261,7 @@ fn shown(
             (removal::personal_data(ui, &id, &file.name))
         } } }
     }
-    })
+    }
 }
 
 /// The button that starts the review of a shared file, if it has a table.

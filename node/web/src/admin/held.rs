@@ -35,7 +35,7 @@ pub(super) const MORE: Words = words(
     "More will be shown when these have been dealt with.",
 );
 const FETCHED: Words = words("Hämtad från en länk", "Fetched from a link");
-const UPLOADED: Words = words("Uppladdad av ett program", "Uploaded by a program");
+const UPLOADED: Words = words("Från en hämtning eller ett program", "From a job or a program");
 const SINCE: Words = words("väntar sedan", "waiting since");
 const IS_HELD: Words = words(
     "Den nya utgåvan är inte publicerad. Besökare ser samma sak som förut.",

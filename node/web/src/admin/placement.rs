@@ -5,7 +5,7 @@
 use core::cmp::Reverse;
 
 use dela_core::publish::grouping::Membership;
-use dela_core::query::similar_files::series_of;
+use dela_core::query::similar_files::{Appearance, like_files};
 use dela_core::query::upload_names::has_namesake;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
@@ -40,8 +40,8 @@ pub(super) fn question(
         _ if file.upload().is_none() || others.is_empty() => return html! {},
         Placement::Undecided => (choices(ui, &file.listed(), others, is_unanswered), false),
         Placement::Adds(membership) => {
-            let upload = file.listed();
-            let is_uncompared = upload.has_table() && series_of(&upload, others).is_empty();
+            let is_uncompared = Appearance::of(&file.listed())
+                .is_some_and(|upload| like_files(&upload, others).is_empty());
             let text = html! {
                 p { strong { (ui.text(msg::ADDS)) } @if is_uncompared { " " (ui.text(msg::NOTHING_LIKE_IT)) } }
                 @match membership {
@@ -82,7 +82,8 @@ fn choices(
     let replace = |other: &str| {
         (format!("replaces:{other}"), format!("{} {other}", ui.text(msg::YES_REPLACES)))
     };
-    let additions = match series_of(upload, others).first() {
+    let like = Appearance::of(upload).map(|new| like_files(&new, others)).unwrap_or_default();
+    let additions = match like.first() {
         Some(like) => vec![
             (format!("joins:{}", like.name), format!("{} {}", ui.text(msg::NO_JOINS), like.name)),
             ("separate".to_owned(), ui.text(msg::NO_SEPARATE).to_owned()),

@@ -16,8 +16,8 @@ use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::layout::redirect;
 use super::{AdminUi, files, replicas};
 use crate::admin::Workspaces as _;
+use crate::i18n::files as msg;
 use crate::i18n::replicas::FOLLOW_REMOVAL;
-use crate::i18n::{files as msg, redaction};
 use crate::page::PageResult;
 use crate::public::dataset::size;
 use crate::public::sources::moment;
@@ -117,28 +117,8 @@ pub(super) fn deletes_text(difference: &Difference) -> bool {
 pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
     let latest = view.files.iter().max_by_key(|file| file.newest().map(|it| it.issued_at));
     html! {
-        @if let Some(file) = latest {
+        @if let Some(file) = latest.filter(|file| file.editions.len() > 1) {
             div.warning { p { (ui.text(TEXT_REMAINS)) } (editions(ui, view, file)) }
-        }
-    }
-}
-
-/// Offers to delete the editions that were published before a redaction rule was added.
-pub(super) fn offer_after_redaction(
-    ui: &AdminUi<'_>,
-    dataset: &str,
-    name: &str,
-    editions: &[FileId],
-) -> Markup {
-    html! {
-        @if !editions.is_empty() {
-            div.errors #unredacted role="alert" {
-                p { strong { (name) } ": " (ui.text(redaction::EARLIER_PUBLIC)) }
-                (ui.form(PATH, &[("dataset", &dataset), ("name", &name)], &html! {
-                    @for edition in editions { input type="hidden" name="edition" value=(edition); }
-                    (ui.button(redaction::DELETE_EARLIER, &name))
-                }))
-            }
         }
     }
 }

@@ -12,7 +12,6 @@ use dela_tables::TableFile;
 use maud::{Markup, html};
 
 use super::AdminUi;
-use super::auth::run_blocking;
 use super::auth::{SignedIn, Submitted};
 use super::files::{Chosen, begin_review, gone, own_dataset, review_failed};
 use super::layout::redirect;
@@ -30,7 +29,7 @@ mod coordinates;
 mod corrections;
 mod layout;
 mod range;
-mod redaction;
+pub(super) mod redaction;
 mod row_pages;
 mod values;
 
@@ -286,7 +285,7 @@ pub(super) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let target = Chosen::from_fields(fields.one("dataset"), fields.one("draft"));
     match (fields.one("do"), find(&app, signed, target)) {
-        ("begin" | "inherit", _) => Box::pin(begin(&app, &submitted)).await,
+        ("begin", _) => Box::pin(begin(&app, &submitted)).await,
         (_, None) => Err(gone(signed.language())),
         ("place" | "ask-again", Some(file)) => Box::pin(place(&app, &submitted, file)).await,
         (action, Some(file)) if action.starts_with(redaction::ACTIONS) => {
@@ -301,15 +300,7 @@ async fn begin(app: &App, submitted: &Submitted) -> PageResult {
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let id = own_dataset(app, dataset, language).await?;
     let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await;
-    let mut file = file.map_err(|error| review_failed(error, language))?;
-    if fields.one("do") == "inherit" {
-        let publisher = app.publisher.clone();
-        let gaps = run_blocking(move || Ok(publisher.redactor().redaction_gaps(id)?)).await?;
-        let missing = gaps.files.into_iter().filter(|(name, _)| name == file.name());
-        let mut rules = file.read.redaction_rules().redaction.rules.clone();
-        rules.extend(missing.flat_map(|(_, rules)| rules));
-        file = Box::pin(file.redacted_by(&app.publisher, rules)).await?;
-    }
+    let file = file.map_err(|error| review_failed(error, language))?;
     begin_review(app, signed, dataset, &file);
     redirect(language, super::files::PATH, [("dataset", dataset)], "waiting")
 }

@@ -88,6 +88,12 @@ fn reason(file: &TrashedFile) -> Words {
             "Den hämtades från en länk som har tagits bort eller inte längre läses.",
             "It was fetched from a link that has been removed or is no longer checked.",
         ),
+        "superseded" => words(
+            "En tidigare utgåva av en maskerad fil. Den visar mer än den senaste, och är därför inte \
+             längre offentlig.",
+            "An earlier edition of a redacted file. It shows more than the newest, so it is no longer \
+             public.",
+        ),
         "removed" => words(
             "Filen togs bort eller ersattes efter att säkerhetskopian gjordes. Återställ den bara om \
              den verkligen ska delas igen.",

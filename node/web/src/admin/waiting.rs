@@ -12,14 +12,14 @@ use dela_core::publish::{
     Concern, EditionOptions, EditionPlan, EditionSource, FileOptions, PublishError, Publisher,
     ReadFile, RedactionChange, Submitter, blocking,
 };
-use dela_core::query::similar_files::predecessor;
+use dela_core::query::similar_files::with_same_columns;
 use dela_core::query::upload_names::{name_of_addition, name_of_replacement};
 use dela_files::Received;
 use dela_http::App;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::redaction::Rule;
+use dela_tables::redaction::{Rule, VisibleValues};
 use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
 use dela_tables::{Chart, TableFile, WarningCode};
 
@@ -40,8 +40,10 @@ pub(super) struct Arrival {
     pub(super) media_type: Option<String>,
     pub(super) declared: Option<TableSchema>,
     pub(super) is_paged: bool,
-    /// The file whose schema, contract and redaction rules a new file starts from.
+    /// See [`EditionOptions::series`].
     pub(super) series: Option<String>,
+    /// The file whose confirmed schema a new file is read by.
+    pub(super) schema_from: Option<String>,
     /// The job that fetched them, which is added when they are published.
     pub(super) job: Option<NewJob>,
     /// Whether that job's files are parts of one table.
@@ -71,6 +73,8 @@ pub(super) struct WaitingFile {
     pub(super) read: Arc<ReadFile>,
     /// The reasons to doubt it, beside its privacy findings.
     pub(super) concerns: Vec<Concern>,
+    /// The values that its masked columns still show.
+    pub(super) visible_values: Vec<VisibleValues>,
     /// The public edition that it was compared with.
     replaced_edition: Option<FileId>,
     /// How each of its tables was read. The first is the main table.
@@ -115,12 +119,8 @@ impl WaitingFile {
         let name = name.to_owned();
         blocking(move || {
             let upload = uploads.hold(plan.file.submitted())?;
-            Ok(Self::new(
-                Origin::Upload { upload, name, about: Box::new(about), dataset },
-                placement,
-                None,
-                plan,
-            ))
+            let origin = Origin::Upload { upload, name, about: Box::new(about), dataset };
+            Self::new(origin, placement, None, plan)
         })
         .await
     }
@@ -134,17 +134,17 @@ impl WaitingFile {
         let options =
             EditionOptions::new(Some(dataset), name, Submitter::Person, Language::English);
         let plan = publisher.prepare(EditionSource::Current, options).await?;
-        blocking(move || Ok(Self::new(Origin::Shared(dataset), Placement::Adds(None), None, plan)))
+        blocking(move || Self::new(Origin::Shared(dataset), Placement::Adds(None), None, plan))
             .await
     }
 
-    /// Reads the disk if the edition was shared without a schema.
+    /// Reads the disk.
     fn new(
         origin: Origin,
         placement: Placement,
         corrections: Option<Vec<TableSchema>>,
         plan: EditionPlan,
-    ) -> Self {
+    ) -> Result<Self, PublishError> {
         let replaced_edition = plan.replaced_edition();
         let (concerns, read) = (plan.concerns(), plan.file);
         let chart = match &read.contents.schema {
@@ -152,11 +152,16 @@ impl WaitingFile {
             None => read.table(0).ok().flatten().and_then(|table| table.default_chart()),
         };
         let schemas = read.schemas_in_use();
-        Self {
+        Ok(Self {
             origin,
             placement,
             corrections,
             redaction: None,
+            visible_values: if read.redacted().is_some() {
+                read.visible_values()?
+            } else {
+                Vec::new()
+            },
             read: Arc::new(read),
             concerns,
             replaced_edition,
@@ -165,7 +170,7 @@ impl WaitingFile {
             is_corrected: false,
             joins: None,
             reports: Arc::default(),
-        }
+        })
     }
 
     pub(super) fn name(&self) -> &str {
@@ -344,11 +349,13 @@ impl WaitingFile {
     ) -> Result<Self, PublishError> {
         let index = app.index.clone();
         let files = blocking(move || Ok(index.public_files(&index.own(), &target)?)).await?;
-        let series =
-            predecessor(&self.listed(), &files).filter(|_| matches!(placement, Placement::Adds(_)));
+        let schema_from = match placement {
+            Placement::Adds(_) => with_same_columns(&self.listed(), &files),
+            _ => None,
+        };
         if let Origin::Upload { about, dataset, .. } = &mut self.origin {
             *dataset = Some(target);
-            about.series = series;
+            about.schema_from = schema_from;
         }
         self.placement = placement;
         let mut options = self.options(self.corrections.clone(), Language::English);
@@ -430,17 +437,18 @@ impl WaitingFile {
         corrections: Option<Vec<TableSchema>>,
     ) -> Result<Self, PublishError> {
         let (origin, placement) = (self.origin.clone(), self.placement.clone());
-        let file = blocking(move || Ok(Self::new(origin, placement, corrections, read))).await?;
+        let file = blocking(move || Self::new(origin, placement, corrections, read)).await?;
         let rules = file.read.redaction_rules().redaction.rules.clone();
         let redaction = self.redaction.as_ref().map(|_| file.read.reviewed_under(rules));
         Ok(Self { redaction, is_corrected: self.is_corrected, joins: self.joins.clone(), ..file })
     }
 
     fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {
-        let (dataset, Arrival { media_type, declared, is_paged, series, .. }) = match &self.origin {
-            Origin::Shared(dataset) => (Some(*dataset), Arrival::default()),
-            Origin::Upload { about, dataset, .. } => (*dataset, *about.clone()),
-        };
+        let (dataset, Arrival { media_type, declared, is_paged, series, schema_from, .. }) =
+            match &self.origin {
+                Origin::Shared(dataset) => (Some(*dataset), Arrival::default()),
+                Origin::Upload { about, dataset, .. } => (*dataset, *about.clone()),
+            };
         let file = FileOptions { schemas, replaces: self.placement.replaced() };
         let options = EditionOptions::new(dataset, self.name(), Submitter::Person, language);
         let is_from_job = self.job().is_some();
@@ -453,6 +461,7 @@ impl WaitingFile {
             is_from_job,
             redaction,
             series,
+            schema_from,
             membership: self.placement.membership(),
             ..options
         }

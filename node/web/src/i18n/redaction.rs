@@ -46,9 +46,5 @@ pub(crate) const LAYOUT_FIXED: Words = words(
     "Tabellens plats och tecken kan bara rättas när filen saknar regler för maskering.",
     "The table's position and letters can be corrected only while the file has no redaction rules.",
 );
-pub(crate) const EARLIER_PUBLIC: Words = words(
-    "Tidigare utgåvor följer inte de nya reglerna, och alla kan fortfarande ladda ner dem.",
-    "Earlier editions do not follow the new rules, and anyone can still download them.",
-);
-pub(crate) const DELETE_EARLIER: Words =
-    words("Radera de utgåvorna för gott", "Delete those editions permanently");
+pub(crate) const STILL_SHOWN: Words =
+    words("Värden som fortfarande syns i", "Values that are still shown in");

@@ -61,7 +61,7 @@ impl Check<'_> {
 
     /// Checks that the data folder has no redacted cell, except in a held original.
     pub(super) fn redacted_cells(self) -> anyhow::Result<()> {
-        if !self.model.nodes.iter().any(|node| node.redacts) {
+        if !self.model.nodes.iter().any(|node| node.redacts()) {
             return Ok(());
         }
         let data = self.system.data(self.node);

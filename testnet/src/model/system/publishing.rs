@@ -207,13 +207,20 @@ impl System {
     }
 
     pub(super) fn redact(&self, step: Step<'_>) -> anyhow::Result<()> {
-        let name = &step.file(step.after).name;
-        let path = format!("{}/redaction?name={name}&future=true", self.dataset_path(step));
-        let rules = json!({"rules": [
-            {"action": "mask", "columns": ["name"]},
-            {"action": "drop-columns", "columns": ["number", "note"]},
-        ]});
-        self.apis[step.operation.node].change("PATCH", &path, &rules).map(drop)
+        let rules = if step.operation.kind == Kind::MaskMore {
+            json!([{"action": "mask", "columns": ["name"], "filter": {"name": "Plats 2"}}])
+        } else {
+            json!([
+                {"action": "mask", "columns": ["name"]},
+                {"action": "drop-columns", "columns": ["number", "note"]},
+            ])
+        };
+        for file in &step.after.nodes[step.operation.node].catalogue.datasets[0].files {
+            let path =
+                format!("{}/redaction?name={}&future=true", self.dataset_path(step), file.name);
+            self.apis[step.operation.node].change("PATCH", &path, &json!({"rules": rules}))?;
+        }
+        Ok(())
     }
 
     pub(super) fn revert(&self, step: Step<'_>) -> anyhow::Result<()> {

@@ -29,8 +29,8 @@ use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
 use crate::publish::descriptions::identity_numbers;
 use crate::publish::{
-    HINT_CLOCK, HINT_DISK, Held, ImportScope, PublishError, PublishGuard, Publisher, UploadPolicy,
-    Withdraw, is_marked, refuse_errors,
+    HINT_CLOCK, HINT_DISK, ImportScope, PublishError, PublishGuard, PublishedEntries, Publisher,
+    UploadPolicy, Withdraw, is_marked, refuse_errors,
 };
 use crate::sandbox::{NOT_STARTED_HINT, on_thread};
 use crate::tasks::blocking;
@@ -261,7 +261,7 @@ impl Attempt<'_> {
     async fn apply_marks(
         &self,
         turn: &PublishGuard,
-        held: Arc<Held>,
+        held: Arc<PublishedEntries>,
         reading: &Reading,
     ) -> Result<(), PublishError> {
         let marked = reading.statements.iter().filter(|statement| is_marked(statement));
@@ -281,7 +281,7 @@ impl Attempt<'_> {
         let validators = reading.account.validators.clone();
         let turn = self.publisher.turn().await?;
         let id = &self.begun.entry.id;
-        let held = Arc::new(turn.held().await?);
+        let held = Arc::new(turn.published_entries().await?);
         let options = CheckOptions::default();
         let reading = self.publisher.merge_inventory(Arc::new(reading), options).await?;
         if let Err(errors) = refuse_errors(reading.account.findings(), options.profile) {
@@ -360,7 +360,7 @@ impl Attempt<'_> {
     }
 
     /// Withdraws the entries that are marked as not public, and leaves the missing ones to the guard.
-    fn judge(&self, held: &Held, reading: &Reading) -> Verdict {
+    fn judge(&self, held: &PublishedEntries, reading: &Reading) -> Verdict {
         let (entry, entries) = (&self.begun.entry, &self.entries(reading));
         let private = self.private(reading);
         let beside = self.publisher.shares().beside(&entry.id);

@@ -1,5 +1,6 @@
 //! Problems with editions that wait for review, and with links that wait to be resumed.
 
+use dela_catalogue::language::Language;
 use dela_protocol::id::EntityId;
 
 use super::{Problem, id_of, quoted};
@@ -40,6 +41,16 @@ fn subject(is_held: bool, dataset: EntityId, file: &str) -> String {
     format!("{is_held} {dataset} {file}")
 }
 
+fn topics(pending: &PendingEdition, language: Language) -> String {
+    let mut topics = Vec::new();
+    for topic in pending.concerns().iter().map(|concern| concern.topic().text(language)) {
+        if !topics.contains(&topic) {
+            topics.push(topic);
+        }
+    }
+    topics.join("; ")
+}
+
 fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> Problem {
     let ((dataset, file), is_held) = (pending.file(), matches!(pending, PendingEdition::Held(_)));
     let (name, title) = (quoted(file), quoted(&publisher.dataset_title(dataset)));
@@ -54,6 +65,13 @@ fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> P
             format!("{name} in \"{title}\" was published with a sharp change, without review."),
         )
     };
+    let cause = format!(
+        "{cause} {}",
+        say.of(
+            format!("Orsak: {}.", topics(pending, Language::Swedish)),
+            format!("Reason: {}.", topics(pending, Language::English)),
+        )
+    );
     let remedy = say.of(
         "Rätta exporten, eller godkänn utgåvan om den är riktig. Kommandot är `dela held`.",
         "Fix the export, or accept the edition if it is right. The command is `dela held`.",

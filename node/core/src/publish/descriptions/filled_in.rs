@@ -138,9 +138,9 @@ impl Publisher {
             return Ok(None);
         }
         let store =
-            || self.guards.update(&editions.dataset, |guard| guard.filled_in.clone_from(&next));
+            || self.states.update(&editions.dataset, |state| state.filled_in.clone_from(&next));
         // A removal must also work on a full disk.
-        disk::with_reserve(atomic_file::folder_of(&self.guards.0), store)?;
+        disk::with_reserve(atomic_file::folder_of(&self.states.0), store)?;
         // A person's own value may contradict the new one, as a period that would end before it begins.
         Ok(existing.edited(&draft, None).ok())
     }
@@ -155,7 +155,7 @@ impl Publisher {
         for editions in lists {
             let id = editions.dataset;
             // A guard that cannot be read is a problem of its own, and must not stop a removal.
-            let filled_in = self.guards.read(&id).unwrap_or_default().filled_in;
+            let filled_in = self.states.read(&id).unwrap_or_default().filled_in;
             if filled_in.is_empty() || self.shares.keeper(&id).is_some() {
                 continue;
             }

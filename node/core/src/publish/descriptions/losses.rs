@@ -44,7 +44,10 @@ fn restriction_lifted(entry: &ReducedEntry, language: Language) -> Finding {
             format!("ändringen tar bort begränsningen av åtkomsten till ”{title}”"),
             format!("this change lifts the access restriction of \"{title}\""),
         ),
-        words("datamängdens filer blir tillgängliga för alla", "anyone can then get its files"),
+        words(
+            "den tar emot filer först när åtkomsträttigheterna är angivna som offentliga",
+            "it takes files only once its access rights are stated as public",
+        ),
         words(
             "ange åtkomsträttigheter i beskrivningen om uppgifterna inte är öppna",
             "if the data are not open, state the access rights in the description",

@@ -29,9 +29,9 @@ const REASON: &str = "no longer in the agency's catalogue";
 /// The agency's published entries, each as its kind and the hash of its body, so that a large
 /// catalogue need not be held in memory.
 #[derive(Debug)]
-pub struct Held(BTreeMap<EntityId, (RecordKind, blake3::Hash)>);
+pub struct PublishedEntries(BTreeMap<EntityId, (RecordKind, blake3::Hash)>);
 
-impl Held {
+impl PublishedEntries {
     /// Returns the kind of an entry, or `None` if it is not published.
     pub(crate) fn kind(&self, entity: &EntityId) -> Option<RecordKind> {
         self.0.get(entity).map(|(kind, _)| *kind)
@@ -123,7 +123,7 @@ pub(crate) struct ImportPlan {
 impl ImportPlan {
     /// Compares `reading` with the published entries, within the scope `part`.
     pub(crate) fn new(
-        held: &Held,
+        held: &PublishedEntries,
         reading: &Reading,
         part: &ImportScope,
         publisher: &Publisher,

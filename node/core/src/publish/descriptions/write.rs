@@ -14,7 +14,6 @@ use dela_catalogue::compose::ComposeError;
 use dela_catalogue::compose::changes;
 use dela_catalogue::compose::patch::Editor;
 use dela_catalogue::vocabulary::{self, is_restricted};
-use dela_os::{atomic_file, disk};
 use dela_protocol::api::{
     ChangeKind, DatasetPatch, DescriptionChanges, EditionReport, Extended, NewDataset,
     NewDatasetDetails, PropertyValue, PublishReport,
@@ -27,7 +26,7 @@ use dela_protocol::record::{RecordKind, Statement};
 
 use super::{identity_numbers, losses, messages, other_publisher, plan};
 use crate::publish::community::specifications::with_conforms_to;
-use crate::publish::review::guards::Guard;
+use crate::publish::dataset_states::DatasetState;
 use crate::publish::transaction::ends_files;
 use crate::publish::{
     CommitError, EditionPlan, Precondition, PublishError, Publisher, refuse_errors, refused,
@@ -290,24 +289,6 @@ impl Publisher {
         Ok(WrittenEntry { report: Extended { base, more: changes }, version })
     }
 
-    /// Stores a dataset's restriction before it is withdrawn. The caller holds the publishing lock.
-    pub(in crate::publish) fn remember_access_rights(
-        &self,
-        id: &EntityId,
-    ) -> Result<(), PublishError> {
-        let Some((RecordKind::Dataset, published)) = self.published_entry(id)? else {
-            return Ok(());
-        };
-        let stated = Resource::of(&published).access_rights;
-        let rights = vocabulary::access_right_iri("restricted")
-            .filter(|iri| stated.contains(iri))
-            .or_else(|| vocabulary::access_right_iri("non-public"))
-            .filter(|_| is_restricted(&published));
-        let store = || self.guards.update(id, |guard| guard.withdrawn_rights.clone_from(&rights));
-        // A withdrawal must also work on a full disk.
-        Ok(disk::with_reserve(atomic_file::folder_of(&self.guards.0), store)?)
-    }
-
     /// Stores where the fields that came with a file are from. The caller holds the publishing lock.
     async fn remember_fields(
         &self,
@@ -317,11 +298,11 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         self.blocking(move |this| {
             let filled_in = follows_files.then(|| this.values_of_files(&id)).transpose()?;
-            let change = |guard: &mut Guard| {
-                guard.last_fields = hash;
-                guard.filled_in = filled_in.unwrap_or_default();
+            let change = |state: &mut DatasetState| {
+                state.last_fields = hash;
+                state.filled_in = filled_in.unwrap_or_default();
             };
-            Ok(this.guards.update(&id, change)?)
+            Ok(this.states.update(&id, change)?)
         })
         .await
     }
@@ -329,11 +310,11 @@ impl Publisher {
     /// Returns whether the dataset's last request with fields and a file had the same fields.
     fn is_repeated(&self, change: &EntryChange) -> Result<bool, PublishError> {
         let Some(hash) = change.fields_hash()? else { return Ok(false) };
-        Ok(self.guards.read(&change.entry(&self.index.own()))?.last_fields == Some(hash))
+        Ok(self.states.read(&change.entry(&self.index.own()))?.last_fields == Some(hash))
     }
 
     /// Returns the kind and the description of a published entry, even a hidden one. Reads the disk.
-    pub(super) fn published_entry(
+    pub(in crate::publish) fn published_entry(
         &self,
         id: &EntityId,
     ) -> Result<Option<(RecordKind, Description)>, PublishError> {
@@ -375,7 +356,7 @@ impl Publisher {
                 let rights = &mut fields.details.access_rights;
                 if rights.as_ref().is_none_or(|text| text.trim().is_empty()) {
                     *rights =
-                        self.guards.read(&fields.id).map_err(PublishError::from)?.withdrawn_rights;
+                        self.states.read(&fields.id).map_err(PublishError::from)?.withdrawn_rights;
                 }
                 fields.merged(None)?
             }

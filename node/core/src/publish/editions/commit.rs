@@ -1,5 +1,7 @@
 //! The second step to a signed edition: refuses, holds or signs a plan.
 //!
+//! [`PublishGuard::commit`] has the whole path. `prepare` has read, redacted and checked the file.
+//!
 //! Invariants:
 //! - Nothing is signed before its bytes are durable.
 //! - A dataset's description, its schemas and its editions are signed in one publication.
@@ -10,21 +12,20 @@ use std::collections::BTreeSet;
 
 use dela_files::Condition;
 use dela_os::clock::now;
-use dela_protocol::api::{EditionReport, Extended, Finding, Severity, UploadNotices};
+use dela_protocol::api::{EditionReport, Extended, Finding, UploadNotices};
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
 use dela_protocol::record::{Position, Statement};
-use dela_tables::contract::Rule;
 
-use super::{earlier_editions, file_warnings};
+use super::file_warnings;
 use crate::files::uploads::UploadId;
 use crate::publish::grouping::{self, Arrival, Placed};
-use crate::publish::review::concerns;
+use crate::publish::review::contracts::PublishedFile;
 use crate::publish::storage::own_files::{FileIntent, hashes};
 use crate::publish::{
-    Concern, ConcernKind, EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher,
-    ReadFile, Submitter, UploadReport, blocking, earlier_with_findings, in_language,
+    EditionPlan, HeldEdition, PublishError, PublishGuard, Publisher, ReadFile, Submitter,
+    UploadReport, Verdict, blocking, earlier_with_findings, in_language,
 };
 use crate::query::DatasetName;
 
@@ -94,131 +95,6 @@ impl From<CommitError> for PublishError {
     }
 }
 
-/// The outcome for a plan that is not refused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
-    /// It is signed.
-    Publish,
-    /// It waits for a person.
-    Hold,
-}
-
-impl EditionPlan {
-    /// Applies the rules for findings to the plan.
-    pub fn verdict(&self) -> Result<Verdict, CommitError> {
-        let options = &self.options;
-        let language = self.options.language;
-        let privacy = if self.is_submitted { self.file.contents.findings.as_slice() } else { &[] };
-        if let Some(verdict) = self.redaction_verdict()? {
-            return Ok(verdict);
-        }
-        let is_refused = match options.submitter {
-            Submitter::Link | Submitter::Job => {
-                let is_private = self.is_submitted && self.has_new_privacy_findings();
-                let is_held = is_private || !self.comparison.concerns.is_empty();
-                return Ok(if is_held { Verdict::Hold } else { Verdict::Publish });
-            }
-            _ if options.anyway => false,
-            // A person answers all findings at once.
-            Submitter::Person if !self.comparison.concerns.is_empty() => true,
-            _ if !privacy.is_empty() => {
-                return Err(PublishError::Sensitive { findings: privacy.to_vec(), language }.into());
-            }
-            _ => self.has(ConcernKind::FailedExport),
-        };
-        if let Some(count) = options.must_fit {
-            self.file.demand_fit(count)?;
-        }
-        if is_refused {
-            return Err(self.refusal());
-        }
-        let is_guarded = match options.submitter {
-            Submitter::Program { is_guarded } => is_guarded || self.comparison.holds_uploads,
-            _ => false,
-        };
-        let is_held = is_guarded && self.has(ConcernKind::SharpChange);
-        // A hold would store the added rules, which would then count as applied to the public edition.
-        let adds_rules = self.file.rules.is_changed && self.file.rules.hides_more();
-        if is_held && adds_rules && self.comparison.public.is_some() {
-            let reason = "the edition needs a review, so it cannot also add redaction rules";
-            let hint = "nothing was changed; add the rules with `dela redact` and repeat the upload, \
-                        or upload the file in the web UI";
-            return Err(crate::publish::refused(reason, hint).into());
-        }
-        Ok(if is_held { Verdict::Hold } else { Verdict::Publish })
-    }
-
-    /// Stops a file that its redaction rules may not cover. A script cannot override that with a
-    /// habitual `anyway`, unless it changes the rules in the same request.
-    fn redaction_verdict(&self) -> Result<Option<Verdict>, CommitError> {
-        let options = &self.options;
-        let is_attended = self.file.rules.is_changed
-            || matches!(options.submitter, Submitter::Person | Submitter::Reviewer);
-        let keeps_numbers =
-            self.file.rules.rewrites.is_some() && !self.file.contents.findings.is_empty();
-        let is_doubtful = keeps_numbers || !self.redaction_doubts().is_empty();
-        let is_stopped = if is_attended {
-            is_doubtful && !options.anyway
-        } else {
-            let moves_cells = |concern: &Concern| {
-                matches!(
-                    concern.rule,
-                    Some(Rule::NewColumns | Rule::Swaps | Rule::Damage | Rule::Encoding)
-                )
-            };
-            is_doubtful
-                || (self.file.redacted.is_some()
-                    && self.comparison.concerns.iter().any(moves_cells))
-        };
-        let is_misfit = self.redaction_misfit().is_some();
-        let is_failed_upload = self.content.is_failure() && !options.submitter.is_unattended();
-        let may_be_held = self.is_submitted && !options.dry_run && !is_failed_upload;
-        if !is_misfit && !is_stopped {
-            Ok(None)
-        } else if is_attended || (is_misfit && !may_be_held) {
-            Err(self.refusal())
-        } else {
-            Ok(Some(Verdict::Hold))
-        }
-    }
-
-    pub(crate) fn refusal(&self) -> CommitError {
-        let name = self.file.name.clone();
-        match self.redaction_misfit() {
-            Some(_) => CommitError::NotRedacted { name, findings: self.errors() },
-            None => CommitError::Refused { name, findings: self.errors() },
-        }
-    }
-
-    fn all_concerns(&self) -> Vec<Concern> {
-        let mut all = [concerns::privacy(&self.file.contents.findings), self.concerns()];
-        // The reason for a hold comes first.
-        if self.options.submitter.is_unattended() && !self.has_new_privacy_findings() {
-            all.reverse();
-        }
-        all.concat()
-    }
-
-    fn errors(&self) -> Vec<Finding> {
-        let error = |concern: &Concern| Finding {
-            severity: Severity::Error,
-            ..concern.finding(&self.file.name, self.options.language)
-        };
-        self.all_concerns().iter().map(error).collect()
-    }
-
-    /// Returns the warnings for the report of the edition.
-    pub fn warnings(&self) -> Vec<Finding> {
-        let language = self.options.language;
-        // The warning about a partial table is among those of the file.
-        let concerns =
-            self.concerns().into_iter().filter(|concern| concern.kind != ConcernKind::PartialTable);
-        let concerns = concerns.map(|concern| concern.finding(&self.file.name, language));
-        let of_file = self.file.warnings(language).into_iter();
-        of_file.chain(self.joining.warnings.clone()).chain(concerns).collect()
-    }
-}
-
 impl Publisher {
     /// Signs a planned edition of a published dataset, unless its findings refuse or hold it.
     #[doc(hidden)]
@@ -270,65 +146,84 @@ impl PublishGuard {
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         let plan = self.blocking(move |this| {
-            *plan.comparison = this.review.compare_plan(&plan, Some(dataset))?;
+            plan.check(&this.review, Some(dataset))?;
             this.redactor.check_rules(dataset, &plan)?;
             Ok(plan)
         });
         let plan = plan.await?;
         let verdict = plan.verdict()?;
         let placed = self.place(dataset, &plan).await?;
+
         if verdict == Verdict::Hold && !plan.options.dry_run {
             let findings = plan.errors();
             let held = Box::new(self.hold(dataset, plan).await?);
             return Err(CommitError::Held { held, findings });
         }
-        let report = self.report(dataset, &plan, &placed).await?;
+
+        let (report, superseded) = self.report(dataset, &plan, &placed).await?;
         if plan.options.dry_run {
             return Ok((report, self.position().await?));
         }
-        let contract = plan.next_contract();
-        let EditionPlan { file, options, comparison, is_submitted, is_linked, .. } = plan;
-        let name = file.name.clone();
-        let former = file.replaces.clone();
-        let hash = file.edition.file;
-        let mut doubtful = comparison.doubtful;
-        let is_seen = !matches!(options.submitter, Submitter::Program { .. }) && report.is_new;
-        if let Some(doubtful) = doubtful.as_mut().filter(|_| is_seen) {
-            doubtful.baseline = None;
-        }
-        let kept = doubtful.as_ref().map(|doubtful| doubtful.last_good);
-        // The link checker records its own files.
-        let is_accepted_link = is_linked && options.submitter != Submitter::Link;
-        if is_accepted_link {
-            let links = self.publisher.index.links().clone();
-            let name = name.clone();
-            let note = move || links.update_file(&dataset, &name, |link| link.will_share(hash));
-            blocking(move || note().map_err(PublishError::Disk)).await?;
-        }
         let others = entry.into_iter().chain(placed.statement).collect();
-        let position = self.sign(others, dataset, file, kept).await?;
-        let publisher = self.publisher.clone();
-        let bytes = if is_accepted_link { publisher.bytes_of(dataset, &name).await? } else { 0 };
-        let finish = move || {
-            let files = publisher.own_files.signed(&dataset).map_err(std::io::Error::other)?;
-            publisher.guards.update(&dataset, |guard| {
-                guard.note_names(&files, &name, former.as_ref().filter(|_| is_seen));
-                guard.doubtful.remove(former.as_ref().unwrap_or(&name));
-                guard.doubtful.extend(doubtful.map(|doubtful| (name.clone(), doubtful)));
-            })?;
-            publisher.review.save_contract(dataset, &name, contract)?;
-            former
-                .iter()
-                .try_for_each(|former| publisher.review.delete_contract(dataset, former))?;
-            if is_accepted_link {
-                let links = publisher.index.links();
+        let position = self.publish(others, dataset, plan, superseded).await?;
+        Ok((report, position))
+    }
+
+    /// Signs a plan after `others`, and updates the unsigned state of its file. The `superseded`
+    /// editions move to the trash.
+    async fn publish(
+        &self,
+        others: Vec<Statement>,
+        dataset: EntityId,
+        plan: EditionPlan,
+        superseded: BTreeSet<FileId>,
+    ) -> Result<Option<Position>, PublishError> {
+        let is_script = matches!(plan.options.submitter, Submitter::Program { .. });
+        let is_seen = !is_script && !plan.history.is_same_as(&plan.file.edition);
+        let mut doubtful = plan.next_doubtful();
+        if let Some(doubtful) = &mut doubtful {
+            doubtful.is_private |= superseded.contains(&doubtful.last_good);
+            // A script's change keeps its baseline until somebody reviews it.
+            if is_seen {
+                doubtful.baseline = None;
+            }
+        }
+        let published = PublishedFile {
+            dataset,
+            name: plan.file.name.clone(),
+            former_name: plan.file.replaces.clone(),
+            is_seen,
+            is_submitted: plan.is_submitted,
+            contract: plan.next_contract(),
+            doubtful,
+        };
+
+        // The link checker records its own files.
+        let hash = plan.file.edition.file;
+        let is_accepted_link = plan.is_linked && plan.options.submitter != Submitter::Link;
+        let links = self.publisher.index.links().clone();
+        let name = published.name.clone();
+        if is_accepted_link {
+            let links = links.clone();
+            let name = name.clone();
+            blocking(move || Ok(links.update_file(&dataset, &name, |link| link.will_share(hash))?))
+                .await?;
+        }
+
+        let kept = published.doubtful.as_ref().map(|doubtful| doubtful.last_good);
+        let position = self.sign(others, dataset, plan.file, kept, superseded).await?;
+        self.blocking(move |this| this.review.record(published)).await?;
+
+        if is_accepted_link {
+            let bytes = self.publisher.bytes_of(dataset, &name).await?;
+            blocking(move || {
                 links.update_file(&dataset, &name, |entry| entry.accept(hash, bytes, now()))?;
                 links.refresh();
-            }
-            if is_submitted { publisher.held.delete(&dataset, &name) } else { Ok(()) }
-        };
-        blocking(move || finish().map_err(PublishError::Disk)).await?;
-        Ok((report, position))
+                Ok(())
+            })
+            .await?;
+        }
+        Ok(position)
     }
 
     /// Decides which multi-file table a planned file is a part of.
@@ -345,33 +240,33 @@ impl PublishGuard {
         self.blocking(move |this| grouping::place(this, &editions, &arrival)).await
     }
 
-    /// Describes the result of signing a plan.
+    /// Describes the result of signing a plan. Also returns the earlier editions that would show what
+    /// it hides.
     async fn report(
         &self,
         dataset: EntityId,
         plan: &EditionPlan,
         placed: &Placed,
-    ) -> Result<UploadReport, PublishError> {
+    ) -> Result<(UploadReport, BTreeSet<FileId>), PublishError> {
         let file = &plan.file;
         let language = plan.options.language;
         let mut editions = self.editions(dataset).await?;
         let is_new = file.enter(&mut editions)?;
+
         let hash = file.edition.file;
-        let hides_more = file.rules.hides_more();
-        let signed = editions.files.into_iter().find(|signed| signed.name == file.name);
+        let former = file.replaces.clone().unwrap_or_else(|| file.name.clone());
+        // Without a schema, nothing shows that the new edition is redacted.
+        let schema = is_new.then(|| file.contents.schema.clone().unwrap_or_default());
+        let listed = editions.files.into_iter().find(|listed| listed.name == file.name);
+        let listed = listed.ok_or_else(|| PublishError::NoFile(file.name.clone()))?;
         let checked = self.blocking(move |this| {
-            let mut flagged = BTreeSet::new();
-            if let Some(file) = signed {
-                flagged.extend(earlier_with_findings(&this.files, &file));
-                if hides_more {
-                    flagged.extend(earlier_editions(&file));
-                } else {
-                    flagged.extend(this.redactor.less_redacted_editions(dataset, &file)?);
-                }
-            }
-            Ok((this.files.condition(&hash) == Condition::Intact, Vec::from_iter(flagged)))
+            let superseded = this.redactor.revealing_after(dataset, &former, &listed, schema)?;
+            let mut flagged = earlier_with_findings(&this.files, &listed);
+            flagged.retain(|edition| !superseded.contains(edition));
+            Ok((this.files.condition(&hash) == Condition::Intact, flagged, superseded))
         });
-        let (was_intact, editions_with_findings) = checked.await?;
+        let (was_intact, editions_with_findings, superseded) = checked.await?;
+
         let mut more = UploadNotices::default();
         more.repaired = !(is_new || was_intact || plan.options.dry_run);
         more.warnings = plan.warnings();
@@ -380,11 +275,14 @@ impl PublishGuard {
         let remains = |one| file_warnings::earlier_findings(dataset, &file.name, one, language);
         more.warnings.extend(editions_with_findings.iter().map(remains));
         more.editions_with_findings = editions_with_findings;
+        more.warnings.extend(file_warnings::superseded(&file.name, superseded.len(), language));
+
         let no_table = file.contents.refusal.as_ref();
         let no_table = no_table.map(|refusal| in_language(&refusal.message, language));
         let name = file.name.clone();
         let edition = file.edition.clone();
-        Ok(Extended { base: EditionReport { dataset, name, is_new, edition, no_table }, more })
+        let base = EditionReport { dataset, name, is_new, edition, no_table };
+        Ok((Extended { base, more }, superseded))
     }
 
     async fn hold(
@@ -393,7 +291,7 @@ impl PublishGuard {
         plan: EditionPlan,
     ) -> Result<HeldEdition, PublishError> {
         let concerns = plan.all_concerns();
-        let EditionPlan { file, options, joining, is_linked, comparison, .. } = plan;
+        let EditionPlan { file, options, joining, is_linked, interruption, .. } = plan;
         let mut held = HeldEdition {
             dataset,
             name: file.name.clone(),
@@ -407,7 +305,7 @@ impl PublishGuard {
             is_linked,
             is_stored: true,
             concerns,
-            review: comparison.review,
+            review: interruption,
             since: file.edition.issued_at,
             known_editions: Vec::new(),
             known_removal: Some(self.publisher.own_files.latest_removal()),
@@ -420,7 +318,7 @@ impl PublishGuard {
         let upload = file.into_submitted().draft;
         self.blocking(move |this| {
             if rules.is_changed {
-                this.redactor.save_rules(dataset, &held.name, &rules.after)?;
+                this.redactor.save_rules(dataset, &[(&held.name, &rules.after)])?;
             }
             held.known_editions = this.review.shared_editions(&held)?;
             let held = this.held.hold(held, upload.path())?;
@@ -430,18 +328,49 @@ impl PublishGuard {
         .await
     }
 
+    /// Takes earlier editions off a file's list, once the trash has them.
+    async fn supersede(
+        &self,
+        editions: &mut Editions,
+        file: &mut ReadFile,
+        signed: &Editions,
+        superseded: BTreeSet<FileId>,
+        kept: Option<FileId>,
+    ) -> Result<(), PublishError> {
+        for listed in editions.files.iter_mut().filter(|listed| listed.name == file.name) {
+            listed.editions.retain(|edition| !superseded.contains(&edition.file));
+        }
+        // Even the number of rows that have left may be confidential.
+        if let Some(schema) = &mut file.contents.schema {
+            schema.changes.take_if(|changes| superseded.contains(&changes.since));
+        }
+
+        let former = file.replaces.as_ref().unwrap_or(&file.name);
+        let before = signed.files.iter().filter(|listed| listed.name == *former);
+        let mut private: Vec<_> = before.flat_map(|listed| listed.editions.clone()).collect();
+        private.retain(|edition| superseded.contains(&edition.file));
+        let private = DataFile { name: file.name.clone(), editions: private };
+        let dataset = signed.dataset;
+        self.blocking(move |this| this.own_files.trash_superseded(dataset, &private, kept)).await
+    }
+
     /// Stores a file and signs it, after `others`. The edition `kept` outlasts the limit on editions.
     async fn sign(
         &self,
         others: Vec<Statement>,
         dataset: EntityId,
-        file: ReadFile,
+        mut file: ReadFile,
         kept: Option<FileId>,
+        superseded: BTreeSet<FileId>,
     ) -> Result<Option<Position>, PublishError> {
         let signed = self.editions(dataset).await?;
         let mut editions = signed.clone();
         file.enter(&mut editions)?;
         limit_editions(&mut editions, &signed, &file, kept);
+        if !superseded.is_empty() {
+            self.supersede(&mut editions, &mut file, &signed, superseded, kept).await?;
+        }
+
         let expired: BTreeSet<FileId> = &hashes(&signed.files) - &hashes(&editions.files);
         if let Some(dropped) = dropped_editions(&signed, &editions, &file) {
             self.blocking(move |this| Ok(this.storage.note_expired(dataset, &dropped)?)).await?;
@@ -449,13 +378,15 @@ impl PublishGuard {
         let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
         let intent = FileIntent { released: expired, uploaded };
         let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
+
         // The rules come before the edition, which would otherwise show them as lost.
         let name = file.name.clone();
         let rules = file.rules.after.clone();
-        self.blocking(move |this| this.redactor.save_rules(dataset, &name, &rules)).await?;
+        self.blocking(move |this| this.redactor.save_rules(dataset, &[(&name, &rules)])).await?;
         // Stored even if nothing is signed: the bytes on the disk may be lost or damaged.
         let upload = self.store(file).await?;
         let editions = (editions != signed).then(|| editions.statement());
+
         // The schemas come first, so that no node reads the new edition without them.
         let statements: Vec<_> = others.into_iter().chain(schemas).chain(editions).collect();
         let position = if statements.is_empty() {

@@ -104,6 +104,24 @@ pub(crate) fn unchecked(name: &str, warning: &Sentence, language: Language) -> F
     )
 }
 
+/// Reports that earlier editions of a redacted file have left the public list, if any have.
+pub(crate) fn superseded(name: &str, count: usize, language: Language) -> Option<Finding> {
+    let message = match language {
+        Language::Swedish => format!(
+            "Tidigare utgåvor som visar mer än den här flyttas till papperskorgen, och slutar vara offentliga: {count}."
+        ),
+        Language::English => format!(
+            "Earlier editions that show more than this one move to the trash, and stop being public: {count}."
+        ),
+    };
+    let remedy = words(
+        "radera dem ur papperskorgen om de inte ska sparas",
+        "`dela redact --remove-earlier` deletes them permanently",
+    );
+    (count > 0)
+        .then(|| finding("editions-superseded", name, message, words("", ""), remedy, language))
+}
+
 /// Warns that a new edition was not compared with the previous one.
 pub(crate) fn not_compared(name: &str, language: Language) -> Finding {
     let message = words(

@@ -26,7 +26,18 @@ impl Publisher {
         language: Language,
     ) -> Result<UploadReport, CommitError> {
         let options = EditionOptions::new(Some(dataset), name, Submitter::Reviewer, language);
-        self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
+        self.revert(options, edition).await
+    }
+
+    /// Like [`Self::make_current`]. An edition that shows what later ones hide needs `options.anyway`.
+    #[doc(hidden)]
+    pub async fn revert(
+        &self,
+        options: EditionOptions,
+        edition: FileId,
+    ) -> Result<UploadReport, CommitError> {
+        let plan = Box::pin(self.prepare(EditionSource::Earlier(edition), options)).await?;
+        Box::pin(self.commit(plan)).await
     }
 
     /// Like [`Self::make_current`], for a person: the edition also gets its name back.
@@ -42,7 +53,7 @@ impl Publisher {
         if let Some(former) = self.former_name(dataset, edition).await? {
             options.file.replaces = Some(core::mem::replace(&mut options.name, former));
         }
-        self.commit(self.prepare(EditionSource::Earlier(edition), options).await?).await
+        self.revert(options, edition).await
     }
 
     /// Removes a file or an edition for a person. An edition that becomes the newest gets its name
@@ -96,7 +107,7 @@ impl Publisher {
     ) -> Result<Option<String>, PublishError> {
         self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?;
-            let former = this.guards.read(&dataset)?.former_names.remove(&edition);
+            let former = this.states.read(&dataset)?.former_names.remove(&edition);
             Ok(former.filter(|former| files.iter().all(|file| file.name != *former)))
         })
         .await

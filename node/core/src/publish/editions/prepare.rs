@@ -5,6 +5,7 @@
 
 use dela_catalogue::language::Language;
 use dela_files::Received;
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
 use dela_tables::Sentence;
 use dela_tables::contract::Profile;
@@ -13,12 +14,13 @@ use dela_tables::schema::{Status, TableSchema};
 
 use crate::publish::community::specifications::Joining;
 use crate::publish::grouping::Membership;
-use crate::publish::review::comparison::Comparison;
 use crate::publish::review::concerns::{self, Shape};
 use crate::publish::review::content_kind::ContentKind;
+use crate::publish::review::findings::{self, Finding, Submission};
+use crate::publish::review::history::History;
+use crate::publish::review::verdict::Doubt;
 use crate::publish::{
-    Concern, ConcernKind, FileOptions, Precondition, PublishError, Publisher, ReadFile,
-    RedactionChange,
+    Concern, FileOptions, Precondition, PublishError, Publisher, ReadFile, RedactionChange, Review,
 };
 
 /// The bytes of an edition.
@@ -89,10 +91,14 @@ pub struct EditionOptions {
     pub succeeds: Option<FileId>,
     /// A reason to review it, whatever it contains.
     pub review: Option<Concern>,
+    /// The concerns that a reviewer has seen. Any other holds the edition again.
+    pub accepted: Option<Vec<Concern>>,
     /// A change to its file's redaction rules.
     pub redaction: Option<RedactionChange>,
-    /// Another file of the dataset, whose schema, contract and redaction rules a new file starts from.
+    /// For a job that publishes every file of a folder: the previous file, or `*` if there is none.
     pub series: Option<String>,
+    /// Another file of the dataset, whose confirmed schema a new file is read by.
+    pub schema_from: Option<String>,
     /// Whether it is a part of a multi-file table. Without this, a file stays where it is.
     pub membership: Option<Membership>,
     /// The condition that the published file must meet.
@@ -126,8 +132,10 @@ impl EditionOptions {
             is_from_job: submitter == Submitter::Job,
             succeeds: None,
             review: None,
+            accepted: None,
             redaction: None,
             series: None,
+            schema_from: None,
             membership: None,
             precondition: Precondition::default(),
             dry_run: false,
@@ -146,7 +154,10 @@ pub struct EditionPlan {
     pub(crate) options: EditionOptions,
     pub(crate) content: ContentKind,
     pub(crate) profile: Profile,
-    pub(crate) comparison: Box<Comparison>,
+    pub(crate) history: Box<History>,
+    pub(crate) findings: Vec<Finding>,
+    /// The concern that comes from its job's history, and not from its content.
+    pub(crate) interruption: Option<Concern>,
     /// Whether the bytes are those of the file's held edition.
     pub(crate) is_held: bool,
     /// Whether the bytes are not already public as an edition of the file.
@@ -156,21 +167,9 @@ pub struct EditionPlan {
 }
 
 impl EditionPlan {
-    /// Returns the concerns other than privacy findings, which are in the file's contents.
-    pub fn concerns(&self) -> Vec<Concern> {
-        if let Some(misfit) = self.redaction_misfit() {
-            // The other concerns are about an empty file.
-            return concerns::failure(self.content)
-                .into_iter()
-                .chain([concerns::redaction(misfit)])
-                .collect();
-        }
-        let mut concerns = [self.redaction_doubts(), self.comparison.concerns.clone()].concat();
-        // A failed export also lacks rows and columns, so those concerns are redundant.
-        if self.has(ConcernKind::FailedExport) {
-            concerns.retain(|concern| concern.kind != ConcernKind::SharpChange);
-        }
-        concerns
+    /// Returns whether it is read for a person to look at: in a dry run, or as a held edition.
+    pub const fn is_preview(&self) -> bool {
+        self.options.dry_run || self.options.dataset.is_none() || self.options.accepted.is_some()
     }
 
     /// Returns the language of its findings.
@@ -183,19 +182,73 @@ impl EditionPlan {
         self.file.redacted()?.report.misfit.as_ref()
     }
 
-    pub(crate) fn redaction_doubts(&self) -> Vec<Concern> {
-        let Some(redacted) = self.file.redacted() else { return Vec::new() };
-        let of_link = (self.options.submitter == Submitter::Link).then(concerns::redacted_link);
-        redacted.report.doubts.iter().map(concerns::redaction).chain(of_link).collect()
+    /// Returns the hash of the edition that it would replace.
+    pub fn replaced_edition(&self) -> Option<FileId> {
+        self.history.public.as_ref().map(|public| public.edition.file)
     }
 
-    pub(crate) fn has(&self, kind: ConcernKind) -> bool {
-        self.comparison.concerns.iter().any(|concern| concern.kind == kind)
+    /// Returns whether it would replace a table with which it has no column in common.
+    pub(crate) fn replaces_other_table(&self, files: &[DataFile]) -> bool {
+        let new = Shape::of(&self.file);
+        let newest =
+            files.iter().find(|file| file.name == self.file.name).and_then(DataFile::newest);
+        newest.filter(|newest| newest.file != self.file.edition.file).is_some_and(|newest| {
+            let old = Shape { outlines: &newest.tables, schemas: &[] };
+            old.has_rows() && new.has_rows() && !new.has_any_column(&old.columns(0))
+        })
+    }
+
+    /// Finds its findings, by the present state of its dataset. Reads the disk.
+    pub(crate) fn check(
+        &mut self,
+        review: &Review,
+        dataset: Option<EntityId>,
+    ) -> Result<(), PublishError> {
+        if let Some(dataset) = dataset {
+            *self.history = review.history(dataset, self)?;
+        }
+        let submission = Submission {
+            file: &self.file,
+            content: self.content,
+            profile: &self.profile,
+            specifications: &self.joining.specifications,
+            is_submitted: self.is_submitted,
+            has_schema: self.options.file.schemas.is_some(),
+            is_declared: self.options.declared.is_some(),
+            is_public_link: self.options.is_public_link,
+        };
+        self.findings = findings::find(submission, &self.history);
+
+        // These come from the file's source, and not from its content.
+        self.interruption = self.find_interruption();
+        if self.redaction_misfit().is_none() {
+            let interruption = self.interruption.clone();
+            self.findings.splice(..0, interruption.map(|concern| Doubt::Change.because(concern)));
+            if self.is_linked && self.file.redacted.is_some() {
+                self.findings.push(Doubt::MissedRows.because(concerns::redacted_link()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a concern if a job's edition could undo a person's change.
+    fn find_interruption(&self) -> Option<Concern> {
+        if !self.is_submitted || self.history.is_same_as(&self.file.edition) {
+            return None;
+        }
+        let contract = &self.history.contract;
+        let last_from_job = match self.options.submitter {
+            Submitter::Job => self.options.succeeds.or(contract.job_edition),
+            _ => self.options.succeeds,
+        };
+        let is_overruled = last_from_job
+            .is_some_and(|own| self.replaced_edition() != Some(contract.published_form(own)));
+        self.options.review.clone().or_else(|| is_overruled.then(concerns::overruled))
     }
 }
 
 impl Publisher {
-    /// Reads a file, and compares it with its contract.
+    /// Reads a file, redacts it, and lists its findings.
     #[doc(hidden)]
     pub async fn prepare(
         &self,
@@ -207,17 +260,22 @@ impl Publisher {
             self.refuse_restricted(*dataset).await?;
         }
         let published = || dataset.ok_or_else(|| PublishError::NoFile(name.clone()));
-        let is_submitted = matches!(source, EditionSource::New(_));
+        let mut is_submitted = matches!(source, EditionSource::New(_));
         let file = match source {
             EditionSource::New(received) => {
                 Box::pin(self.read_submitted(received, &options)).await?
             }
             EditionSource::Current => Box::pin(self.read_current(published()?, &options)).await?,
             EditionSource::Earlier(hash) => {
-                let rules = Box::new(self.planned_rules(&options).await?);
-                ReadFile {
-                    rules,
-                    ..Box::pin(self.read_earlier(published()?, &options, hash)).await?
+                if let Some(file) =
+                    Box::pin(self.read_superseded(published()?, &options, hash)).await?
+                {
+                    is_submitted = true;
+                    file
+                } else {
+                    let rules = Box::new(self.planned_rules(&options).await?);
+                    let file = Box::pin(self.read_earlier(published()?, &options, hash)).await?;
+                    ReadFile { rules, ..file }
                 }
             }
         };
@@ -278,7 +336,6 @@ impl Publisher {
             is_linked &= file.redacted.is_none() || options.submitter == Submitter::Link;
             file.is_uploaded &= !is_linked;
             let dataset = options.dataset;
-            let comparison = Box::default();
             let mut plan = EditionPlan {
                 profile: file.profile()?,
                 is_held,
@@ -286,11 +343,13 @@ impl Publisher {
                 joining,
                 options,
                 content,
-                comparison,
+                history: Box::default(),
+                findings: Vec::new(),
+                interruption: None,
                 is_submitted,
                 is_linked,
             };
-            *plan.comparison = this.review.compare_plan(&plan, dataset)?;
+            plan.check(&this.review, dataset)?;
             Ok(plan)
         })
         .await

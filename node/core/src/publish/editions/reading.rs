@@ -264,7 +264,7 @@ impl Publisher {
         previous: Option<&PreviousEdition>,
         options: &EditionOptions,
     ) -> Result<Vec<TableSchema>, PublishError> {
-        let confirmed = match (previous, &options.series) {
+        let confirmed = match (previous, options.schema_from.as_ref().or(options.series.as_ref())) {
             (Some(previous), _) => Some(previous.confirmed.clone()),
             (None, Some(series)) => {
                 self.newest(options.dataset, series).await?.map(|other| other.confirmed)

@@ -1,13 +1,139 @@
-//! Changes a file's redaction rules without a new upload.
+//! Changes the redaction rules of a file or a whole series, without a new upload.
+//!
+//! Invariant: a series is checked whole before anything changes. Its rules are then stored before its
+//! files are signed, so an interrupted change is a problem until somebody repeats it.
 
+use dela_catalogue::language::Language;
+use dela_protocol::api::{Finding, NewJob, Severity};
 use dela_protocol::id::EntityId;
+use dela_tables::Sentence;
+use dela_tables::redaction::Rule;
 
 use super::rules::StoredRules;
-use super::{PlannedRules, lost_rules};
+use super::{PlannedRules, RedactionChange, lost_rules};
+use crate::publish::review::concerns;
+use crate::publish::series::{Scope, Series};
 use crate::publish::{
-    CommitError, EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, in_language,
-    refused,
+    CommitError, EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, UploadReport,
+    in_language, refused,
 };
+
+/// The effect of changed rules on one file of a series.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct ChangedFile {
+    /// Its name.
+    pub name: String,
+    /// The rules that have just selected rows in it, with their numbers.
+    pub rows: Vec<(Rule, usize)>,
+    /// What became of it.
+    pub outcome: FileOutcome,
+}
+
+/// Whether a file has got the changed rules.
+#[derive(Debug)]
+pub enum FileOutcome {
+    /// Its public edition follows them.
+    Redacted(Box<UploadReport>),
+    /// They need a column that only its original has, and apply when that is submitted again.
+    AwaitsOriginal,
+    /// It keeps its old rules, for this reason.
+    Skipped(Sentence),
+}
+
+impl ChangedFile {
+    /// Describes a file before its plan is signed.
+    pub fn planned(plan: &EditionPlan) -> Self {
+        let outcome = match plan.redaction_misfit() {
+            Some(reason) if !plan.awaits_original() => FileOutcome::Skipped(reason.clone()),
+            _ => FileOutcome::AwaitsOriginal,
+        };
+        Self { name: plan.file.name.clone(), rows: plan.counted_rows(), outcome }
+    }
+
+    /// Returns how many rows the new rules have hidden. A row that two of them select counts twice.
+    pub fn hidden_rows(&self) -> Option<usize> {
+        self.rows.iter().map(|(_, rows)| *rows).reduce(usize::saturating_add)
+    }
+}
+
+impl EditionPlan {
+    /// Returns whether its rules do not fit only because an earlier redaction has left out a column.
+    fn awaits_original(&self) -> bool {
+        let PlannedRules { before, after, .. } = &*self.file.rules;
+        let public = self.file.source_tables();
+        let new = before.unapplied(&after.redaction.rules);
+        let misfits: Vec<_> = new.filter(|rule| !rule.fits(&public)).collect();
+        !misfits.is_empty() && misfits.iter().all(|rule| before.redaction.had_columns_of(rule))
+    }
+
+    fn is_skipped(&self) -> bool {
+        self.redaction_misfit().is_some() && !self.awaits_original()
+    }
+
+    fn is_idle(&self, rule: &Rule) -> bool {
+        let idle = self.file.redacted().map(|redacted| &redacted.report.idle);
+        idle.is_some_and(|idle| idle.iter().any(|one| one.rule == *rule))
+    }
+
+    fn counted_rows(&self) -> Vec<(Rule, usize)> {
+        let Some(redacted) = self.file.redacted() else { return Vec::new() };
+        let counts = self.file.rules.after.redaction.rules.iter().zip(&redacted.report.rows);
+        counts.filter_map(|(rule, rows)| Some((rule.clone(), (*rows)?))).collect()
+    }
+
+    /// Returns the rules that its file has after a change to its series.
+    fn rules_in_series(&self) -> StoredRules {
+        let PlannedRules { before, after, .. } = &*self.file.rules;
+        if !self.is_skipped() {
+            return after.clone();
+        }
+        // Otherwise a folder's job would give it the rules that do not fit.
+        let mut kept = before.clone();
+        kept.changed_at = after.changed_at;
+        kept.settled_at = Some(kept.next_time());
+        kept
+    }
+}
+
+/// Fails if the rules fit no file of a series, or only some without `anyway`.
+fn require_fit(plans: &[EditionPlan], anyway: bool, language: Language) -> Result<(), CommitError> {
+    let skipped: Vec<_> = plans.iter().filter(|plan| plan.is_skipped()).collect();
+    let Some(first) = skipped.first() else { return Ok(()) };
+    if skipped.len() == plans.len() {
+        return Err(first.refusal());
+    }
+    if anyway {
+        return Ok(());
+    }
+
+    let remedy = match language {
+        Language::Swedish => "om kolumnen har bytt namn, ange båda namnen som gammalt|nytt",
+        Language::English => "if the column was renamed, give both names, as in old|new",
+    };
+    let findings = skipped.iter().filter_map(|plan| {
+        let finding =
+            concerns::redaction(plan.redaction_misfit()?).finding(&plan.file.name, language);
+        Some(Finding { severity: Severity::Error, remedy: remedy.to_owned(), ..finding })
+    });
+    Err(CommitError::Refused { name: first.file.name.clone(), findings: findings.collect() })
+}
+
+/// Keeps the finding about a rule that hides nothing only if that is so in every file.
+fn forget_idle_rules(plans: &mut [EditionPlan]) {
+    let fitting = || plans.iter().filter(|plan| !plan.is_skipped());
+    let idle = fitting().filter_map(|plan| plan.file.redacted()).flat_map(|it| &it.report.idle);
+    let rules = idle.map(|idle| idle.rule.clone());
+    let mut everywhere: Vec<Rule> =
+        rules.filter(|rule| fitting().all(|it| it.is_idle(rule))).collect();
+
+    for plan in plans.iter_mut().filter(|plan| plan.redaction_misfit().is_none()) {
+        if let Some(redacted) = &mut plan.file.redacted {
+            redacted.report.idle.retain(|idle| everywhere.contains(&idle.rule));
+            everywhere.clear();
+        }
+    }
+}
 
 impl Publisher {
     /// Plans the public edition of a file under changed rules. Returns `None` if it has none.
@@ -24,6 +150,87 @@ impl Publisher {
             Err(PublishError::NoFile(_)) => Ok(None),
             plan => Ok(Some(plan?)),
         }
+    }
+
+    /// Changes the rules of all files in a series, and redacts their public editions. The name in
+    /// `options` is ignored.
+    #[doc(hidden)]
+    pub async fn redact_series(
+        &self,
+        dataset: EntityId,
+        series: &Series,
+        options: EditionOptions,
+    ) -> Result<Vec<ChangedFile>, CommitError> {
+        let named = |name: &str| EditionOptions { name: name.to_owned(), ..options.clone() };
+        let mut folder = None;
+        if series.is_folder {
+            folder = Some(self.planned_rules(&named(NewJob::EVERY_FILE)).await?.after);
+        }
+        let mut plans = Vec::new();
+        for name in &series.files {
+            plans.extend(Box::pin(self.prepare_redaction(named(name))).await?);
+        }
+        require_fit(&plans, options.anyway, options.language)?;
+        forget_idle_rules(&mut plans);
+
+        let turn = self.turn().await?;
+        let dry_run = options.dry_run;
+        let stored = self.blocking(move |this| {
+            let _turn = turn;
+            Ok(this.store_series_rules(dataset, plans, folder, dry_run))
+        });
+
+        let mut changed = Vec::new();
+        for plan in stored.await?? {
+            let mut file = ChangedFile::planned(&plan);
+            if plan.redaction_misfit().is_none() {
+                let report = Box::pin(self.commit(plan)).await.map_err(|error| {
+                    let name = &file.name;
+                    let reason =
+                        format!("the rules are stored, but {name} was not redacted: {error}");
+                    refused(reason, "repeat the request to redact the remaining files")
+                })?;
+                file.outcome = FileOutcome::Redacted(Box::new(report));
+            }
+            changed.push(file);
+        }
+        Ok(changed)
+    }
+
+    /// Stores the rules of a series if all its plans can be signed. The caller holds the publishing lock.
+    fn store_series_rules(
+        &self,
+        dataset: EntityId,
+        mut plans: Vec<EditionPlan>,
+        folder: Option<StoredRules>,
+        dry_run: bool,
+    ) -> Result<Vec<EditionPlan>, CommitError> {
+        for plan in &mut plans {
+            plan.check(&self.review, Some(dataset))?;
+            self.redactor.check_rules(dataset, plan)?;
+            if plan.redaction_misfit().is_none() {
+                plan.verdict()?;
+            }
+        }
+
+        if !dry_run {
+            let rules: Vec<_> = plans.iter().map(EditionPlan::rules_in_series).collect();
+            let mut files: Vec<_> = plans.iter().map(|plan| plan.file.name()).zip(&rules).collect();
+            files.extend(folder.as_ref().map(|rules| (NewJob::EVERY_FILE, rules)));
+            self.redactor.save_rules(dataset, &files)?;
+        }
+        Ok(plans)
+    }
+
+    /// Returns the change that gives a file the rules of another file or series.
+    #[doc(hidden)]
+    pub async fn rules_like(
+        &self,
+        dataset: EntityId,
+        scope: Scope,
+    ) -> Result<RedactionChange, PublishError> {
+        let rules = self.blocking(move |this| this.redactor.next_rules(dataset, &scope)).await?;
+        Ok(RedactionChange::Copy(Box::new(rules.redaction)))
     }
 
     /// Changes the rules for a file that is not shared yet, such as that of a new job. A name that
@@ -49,7 +256,7 @@ impl Publisher {
                 ));
             }
             if !dry_run {
-                this.redactor.save_rules(dataset, &name, &rules)?;
+                this.redactor.save_rules(dataset, &[(&name, &rules)])?;
             }
             Ok(rules)
         })

@@ -1,15 +1,20 @@
 //! Reads an edition under its file's redaction rules.
 
-use dela_files::{Files, Instructions, Received};
-use dela_protocol::api::NewJob;
+use std::io;
+
+use dela_files::{Files, Instructions, Received, contents_beside};
+use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::redaction::{self, Report, Rule, SourceTable, Task, is_notice};
+use dela_tables::redaction::{self, Report, Rule, SourceTable, Task, VisibleValues, is_notice};
 use dela_tables::schema::{Dialect, TableSchema};
 use dela_tables::{Refusal, Sentence};
 
 use super::rules::StoredRules;
 use super::{PlannedRules, Redacted, RedactionChange, lost_rules};
-use crate::publish::{EditionOptions, PublishError, Publisher, ReadFile, blocking};
+use crate::publish::review::concerns;
+use crate::publish::series::Candidate;
+use crate::publish::{EditionOptions, PublishError, Publisher, ReadFile, blocking, refused};
+use crate::query::similar_files::Appearance;
 
 impl Publisher {
     /// Returns a file's rules before and after the submitter's change.
@@ -34,60 +39,159 @@ impl Publisher {
         })
     }
 
-    /// Reads a submitted file. One that is new in its dataset takes over the rules of its series, or
-    /// of a file with the same columns, so that next month's file is redacted like this month's.
+    /// Reads a submitted file under its rules.
     pub(crate) async fn read_submitted(
         &self,
         received: Received,
         options: &EditionOptions,
     ) -> Result<ReadFile, PublishError> {
         let mut rules = self.planned_rules(options).await?;
-        let shared = self.shared_hashes(options).await?;
-        let is_open = shared.is_empty()
-            && rules.before.are_unset()
-            && !matches!(options.redaction, Some(RedactionChange::Replace(_)));
-        let Some(dataset) = options.dataset.filter(|_| is_open) else {
-            if let Some(dataset) = options.dataset.filter(|_| options.series.is_some()) {
-                let read =
-                    move |this: &Self| this.redactor.redaction_rules(dataset, NewJob::EVERY_FILE);
-                let is_replaced =
-                    !matches!(options.redaction, None | Some(RedactionChange::Add(_)));
-                let for_every_file = self.blocking(read).await?;
-                if is_replaced {
-                    rules.after.merged_at = rules.after.merged_at.max(rules.after.changed_at);
-                } else {
-                    rules.after.merge([&for_every_file])?;
-                }
-            }
-            // Uploading the public bytes again repairs the file.
-            let is_public = shared.first() == Some(&received.file) && !rules.hides_more();
-            if is_public && self.was_redacted(options, received.file).await? {
-                let file = self.read_declared(received, options).await?;
-                return Ok(ReadFile { rules: Box::new(rules), ..file });
-            }
+        let Some(dataset) = options.dataset else {
             return self.read_under(received, rules, options).await;
         };
+        let Some(public) = self.shared_hashes(options).await?.first().copied() else {
+            return Box::pin(self.read_addition(dataset, received, rules, options)).await;
+        };
+
+        if options.series.is_some() {
+            let own = rules.before.clone();
+            let base =
+                self.blocking(move |this| this.redactor.with_folder_rules(dataset, own)).await?;
+            rules.start_from(&base, options)?;
+        }
+        // Uploading the public bytes again repairs the file.
+        let is_repair = public == received.file && !rules.hides_more();
+        if is_repair && redaction::is_redacted(&self.schemas_of(options, public).await?) {
+            let file = self.read_declared(received, options).await?;
+            return Ok(ReadFile { rules: Box::new(rules), ..file });
+        }
+        let mut file = self.read_under(received, rules, options).await?;
+        self.forget_shared_idle_rules(dataset, &mut file).await?;
+        Ok(file)
+    }
+
+    /// A rule of a series may wait for the originals, and most months may lack its rows. It is in doubt
+    /// only when it has been tried on the last file, and has hidden nothing in any.
+    async fn forget_shared_idle_rules(
+        &self,
+        dataset: EntityId,
+        file: &mut ReadFile,
+    ) -> Result<(), PublishError> {
+        let Some(redacted) = &mut file.redacted else { return Ok(()) };
+        if file.rules.is_changed || redacted.report.idle.is_empty() {
+            return Ok(());
+        }
+        let name = file.name.clone();
+        let needed =
+            self.blocking(move |this| this.redactor.rules_needed_beside(dataset, &name)).await?;
+        redacted.report.idle.retain(|idle| !needed.contains(&idle.rule));
+        Ok(())
+    }
+
+    /// Reads a file that is new in its dataset. It takes over the rules of its series, so that next
+    /// month's file is redacted like this month's.
+    async fn read_addition(
+        &self,
+        dataset: EntityId,
+        received: Received,
+        mut rules: PlannedRules,
+        options: &EditionOptions,
+    ) -> Result<ReadFile, PublishError> {
+        let own = rules.before.clone();
         let inherit = |tables: Vec<SourceTable>| {
-            let series = options.series.clone();
+            let columns = tables.first().map(|main| main.columns.iter().map(String::as_str));
+            let appearance = columns.map(|columns| Appearance::new(&options.name, columns));
+            let candidate = Candidate::new(options, appearance);
+            let own = own.clone();
             self.blocking(move |this| {
-                this.redactor.inherited_rules(dataset, series.as_deref(), &tables)
+                this.redactor.inherited_rules(dataset, own, &candidate, &tables)
             })
         };
-        let (_, of_series) = inherit(Vec::new()).await?;
-        rules.after = of_series.changed(options.redaction.as_ref(), options.language)?;
+
+        let (_, stated) = inherit(Vec::new()).await?;
+        rules.start_from(&stated, options)?;
         let mut file = self.read_under(received, rules.clone(), options).await?;
-        // Its columns are known only now.
+
+        // Its columns are known only now, and may show that it belongs with other files.
         let (source, base) = inherit(file.source_tables()).await?;
-        if base != of_series {
-            rules.after = base.changed(options.redaction.as_ref(), options.language)?;
-            file = self.read_under(file.into_submitted(), rules.clone(), options).await?;
+        if base != stated {
+            rules.start_from(&base, options)?;
+            file = self.read_under(file.into_submitted(), rules, options).await?;
         }
-        file.rules.seen = base.changed_at;
-        file.rules.is_changed = rules.after.changed_at != base.changed_at;
         if let Some(redacted) = &mut file.redacted {
             redacted.inherited_from = source;
         }
         Ok(file)
+    }
+
+    /// Reads an earlier edition that shows more than the newest, under today's rules. Returns `None`
+    /// for any other edition.
+    pub(crate) async fn read_superseded(
+        &self,
+        dataset: EntityId,
+        options: &EditionOptions,
+        hash: FileId,
+    ) -> Result<Option<ReadFile>, PublishError> {
+        let name = options.file.replaces.as_ref().unwrap_or(&options.name).clone();
+        let found =
+            self.blocking(move |this| this.superseded_edition(dataset, &name, hash)).await?;
+        let Some((received, schemas)) = found else { return Ok(None) };
+
+        let rules = self.planned_rules(options).await?;
+        let mut file = if rules.after.are_in_force() {
+            let mut task = Task::default();
+            if redaction::is_redacted(&schemas) {
+                // An earlier redaction has left out the columns of these rules.
+                let tables: Vec<_> = schemas.iter().map(SourceTable::from_schema).collect();
+                task.applied.clone_from(&rules.after.redaction.rules);
+                task.applied.retain(|rule| !rule.fits(&tables));
+            }
+            task.has_exact_dialects = true;
+            task.schemas = schemas;
+            Box::pin(self.read_redacted(received, rules.clone(), task, options)).await?
+        } else {
+            let previous = self.previous(options).await?;
+            self.read_after(received, &Instructions::Supplied(schemas), previous, options).await?
+        };
+
+        // It is no original, so the rules learn nothing from it.
+        *file.rules = rules;
+        file.contents.findings.insert(0, concerns::hidden_since());
+        Ok(Some(file))
+    }
+
+    /// Returns the bytes and schemas of such an edition. An earlier release has left it public, or else
+    /// it is in the trash. Reads the disk.
+    fn superseded_edition(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        hash: FileId,
+    ) -> Result<Option<(Received, Vec<TableSchema>)>, PublishError> {
+        let files = self.own_files.signed(&dataset)?;
+        let is_listed = |file: &&DataFile| {
+            file.name == name && file.editions.iter().any(|edition| edition.file == hash)
+        };
+        let (path, schemas) = if let Some(file) = files.iter().find(is_listed) {
+            if !self.redactor.revealing_after(dataset, name, file, None)?.contains(&hash) {
+                return Ok(None);
+            }
+            (self.files.find(&hash), self.own_files.signed_schemas(dataset, name, &hash)?)
+        } else {
+            let entries = self.own_files.superseded(dataset, name)?;
+            let Some(entry) = entries.iter().find(|entry| entry.editions.contains(&hash)) else {
+                return Ok(None);
+            };
+            // Without its stored tables, the edition is read by inference.
+            let schema = contents_beside(&entry.path(&hash)).ok().and_then(|read| read.schema);
+            (Some(entry.path(&hash)), schema.unwrap_or_default().tables)
+        };
+
+        let received = path.map(|path| self.files.receive_from(&path)).transpose()?;
+        let received = received.filter(|received| received.file == hash).ok_or_else(|| {
+            refused(format!("that edition of \"{name}\" is missing or damaged"), "upload it again")
+        })?;
+        Ok(Some((received, schemas)))
     }
 
     /// Reads the newest edition of a shared file, and applies any rules that the submitter adds.
@@ -102,8 +206,8 @@ impl Publisher {
         let public = public.ok_or_else(|| PublishError::NoFile(name.clone()))?;
         let signed = self.schemas_of(options, public).await?;
         let is_redacted = redaction::is_redacted(&signed);
-        let is_due = !is_redacted && options.redaction.is_some() && rules.after.are_in_force();
-        if !is_due && !rules.hides_more() {
+        let lacks_rules = rules.hides_more() || (!is_redacted && rules.after.are_in_force());
+        if options.redaction.is_none() || !lacks_rules {
             let file = self.read_shared(dataset, name, options.file.schemas.clone()).await?;
             let has_new_schema = file.has_new_schema || rules.is_changed;
             return Ok(ReadFile { rules: Box::new(rules), has_new_schema, ..file });
@@ -112,7 +216,7 @@ impl Publisher {
         task.has_exact_dialects = is_redacted || options.file.schemas.is_none();
         task.schemas = options.file.schemas.clone().unwrap_or_else(|| signed.clone());
         if is_redacted {
-            task.applied.clone_from(&rules.before.redaction.rules);
+            task.applied.clone_from(&rules.before.applied);
             for schema in &mut task.schemas {
                 let Some(signed) = signed.iter().find(|signed| signed.source == schema.source)
                 else {
@@ -213,17 +317,37 @@ impl Publisher {
         self.blocking(move |this| Ok(this.own_files.signed_schemas(dataset, &name, &edition)?))
             .await
     }
+}
 
-    async fn was_redacted(
-        &self,
+impl PlannedRules {
+    /// Applies the submitter's change to inherited rules, in place of the file's own.
+    fn start_from(
+        &mut self,
+        base: &StoredRules,
         options: &EditionOptions,
-        edition: FileId,
-    ) -> Result<bool, PublishError> {
-        Ok(redaction::is_redacted(&self.schemas_of(options, edition).await?))
+    ) -> Result<(), PublishError> {
+        self.after = base.changed(options.redaction.as_ref(), options.language)?;
+        self.seen = base.changed_at;
+        self.is_changed = self.after.changed_at != base.changed_at;
+        Ok(())
     }
 }
 
 impl ReadFile {
+    /// Returns the facts about its redaction that a reviewer needs. They may quote cells.
+    #[doc(hidden)]
+    pub fn redaction_details(&self) -> &[Sentence] {
+        self.redacted().map_or(&[], |redacted| &redacted.report.details)
+    }
+
+    /// Returns the values that the masked columns of its main table still show. Reads the disk.
+    #[doc(hidden)]
+    pub fn visible_values(&self) -> io::Result<Vec<VisibleValues>> {
+        let Some(table) = self.table_file(0)? else { return Ok(Vec::new()) };
+        redaction::visible_values(&table, &self.rules.after.redaction.rules)
+            .map_err(io::Error::other)
+    }
+
     /// Returns how it was redacted, if this reading has done that.
     #[doc(hidden)]
     pub fn redacted(&self) -> Option<&Redacted> {
@@ -274,7 +398,11 @@ impl ReadFile {
             table.warnings.splice(..0, notices.cloned());
         }
         if redaction::is_redacted(&schema.tables) {
-            schema.rules_changed_at = self.rules.after.changed_at;
+            // A new schema for the same bytes does not apply the rules that wait.
+            let has_waiting_rules = self.redacted.is_none() && self.rules.hides_more();
+            let PlannedRules { before, after, .. } = &*self.rules;
+            schema.rules_changed_at =
+                if has_waiting_rules { before.applied_at } else { after.changed_at };
         }
     }
 }

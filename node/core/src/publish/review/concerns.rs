@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use dela_catalogue::language::{Language, words};
+use dela_catalogue::language::{Language, Words, words};
 use dela_protocol::api::Finding;
 use dela_protocol::edition::TableOutline;
 use dela_tables::contract::{Deviation, Rule};
@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::content_kind::ContentKind;
 use crate::publish::descriptions::messages::finding;
-use crate::publish::in_language;
+use crate::publish::{ReadFile, in_language};
 use crate::query::specifications::Specification;
 
 /// How many privacy findings are kept with a held edition.
@@ -49,11 +49,14 @@ pub struct Concern {
     /// The rule of the file's contract that it concerns, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<Rule>,
+    /// The new columns that it is about.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    columns: Vec<String>,
 }
 
 impl From<Deviation> for Concern {
-    fn from(Deviation { rule, message, .. }: Deviation) -> Self {
-        Self { kind: ConcernKind::SharpChange, message, rule: Some(rule) }
+    fn from(Deviation { rule, message, columns, .. }: Deviation) -> Self {
+        Self { kind: ConcernKind::SharpChange, message, rule: Some(rule), columns }
     }
 }
 
@@ -63,10 +66,51 @@ impl Concern {
         swedish: impl Into<String>,
         english: impl Into<String>,
     ) -> Self {
-        Self {
-            kind,
-            message: Sentence { swedish: swedish.into(), english: english.into() },
-            rule: None,
+        Self::with_message(kind, Sentence { swedish: swedish.into(), english: english.into() })
+    }
+
+    const fn with_message(kind: ConcernKind, message: Sentence) -> Self {
+        Self { kind, message, rule: None, columns: Vec::new() }
+    }
+
+    /// Returns whether somebody who has read this concern knows all that another one says.
+    pub(super) fn includes(&self, other: &Self) -> bool {
+        if (self.kind, self.rule) != (other.kind, other.rule) {
+            return false;
+        }
+        // Each of these may publish something private. Other messages vary with the history.
+        let is_specific = matches!(self.kind, ConcernKind::Privacy | ConcernKind::Redaction)
+            || matches!(self.rule, Some(Rule::NewColumns | Rule::Contacts));
+        let has_its_columns = !other.columns.is_empty()
+            && other.columns.iter().all(|column| self.columns.contains(column));
+        !is_specific || has_its_columns || self.message == other.message
+    }
+
+    /// Returns a few words for it that name no column or value, for mail and webhooks.
+    pub(crate) const fn topic(&self) -> Words {
+        match (self.kind, self.rule) {
+            (ConcernKind::Privacy, _) => words("möjliga personuppgifter", "possible personal data"),
+            (ConcernKind::FailedExport, _) => words("misslyckad export", "a failed export"),
+            (ConcernKind::PartialTable, _) => words("ofullständig tabell", "an incomplete table"),
+            (ConcernKind::Redaction, _) => words(
+                "reglerna för maskering kan missa något",
+                "the redaction rules may miss something",
+            ),
+            (_, Some(Rule::Columns)) => words("kolumner saknas", "missing columns"),
+            (_, Some(Rule::NewColumns)) => words("nya kolumner", "new columns"),
+            (_, Some(Rule::Contacts)) => words("nya kontaktuppgifter", "new contact details"),
+            (_, Some(Rule::Rows)) => words("färre rader", "fewer rows"),
+            (_, Some(Rule::Repeats)) => words("upprepade rader", "repeated rows"),
+            (_, Some(Rule::Swaps)) => words("omkastade kolumner", "swapped columns"),
+            (_, Some(Rule::Types)) => words("andra typer eller enheter", "other types or units"),
+            (_, Some(Rule::Wording)) => words("ny text runt tabellen", "new text around the table"),
+            (_, Some(Rule::EmptyCells)) => words("tomma celler", "empty cells"),
+            (_, Some(Rule::Magnitudes)) => words("ovanliga tal", "unusual numbers"),
+            (_, Some(Rule::Encoding)) => words("förvanskade bokstäver", "garbled letters"),
+            (_, Some(Rule::Damage)) => words("skadad fil", "a damaged file"),
+            (_, Some(Rule::Outdated)) => words("gammal export", "an old export"),
+            (_, Some(Rule::Period)) => words("en annan period", "another period"),
+            _ => words("kan ersätta eller upprepa andra data", "it may undo or repeat other data"),
         }
     }
 
@@ -112,21 +156,25 @@ pub(crate) struct Shape<'a> {
     pub(crate) schemas: &'a [TableSchema],
 }
 
-impl Shape<'_> {
+impl<'a> Shape<'a> {
+    pub(crate) fn of(file: &'a ReadFile) -> Self {
+        Self { outlines: &file.edition.tables, schemas: file.schemas() }
+    }
+
     /// Returns the column names of a table, in lower case.
-    pub(super) fn columns(&self, table: usize) -> BTreeSet<String> {
+    pub(crate) fn columns(&self, table: usize) -> BTreeSet<String> {
         let outlined = self.outlines.get(table).into_iter().flat_map(|outline| &outline.columns);
         let described = self.schemas.get(table).into_iter().flat_map(|schema| &schema.columns);
         let described = described.flat_map(|column| column.header.iter().chain([&column.name]));
         outlined.map(|column| &column.name).chain(described).map(|name| folded(name)).collect()
     }
 
-    pub(super) fn has_rows(&self) -> bool {
+    pub(crate) fn has_rows(&self) -> bool {
         self.outlines.iter().any(|table| table.rows > 0)
     }
 
     /// Returns whether some table has one of these columns.
-    pub(super) fn has_any_column(&self, names: &BTreeSet<String>) -> bool {
+    pub(crate) fn has_any_column(&self, names: &BTreeSet<String>) -> bool {
         let mut tables = 0..self.schemas.len().max(self.outlines.len());
         tables.any(|table| !self.columns(table).is_disjoint(names))
     }
@@ -151,16 +199,14 @@ pub(super) fn folded(name: &str) -> String {
 
 /// Returns the privacy findings of a file as concerns.
 pub(crate) fn privacy(findings: &[dela_tables::Finding]) -> Vec<Concern> {
-    let concern = |found: &dela_tables::Finding| Concern {
-        kind: ConcernKind::Privacy,
-        message: found.message.clone(),
-        rule: None,
+    let concern = |found: &dela_tables::Finding| {
+        Concern::with_message(ConcernKind::Privacy, found.message.clone())
     };
     findings.iter().take(PRIVACY_FINDINGS_MAX).map(concern).collect()
 }
 
 pub(crate) fn redaction(message: &Sentence) -> Concern {
-    Concern { kind: ConcernKind::Redaction, message: message.clone(), rule: None }
+    Concern::with_message(ConcernKind::Redaction, message.clone())
 }
 
 /// Returns the concern about a link to a file that has redaction rules.
@@ -189,6 +235,26 @@ pub(crate) fn removed_before() -> dela_tables::Finding {
     }
 }
 
+/// Returns the privacy finding for going back to an edition that shows more than the newest.
+pub(crate) fn hidden_since() -> dela_tables::Finding {
+    let say = |swedish: &str, english: &str| Sentence {
+        swedish: swedish.to_owned(),
+        english: english.to_owned(),
+    };
+    dela_tables::Finding {
+        table: 0,
+        column: None,
+        message: say(
+            "Utgåvan har rader eller celler som senare utgåvor av den maskerade filen saknar.",
+            "The edition has rows or cells that later editions of the redacted file lack.",
+        ),
+        remedy: say(
+            "Kontrollera att de inte har dolts avsiktligt.",
+            "Check that they were not hidden on purpose.",
+        ),
+    }
+}
+
 /// Returns the concern about a file that is empty, a web page or an error.
 pub(crate) fn failure(content: ContentKind) -> Option<Concern> {
     let (swedish, english) = match content {
@@ -208,16 +274,34 @@ pub(crate) fn failure(content: ContentKind) -> Option<Concern> {
     Some(Concern::new(ConcernKind::FailedExport, swedish, english))
 }
 
-/// Returns a concern if a file is a web page without a table, although its name promises data.
-pub(crate) fn misnamed_page(name: &str, new: &Shape<'_>, content: ContentKind) -> Option<Concern> {
+/// Returns whether a file is a web page without a table, although its name promises data.
+pub(crate) fn is_misnamed_page(name: &str, new: &Shape<'_>, content: ContentKind) -> bool {
     const DATA_EXTENSIONS: [&str; 12] = [
         "csv", "tsv", "json", "jsonl", "geojson", "px", "xls", "xlsx", "ods", "parquet", "gpkg",
         "zip",
     ];
-    let (_, extension) = name.rsplit_once('.')?;
-    let promises_data = DATA_EXTENSIONS.contains(&extension.to_lowercase().as_str());
-    let is_page = content == ContentKind::WebPage && new.outlines.is_empty();
-    failure(content).filter(|_| promises_data && is_page)
+    let extension = name.rsplit_once('.').map(|(_, extension)| extension.to_lowercase());
+    let promises_data = extension.is_some_and(|it| DATA_EXTENSIONS.contains(&it.as_str()));
+    promises_data && content == ContentKind::WebPage && new.outlines.is_empty()
+}
+
+/// Returns the concern about a table that has lost both its rows and its header.
+pub(super) fn only_another_header() -> Concern {
+    Concern::new(
+        ConcernKind::FailedExport,
+        "Filen har inga rader, och andra rubriker än förra utgåvan. Dess radbrytningar kan ha försvunnit.",
+        "The file has no rows, and another header than the previous edition. Its line breaks may have \
+         been lost, as with `curl -d` in place of `--data-binary`.",
+    )
+}
+
+/// Returns the concern about a new file that has the bytes of another.
+pub(super) fn copy_of(original: &str) -> Concern {
+    Concern::new(
+        ConcernKind::SharpChange,
+        format!("Filen är en kopia av {original}, så raderna skulle räknas två gånger."),
+        format!("The file is a copy of {original}, so its rows would be counted twice."),
+    )
 }
 
 /// Returns the concern about a file that has nothing of the expected table.
@@ -252,7 +336,7 @@ pub(crate) fn broken_off(new: &Shape<'_>, content: ContentKind) -> Option<Concer
 /// Returns a concern if a file is a page of an API, unless the previous edition was one too.
 pub(crate) fn partial(old: Option<&Shape<'_>>, new: &Shape<'_>) -> Option<Concern> {
     let message = new.partial().filter(|_| old.and_then(Shape::partial).is_none())?;
-    Some(Concern { kind: ConcernKind::PartialTable, message: message.clone(), rule: None })
+    Some(Concern::with_message(ConcernKind::PartialTable, message.clone()))
 }
 
 /// Returns a concern for each specification that the file has stopped following.

@@ -22,7 +22,7 @@ use dela_tables::contract::{Approval, Contract, Profile, Rule};
 use dela_tables::schema::{Status, TableSchema};
 use serde::{Deserialize, Serialize};
 
-use super::guards::Guard;
+use crate::publish::dataset_states::{DatasetState, DoubtfulFile};
 use crate::publish::review::Review;
 use crate::publish::{Concern, PublishError, Publisher, refused};
 
@@ -93,37 +93,15 @@ impl FileContract {
 }
 
 impl Publisher {
-    /// Returns `name`, or without one the name of the dataset's only file.
-    #[doc(hidden)]
-    pub async fn name_or_only_file(
-        &self,
-        dataset: EntityId,
-        name: Option<String>,
-    ) -> Result<String, PublishError> {
-        self.blocking(move |this| match (name, this.own_files.signed(&dataset)?.as_slice()) {
-            (Some(name), _) => Ok(name),
-            (None, [only]) => Ok(only.name.clone()),
-            (None, []) => Err(refused("the dataset has no files", "share a file first")),
-            (None, files) => {
-                let names: Vec<_> = files.iter().map(|file| file.name.as_str()).collect();
-                Err(refused(
-                    "the dataset has several files",
-                    format!("name one of {}", names.join(", ")),
-                ))
-            }
-        })
-        .await
-    }
-
-    /// Turns the named rules of a shared file's contract off and on, and returns all rules.
+    /// Turns the named rules off and on for some shared files. Later files of their series follow.
     #[doc(hidden)]
     pub async fn change_contract(
         &self,
         dataset: EntityId,
-        name: String,
+        names: Vec<String>,
         relax: &[String],
         enforce: &[String],
-    ) -> Result<Vec<ContractTerm>, PublishError> {
+    ) -> Result<(), PublishError> {
         let relax = parse_rules(relax)?;
         let enforce = parse_rules(enforce)?;
         if let Some(both) = relax.intersection(&enforce).next() {
@@ -133,18 +111,55 @@ impl Publisher {
         let lock = self.lock().await;
         self.blocking(move |this| {
             let _lock = lock;
-            let file = this.own_files.signed_file(dataset, &name)?;
-            let mut stored =
-                this.review.current_contract(dataset, &file, &this.guards.read(&dataset)?)?;
-            stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
-            this.review.save_contract(dataset, &name, stored)?;
-            this.review.contract_terms(dataset, &name)
+            let state = this.states.read(&dataset)?;
+            for name in names {
+                let file = this.own_files.signed_file(dataset, &name)?;
+                let mut stored = this.review.current_contract(dataset, &file, &state)?;
+                stored.contract.relaxed = &(&stored.contract.relaxed | &relax) - &enforce;
+                this.review.save_contract(dataset, &name, stored)?;
+            }
+            Ok(())
         })
         .await
     }
 }
 
+/// The unsigned state of a file after its edition was signed.
+#[derive(Debug)]
+pub(crate) struct PublishedFile {
+    pub(crate) dataset: EntityId,
+    pub(crate) name: String,
+    pub(crate) former_name: Option<String>,
+    /// Whether the edition is new, and did not come from a script.
+    pub(crate) is_seen: bool,
+    pub(crate) is_submitted: bool,
+    pub(crate) contract: FileContract,
+    pub(crate) doubtful: Option<DoubtfulFile>,
+}
+
 impl Review {
+    /// Stores the state of a file whose edition was signed. The caller holds the publishing lock.
+    pub(crate) fn record(&self, published: PublishedFile) -> Result<(), PublishError> {
+        let PublishedFile { dataset, name, former_name, contract, doubtful, .. } = &published;
+        let files = self.own_files.signed(dataset)?;
+        self.states.update(dataset, |state| {
+            // A script goes on using the new name, so only a person's renaming is undone later.
+            let undone_name = if published.is_seen { former_name.as_ref() } else { None };
+            state.note_names(&files, name, undone_name);
+            state.doubtful.remove(former_name.as_ref().unwrap_or(name));
+            state.doubtful.extend(doubtful.clone().map(|doubtful| (name.clone(), doubtful)));
+        })?;
+
+        self.save_contract(*dataset, name, contract.clone())?;
+        if let Some(former) = former_name {
+            self.delete_contract(*dataset, former)?;
+        }
+        if published.is_submitted {
+            self.held.delete(dataset, name)?;
+        }
+        Ok(())
+    }
+
     fn contract_path(&self, dataset: EntityId, name: Digest) -> PathBuf {
         let folder = self.index.reader().removals().data_folder().join(data_folder::CONTRACTS);
         folder.join(format!("{dataset}-{name}"))
@@ -219,10 +234,10 @@ impl Review {
         &self,
         dataset: EntityId,
         file: &DataFile,
-        guard: &Guard,
+        state: &DatasetState,
     ) -> Result<FileContract, PublishError> {
         let mut stored = self.stored_contract(dataset, &file.name)?;
-        let approved = guard.approved_editions(file).iter();
+        let approved = state.approved_editions(file).iter();
         let missed: Vec<_> =
             approved.take_while(|edition| Some(edition.file) != stored.approved).collect();
         for edition in missed.into_iter().rev() {
@@ -271,15 +286,15 @@ impl Review {
         dataset: EntityId,
         name: &str,
     ) -> Result<Vec<ContractTerm>, PublishError> {
-        let guard = self.guards.read(&dataset)?;
+        let state = self.states.read(&dataset)?;
         let contract = self
-            .current_contract(dataset, &self.own_files.signed_file(dataset, name)?, &guard)?
+            .current_contract(dataset, &self.own_files.signed_file(dataset, name)?, &state)?
             .contract;
         let term = |(rule, text)| ContractTerm {
             rule,
             text,
             is_relaxed: contract.relaxed.contains(&rule),
-            is_relaxed_by_guard: guard.settings.relaxes(rule),
+            is_relaxed_by_guard: state.settings.relaxes(rule),
         };
         Ok(contract.terms().into_iter().map(term).collect())
     }

@@ -12,8 +12,8 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_protocol::time::Timestamp;
 
 use super::concerns;
-use super::guards::{Baseline, GuardSettings};
 use crate::links::entry::LinkEntry;
+use crate::publish::dataset_states::{Baseline, GuardSettings};
 use crate::publish::review::Review;
 use crate::publish::storage::dataset_state;
 use crate::publish::{
@@ -159,6 +159,7 @@ impl Publisher {
             conforms_to: held.conforms_to,
             declared: held.declared,
             series: held.series,
+            accepted: Some(held.concerns),
             ..EditionOptions::new(Some(held.dataset), &held.name, Submitter::Reviewer, language)
         };
         Ok((received, options))
@@ -224,7 +225,17 @@ impl Publisher {
                 .await?;
             }
             PendingEdition::Published(UnreviewedChange { dataset, name, previous, .. }) => {
-                self.make_current(dataset, &name, previous, Language::English).await?;
+                match self.make_current(dataset, &name, previous, Language::English).await {
+                    Err(CommitError::Publish(PublishError::Sensitive { .. })) => {
+                        let reason = "the previous edition has rows that this redacted one lacks";
+                        let hint = format!(
+                            "if they may be public, restore it from the trash: \
+                             `dela trash restore {previous} --force`"
+                        );
+                        return Err(refused(reason, hint).into());
+                    }
+                    reverted => drop(reverted?),
+                }
             }
         }
         Ok(pending)
@@ -245,7 +256,7 @@ impl Publisher {
     /// Returns how sharp changes in a dataset's files are treated. Reads the disk.
     #[doc(hidden)]
     pub fn guard_settings(&self, dataset: &EntityId) -> Result<GuardSettings, PublishError> {
-        Ok(self.guards.read(dataset)?.settings)
+        Ok(self.states.read(dataset)?.settings)
     }
 
     /// Changes the settings that are given, and returns all.
@@ -257,12 +268,12 @@ impl Publisher {
         may_shrink: Option<bool>,
     ) -> Result<GuardSettings, PublishError> {
         self.locked(move |publisher| {
-            publisher.guards.update(&dataset, |guard| {
-                let settings = &mut guard.settings;
+            publisher.states.update(&dataset, |state| {
+                let settings = &mut state.settings;
                 settings.holds_uploads = holds_uploads.unwrap_or(settings.holds_uploads);
                 settings.may_shrink = may_shrink.unwrap_or(settings.may_shrink);
             })?;
-            Ok(publisher.guards.read(&dataset)?.settings)
+            Ok(publisher.states.read(&dataset)?.settings)
         })
         .await
     }
@@ -282,11 +293,11 @@ impl Review {
     pub fn pending_editions(&self) -> Result<Vec<PendingEdition>, PublishError> {
         let held = self.held.all()?;
         let mut all: Vec<_> = held.into_iter().map(PendingEdition::Held).collect();
-        for dataset in dataset_state::datasets(&self.guards.0)? {
-            let guard = self.guards.read(&dataset)?;
+        for dataset in dataset_state::datasets(&self.states.0)? {
+            let state = self.states.read(&dataset)?;
             for file in self.own_files.signed(&dataset)? {
-                if let Some(baseline) = guard.baseline(&file) {
-                    let change = self.unreviewed(dataset, &file, baseline, guard.settings)?;
+                if let Some(baseline) = state.baseline(&file) {
+                    let change = self.unreviewed(dataset, &file, baseline, state.settings)?;
                     all.extend(change.map(PendingEdition::Published));
                 }
             }
@@ -329,11 +340,11 @@ impl Review {
         let newest = file.newest().filter(|newest| newest.file == *edition).ok_or_else(|| {
             refused(format!("\"{name}\" was replaced meanwhile"), "look at the file again")
         })?;
-        let mut stored = self.current_contract(*dataset, &file, &self.guards.read(dataset)?)?;
+        let mut stored = self.current_contract(*dataset, &file, &self.states.read(dataset)?)?;
         self.learn_shared(&mut stored, *dataset, name, newest)?;
         self.save_contract(*dataset, name, stored)?;
-        Ok(self.guards.update(dataset, |guard| {
-            guard.doubtful.entry(name.clone()).and_modify(|file| file.baseline = None);
+        Ok(self.states.update(dataset, |state| {
+            state.doubtful.entry(name.clone()).and_modify(|file| file.baseline = None);
         })?)
     }
 

@@ -30,6 +30,7 @@ mod check;
 mod damage;
 mod lookup;
 mod manifest;
+mod superseded;
 mod trash;
 
 pub use check::{BadFile, Depth, FileCheck};

@@ -251,6 +251,10 @@ impl Storage {
             shared.iter().filter(|candidate| is_named(candidate)).cloned().collect();
         if chosen.is_empty() || *is_personal_data {
             chosen.extend(trashed.iter().filter(|candidate| is_named(candidate)).cloned());
+        } else {
+            // These are still editions of the shared file.
+            let superseded = entries.iter().filter(|entry| entry.is_superseded());
+            chosen.extend(superseded.flat_map(trashed_editions).filter(is_named));
         }
         if chosen.is_empty() && *is_personal_data {
             let removed = self.ordinarily_removed(dataset, name).into_iter().filter(is_named);

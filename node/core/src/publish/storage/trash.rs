@@ -16,7 +16,9 @@ use super::removal::trashed_editions;
 use crate::publish::editions::file_warnings;
 use crate::publish::editions::{UploadReport, add};
 use crate::publish::storage::Storage;
-use crate::publish::{PublishError, Publisher, ReadFile, blocking};
+use crate::publish::{
+    EditionOptions, PublishError, Publisher, ReadFile, Submitter, blocking, refused,
+};
 use crate::query::{DatasetName, IndexError};
 
 /// The shortest prefix that names an entry by its id or by the hash of an edition.
@@ -153,6 +155,11 @@ impl Publisher {
         name: &str,
         request: RecoverRequest,
     ) -> Result<UploadReport, TrashError> {
+        let found = self.trashed(name).await?;
+        if found.is_superseded() {
+            return Box::pin(self.recover_superseded(&found, request)).await;
+        }
+
         let turn = self.turn().await?;
         self.blocking(|this| this.storage.purge_trash()).await?;
         let entry = self.trashed(name).await?;
@@ -208,6 +215,28 @@ impl Publisher {
         })
         .await?;
         Ok(Extended { base, more })
+    }
+
+    /// Makes a superseded edition current again, under the rules that its file has now.
+    async fn recover_superseded(
+        &self,
+        entry: &TrashEntry,
+        request: RecoverRequest,
+    ) -> Result<UploadReport, TrashError> {
+        let (origin, edition) =
+            entry.origin().zip(entry.editions.first()).ok_or(TrashError::UnknownOrigin)?;
+        if request.dataset.is_some() || request.name.is_some() {
+            let reason = "an earlier edition of a redacted file can only return to that file";
+            let hint = "restore it without a dataset or a name, or save it and upload it";
+            return Err(refused(reason, hint).into());
+        }
+
+        let dataset = self.own_dataset(DatasetName::Id(origin.dataset)).await?;
+        let name = &origin.file.name;
+        let mut options =
+            EditionOptions::new(Some(dataset), name, Submitter::Reviewer, request.language);
+        options.anyway = request.anyway;
+        Ok(self.revert(options, *edition).await.map_err(PublishError::from)?)
     }
 
     /// Returns the dataset to recover a file to, and its description if that must be published.

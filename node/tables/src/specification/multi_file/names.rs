@@ -32,6 +32,16 @@ impl ColumnNames {
         Self(names.into_iter().take(MULTI_FILE_COLUMNS_MAX).map(column_key).collect())
     }
 
+    /// Returns their number.
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Returns how many of these columns another table has, in per cent.
+    pub fn percent_in(&self, other: &Self) -> usize {
+        100 * self.0.intersection(&other.0).count() / self.0.len().max(1)
+    }
+
     /// Returns how many of the wider table's columns both have, in per cent.
     pub fn percent_shared(&self, other: &Self) -> usize {
         100 * self.0.intersection(&other.0).count() / self.0.len().max(other.0.len()).max(1)

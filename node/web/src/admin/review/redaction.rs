@@ -30,9 +30,12 @@ pub(super) const VIEW: (&str, &str) = ("view", "redaction");
 pub(super) const ACTIONS: &str = "redact-";
 
 /// How many columns a form lists, beside those that are chosen.
-const COLUMNS_LISTED: usize = 200;
+pub(in crate::admin) const COLUMNS_LISTED: usize = 200;
 
-const COMPARISONS: [(&str, Comparison); 7] = [
+/// How many of a masked column's values are listed, so that the page stays small.
+const VALUES_LISTED: usize = 1_000;
+
+pub(in crate::admin) const COMPARISONS: [(&str, Comparison); 7] = [
     ("", Comparison::Exact),
     ("__differs", Comparison::Differs),
     ("__contains", Comparison::Contains),
@@ -87,6 +90,16 @@ pub(super) fn summary(frame: &Frame, file: &WaitingFile) -> Markup {
                 p { (frame.text(msg::INHERITED)) " " (name) "." }
             }
             ul { @for (index, rule) in rules(file).iter().enumerate() { li { (described(frame, file, index, rule)) } } }
+            @for detail in file.read.redaction_details() { p.warning { (in_language(detail, frame.language)) } }
+            @for visible in &file.visible_values {
+                details {
+                    summary { (frame.text(msg::STILL_SHOWN)) " " (visible.column) }
+                    p {
+                        (visible.values[..visible.values.len().min(VALUES_LISTED)].join(" · "))
+                        @if visible.has_more || visible.values.len() > VALUES_LISTED { " …" }
+                    }
+                }
+            }
         }
     }
 }

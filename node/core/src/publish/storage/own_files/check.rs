@@ -67,7 +67,8 @@ impl OwnFiles {
             (Depth::Thorough, _) => Duration::from_secs(20),
             (Depth::Step, _) => Duration::from_secs(2),
         };
-        let trash = self.trash.entries()?;
+        let mut trash = self.trash.entries()?;
+        trash.retain(|entry| !entry.is_superseded());
         let mut check = FileCheck {
             at: Instant::now(),
             editions: 0,

@@ -1,7 +1,7 @@
 //! The trash folder: uploaded files that no record names any more.
 //!
 //! Each entry is a folder with the editions of one file, under their hashes, and a label with the
-//! file's origin. Nothing here expires, and nothing is served to the public.
+//! file's origin. Nothing is served to the public. Only superseded editions expire.
 
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
@@ -41,6 +41,8 @@ pub(crate) enum TrashReason {
     Restricted,
     /// It was fetched from a link that is gone.
     Unlinked,
+    /// It is an earlier edition of a redacted file, and shows more than the newest.
+    Superseded,
     /// The catalogue has no record of it, as after a lost store.
     #[default]
     Unlisted,
@@ -52,6 +54,7 @@ impl TrashReason {
             Self::Withdrawn => "withdrawn",
             Self::Restricted => "restricted",
             Self::Unlinked => "unlinked",
+            Self::Superseded => "superseded",
             Self::Unlisted => "unlisted",
         }
     }
@@ -114,6 +117,11 @@ impl TrashEntry {
     /// Returns when the entry was made, if that was only because the catalogue lacked its file.
     pub(crate) fn unlisted_at(&self) -> Option<Timestamp> {
         (self.label.reason == TrashReason::Unlisted).then_some(self.label.trashed_at)
+    }
+
+    /// Returns whether it is an earlier edition of a file that is still shared, and so needs no decision.
+    pub(crate) fn is_superseded(&self) -> bool {
+        self.label.reason == TrashReason::Superseded
     }
 
     /// Returns the path of one edition.
@@ -229,10 +237,12 @@ impl Trash {
         for made in [&folder, &self.0, atomic_file::folder_of(&self.0)] {
             atomic_file::sync_folder(made)?;
         }
-        tracing::warn!(
-            name, reason = reason.name(), folder = %folder.display(),
-            "moved a file to the trash; `dela trash` lists it"
-        );
+        if reason != TrashReason::Superseded {
+            tracing::warn!(
+                name, reason = reason.name(), folder = %folder.display(),
+                "moved a file to the trash; `dela trash` lists it"
+            );
+        }
         Ok(())
     }
 }

@@ -1,4 +1,5 @@
-//! The guard of each dataset: its settings, and the last good edition of each doubtful file.
+//! The unsigned state of each dataset: its settings for checks, the last good edition of each doubtful
+//! file, and a restriction that must outlast its description.
 //!
 //! Invariant: the state has no content of a file, so a removed file leaves no cell here.
 
@@ -14,7 +15,7 @@ use dela_protocol::time::Timestamp;
 use dela_tables::contract::Rule;
 use serde::{Deserialize, Serialize};
 
-const GUARD: StateFile<Guard> = StateFile::declared("guards/*");
+const STATE: StateFile<DatasetState> = StateFile::declared("guards/*");
 
 /// How the node treats a sharp change in the files of a dataset.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,10 +49,20 @@ pub(crate) struct DoubtfulFile {
     pub(crate) last_good: FileId,
     /// `None` once a person has accepted the change.
     pub(crate) baseline: Option<Baseline>,
+    /// Whether those editions have moved to the trash, because the file is redacted.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(crate) is_private: bool,
+}
+
+impl DoubtfulFile {
+    /// Returns whether its last good edition has not been removed from the file.
+    pub(crate) fn has_last_good(&self, file: &DataFile) -> bool {
+        self.is_private || file.editions.iter().any(|edition| edition.file == self.last_good)
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Guard {
+pub(crate) struct DatasetState {
     pub(crate) settings: GuardSettings,
     /// By file name.
     pub(crate) doubtful: BTreeMap<String, DoubtfulFile>,
@@ -67,12 +78,12 @@ pub(crate) struct Guard {
     /// The names that editions had until a person replaced them with a file of another name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) former_names: BTreeMap<FileId, String>,
-    /// The time of the latest redaction rule that a person has chosen not to apply everywhere.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) gaps_accepted_through: Option<Timestamp>,
+    /// Whether the dataset was or may have been restricted, and nobody has stated that it is public.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub(crate) may_be_restricted: bool,
 }
 
-impl Guard {
+impl DatasetState {
     /// Updates the former names after a file has got an edition, and perhaps lost a name.
     pub(crate) fn note_names(&mut self, files: &[DataFile], name: &str, former: Option<&String>) {
         let listed: BTreeSet<_> =
@@ -91,50 +102,52 @@ impl Guard {
 
     /// Returns a file's baseline, unless its edition was removed.
     pub(crate) fn baseline(&self, file: &DataFile) -> Option<&Baseline> {
-        let baseline = self.doubtful.get(&file.name)?.baseline.as_ref()?;
-        file.editions.iter().any(|edition| edition.file == baseline.edition).then_some(baseline)
+        let doubtful = self.doubtful.get(&file.name)?;
+        let baseline = doubtful.baseline.as_ref()?;
+        let is_listed = file.editions.iter().any(|edition| edition.file == baseline.edition);
+        (is_listed || doubtful.is_private).then_some(baseline)
     }
 
     /// Returns a file's editions without those that await a review, newest first.
     pub(crate) fn approved_editions<'a>(&self, file: &'a DataFile) -> &'a [Edition] {
-        let baseline = self.baseline(file).map(|baseline| baseline.edition);
-        let first = file.editions.iter().position(|edition| Some(edition.file) == baseline);
-        &file.editions[first.unwrap_or(0)..]
+        let Some(baseline) = self.baseline(file) else { return &file.editions };
+        let first = file.editions.iter().position(|edition| edition.file == baseline.edition);
+        first.map_or(&[], |first| &file.editions[first..])
     }
 }
 
-/// The folder of guards. A dataset with the default state has no file there.
+/// The folder of states. A dataset with the default state has no file there.
 #[derive(Debug, Clone)]
-pub(crate) struct Guards(pub(crate) PathBuf);
+pub(crate) struct DatasetStates(pub(crate) PathBuf);
 
-impl Guards {
-    pub(crate) fn read(&self, dataset: &EntityId) -> io::Result<Guard> {
-        Ok(match GUARD.read(&self.0.join(dataset.to_string()))? {
-            Stored::Present(guard) => guard,
-            Stored::Missing => Guard::default(),
+impl DatasetStates {
+    pub(crate) fn read(&self, dataset: &EntityId) -> io::Result<DatasetState> {
+        Ok(match STATE.read(&self.0.join(dataset.to_string()))? {
+            Stored::Present(state) => state,
+            Stored::Missing => DatasetState::default(),
             Stored::Lost => {
                 let settings = GuardSettings { holds_uploads: true, may_shrink: false };
-                Guard { settings, ..Guard::default() }
+                DatasetState { settings, may_be_restricted: true, ..DatasetState::default() }
             }
         })
     }
 
-    /// Changes the guard of a dataset. The caller holds the publishing lock.
+    /// Changes the state of a dataset. The caller holds the publishing lock.
     pub(crate) fn update(
         &self,
         dataset: &EntityId,
-        change: impl FnOnce(&mut Guard),
+        change: impl FnOnce(&mut DatasetState),
     ) -> io::Result<()> {
         let before = self.read(dataset)?;
-        let mut guard = before.clone();
+        let mut state = before.clone();
         let path = self.0.join(dataset.to_string());
-        change(&mut guard);
-        if guard == before {
+        change(&mut state);
+        if state == before {
             Ok(())
-        } else if guard == Guard::default() && !damage::is_set_aside(&path) {
+        } else if state == DatasetState::default() && !damage::is_set_aside(&path) {
             state_file::remove(&path)
         } else {
-            GUARD.write(&path, &guard)
+            STATE.write(&path, &state)
         }
     }
 }

@@ -1,0 +1,138 @@
+//! Reads everything that a new edition is compared with.
+
+use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::EntityId;
+use dela_tables::contract::Contract;
+use dela_tables::schema::TableSchema;
+
+use super::Review;
+use super::contracts::FileContract;
+use crate::publish::dataset_states::{Baseline, DatasetState, DoubtfulFile, GuardSettings};
+use crate::publish::series::{Candidate, series_of};
+use crate::publish::{EditionPlan, PublishError};
+use crate::query::similar_files::{Appearance, Period, period_of};
+
+/// The accepted past of a file and its series.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct History {
+    pub(crate) settings: GuardSettings,
+    /// The edition that the new one would replace.
+    pub(crate) public: Option<PublicEdition>,
+    /// The file's contract. A new file starts from its predecessor's.
+    pub(crate) contract: FileContract,
+    /// Whether the contract is its predecessor's.
+    pub(crate) is_next_file: bool,
+    /// The other files of its series.
+    pub(crate) series: Vec<Sibling>,
+    /// The name of another file that has the same bytes.
+    pub(crate) copy_of: Option<String>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct PublicEdition {
+    pub(crate) edition: Edition,
+    pub(crate) schemas: Vec<TableSchema>,
+    /// The schemas of the last edition that awaits no review.
+    pub(crate) approved_schemas: Vec<TableSchema>,
+    pub(crate) period: Option<Period>,
+    /// The file's state now, if this edition was published despite a concern.
+    pub(crate) doubtful: Option<DoubtfulFile>,
+    /// Its state if the new edition is published despite one.
+    pub(crate) next_doubtful: DoubtfulFile,
+}
+
+/// Another file of a series.
+#[derive(Debug, Clone)]
+pub(crate) struct Sibling {
+    pub(crate) name: String,
+    pub(crate) period: Option<Period>,
+    pub(crate) contract: Contract,
+}
+
+impl Review {
+    /// Reads the history of a planned edition's file.
+    pub(crate) fn history(
+        &self,
+        dataset: EntityId,
+        plan: &EditionPlan,
+    ) -> Result<History, PublishError> {
+        let new = &plan.file;
+        let name = new.replaces.as_ref().unwrap_or(&new.name);
+        let state = self.states.read(&dataset)?;
+        let files = self.own_files.signed(&dataset)?;
+        let mut history = History { settings: state.settings, ..History::default() };
+
+        if let Some(signed) = files.iter().find(|file| file.name == *name) {
+            history.contract = self.current_contract(dataset, signed, &state)?;
+            history.public = self.public_edition(dataset, signed, &state, &new.edition)?;
+        } else {
+            // The file may have left with its dataset, and is then compared with its own past.
+            history.contract = self.stored_contract(dataset, name)?;
+        }
+        if !plan.is_submitted || history.is_same_as(&new.edition) {
+            return Ok(history);
+        }
+
+        let listed = DataFile { name: new.name.clone(), editions: vec![new.edition.clone()] };
+        let candidate = Candidate::new(&plan.options, Appearance::of(&listed));
+        for file in series_of(&self.index, dataset, &files, &candidate)? {
+            history.series.push(Sibling {
+                name: file.name.clone(),
+                period: period_of(file, &self.files),
+                contract: self.current_contract(dataset, file, &state)?.contract,
+            });
+        }
+
+        if let (None, Some(predecessor)) = (&history.public, history.series.first()) {
+            let has_bytes = |file: &&DataFile| {
+                file.newest().is_some_and(|edition| edition.file == new.edition.file)
+            };
+            history.copy_of = files.iter().find(has_bytes).map(|file| file.name.clone());
+            if !history.contract.contract.has_table() {
+                history.contract.contract = predecessor.contract.clone();
+                history.is_next_file = true;
+            }
+        }
+        Ok(history)
+    }
+
+    fn public_edition(
+        &self,
+        dataset: EntityId,
+        signed: &DataFile,
+        state: &DatasetState,
+        new: &Edition,
+    ) -> Result<Option<PublicEdition>, PublishError> {
+        let Some(newest) = signed.newest() else { return Ok(None) };
+        let approved = state.approved_editions(signed).first().unwrap_or(newest);
+
+        let doubtful = state.doubtful.get(&signed.name).cloned();
+        let last_good = doubtful.as_ref().filter(|doubtful| doubtful.has_last_good(signed));
+        let first = Baseline { edition: newest.file, since: new.issued_at };
+        let next_doubtful = DoubtfulFile {
+            last_good: last_good.map_or(newest.file, |doubtful| doubtful.last_good),
+            baseline: Some(state.baseline(signed).cloned().unwrap_or(first)),
+            is_private: last_good.is_some_and(|doubtful| doubtful.is_private),
+        };
+
+        Ok(Some(PublicEdition {
+            edition: newest.clone(),
+            schemas: self.own_files.signed_schemas(dataset, &signed.name, &newest.file)?,
+            approved_schemas: self.own_files.signed_schemas(
+                dataset,
+                &signed.name,
+                &approved.file,
+            )?,
+            period: period_of(signed, &self.files),
+            doubtful,
+            next_doubtful,
+        }))
+    }
+}
+
+impl History {
+    /// Returns whether the public edition has the same bytes.
+    pub(crate) fn is_same_as(&self, new: &Edition) -> bool {
+        self.public.as_ref().is_some_and(|public| public.edition.file == new.file)
+    }
+}

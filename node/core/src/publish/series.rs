@@ -1,0 +1,227 @@
+//! Finds the series of a file: the dataset's other files whose checks and redaction rules it shares.
+//!
+//! Invariant: protection needs no statement, and does not depend on who submits the file.
+
+use dela_protocol::api::NewJob;
+use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
+use glob::Pattern;
+
+use super::grouping::{MATCHING, Membership};
+use super::{EditionOptions, PublishError, Publisher, refused};
+use crate::query::Index;
+use crate::query::file_groups::{FileGroups, MultiFileTable};
+use crate::query::similar_files::{Appearance, like_files};
+use crate::query::specifications::DatasetKey;
+
+/// The facts by which a file is placed in a series.
+#[derive(Debug)]
+pub(crate) struct Candidate {
+    name: String,
+    membership: Option<Membership>,
+    /// The previous file of its folder.
+    follows: Option<String>,
+    /// `None` if it has no table, or has not been read.
+    appearance: Option<Appearance>,
+}
+
+impl Candidate {
+    pub(crate) fn new(options: &EditionOptions, appearance: Option<Appearance>) -> Self {
+        Self {
+            name: options.file.replaces.as_ref().unwrap_or(&options.name).clone(),
+            membership: options.membership.clone(),
+            follows: options.series.clone(),
+            appearance,
+        }
+    }
+
+    /// Returns whether a job has taken it from a folder.
+    pub(crate) const fn is_from_folder(&self) -> bool {
+        self.follows.is_some()
+    }
+
+    /// Returns the files of the multi-file table that it is, or will be, a part of.
+    fn stated_table(&self, groups: &FileGroups<'_>) -> Vec<String> {
+        let table = match &self.membership {
+            Some(Membership::PartOf(other)) if groups.file(other).is_some() => {
+                return groups.joined_with(other);
+            }
+            Some(Membership::PartOf(table)) => groups.table(table),
+            Some(Membership::Separate) => None,
+            None if groups.grouping().is_decided(&self.name) => groups.table_of(&self.name),
+            None => {
+                let matches = |pattern: &String| {
+                    Pattern::new(pattern).is_ok_and(|it| it.matches_with(&self.name, MATCHING))
+                };
+                let mut tables = groups.grouping().tables.iter();
+                let stated = tables.find(|table| table.patterns.iter().any(matches));
+                stated.and_then(|stated| groups.table(&stated.name))
+            }
+        };
+        table.map(|table| table.files).unwrap_or_default()
+    }
+}
+
+/// Returns the other files of a candidate's series, its predecessor first. They are those of its
+/// multi-file table, or else the previous file of its folder and the files like it. Reads the disk.
+pub(crate) fn series_of<'a>(
+    index: &Index,
+    dataset: EntityId,
+    files: &'a [DataFile],
+    candidate: &Candidate,
+) -> Result<Vec<&'a DataFile>, PublishError> {
+    let groups = index.groups_among(DatasetKey { agency: index.own(), dataset }, files)?;
+    let is_other = |file: &&DataFile| file.name != candidate.name;
+
+    // A dataset lists its files in the order of their addition.
+    let stated = candidate.stated_table(&groups);
+    let parts = files.iter().rev().filter(|file| stated.contains(&file.name) && file.has_table());
+    let mut series: Vec<_> = parts.filter(is_other).collect();
+    if !series.is_empty() {
+        return Ok(series);
+    }
+
+    let follows = candidate.follows.as_ref().and_then(|name| groups.file(name));
+    let like = candidate.appearance.iter().flat_map(|new| like_files(new, files));
+    for file in follows.into_iter().chain(like).filter(is_other) {
+        if series.iter().all(|listed| listed.name != file.name) {
+            series.push(file);
+        }
+    }
+    Ok(series)
+}
+
+/// The files that a request about checks or rules is for.
+#[derive(Debug, Clone)]
+pub enum Scope {
+    /// One file, which may not be shared yet.
+    File(String),
+    /// All files of a series.
+    Series(Series),
+}
+
+/// The shared files of a series.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Series {
+    /// Their names, in the order of their addition.
+    pub files: Vec<String>,
+    /// Whether a job publishes them from a folder.
+    pub is_folder: bool,
+}
+
+impl Scope {
+    /// Returns the names of its files.
+    pub fn files(&self) -> &[String] {
+        match self {
+            Self::File(name) => core::slice::from_ref(name),
+            Self::Series(series) => &series.files,
+        }
+    }
+}
+
+/// Resolves a name among a dataset's files, as [`SeriesFinder::scope`] does.
+pub async fn scope(
+    publisher: &Publisher,
+    dataset: EntityId,
+    name: Option<String>,
+    folder_files: Vec<String>,
+) -> Result<Scope, PublishError> {
+    let resolve = move |this: &Publisher| {
+        let files = this.own_files.signed(&dataset)?;
+        SeriesFinder::new(&this.index, dataset, &files, &folder_files)?.scope(name)
+    };
+    publisher.blocking(resolve).await
+}
+
+/// Divides a dataset's tables into series.
+#[derive(Debug)]
+pub struct SeriesFinder<'a> {
+    groups: FileGroups<'a>,
+    /// The files of the jobs that publish every file of a folder.
+    folder_files: &'a [String],
+}
+
+impl<'a> SeriesFinder<'a> {
+    /// Reads the disk.
+    pub fn new(
+        index: &Index,
+        dataset: EntityId,
+        files: &'a [DataFile],
+        folder_files: &'a [String],
+    ) -> Result<Self, PublishError> {
+        let groups = index.groups_among(DatasetKey { agency: index.own(), dataset }, files)?;
+        Ok(Self { groups, folder_files })
+    }
+
+    /// Resolves the name of a file or a multi-file table, or `*` for a folder's files. Without a name,
+    /// the dataset must have only one file or one series.
+    pub fn scope(&self, name: Option<String>) -> Result<Scope, PublishError> {
+        let Some(name) = name else { return self.only_scope() };
+        if name == NewJob::EVERY_FILE {
+            return Ok(Scope::Series(Series { is_folder: true, ..self.series(self.folder_files) }));
+        }
+        Ok(match self.groups.table(&name).filter(MultiFileTable::is_stated) {
+            Some(table) => Scope::Series(self.series(&table.files)),
+            None => Scope::File(name),
+        })
+    }
+
+    fn only_scope(&self) -> Result<Scope, PublishError> {
+        let files = self.groups.files();
+        match (files, self.all().as_slice()) {
+            ([], _) => Err(refused("the dataset has no files", "share a file first")),
+            ([only], _) => Ok(Scope::File(only.name.clone())),
+            (_, [only]) if only.files.len() > 1 => Ok(Scope::Series(only.clone())),
+            _ => {
+                let tables = self.groups.tables().map(|table| table.name);
+                let names: Vec<_> =
+                    tables.chain(files.iter().map(|file| file.name.clone())).collect();
+                Err(refused(
+                    "the dataset has several files",
+                    format!("name one of {}", names.join(", ")),
+                ))
+            }
+        }
+    }
+
+    /// Returns every series. A table that is like no other is a series of one file.
+    pub fn all(&self) -> Vec<Series> {
+        let tables = self.groups.files().iter().filter(|file| file.has_table());
+        let mut groups: Vec<Vec<String>> = Vec::new();
+        for file in tables {
+            let mut related = self.related(file);
+            for joined in groups
+                .extract_if(.., |group| group.iter().any(|it| related.contains(it)))
+                .collect::<Vec<_>>()
+            {
+                related.extend(joined);
+            }
+            groups.push(related);
+        }
+        groups.iter().map(|names| self.series(names)).collect()
+    }
+
+    /// Returns a file, and the files that share its table or its folder, or that it continues.
+    fn related(&self, file: &DataFile) -> Vec<String> {
+        let mut names = vec![file.name.clone()];
+        names.extend(self.groups.table_of(&file.name).into_iter().flat_map(|table| table.files));
+        if self.folder_files.contains(&file.name) {
+            names.extend_from_slice(self.folder_files);
+        }
+        if let Some(own) = Appearance::of(file) {
+            let is_like =
+                |other: &&DataFile| Appearance::of(other).is_some_and(|it| own.resembles(&it));
+            names
+                .extend(self.groups.files().iter().filter(is_like).map(|other| other.name.clone()));
+        }
+        names
+    }
+
+    fn series(&self, names: &[String]) -> Series {
+        let files = self.groups.files().iter();
+        let files = files.filter(|file| file.has_table() && names.contains(&file.name));
+        let files: Vec<_> = files.map(|file| file.name.clone()).collect();
+        Series { is_folder: files.iter().any(|name| self.folder_files.contains(name)), files }
+    }
+}
