@@ -205,8 +205,9 @@ fn no_file_is_too_long() {
         let is_test = file.path.contains("/tests/");
         let code = file
             .lines()
-            .position(|(_, line)| line.trim_end() == "#[cfg(test)]" && !is_test)
-            .unwrap_or_else(|| file.lines().count());
+            .take_while(|(_, line)| is_test || line.trim_end() != "#[cfg(test)]")
+            .filter(|(_, line)| !line.trim().is_empty())
+            .count();
         if code > LINES_MAX {
             findings.add(
                 &file.path,

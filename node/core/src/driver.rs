@@ -229,6 +229,7 @@ impl Driver {
         self.network.wait_for_addresses().await;
         self.send_status()?;
         self.check_agencies()?;
+
         let mut has_woken = false;
         loop {
             self.publish_pending()?;
@@ -239,6 +240,7 @@ impl Driver {
             if self.clock.0.since(now()) > CLOCK_SET_BACK || self.detect_rollback()? {
                 return Ok(ExitReason::SetBack);
             }
+
             let mut wait = self.replica.wake_at().since(self.now());
             if self.disk.room() != DiskSpace::Ample {
                 // The replica learns only with an input that there is room again.
@@ -252,6 +254,7 @@ impl Driver {
                 continue;
             }
             has_woken = false;
+
             let input = tokio::select! {
                 biased; // Stopping comes first, then local work, then network events.
                 () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
@@ -316,7 +319,9 @@ impl Driver {
         let introduction = self.introductions.borrow_and_update().clone();
         let Some(Introduction { profile, application }) = introduction else { return };
         self.opening.replace_profile(profile);
-        if let Some(card) = application.filter(|_| !self.replica.belongs()) {
+        if !self.replica.belongs()
+            && let Some(card) = application
+        {
             self.replica.apply_with(card);
             // A peer accepts one application per connection. The network reconnects by itself.
             for peer in self.peers.keys() {
@@ -342,7 +347,8 @@ impl Driver {
     /// so that the indexer finds the checked records still in the store's cache.
     fn verify(&self, id: u64, checks: Vec<Check>) {
         let verified = self.verified.0.clone();
-        let (reader, search) = (self.reader.clone(), self.search.clone());
+        let reader = self.reader.clone();
+        let search = self.search.clone();
         spawn_blocking(move || {
             if let Ok(last) = reader.last_change() {
                 search.wait_for_reading(last.saturating_sub(SEARCH_LAG_MAX), SEARCH_WAIT_MAX);
@@ -435,6 +441,7 @@ impl Driver {
             drop(reply.send(Err(PublishRefused::Clock(reason))));
             return Ok(());
         }
+
         let bytes: usize = statements.iter().map(|statement| statement.body.len()).sum();
         let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
         let is_full = !self.disk.takes(bytes);
@@ -448,6 +455,7 @@ impl Driver {
             drop(reply.send(Err(PublishRefused::NoRoom)));
             return Ok(());
         };
+
         let answer = match published {
             Ok((published, outputs)) => {
                 self.carry_out(outputs);
@@ -475,6 +483,7 @@ impl Driver {
                 Err(PublishRefused::Store(error.to_string()))
             }
         };
+
         drop(reply.send(answer));
         Ok(())
     }
@@ -746,15 +755,19 @@ impl Driver {
         let begun = Instant::now();
         let last_change = self.reader.last_change()?;
         let recovery = self.replica.recovery();
+
         if self.council.digest() != self.replica.federation().digest() {
             self.council = Arc::new(self.replica.federation().clone());
         }
         self.update_applications();
         self.report_failures();
+
         self.network.current_peers().for_each(|peer| self.replica.offer_later_acts(peer));
         self.network.set_members(&self.council, |peer| self.replica.is_member(peer));
+
         let reflection = self.network.reflection();
-        let (room, turned_away) = (self.disk.room(), self.replica.turned_away());
+        let room = self.disk.room();
+        let turned_away = self.replica.turned_away();
         self.troubles.update(&Findings { reflection, room, turned_away }, self.clock.0);
         self.live.send_replace(DriverStatus {
             troubles: self.troubles.list().to_vec(),
@@ -781,6 +794,7 @@ impl Driver {
             catalogues: self.replica.catalogues().count() as u64,
             last_change,
         });
+
         self.lacks_acts
             .send_replace(self.network.knows_others() && !self.replica.has_current_acts());
         self.status_sent_at = Instant::now();

@@ -253,7 +253,7 @@ pub struct Publisher {
     own_files: OwnFiles,
     uploads: Uploads,
     commands: Erased<mpsc::Sender<Command>>,
-    turn: Arc<Mutex<()>>,
+    mutex: Arc<Mutex<()>>,
     /// Whether files wait for room on the disk before they can move to the trash.
     awaits_room: watch::Sender<bool>,
     /// The month in which the earlier ones were last counted.
@@ -302,7 +302,7 @@ impl Publisher {
         };
         Self {
             commands: Erased::new(commands),
-            turn: Arc::default(),
+            mutex: Arc::default(),
             awaits_room: watch::Sender::new(false),
             counted_month: Arc::default(),
             shares: Shares::default(),
@@ -380,12 +380,12 @@ impl Publisher {
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
         // The lock is taken before parsing, so that only one file is in memory at a time.
-        let turn = self.turn().await?;
-        let check = Some(request.check.profile).filter(|_| request.strict);
+        let locked = self.lock_for_publishing().await?;
+        let check = request.strict.then_some(request.check.profile);
         let task = self.task(request.place(), request.check.language, check);
         let reading = self.readers.file(task, bytes).await?;
         refuse_errors(reading.account.findings(), request.check.profile)?;
-        self.import_in(turn, reading.into(), &request, uploads).await
+        self.import_in(locked, reading.into(), &request, uploads).await
     }
 
     /// Returns the sandbox task that parses a catalogue for publication, and validates it if a
@@ -413,18 +413,18 @@ impl Publisher {
         request: &ImportRequest,
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
-        self.import_in(self.turn().await?, reading.into(), request, uploads).await
+        self.import_in(self.lock_for_publishing().await?, reading.into(), request, uploads).await
     }
 
     async fn import_in(
         &self,
-        turn: PublishGuard,
+        locked: PublishGuard,
         reading: Arc<Reading>,
         request: &ImportRequest,
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
-        let held = Arc::new(turn.published_entries().await?);
+        let held = Arc::new(locked.published_entries().await?);
         let withdraw = if request.adds_only {
             Withdraw::These(BTreeSet::new())
         } else if has_rows(&reading) {
@@ -433,15 +433,19 @@ impl Publisher {
         } else {
             Withdraw::Missing
         };
+
         let reading = self.merge_inventory(reading, request.check).await?;
         if request.strict {
             refuse_errors(reading.account.findings(), request.check.profile)?;
         }
+
         let part = ImportScope { left: self.shares.all(), withdraw, hold_new: false, uploads };
-        let mut planned = turn.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
+        let mut planned = locked.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
+
         // This only adds warnings, so it runs on another core while the records are signed.
         let private =
             spawn_blocking(move || identity_numbers::warnings(&reading.statements, language));
+
         let later = planned.report.warnings.len();
         let mut about_files = file_warnings::of_import(&planned.files, request.dry_run, language);
         let trashed = planned.files.trashed_files.iter().map(|dataset| dataset.id).collect();
@@ -451,6 +455,7 @@ impl Publisher {
         if planned.left > 0 {
             planned.report.warnings.insert(0, messages::left_to_sources(planned.left, language));
         }
+
         match planned.refuse_shrink() {
             Err(_) if request.allow_shrink || request.adds_only => {}
             // A dry run reports the refusal as a warning.
@@ -460,7 +465,8 @@ impl Publisher {
             }
             other => other?,
         }
-        let mut outcome = turn.carry_out(planned).await?;
+
+        let mut outcome = locked.carry_out(planned).await?;
         let at = outcome.base.warnings.len() - later;
         outcome.base.warnings.splice(at..at, private.await.map_err(|_| PublishError::Stopped)?);
         Ok(outcome)
@@ -475,7 +481,7 @@ impl Publisher {
         options: CheckOptions,
         strict: bool,
     ) -> Result<EntryChange, PublishError> {
-        let check = Some(options.profile).filter(|_| strict);
+        let check = strict.then_some(options.profile);
         let task = self.task(place, options.language, check);
         let reading = self.readers.file(task, bytes).await?;
         if has_rows(&reading) {
@@ -513,7 +519,7 @@ impl Publisher {
         reason: String,
         language: Language,
     ) -> Result<PublishReport, PublishError> {
-        self.withdraw_in(self.turn().await?, name, reason, language).await
+        self.withdraw_in(self.lock_for_publishing().await?, name, reason, language).await
     }
 
     /// Like [`Self::withdraw`], if the entry meets a precondition.
@@ -525,14 +531,14 @@ impl Publisher {
         reason: String,
         language: Language,
     ) -> Result<PublishReport, CommitError> {
-        let turn = self.turn().await?;
-        turn.require(precondition, &name, None).await?;
-        Ok(self.withdraw_in(turn, name, reason, language).await?)
+        let locked = self.lock_for_publishing().await?;
+        locked.require(precondition, &name, None).await?;
+        Ok(self.withdraw_in(locked, name, reason, language).await?)
     }
 
     async fn withdraw_in(
         &self,
-        turn: PublishGuard,
+        locked: PublishGuard,
         name: DatasetName,
         reason: String,
         language: Language,
@@ -545,7 +551,7 @@ impl Publisher {
         }
         let iri = described.description.iri();
         let trashed = self.trash_warnings(id, &described.description, false, language).await?;
-        let published = turn.send(vec![Statement::withdraw(iri, &reason)]).await?;
+        let published = locked.send(vec![Statement::withdraw(iri, &reason)]).await?;
         let kept = self.shares.keeper(&id).map(|source| messages::kept(&source, iri, language));
         Ok(PublishReport {
             id,

@@ -226,7 +226,8 @@ impl Driver {
     /// Drops other agencies' removals whose key is replaced: it may have been stolen. The agency
     /// signs its own again.
     fn void_replaced_keys(&self) {
-        let (removals, own) = (self.reader.removals(), self.replica.own_agency());
+        let removals = self.reader.removals();
+        let own = self.replica.own_agency();
         for id in removals.agencies().iter().filter(|id| Some(**id) != own) {
             if let Some((set, held)) = removals.of(id).zip(self.reader.catalogue(id))
                 && held.agency.preferred(set.agency()).is_gt()
@@ -299,6 +300,7 @@ impl Driver {
                 self.announce(&[(agency, remaining.dataset)])?;
             }
         }
+
         let erasure = self.reader.removals().begin_erasure(&self.reader);
         let rewritten = self.replica.store().rewrite()?.map_err(Box::<dyn Error>::from);
         let erased = rewritten.and_then(|()| self.erase_other_stores(&erasure));
@@ -309,6 +311,7 @@ impl Driver {
             self.eraser.due = Some(Instant::now() + self.eraser.failed_erasures.backoff());
             return Ok(());
         }
+
         self.eraser.failed_erasures = Failures::default();
         tracing::info!("rewrote the store to erase the rows of removed files");
         if urgency == Urgency::Routine {
@@ -321,6 +324,7 @@ impl Driver {
                 self.reader.removals().mark(own, exposure);
             }
         }
+
         self.search.request_erasure();
         self.eraser.running = Some(erasure);
         Ok(())
@@ -352,12 +356,15 @@ impl Driver {
         if !folder.is_dir() {
             return Ok(());
         }
+
         let store = SledStore::open(&folder, &mark, left.id)?.store;
         delete_set_aside(&folder)?;
-        let (there, now) = (store.reader(), self.clock.0);
+        let there = store.reader();
+        let now = self.clock.0;
         if sets.iter().all(|set| there.catalogue(&set.agency().id()).is_none()) {
             return Ok(());
         }
+
         let is_open = store.acts()?.is_empty();
         let federation = if is_open { Federation::open } else { Federation::chartered };
         let mut replica = self.replica.open_other(store, federation(left.id))?;
@@ -376,6 +383,7 @@ impl Driver {
                 }
             }
         }
+
         replica.flush()?;
         replica.store().rewrite()??;
         // The index is built again if the node returns.

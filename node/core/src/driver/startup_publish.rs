@@ -91,28 +91,35 @@ impl StartupPublication {
         if self.is_said() || replica.recovery().is_some() {
             return Ok(Vec::new());
         }
+
         let published = here.position_of(&self.agency);
         let decided = (replica.federation().digest(), published.unwrap_or(Position::START));
         if self.refused.as_ref().is_some_and(|(_, then)| *then == decided) {
             return Ok(Vec::new());
         }
+
         let profile = EntityId::of(&self.agency, &profile_iri(&self.agency));
         if !self.is_named && here.newest(&profile)?.is_some() {
             self.profile = None; // The named profile has been recovered meanwhile.
         }
+
         let mut statements = match &self.restored {
             Some(restored) => restored.statements(here)?,
             None => Vec::new(),
         };
         // A name from the settings takes precedence over the backup's, and that over a placeholder.
         let has_name = statements.iter().any(|one| one.kind == RecordKind::Profile);
-        statements.extend(self.profile.clone().filter(|_| self.is_named || !has_name));
+        if self.is_named || !has_name {
+            statements.extend(self.profile.clone());
+        }
+
         let mut outputs = Vec::new();
         if let Some(carry) = &self.carry {
             let carried = carry.statements(self.agency, here)?;
             outputs = self.withdraw_retracted(&carried, replica, here, now)?;
             statements.extend(carried);
         }
+
         match replica.publish(statements, now) {
             Ok((published, more)) => {
                 outputs.extend(more);
@@ -123,7 +130,8 @@ impl StartupPublication {
                     restored.done();
                 }
                 if let Some(carry) = self.carry.take() {
-                    let (from, signed) = (carry.from().to_string(), published.signed);
+                    let from = carry.from().to_string();
+                    let signed = published.signed;
                     tracing::info!(from, signed, "republished the catalogue after the move");
                     carry.done();
                 }

@@ -81,16 +81,16 @@ async fn sign(
     dataset: EntityId,
     edit: impl FnOnce(&mut Editor<'_>) -> Result<(), PublishError> + Send + 'static,
 ) -> Result<(), PublishError> {
-    let turn = publisher.turn().await?;
-    turn.refuse_restricted(None, dataset).await?;
-    let editions = turn.editions(dataset).await?;
-    let planned = turn.blocking(move |publisher| {
+    let locked = publisher.lock_for_publishing().await?;
+    locked.refuse_restricted(None, dataset).await?;
+    let editions = locked.editions(dataset).await?;
+    let planned = locked.blocking(move |publisher| {
         let mut editor = Editor::new(publisher, &editions)?;
         edit(&mut editor)?;
         editor.statement()
     });
     if let Some(statement) = planned.await? {
-        turn.send(vec![statement]).await?;
+        locked.send(vec![statement]).await?;
     }
     Ok(())
 }

@@ -275,6 +275,7 @@ impl Restored {
         for record in store.records(&own) {
             last_held = last_held.max(record?.position());
         }
+
         let mut statements = Vec::new();
         for record in &self.backup.records {
             let at = record.position();
@@ -292,6 +293,7 @@ impl Restored {
                 });
             }
         }
+
         // Unsigned entries have no position, so any complete catalogue counts as newer.
         for statement in self.backup.unsigned.iter().filter(|_| head.is_none()) {
             if store.newest_of(&own, &statement.entity(&own))?.is_none() {

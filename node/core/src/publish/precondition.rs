@@ -76,6 +76,7 @@ impl PublishGuard {
         if *precondition == Precondition::default() {
             return Ok(());
         }
+
         let target = if file.is_some() { "file" } else { "dataset" };
         let entry = entry.clone();
         let file = file.map(str::to_owned);
@@ -87,6 +88,7 @@ impl PublishGuard {
             this.versions(&id, file.as_deref())
         });
         let current = current.await?;
+
         let has_any =
             |versions: &[String]| versions.iter().any(|version| current.contains(version));
         if precondition.one_of.as_deref().is_some_and(|versions| !has_any(versions)) {

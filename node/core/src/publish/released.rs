@@ -191,7 +191,8 @@ impl Publisher {
         strict: bool,
         file: Option<ReadFile>,
     ) -> Result<PublishReport, PublishError> {
-        self.publish_with(dataset, NewDatasetDetails::default(), options, strict, file).await
+        let details = NewDatasetDetails::default();
+        Box::pin(self.publish_with(dataset, details, options, strict, file)).await
     }
 
     /// Like [`Self::publish`], with a publisher and specifications. `details.conforms_to` must

@@ -27,7 +27,7 @@ use crate::query::IndexError;
 #[derive(Debug)]
 pub(crate) struct PublishGuard {
     pub(super) publisher: Publisher,
-    _turn: OwnedMutexGuard<()>,
+    _lock: OwnedMutexGuard<()>,
 }
 
 impl PublishError {
@@ -45,8 +45,8 @@ impl PublishError {
 
 impl Publisher {
     /// Takes the publishing lock. Fails while the agency's catalogue is being recovered.
-    pub(crate) async fn turn(&self) -> Result<PublishGuard, PublishError> {
-        let turn = self.lock().await;
+    pub(crate) async fn lock_for_publishing(&self) -> Result<PublishGuard, PublishError> {
+        let locked = self.lock().await;
         self.refuse_while_recovering()?;
         if *self.awaits_room.borrow() {
             // If this fails, the upkeep reports it. Further withdrawals must still work meanwhile.
@@ -55,12 +55,12 @@ impl Publisher {
             }
         }
         Box::pin(self.count_ended_months()).await;
-        Ok(turn)
+        Ok(locked)
     }
 
     /// Takes the publishing lock even if the node cannot publish, for changes to its files.
     pub(super) async fn lock(&self) -> PublishGuard {
-        PublishGuard { publisher: self.clone(), _turn: Arc::clone(&self.turn).lock_owned().await }
+        PublishGuard { publisher: self.clone(), _lock: Arc::clone(&self.mutex).lock_owned().await }
     }
 }
 
@@ -123,14 +123,17 @@ impl PublishGuard {
             self.blocking(move |this| PreparedPublication::new(this, statements, &before));
         let PreparedPublication { statements, lists, datasets, mut lost, is_redescribed } =
             prepared.await?;
+
         let is_taking_away = takes_away(&statements);
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
         let published = sent.await.ok_or(PublishError::Stopped)??;
+
         self.retract_lists(lists).await?;
         if is_redescribed {
             self.publisher.index.links().refresh();
         }
+
         if !datasets.is_empty() {
             let update_files = self.blocking(move |this| {
                 for dataset in &datasets {
@@ -185,6 +188,7 @@ impl PreparedPublication {
         let mut withdrawals = Vec::new();
         // After an import the links are listed anyway, which spares decoding every description.
         let mut is_redescribed = statements.len() > 100 || statements.iter().any(is_marked);
+
         for statement in &mut statements {
             if let Some(dataset) = Editions::dataset_of(&statement.iri) {
                 publisher.storage.reissue_removed(statement)?;
@@ -208,14 +212,17 @@ impl PreparedPublication {
                 withdrawals.push(withdraw_editions(&dataset));
             }
         }
+
         publisher.follow_files(&mut statements)?;
         statements.extend(withdrawals);
         statements.extend(schemas::removals(publisher, &statements)?);
+
         // The manifests must describe the files as they are now, before the records change.
         let mut lost = BTreeSet::new();
         for dataset in &datasets {
             lost.extend(own_files.update(dataset, before)?);
         }
+
         let listed = statements.iter().filter_map(|statement| Editions::dataset_of(&statement.iri));
         let lists = publisher.storage.replaced_lists(listed)?;
         Ok(Self { statements, lists, datasets, lost, is_redescribed })

@@ -260,7 +260,7 @@ impl Attempt<'_> {
     /// cannot keep private data public.
     async fn apply_marks(
         &self,
-        turn: &PublishGuard,
+        locked: &PublishGuard,
         held: Arc<PublishedEntries>,
         reading: &Reading,
     ) -> Result<(), PublishError> {
@@ -273,19 +273,19 @@ impl Attempt<'_> {
             hold_new: true,
             uploads: UploadPolicy::Keep,
         };
-        let planned = turn.plan(held, Arc::new(marked), part, self.dry_run).await?;
-        turn.carry_out(planned).await.map(drop)
+        let planned = locked.plan(held, Arc::new(marked), part, self.dry_run).await?;
+        locked.carry_out(planned).await.map(drop)
     }
 
     async fn publish_reading(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
         let validators = reading.account.validators.clone();
-        let turn = self.publisher.turn().await?;
+        let locked = self.publisher.lock_for_publishing().await?;
         let id = &self.begun.entry.id;
-        let held = Arc::new(turn.published_entries().await?);
+        let held = Arc::new(locked.published_entries().await?);
         let options = CheckOptions::default();
         let reading = self.publisher.merge_inventory(Arc::new(reading), options).await?;
         if let Err(errors) = refuse_errors(reading.account.findings(), options.profile) {
-            self.apply_marks(&turn, held, &reading).await?;
+            self.apply_marks(&locked, held, &reading).await?;
             return Err(errors.into());
         }
         let entries = self.entries(&reading);
@@ -306,7 +306,7 @@ impl Attempt<'_> {
             share.retain(|entity| !is_new(entity));
         }
         let mut planned =
-            turn.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
+            locked.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
         let warnings = move || identity_numbers::warnings(&reading.statements, options.language);
         let private = self.publisher.blocking(move |_| Ok(warnings())).await?;
         for warning in
@@ -328,7 +328,7 @@ impl Attempt<'_> {
         if !self.dry_run {
             self.write_ahead(&share).await?;
         }
-        let Extended { base: report, more: files } = turn.carry_out(planned).await?;
+        let Extended { base: report, more: files } = locked.carry_out(planned).await?;
         let waiting = verdict.waiting.map(|waiting| Waiting { held_back, ..waiting });
         Ok(AppliedRun {
             outcome: Some(Outcome::TakenIn),

@@ -25,13 +25,13 @@ impl Publisher {
         new: NewCampaign,
         language: Language,
     ) -> Result<CampaignSummary, PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let prepared = self.blocking(move |Self { index, .. }| {
             let body = validate(index, specification, &new, language)?;
             Ok((body.statement(), index.campaign_summary(&index.own(), body)?))
         });
         let (statement, summary) = prepared.await?;
-        turn.send(vec![statement]).await?;
+        locked.send(vec![statement]).await?;
         Ok(summary)
     }
 
@@ -40,7 +40,7 @@ impl Publisher {
         &self,
         only: Option<CampaignSummary>,
     ) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let statements = self.blocking(move |Self { index, .. }| {
             let mut statements = Vec::new();
             for record in index.reader().records_of_kind(&index.own(), CampaignBody::KIND) {
@@ -60,9 +60,10 @@ impl Publisher {
             }
             Ok(statements)
         });
+
         let statements = statements.await?;
         if !statements.is_empty() {
-            turn.send(statements).await?;
+            locked.send(statements).await?;
         }
         Ok(())
     }
@@ -78,6 +79,7 @@ fn validate(
         let [message, hint] = if language == Language::Swedish { swedish } else { english };
         Err(refused(message, hint))
     };
+
     let deadline =
         Day::from_typed(&new.deadline).or_else(|| Month::parse(&new.deadline).map(Month::last_day));
     let Some(deadline) = deadline.filter(|day| *day >= Day::of(now())) else {
@@ -86,6 +88,7 @@ fn validate(
             ["the deadline is not a future date", "write it as YYYY-MM-DD or YYYY-MM"],
         );
     };
+
     let title = new.title.split_whitespace().collect::<Vec<_>>().join(" ");
     let mut body = CampaignBody::new(specification, title, deadline.to_string());
     body.description = new.description.trim().replace("\r\n", "\n");
@@ -104,12 +107,14 @@ fn validate(
             ],
         );
     }
+
     if has_identity_number(&body.title) || has_identity_number(&body.description) {
         return fail(
             ["texten verkar innehålla ett personnummer", "ta bort det"],
             ["the text seems to contain a personal identity number", "remove it"],
         );
     }
+
     let own = index.own().to_string();
     let replaced = specification.to_string();
     let others = index

@@ -237,23 +237,27 @@ impl Inbox {
         let submitted = serde_json::to_vec(&(form, &letter)).map_err(io::Error::from)?;
         let form = self.keyed_hash("form", &submitted);
         let (network, region) = prefixes(from);
+
         let mut letters = self.letters();
         // This must not turn the sender away. The periodic cleanup repeats it, and reports a failure.
         self.delete_expired(&mut letters, now).ok();
         if let Some(sent) = letters.values().find(|one| one.from.form == form) {
             return Ok(sent.id.clone());
         }
+
         let from = Origin {
             network: self.keyed_hash("network", &network),
             region: self.keyed_hash("region", &region),
             form,
             doubts: spam_score(&letter, age, letters.values()),
         };
+
         let waits = |one: &&Received| one.outcome.is_none();
         let same = |one: &Received| one.from.network == from.network;
         if letters.values().filter(waits).filter(|one| same(one)).count() >= OF_NETWORK_MAX {
             return Err(InboxError::TooMany);
         }
+
         let id = HEXLOWER.encode(&random_bytes::<16>()?);
         let at = self.inner.clock.bounds(now).latest;
         let received =
@@ -264,6 +268,7 @@ impl Inbox {
             let candidate = eviction_candidate(letters.values().chain([&received]));
             Some(candidate.filter(|candidate| *candidate != id).ok_or(InboxError::Full)?)
         };
+
         self.write(&received)?;
         letters.insert(id.clone(), received);
         if let Some(evicted) = evicted

@@ -141,7 +141,7 @@ impl Publisher {
         if !message.is_confirmed && !message.personal_data().is_empty() {
             return Ok(None);
         }
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let found = inbox.find(&id);
         let is_handled =
             move |this: &Self| Ok(found.map_or(Ok(true), |found| found.is_public(&this.index))?);
@@ -149,7 +149,7 @@ impl Publisher {
             return Err(refused("the message has already been handled", "open the inbox again"));
         }
         let (note, statements) = self.blocking(move |this| message.statements(this)).await?;
-        turn.send(statements).await?;
+        locked.send(statements).await?;
         self.blocking(move |_| Ok(inbox.settle(&id, Outcome::Published(note), now())?)).await?;
         Ok(Some(note))
     }

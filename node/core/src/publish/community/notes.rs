@@ -44,7 +44,7 @@ impl Publisher {
     /// Withdraws one of the agency's notes, and its own answers to it, which may quote it.
     #[doc(hidden)]
     pub async fn withdraw_note(&self, id: EntityId) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let find = move |this: &Self| {
             this.index.await_search()?;
             Ok(this.index.note(&DatasetName::Id(id))?)
@@ -56,7 +56,10 @@ impl Publisher {
         }
         let notes =
             view.answers.iter().filter(|answer| answer.agency == own).chain([&view.summary]);
-        turn.send(notes.map(|one| Statement::withdraw(&one.note.iri, "")).collect()).await.map(drop)
+        locked
+            .send(notes.map(|one| Statement::withdraw(&one.note.iri, "")).collect())
+            .await
+            .map(drop)
     }
 }
 

@@ -69,11 +69,11 @@ impl Publisher {
         draft: SpecificationDraft,
         language: Language,
     ) -> Result<AddedSpecification, PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let (statement, added) =
             self.blocking(move |this| prepare(&draft, &this.index, language)).await?;
         if added.change.is_some() {
-            turn.send(vec![statement]).await?;
+            locked.send(vec![statement]).await?;
         }
         Ok(added)
     }
@@ -104,13 +104,13 @@ impl Publisher {
         id: EntityId,
         reason: &str,
     ) -> Result<PublishReport, PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let own = self.index.own();
         let record = self.blocking(move |this| Ok(this.index.reader().newest_of(&own, &id)?));
         let body = record.await?.and_then(|record| record.specification());
         let body = body.ok_or(PublishError::NotOwn(id))?;
         let iri = body.iri(&own);
-        let published = turn.send(vec![Statement::withdraw(&iri, reason)]).await?;
+        let published = locked.send(vec![Statement::withdraw(&iri, reason)]).await?;
         Ok(PublishReport {
             id,
             iri: body.iris.into_iter().next().unwrap_or(iri),
@@ -127,13 +127,13 @@ impl Publisher {
         &self,
         report: &mut ImportReport,
     ) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let own = self.index.own();
         let bodies = self.blocking(move |this| Ok(own_bodies(&this.index)?)).await?;
         if !report.dry_run && !bodies.is_empty() {
             let reason = "the agency has withdrawn everything that it published";
             let all = bodies.iter().map(|body| Statement::withdraw(&body.iri(&own), reason));
-            report.position = Some(turn.send(all.collect()).await?.position);
+            report.position = Some(locked.send(all.collect()).await?.position);
         }
         report.warnings.extend(bodies.iter().map(|body| withdrawn(body, &own)));
         Ok(())
@@ -159,12 +159,14 @@ fn prepare(
     let body = body_of(draft, &own)?;
     let statement = body.statement(&own);
     let id = statement.entity(&own);
+
     if let Some(hidden) = index.hidden().of(&id) {
         let iri = hidden.iri;
         let at = hidden.at;
         let reason = hidden.reason;
         return Err(IndexError::Hidden { iri, at, reason }.into());
     }
+
     let change = plan::change(&statement, index)?;
     if change == Some(ChangeKind::Created)
         && own_bodies(index)?.len() >= SPECIFICATIONS_PER_AGENCY_MAX
@@ -174,6 +176,7 @@ fn prepare(
             "withdraw one that is no longer used",
         ));
     }
+
     let iris = body.iris.join(" ");
     let definition = String::from_utf8_lossy(&body.definition);
     let texts = [
@@ -186,6 +189,7 @@ fn prepare(
     let private = texts.into_iter().find(|(_, text)| has_identity_number(text));
     let private = private.map(|(path, _)| identity_numbers::finding(&body.title, path, language));
     let mut warnings = Vec::from_iter(private);
+
     let others = index.specifications()?;
     let others = others.iter().filter(|other| other.id != id);
     let rivals = others.filter_map(|other| rival(&body, other, &own, language));
@@ -200,6 +204,7 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
     body.version = one_line(draft.version.as_deref().unwrap_or_default());
     let description = draft.description.as_deref().unwrap_or_default();
     body.description = description.trim().replace("\r\n", "\n");
+
     // One more than the limit is enough to refuse it.
     let typed = draft.iris.iter().filter(|iri| !iri.trim().is_empty());
     for iri in typed.take(SPECIFICATION_IRIS_MAX + 1) {
@@ -210,10 +215,12 @@ fn body_of(draft: &SpecificationDraft, own: &AgencyId) -> Result<SpecificationBo
             .unwrap_or_else(|| SpecificationBody::key_of(&format!("iri {}", iri_key(main)))),
         None => SpecificationBody::key_of(&format!("title {}", body.title.to_lowercase())),
     };
+
     body.definition = draft.definition.encode();
     if let Some(field) = body.invalid_field() {
         return Err(invalid(field));
     }
+
     let mut seen = BTreeSet::from([iri_key(&body.iri(own))]);
     body.iris.retain(|iri| seen.insert(iri_key(iri)));
     Definition::decode(&body.definition).map_err(|refusal| {
@@ -269,6 +276,7 @@ fn rival(
     let title = &other.title;
     let author = &other.agency_name;
     let id = other.id.short();
+
     let (rule, message) = match (body.iris.iter().find(|iri| other.claims(iri)), language) {
         (Some(iri), Language::Swedish) => {
             ("iri-claimed-twice", format!("även ”{title}” ({id}, {author}) använder {iri}"))
@@ -284,6 +292,7 @@ fn rival(
             ("same-title", format!("your agency has another specification with this title ({id})"))
         }
     };
+
     let why = words(
         "båda visas, var och en med sin egen gemensamma tabell",
         "both are shown, each with its own combined table",

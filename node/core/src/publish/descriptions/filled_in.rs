@@ -152,6 +152,7 @@ impl Publisher {
     ) -> Result<(), PublishError> {
         let lists = statements.iter().filter(|statement| statement.kind == RecordKind::Editions);
         let lists: Vec<_> = lists.filter_map(|list| Editions::decode(&list.body).ok()).collect();
+
         for editions in lists {
             let id = editions.dataset;
             // A guard that cannot be read is a problem of its own, and must not stop a removal.
@@ -183,7 +184,7 @@ impl Publisher {
         before: AgencyValues,
         after: AgencyValues,
     ) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let find = move |this: &Self| {
             let mut statements = Vec::new();
             for record in
@@ -195,7 +196,7 @@ impl Publisher {
         };
         let statements = self.blocking(find).await?;
         if !statements.is_empty() {
-            turn.send(statements).await?;
+            locked.send(statements).await?;
         }
         Ok(())
     }
@@ -214,10 +215,12 @@ impl Publisher {
         if !is_composed_here || self.shares.keeper(&id).is_some() {
             return Ok(None);
         }
+
         let existing = Existing::read(description.clone());
         let mut draft = existing.draft().clone();
         publisher.fill(&mut draft);
         let unchanged = draft.clone();
+
         if !publisher.name.is_empty()
             && !after.name.is_empty()
             && [&before.name, &after.name].contains(&&publisher.name)
@@ -226,6 +229,7 @@ impl Publisher {
             follow(&mut draft.publisher_number, &before.number, &after.number);
             follow(&mut draft.publisher_type, &before.kind, &after.kind);
         }
+
         // A contact that is only the agency's address also comes and goes with that.
         let is_only_address = draft.publisher_name == after.name
             && draft.contact_email == before.email
@@ -239,6 +243,7 @@ impl Publisher {
         if !before.name.is_empty() && !after.name.is_empty() {
             follow(&mut draft.contact_name, &before.name, &after.name);
         }
+
         if draft == unchanged {
             return Ok(None);
         }

@@ -27,14 +27,17 @@ pub(crate) fn compose(
     let describe = |dataset: &NewDataset, publisher: Option<&Publisher>| {
         compose::description(dataset, &own, publisher).map_err(|error| refused_form(&error))
     };
+
     let by_agency = describe(&dataset, agency.as_ref())?;
     let Some(name) = publisher_name(details)? else { return Ok(by_agency) };
+
     let folded = name.to_lowercase();
     let mut own_names = agency.iter().flat_map(|agency| &agency.name);
     let is_agency = own_names.any(|own| own.text.to_lowercase() == folded);
     if is_agency && details.publisher_iri.is_none() && details.publisher_type.is_none() {
         return Ok(by_agency);
     }
+
     let derived = |from: &str| {
         let hash = blake3::hash(format!("dela:publisher\0{folded}\0{from}").as_bytes()).to_hex();
         format!("urn:dela:{own}:{}", hash.get(..32).unwrap_or_default())
@@ -42,6 +45,7 @@ pub(crate) fn compose(
     if !is_agency && dataset.iri.as_deref().is_none_or(|iri| iri.trim().is_empty()) {
         dataset.iri = Some(derived(by_agency.iri()));
     }
+
     let iri = details.publisher_iri.as_deref().map_or_else(|| derived(""), compose::address_meant);
     let kind = publisher_type(details.publisher_type.as_deref(), &name)?;
     let name = vec![Text { text: name, language: None }];

@@ -152,6 +152,7 @@ impl ImportPlan {
             entries_before: gone.len(),
             ..Self::default()
         };
+
         for entry in &reading.statements {
             let id = entry.entity(&own);
             if part.left.contains(&id) {
@@ -180,6 +181,7 @@ impl ImportPlan {
             }
             plan.add_change(change, id, entry.clone(), || (entry.kind, description_of(entry)));
         }
+
         if let Withdraw::These(these) = &part.withdraw {
             gone.retain(|id, _| these.contains(id));
         }

@@ -79,7 +79,7 @@ impl Shares {
 impl Publisher {
     /// Withdraws the entries that only this source owns, in one publication.
     pub(crate) async fn withdraw_share(&self, source: String) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let find = move |this: &Self| {
             let others = this.shares.beside(&source);
             let own = this.shares.matching(|share| share.source == source);
@@ -93,7 +93,7 @@ impl Publisher {
         };
         let statements = self.blocking(find).await?;
         if !statements.is_empty() {
-            turn.send(statements).await?;
+            locked.send(statements).await?;
         }
         Ok(())
     }

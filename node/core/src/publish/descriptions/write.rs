@@ -222,8 +222,8 @@ impl Publisher {
         // A patch removes only what it names, which needs no warning.
         let is_explicit = matches!(change, EntryChange::Patch(..));
         let fields_hash = change.fields_hash().map_err(PublishError::from)?;
-        let turn = self.turn().await?;
-        turn.require(&options.precondition, &DatasetName::Id(id), None).await?;
+        let locked = self.lock_for_publishing().await?;
+        locked.require(&options.precondition, &DatasetName::Id(id), None).await?;
         if let (EntryChange::Fields(fields), Some(plan)) = (&mut change, &plan) {
             let files = self.blocking(move |this| Ok(this.own_files.signed(&id)?)).await?;
             fields.is_other_table = plan.replaces_other_table(&files);
@@ -264,15 +264,17 @@ impl Publisher {
         let position = match (plan, entry) {
             (Some(mut plan), entry) => {
                 plan.options.dry_run |= options.dry_run;
-                let (report, position) = Box::pin(turn.commit(entry, id, plan)).await?;
+                let (report, position) = Box::pin(locked.commit(entry, id, plan)).await?;
                 changes
                     .added
                     .extend((report.is_new && before.is_some()).then(|| added_edition(&report)));
                 warnings.splice(..0, report.more.warnings);
                 position
             }
-            (None, Some(entry)) if !options.dry_run => Some(turn.send(vec![entry]).await?.position),
-            (None, _) => turn.position().await?,
+            (None, Some(entry)) if !options.dry_run => {
+                Some(locked.send(vec![entry]).await?.position)
+            }
+            (None, _) => locked.position().await?,
         };
         if (fields_hash.is_some() || options.follows_files) && !options.dry_run {
             self.remember_fields(id, fields_hash, options.follows_files).await?;
@@ -334,6 +336,7 @@ impl Publisher {
         if published.is_none() {
             self.ensure_not_handed_over(&change.entry(&self.index.own()))?;
         }
+
         let is_repeated = self.is_repeated(&change)?;
         let mut keeps_edit = false;
         let dataset = published.filter(|(kind, _)| *kind == RecordKind::Dataset);
@@ -372,7 +375,10 @@ impl Publisher {
         is_repeated: bool,
     ) -> Result<bool, PublishError> {
         let has_iri = fields.dataset.iri.as_ref().is_some_and(|iri| !iri.trim().is_empty());
-        let Some(file) = fields.file.filter(|_| !has_iri) else { return Ok(false) };
+        if has_iri {
+            return Ok(false);
+        }
+        let Some(file) = fields.file else { return Ok(false) };
         let files = self.own_files.signed(&fields.id)?;
         // The same file with another description or licence corrects them.
         let is_correction =

@@ -101,13 +101,13 @@ impl Publisher {
     pub async fn commit(&self, plan: EditionPlan) -> Result<UploadReport, CommitError> {
         let dataset = plan.options.dataset;
         let dataset = dataset.ok_or_else(|| PublishError::NoFile(plan.file.name.clone()))?;
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
-        turn.require(&plan.options.precondition, &DatasetName::Id(dataset), Some(name)).await?;
-        let entry = turn.joined(dataset, plan.joining.iris.clone()).await?;
+        locked.require(&plan.options.precondition, &DatasetName::Id(dataset), Some(name)).await?;
+        let entry = locked.joined(dataset, plan.joining.iris.clone()).await?;
         let has_joined = entry.is_some() && !plan.options.dry_run;
-        let (report, _) = Box::pin(turn.commit(entry, dataset, plan)).await?;
-        drop(turn);
+        let (report, _) = Box::pin(locked.commit(entry, dataset, plan)).await?;
+        drop(locked);
         if has_joined {
             self.wait_for_participants().await?;
         }
@@ -165,7 +165,7 @@ impl PublishGuard {
             return Ok((report, self.position().await?));
         }
         let others = entry.into_iter().chain(placed.statement).collect();
-        let position = self.publish(others, dataset, plan, superseded).await?;
+        let position = Box::pin(self.publish(others, dataset, plan, superseded)).await?;
         Ok((report, position))
     }
 
@@ -212,7 +212,7 @@ impl PublishGuard {
 
         let kept = published.doubtful.as_ref().map(|doubtful| doubtful.last_good);
         let position = self.sign(others, dataset, plan.file, kept, superseded).await?;
-        self.blocking(move |this| this.review.record(published)).await?;
+        self.blocking(move |this| this.review.record(&published)).await?;
 
         if is_accepted_link {
             let bytes = self.publisher.bytes_of(dataset, &name).await?;
@@ -314,6 +314,7 @@ impl PublishGuard {
             declared: options.declared,
             conforms_to: joining.iris,
         };
+
         let rules = file.rules.clone();
         let upload = file.into_submitted().draft;
         self.blocking(move |this| {
@@ -375,7 +376,7 @@ impl PublishGuard {
         if let Some(dropped) = dropped_editions(&signed, &editions, &file) {
             self.blocking(move |this| Ok(this.storage.note_expired(dataset, &dropped)?)).await?;
         }
-        let uploaded = Some(file.edition.file).filter(|_| file.is_uploaded);
+        let uploaded = file.is_uploaded.then_some(file.edition.file);
         let intent = FileIntent { released: expired, uploaded };
         let schemas = self.schemas_statement(&editions, core::slice::from_ref(&file)).await?;
 

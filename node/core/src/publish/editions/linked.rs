@@ -58,7 +58,7 @@ impl Publisher {
         was_shared: bool,
         editions_max: usize,
     ) -> Result<bool, CommitError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let dataset = linked.dataset;
         // The file may have been removed while it was being fetched.
         if self.is_link_paused(dataset, &linked.name) {
@@ -70,7 +70,7 @@ impl Publisher {
             Supplier::Nobody | Supplier::Link => {}
         }
         plan.file.editions_max = editions_max;
-        Ok(Box::pin(turn.commit(None, dataset, plan)).await?.0.is_new)
+        Ok(Box::pin(locked.commit(None, dataset, plan)).await?.0.is_new)
     }
 
     /// Returns how many bytes a file takes on the disk, with all its editions.
@@ -93,17 +93,19 @@ impl Publisher {
         if linked.is_empty() {
             return Ok(());
         }
-        let turn = self.turn().await?;
+
+        let locked = self.lock_for_publishing().await?;
         let mut by_dataset: BTreeMap<EntityId, Vec<String>> = BTreeMap::new();
         for file in linked {
             if self.supplier(file.clone()).await? == Supplier::Link {
                 by_dataset.entry(file.dataset).or_default().push(file.name);
             }
         }
+
         let mut statements = Vec::new();
         let mut intent = FileIntent::default();
         for (dataset, names) in by_dataset {
-            let mut editions = turn.editions(dataset).await?;
+            let mut editions = locked.editions(dataset).await?;
             let retired: Vec<DataFile> =
                 editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
             intent.released.extend(hashes(&retired));
@@ -114,9 +116,10 @@ impl Publisher {
             self.blocking(retire).await?;
             statements.push(without_files(&editions));
         }
+
         if statements.is_empty() {
             return Ok(());
         }
-        turn.send_with(statements, intent).await.map(drop)
+        locked.send_with(statements, intent).await.map(drop)
     }
 }

@@ -34,6 +34,7 @@ impl Publisher {
         let is_open =
             |main: &&TableSchema| main.status != Status::Confirmed && !tables.iter().any(is_misfit);
         let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };
+
         self.blocking(move |this| {
             let named = DatasetRef { agency: this.index.own(), dataset };
             let mut files = this.own_files.signed(&dataset)?;

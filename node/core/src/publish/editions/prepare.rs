@@ -259,6 +259,7 @@ impl Publisher {
         if let Some(dataset) = dataset {
             self.refuse_restricted(*dataset).await?;
         }
+
         let published = || dataset.ok_or_else(|| PublishError::NoFile(name.clone()));
         let mut is_submitted = matches!(source, EditionSource::New(_));
         let file = match source {
@@ -279,6 +280,7 @@ impl Publisher {
                 }
             }
         };
+
         self.plan(file, options, is_submitted).await
     }
 
@@ -291,6 +293,7 @@ impl Publisher {
     ) -> Result<EditionPlan, PublishError> {
         let names = options.conforms_to.clone();
         let joining = self.plan_joining(options.dataset, names, options.language).await?;
+
         self.blocking(move |this| {
             let content = ContentKind::from_file(file.submitted().draft.path())?;
             let hash = file.edition.file;
@@ -362,7 +365,8 @@ impl Publisher {
         options: &EditionOptions,
         hash: FileId,
     ) -> Result<ReadFile, PublishError> {
-        let (name, replaces) = (options.name.as_str(), options.file.replaces.clone());
+        let name = options.name.as_str();
+        let replaces = options.file.replaces.clone();
         let wanted = replaces.clone().unwrap_or_else(|| name.to_owned());
         let found = self.blocking(move |this| {
             let files = this.own_files.signed(&dataset)?.into_iter();

@@ -190,7 +190,9 @@ impl ReadFile {
         }
         let file = editions.files.iter_mut().find(|file| file.name == self.name);
         let newest = file.and_then(|file| file.editions.first_mut());
-        if let Some(newest) = newest.filter(|_| self.has_new_schema) {
+        if self.has_new_schema
+            && let Some(newest) = newest
+        {
             newest.tables.clone_from(&self.edition.tables);
         }
         Ok(is_new)
@@ -293,20 +295,24 @@ impl Publisher {
             previous.as_ref().is_some_and(|previous| previous.edition.file == received.file);
         let earlier = previous.as_ref().map(|previous| previous.name.clone());
         let mut former = options.file.replaces.clone().filter(|former| *former != options.name);
+
         // A repeated request finds the replacement done.
-        if let Some(missing) =
-            former.take_if(|former| earlier.as_ref() != Some(former)).filter(|_| !is_same)
+        if let Some(missing) = former.take_if(|former| earlier.as_ref() != Some(former))
+            && !is_same
         {
             return Err(PublishError::NoFile(missing));
         }
+
         let mut file = self.read_by(received, kind, how).await?;
-        if let Some(dataset) =
-            options.dataset.filter(|_| options.file.schemas.is_none() && file.has_new_schema)
+        if options.file.schemas.is_none()
+            && file.has_new_schema
+            && let Some(dataset) = options.dataset
             && let Some(schemas) = self.inherited_mapping(dataset, earlier, &file).await?
         {
             file = self.read_by(file.received, kind, &Instructions::Supplied(schemas)).await?;
         }
         file.replaces = former;
+
         match previous {
             Some(previous) if !is_same => self.compare(file, previous).await,
             _ => Ok(file),
@@ -385,6 +391,7 @@ impl Publisher {
         let kind = (name, media_type.as_str());
         let contents =
             self.readers.contents_by(received.draft.path(), kind, how, tables.path()).await?;
+
         let edition = Edition {
             file: received.file,
             sha256: received.sha256,

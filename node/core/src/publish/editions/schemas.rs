@@ -28,22 +28,26 @@ impl PublishGuard {
         let former = newest.replaces.clone().unwrap_or_else(|| newest.name.clone());
         let named = DatasetRef { agency: index.own(), dataset };
         let signed = blocking(move || Ok(file_schemas(&index, named, &former)?)).await?;
+
         let mut schemas = signed.clone().unwrap_or_else(|| FileSchemas::new(dataset, ""));
         schemas.name.clone_from(&newest.name);
         schemas.former_names.splice(..0, newest.replaces.clone());
         schemas.former_names.retain(|former| *former != newest.name);
         schemas.former_names.truncate(EDITIONS_PER_FILE_MAX);
+
         for file in files.iter().filter(|file| file.has_new_schema) {
             if let Some(schema) = file.contents.schema.clone() {
                 insert(&mut schemas, file, schema);
             }
         }
+
         let file = editions.files.iter().find(|file| file.name == newest.name);
         retain_editions(&mut schemas, file);
         // The oldest schemas give way to the newest. Their editions are then read by inference.
         while schemas.editions.len() > 1 && schemas.encode().len() > DESCRIPTION_BYTES_MAX {
             schemas.editions.pop();
         }
+
         let is_empty = schemas.editions.is_empty() && schemas.former_names.is_empty();
         Ok((!is_empty && signed.as_ref() != Some(&schemas)).then(|| schemas.statement()))
     }

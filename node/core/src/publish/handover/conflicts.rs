@@ -83,6 +83,7 @@ impl Publisher {
         {
             removed.entry(removal.dataset).or_default().insert(removal.file);
         }
+
         let mut names = BTreeSet::new();
         for (dataset, mut hashes) in removed {
             if self.index.reader().newest(&dataset)?.is_none()

@@ -20,10 +20,10 @@ impl Publisher {
         request: NewHandover,
         dry_run: bool,
     ) -> Result<HandoverReport, PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let (report, statements) = self.blocking(move |this| this.plan_consents(&request)).await?;
         if !dry_run && !statements.is_empty() {
-            turn.send(statements).await?;
+            locked.send(statements).await?;
         }
         Ok(report)
     }
@@ -69,15 +69,18 @@ impl Publisher {
         let original = Entry::read(&self.index, own, &iri)?;
         let copy = Entry::read(&self.index, successor, &iri)?;
         original.iter().chain(&copy).take(1).for_each(|entry| entry.describe_in(report));
+
         if original.is_none() && self.index.successor(&own, &id)? == Some(successor) {
             return Ok(Vec::new());
         }
+
         let is_copy = self.index.copy_statement(&own, &id)?.is_some();
         if self.index.is_secondary(&own, &iri)?
             && (is_copy || self.index.successor(&own, &id)? != Some(successor))
         {
             return Err(refused("it belongs to another agency", "ask that agency to hand it over"));
         }
+
         let stated = self.index.copy_statement(&successor, &EntityId::of(&successor, &iri))?;
         let Some((copy, (read, published))) =
             copy.zip(stated.filter(|it| it.other == own).and_then(|it| it.copy))
@@ -95,12 +98,14 @@ impl Publisher {
             }
             report.warnings.push(fault.to_owned());
         }
+
         if self.shares.keeper(&id).is_some() {
             return Err(refused(
                 "a harvested source would publish it again",
                 "remove the source first, and keep its entries: see `dela help sources remove`",
             ));
         }
+
         let name = self.index.profile(&successor)?.name;
         let reason = format!("Överlämnad till / Handed over to {name}, id {}", report.id);
         let mut statements = vec![

@@ -94,7 +94,7 @@ impl Publisher {
             ));
         }
 
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let Some(current) = self.entry_to_copy(taking, report).await? else { return Ok(false) };
         if current.digest() != version {
             return Err(refused(
@@ -106,9 +106,9 @@ impl Publisher {
         report.warnings.extend(tasks_left(&read, &files));
         let statements = self.blocking(move |this| this.statements_of_copy(&read)).await?;
         for file in files {
-            drop(turn.store(file).await?);
+            drop(locked.store(file).await?);
         }
-        turn.send(statements).await?;
+        locked.send(statements).await?;
         Ok(true)
     }
 
@@ -121,14 +121,14 @@ impl Publisher {
         let own = self.index.own();
         let id = EntityId::of(&own, &report.iri);
         let former = taking.former;
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let orphan = self.blocking(move |this| {
             let stated = this.index.copy_statement(&own, &id)?.filter(|it| it.other == former);
             let Some(stated) = stated else { return Ok(None) };
             let is_orphan = this.index.is_pending(&own, &stated)?
                 && (!is_served(&this.index, &former)
                     || Entry::read(&this.index, former, &stated.iri)?.is_none());
-            Ok(Entry::read(&this.index, own, &stated.iri)?.filter(|_| is_orphan))
+            Ok(if is_orphan { Entry::read(&this.index, own, &stated.iri)? } else { None })
         });
         let Some(copy) = orphan.await? else { return Ok(false) };
         copy.describe_in(report);
@@ -136,7 +136,7 @@ impl Publisher {
             "without a consent, it counts in sums and at portals beside any other copy".to_owned(),
         );
         if !taking.dry_run {
-            turn.send(vec![Statement::withdraw(&Handover::copy_iri(&id), "")]).await?;
+            locked.send(vec![Statement::withdraw(&Handover::copy_iri(&id), "")]).await?;
         }
         Ok(true)
     }
@@ -255,6 +255,7 @@ impl Publisher {
                 }
             }
         }
+
         entry.files.retain(|file| !file.editions.is_empty());
         entry.schemas.retain_mut(|schemas| {
             let Some(file) = entry.files.iter().find(|it| it.name == schemas.name) else {
@@ -263,6 +264,7 @@ impl Publisher {
             schemas.editions.retain(|(hash, _)| file.editions.iter().any(|it| it.file == *hash));
             true
         });
+
         // Editions with the same bytes are stored once, by the schema of the newest.
         read.reverse();
         Ok(read)
@@ -282,6 +284,7 @@ impl Publisher {
         if self.is_removed_as_personal_data(&hash) {
             return Ok(Err("your agency has removed the same content as personal data".to_owned()));
         }
+
         let mut folder = self.files.clone();
         if self.blocking(move |this| Ok(this.files.condition(&hash))).await? != Condition::Intact {
             folder = cache.files().clone();
@@ -296,6 +299,7 @@ impl Publisher {
                 }
             }
         }
+
         let received = self.blocking(move |this| {
             Ok(folder.find(&hash).map(|path| this.files.receive_from(&path)).transpose()?)
         });

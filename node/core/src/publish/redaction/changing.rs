@@ -173,10 +173,10 @@ impl Publisher {
         require_fit(&plans, options.anyway, options.language)?;
         forget_idle_rules(&mut plans);
 
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let dry_run = options.dry_run;
         let stored = self.blocking(move |this| {
-            let _turn = turn;
+            let _locked = locked;
             Ok(this.store_series_rules(dataset, plans, folder, dry_run))
         });
 

@@ -68,7 +68,10 @@ pub struct ContractTerm {
 impl FileContract {
     /// Returns the edition that a job's file has become, which is another if it was redacted.
     pub(crate) fn published_form(&self, file: FileId) -> FileId {
-        self.job_edition.filter(|_| self.job_originals.contains(&file)).unwrap_or(file)
+        match self.job_edition {
+            Some(edition) if self.job_originals.contains(&file) => edition,
+            _ => file,
+        }
     }
 
     pub(crate) fn learn(&mut self, edition: FileId, profile: &Profile, approval: Approval) {
@@ -139,8 +142,8 @@ pub(crate) struct PublishedFile {
 
 impl Review {
     /// Stores the state of a file whose edition was signed. The caller holds the publishing lock.
-    pub(crate) fn record(&self, published: PublishedFile) -> Result<(), PublishError> {
-        let PublishedFile { dataset, name, former_name, contract, doubtful, .. } = &published;
+    pub(crate) fn record(&self, published: &PublishedFile) -> Result<(), PublishError> {
+        let PublishedFile { dataset, name, former_name, contract, doubtful, .. } = published;
         let files = self.own_files.signed(dataset)?;
         self.states.update(dataset, |state| {
             // A script goes on using the new name, so only a person's renaming is undone later.

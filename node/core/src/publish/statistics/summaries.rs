@@ -76,13 +76,15 @@ impl Publisher {
         if current != Month::of(time.latest) {
             return Ok(None);
         }
+
         let previous = current.before(1);
         let mut unended = self.blocking(|this| Ok(this.index.own_summary_months()?)).await?;
         unended.retain(|month| *month >= current);
         if done == Some(previous) && unended.is_empty() {
             return Ok(done);
         }
-        let turn = self.turn().await?;
+
+        let locked = self.lock_for_publishing().await?;
         let statements = self.blocking(move |this| {
             month_ends::record(this, now)?;
             let history = OwnHistory::read(&this.index)?;
@@ -106,9 +108,10 @@ impl Publisher {
             }
             Ok(statements)
         });
+
         let statements = statements.await?;
         if !statements.is_empty() {
-            turn.send(statements).await?;
+            locked.send(statements).await?;
         }
         Ok(Some(previous))
     }

@@ -26,7 +26,7 @@ impl Publisher {
         if nothing && counts.others == Uses::default() {
             return Ok(());
         }
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let statements = self.blocking(move |this| {
             let is_published = |month: &str| {
                 let entity = EntityId::of(&this.index.own(), &Counts::iri(month));
@@ -46,7 +46,7 @@ impl Publisher {
         });
         let statements = statements.await?;
         if !statements.is_empty() {
-            turn.send(statements).await?;
+            locked.send(statements).await?;
         }
         Ok(())
     }

@@ -84,9 +84,10 @@ impl EditionFiles {
         if own.condition(file) == Condition::Intact {
             return Ok(Some(own.clone()));
         }
-        let Some(cache) = self.cache.as_ref().filter(|_| !self.is_own(shared)) else {
+        if self.is_own(shared) {
             return Ok(None);
-        };
+        }
+        let Some(cache) = &self.cache else { return Ok(None) };
         let is_parsed = cache.files().table_bytes(file).is_some();
         let is_intact =
             is_parsed && cache.has_intact(shared.named, file).map_err(CacheError::Disk)?;
@@ -175,9 +176,11 @@ impl EditionFiles {
         shared: &SharedEdition,
         how: &Instructions,
     ) -> Result<bool, EditionError> {
-        let Some(cache) = self.cache.as_ref().filter(|_| !self.is_own(shared)) else {
+        if self.is_own(shared) {
             return Ok(true);
-        };
+        }
+        let Some(cache) = &self.cache else { return Ok(true) };
+
         let SharedEdition { named, name, edition } = shared;
         let file = edition.file;
         let bytes = edition.bytes;
@@ -187,6 +190,7 @@ impl EditionFiles {
             cache.open(*named, edition, u64::MAX).await?;
             cache.files().clone()
         };
+
         let stored = files.clone();
         let copies = cache.files().clone();
         let key = how.key();
@@ -198,6 +202,7 @@ impl EditionFiles {
             Ok(Some((unless_missing(stored.plain(&file))?.ok_or(CacheError::Coming)?, copies, key)))
         });
         let Some((plain, copies, key)) = unparsed.await? else { return Ok(true) };
+
         let kind = (name.as_str(), edition.media_type.as_str());
         let tables = files.draft();
         let parsed =
@@ -205,6 +210,7 @@ impl EditionFiles {
         if parsed.map_err(io::Error::other)?.is_none() {
             return Ok(false);
         }
+
         blocking(move || {
             files.replace_tables(&file, &tables, &key, 0)?;
             copies.shrink_to_budget(&file)

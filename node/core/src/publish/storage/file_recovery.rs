@@ -93,6 +93,7 @@ impl Publisher {
         let reporter = CHECKING.reporter();
         let mut fruitless_rounds = 0_u32;
         let mut has_new_sources = true;
+
         loop {
             if has_new_sources && cache.is_some() {
                 damage.start_recovery();
@@ -148,6 +149,7 @@ impl Publisher {
         if editions > 0 {
             tracing::warn!(editions, "shared files are missing or damaged; recovering them");
         }
+
         let large = &Mutex::new(());
         let attempts = futures::stream::iter(bad).map(|bad: BadFile| async move {
             let is_large = bad.edition.bytes > CONCURRENT_BYTES_MAX;
@@ -156,6 +158,7 @@ impl Publisher {
             (bad, failure)
         });
         let mut attempts = attempts.buffer_unordered(RECOVERED_AT_ONCE).boxed();
+
         let mut outcome = RoundOutcome::default();
         let mut new_failures = 0;
         while let Some((bad, failure)) = attempts.next().await {
@@ -170,6 +173,7 @@ impl Publisher {
             self.own_files.damage().record(file, failure);
             self.own_files.forget_check();
         }
+
         let recovered = outcome.recovered;
         let missing = outcome.failed.len();
         if recovered > 0 || new_failures > LOGGED_MAX {

@@ -69,16 +69,19 @@ impl Publisher {
         if self.index.hidden().hides(dataset) {
             return Err(RecoveryFailure::Hidden);
         }
+
         let named = DatasetRef { agency: self.index.own(), dataset: *dataset };
         let checked = cache.clone();
         let hash = edition.file;
         // This removes a damaged copy, such as a hard link to the damaged file.
         blocking(move || checked.has_intact(named, &hash).map_err(PublishError::Disk)).await?;
+
         let mut fetched = Err(CacheError::Coming);
         // The download continues after a wait has timed out, within its own time limit.
         while matches!(fetched, Err(CacheError::Coming)) {
             fetched = cache.fetch(named, name, edition).await;
         }
+
         if fetched.is_ok() && self.repair(*dataset, name, edition).await? {
             return Ok(remove_cached(cache, hash).await?);
         }
@@ -86,6 +89,7 @@ impl Publisher {
         if !self.is_signed(*dataset, hash).await? {
             return Ok(());
         }
+
         match fetched {
             Ok(()) => Err(RecoveryFailure::Local("the download left the cache too early".into())),
             Err(CacheError::Nowhere(_)) => Err(RecoveryFailure::NoSource),
@@ -101,7 +105,7 @@ impl Publisher {
         tables: Draft,
     ) -> Result<bool, PublishError> {
         // This takes the lock directly: a repair signs nothing, so it may run during a recovery.
-        let lock = Arc::clone(&self.turn).lock_owned().await;
+        let lock = Arc::clone(&self.mutex).lock_owned().await;
         self.blocking(move |Self { own_files, files, .. }| {
             let _lock = lock;
             let is_public = matches!(own_files.standing(&dataset)?, DatasetVisibility::Public(_));

@@ -73,7 +73,7 @@ impl Publisher {
             let _lock = self.lock().await;
             return blocking(move || own_files.secure_restricted().map(drop)).await;
         }
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let restricted = blocking(move || {
             own_files.update_all()?;
             own_files.secure_restricted()
@@ -81,13 +81,13 @@ impl Publisher {
         let withdrawals: Vec<_> = restricted.await?.iter().map(withdraw_editions).collect();
         self.blocking(|this| this.storage.purge_trash()).await?;
         self.blocking(|this| this.review.drop_superseded_holds()).await?;
-        turn.retract_withdrawn_lists().await?;
+        locked.retract_withdrawn_lists().await?;
         if !withdrawals.is_empty() {
             tracing::warn!(
                 datasets = withdrawals.len(),
                 "withdrawing files of restricted datasets"
             );
-            turn.send(withdrawals).await?;
+            locked.send(withdrawals).await?;
         }
         Ok(())
     }

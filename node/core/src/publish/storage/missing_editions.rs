@@ -77,11 +77,13 @@ impl Storage {
         if missing.is_empty() || is_alone() {
             return Ok(());
         }
+
         let is_just_restored =
             RestorePoint::read(reader.removals().data_folder())?.is_some_and(|point| {
                 (point.restored_at..point.restored_at.after(EXPECTED_AFTER_RESTORE))
                     .contains(&now())
             });
+
         let damage = self.own_files.damage();
         for (name, hash) in missing {
             match damage.recovery_of(&hash) {

@@ -221,6 +221,7 @@ impl OwnFiles {
         let stored = self.manifests.read(dataset)?;
         let signed = self.manifest_of(dataset, self.signed(dataset)?, &stored);
         let mut before = stored.clone();
+
         let standing = self.standing(dataset)?;
         let reason = match standing {
             DatasetVisibility::Restricted => TrashReason::Restricted,
@@ -245,6 +246,7 @@ impl OwnFiles {
             }
             Manifest::default()
         };
+
         self.trash_lost(dataset, &before, &after, &intent.released, reason)?;
         if after != stored {
             self.manifests.write(dataset, &after)?;

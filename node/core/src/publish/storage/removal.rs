@@ -74,14 +74,14 @@ impl Publisher {
         precondition: &Precondition,
         request: RemovalRequest,
     ) -> Result<RemovalReport, CommitError> {
-        let turn = self.lock().await;
-        turn.require(precondition, &request.dataset, Some(&request.name)).await?;
-        Ok(self.remove_in(turn, request).await?)
+        let locked = self.lock().await;
+        locked.require(precondition, &request.dataset, Some(&request.name)).await?;
+        Ok(self.remove_in(locked, request).await?)
     }
 
     async fn remove_in(
         &self,
-        turn: PublishGuard,
+        locked: PublishGuard,
         request: RemovalRequest,
     ) -> Result<RemovalReport, PublishError> {
         let is_personal_data = request.is_personal_data;
@@ -91,7 +91,7 @@ impl Publisher {
             Ok((chosen, retractions))
         });
         let (chosen, retractions) = chosen.await?;
-        turn.remove(chosen, retractions, is_personal_data).await
+        locked.remove(chosen, retractions, is_personal_data).await
     }
 
     /// Returns whether these bytes were removed from one of the agency's datasets as personal data.
@@ -116,12 +116,12 @@ impl Publisher {
         plan: EditionPlan,
         is_wanted: impl FnOnce() -> bool,
     ) -> Result<Option<bool>, CommitError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         self.own_dataset(DatasetName::Id(dataset)).await?;
         if !is_wanted() {
             return Ok(None);
         }
-        Ok(Some(Box::pin(turn.commit(None, dataset, plan)).await?.0.is_new))
+        Ok(Some(Box::pin(locked.commit(None, dataset, plan)).await?.0.is_new))
     }
 
     /// Lists the paused links.
@@ -238,6 +238,7 @@ impl Storage {
         let is_named = |(of, file, one): &Placed| {
             *of == dataset && file == name && edition.is_none_or(|only| only == one.file)
         };
+
         let mut shared = Vec::new();
         for (dataset, files) in self.own_files.all_signed()? {
             shared.extend(files.iter().flat_map(|file| placed(dataset, file)));
@@ -247,6 +248,7 @@ impl Storage {
         for (dataset, file) in self.own_files.awaiting_trash()? {
             trashed.extend(placed(dataset, &file));
         }
+
         let mut chosen: Vec<Placed> =
             shared.iter().filter(|candidate| is_named(candidate)).cloned().collect();
         if chosen.is_empty() || *is_personal_data {
@@ -263,12 +265,14 @@ impl Storage {
             let past = self.past_editions(|file| Some(file) == edition.as_ref())?;
             chosen.extend(past.into_iter().filter(|(of, ..)| *of == dataset));
         }
+
         if chosen.is_empty() {
             self.refuse_former_name(dataset, name)?;
             let what =
                 edition.map_or_else(|| name.clone(), |hash| format!("{name}, edition {hash}"));
             return Err(PublishError::NoFile(what));
         }
+
         if *is_personal_data {
             let mut files: BTreeSet<FileId> = chosen.iter().map(|(.., one)| one.file).collect();
             let kept: BTreeSet<FileId> =
@@ -327,7 +331,7 @@ impl Storage {
             DatasetName::Iri(iri) => *dataset == EntityId::of(&self.index.own(), iri),
         };
         let mut found: BTreeSet<EntityId> = datasets.filter(is_named).collect();
-        Ok(found.pop_first().filter(|_| found.is_empty()))
+        Ok(if found.len() == 1 { found.pop_first() } else { None })
     }
 
     /// Stops serving editions, by adding their removals and retractions.
@@ -343,6 +347,7 @@ impl Storage {
         for (dataset, ..) in chosen {
             uploaded.insert(*dataset, self.own_files.uploaded(dataset)?);
         }
+
         for (dataset, name, edition) in chosen {
             let is_shared = self.own_files.signed(dataset)?.iter().any(|file| file.name == *name);
             let is_uploaded = uploaded.get(dataset).is_some_and(|names| names.contains(name));
@@ -361,6 +366,7 @@ impl Storage {
                 || self.index.links().has_fetched(dataset, name, &edition.file);
             removals.push(removal);
         }
+
         self.change_removals(|set| {
             for removal in &removals {
                 set.add_own(*removal);
@@ -385,6 +391,7 @@ impl Storage {
                 unused = &unused - &hashes(&[file]);
             }
         }
+
         // While the catalogue is incomplete, a record that shares the bytes may be missing.
         if !self.is_incomplete() {
             self.files.remove(&unused)?;
@@ -394,6 +401,7 @@ impl Storage {
                 self.uploads.forget(&upload);
             }
         }
+
         for HeldEdition { dataset, name, .. } in self.held.all()? {
             let is_retracted = retractions.iter().any(|retraction| {
                 retraction.dataset == dataset && retraction.name() == Some(name_hash(&name))
@@ -404,6 +412,7 @@ impl Storage {
                 self.held.delete(&dataset, &name)?;
             }
         }
+
         for (dataset, name, _) in chosen {
             // A held edition whose label is damaged may be a copy of the removed one.
             if self.held.find(dataset, name).is_none() {
@@ -416,10 +425,14 @@ impl Storage {
     /// Gives an edition that is shared again after its removal a later time than that removal
     /// covers. It may come from the trash, or the clock may have been set back.
     pub(crate) fn reissue_removed(&self, statement: &mut Statement) -> Result<(), PublishError> {
-        let set = self.own_files.own_removals().filter(|_| statement.kind == RecordKind::Editions);
+        if statement.kind != RecordKind::Editions {
+            return Ok(());
+        }
+        let set = self.own_files.own_removals();
         let Some((set, mut editions)) = set.zip(Editions::decode(&statement.body).ok()) else {
             return Ok(());
         };
+
         let recorded = self.index.recorded_files(&editions.dataset)?;
         for DataFile { name, editions: listed } in &mut editions.files {
             let before = recorded.iter().filter(|file| file.name == *name);
@@ -482,9 +495,11 @@ impl PublishGuard {
         let added = retractions.clone();
         blocking(move || of.storage.add_removals(&editions, &added, is_personal_data)).await?;
         publisher.save_removals().await?;
+
         let of = publisher.clone();
         let editions = Arc::clone(&chosen);
         let deleted = blocking(move || of.storage.delete_bytes(&editions, &retractions)).await;
+
         let released = chosen.iter().map(|(.., edition)| edition.file).collect();
         let published = self.publish_removals(FileIntent { released, uploaded: None }).await;
         if let Err(error) = &published {
@@ -505,6 +520,7 @@ impl PublishGuard {
                 )));
             }
         }
+
         deleted?;
         let publisher = publisher.clone();
         blocking(move || Ok(report(&publisher, &chosen, published.is_err()))).await

@@ -117,7 +117,7 @@ impl Publisher {
     /// Permanently deletes one entry, or all of them. Returns the deleted entries. The files of
     /// withdrawn and restricted datasets get signed removals, so that other nodes erase their rows.
     pub async fn delete_trashed(&self, name: Option<&str>) -> Result<TrashList, TrashError> {
-        let turn = self.lock().await;
+        let locked = self.lock().await;
         let only = match name {
             Some(name) => Some(self.trashed(name).await?),
             None => None,
@@ -143,7 +143,7 @@ impl Publisher {
         let (views, removed) = deleted.await?;
         // An incomplete catalogue does not show which editions are shared again.
         if self.refuse_while_recovering().is_ok() {
-            turn.sign_removals(removed).await?;
+            locked.sign_removals(removed).await?;
         }
         Ok(views.into())
     }
@@ -160,7 +160,7 @@ impl Publisher {
             return Box::pin(self.recover_superseded(&found, request)).await;
         }
 
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         self.blocking(|this| this.storage.purge_trash()).await?;
         let entry = self.trashed(name).await?;
         if !request.anyway
@@ -169,10 +169,10 @@ impl Publisher {
             return Err(TrashError::PersonalData);
         }
         let (dataset, description) = self.destination(request.dataset.clone(), &entry).await?;
-        turn.refuse_restricted(description.as_ref(), dataset).await?;
+        locked.refuse_restricted(description.as_ref(), dataset).await?;
         let former_name = entry.origin().map(|origin| origin.file.name.clone());
         let name = request.name.clone().or(former_name).ok_or(TrashError::UnknownOrigin)?;
-        let mut editions = turn.editions(dataset).await?;
+        let mut editions = locked.editions(dataset).await?;
         let present = editions.files.iter().find(|file| file.name == name);
         let present = present.map(|file| hashes(core::slice::from_ref(file)));
         if present
@@ -202,12 +202,12 @@ impl Publisher {
         for file in new {
             add(&mut editions, &name, file.edition.clone())?;
         }
-        let schemas = turn.schemas_statement(&editions, new).await?;
+        let schemas = locked.schemas_statement(&editions, new).await?;
         for file in files {
-            drop(turn.store(file).await?);
+            drop(locked.store(file).await?);
         }
         let statements = description.into_iter().chain(schemas).chain([editions.statement()]);
-        turn.send(statements.collect()).await?;
+        locked.send(statements.collect()).await?;
         self.blocking(move |this| {
             entry.delete()?;
             this.own_files.forget_check();

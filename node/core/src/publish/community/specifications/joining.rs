@@ -52,6 +52,7 @@ impl Publisher {
             let message = format!("a dataset can join at most {JOINED_MAX} specifications at once");
             return Err(refused(message, "name only those that the file follows"));
         }
+
         self.blocking(move |this| {
             let index = &this.index;
             let held = dataset.map(|id| index.described(&DatasetName::Id(id))).transpose()?;
@@ -70,7 +71,9 @@ impl Publisher {
                 }
             }
             joining.follow(index.specifications_claiming(&stated)?);
-            if let Some((id, held)) = dataset.zip(held).filter(|_| !joining.iris.is_empty()) {
+            if !joining.iris.is_empty()
+                && let Some((id, held)) = dataset.zip(held)
+            {
                 this.refuse_harvested(&id)?;
                 if !held.iri().starts_with("urn:dela:") {
                     joining.warnings.push(may_be_imported(held.iri(), language));
@@ -86,9 +89,9 @@ impl Publisher {
         if iris.is_empty() {
             return Ok(());
         }
-        let turn = self.turn().await?;
-        turn.send(Vec::from_iter(turn.joined(dataset, iris).await?)).await?;
-        drop(turn);
+        let locked = self.lock_for_publishing().await?;
+        locked.send(Vec::from_iter(locked.joined(dataset, iris).await?)).await?;
+        drop(locked);
         self.wait_for_participants().await
     }
 

@@ -21,7 +21,7 @@ impl Publisher {
         dataset: EntityId,
         specification: Arc<Specification>,
     ) -> Result<(), PublishError> {
-        let turn = self.turn().await?;
+        let locked = self.lock_for_publishing().await?;
         let name = DatasetName::Id(self.own_dataset(DatasetName::Id(dataset)).await?);
         self.refuse_harvested(&dataset)?;
         let edited = self.blocking(move |this| {
@@ -31,9 +31,9 @@ impl Publisher {
             Ok((left != held).then_some(left))
         });
         if let Some(description) = edited.await? {
-            turn.send(vec![Statement::describe(RecordKind::Dataset, &description)]).await?;
+            locked.send(vec![Statement::describe(RecordKind::Dataset, &description)]).await?;
         }
-        drop(turn);
+        drop(locked);
         self.wait_for_participants().await
     }
 }
@@ -51,9 +51,10 @@ fn without(
     let mut kept = Vec::new();
     let mut pending = vec![Node::Iri(description.iri().to_owned())];
     while let Some(node) = pending.pop() {
-        let Some(subject) = description.subject(&node).filter(|_| seen.insert(node.clone())) else {
+        let Some(subject) = description.subject(&node) else { continue };
+        if !seen.insert(node.clone()) {
             continue;
-        };
+        }
         for property in &subject.properties {
             let predicate = property.predicate.as_ref();
             for object in property.objects.iter().filter(|object| !is_link(predicate, object)) {

@@ -148,9 +148,11 @@ impl HeldFolder {
                 "{HELD_MAX} editions are already held; accept or discard some with `dela held`"
             )));
         }
+
         let used: u64 = others.iter().filter(|one| one.is_stored).map(|one| one.bytes).sum();
         held.is_stored = used + held.bytes <= HELD_BYTES_MAX;
         held.since = earlier.first().map_or(held.since, |earlier| earlier.since);
+
         let folder = self.folder(&held.dataset, &held.name);
         let path = self.path(&held);
         create_private(&folder)?;
@@ -163,6 +165,7 @@ impl HeldFolder {
             })?;
             fs::rename(&draft, &path)?;
         }
+
         HELD.write(&folder.join(LABEL), &held)?;
         for entry in fs::read_dir(&folder)? {
             let other = entry?.path();

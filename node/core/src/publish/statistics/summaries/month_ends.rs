@@ -63,6 +63,7 @@ pub(super) fn record(publisher: &Publisher, now: Timestamp) -> Result<(), Publis
     };
     let wanted: Vec<Month> =
         (1..=MONTHS_MAX).map(|back| current.before(back)).take_while(is_wanted).collect();
+
     let stored = FILE.read(&path(publisher))?.present().unwrap_or_default();
     let mut counts = stored.clone();
     counts.retain(|count| wanted.contains(&Month(count.month)));
@@ -85,6 +86,7 @@ pub(super) fn record(publisher: &Publisher, now: Timestamp) -> Result<(), Publis
             });
         }
     }
+
     if counts != stored {
         FILE.write(&path(publisher), &counts)?;
     }

@@ -224,16 +224,19 @@ impl Trash {
         if editions.iter().all(|edition| files.find(edition).is_none()) {
             return Ok(());
         }
+
         let folder = self.0.join(id_of(editions, origin.as_ref()));
         create_private(&folder)?;
         let name = origin.as_ref().map(|origin| origin.file.name.clone());
         let mut label = TrashMetadata { origin, reason, trashed_at: now(), stored: Vec::new() };
         METADATA.write(&folder.join(LABEL), &label)?;
+
         for edition in editions {
             files.link_into(edition, &folder)?;
         }
         label.stored.extend(expected_editions(&folder)?);
         METADATA.write(&folder.join(LABEL), &label)?;
+
         for made in [&folder, &self.0, atomic_file::folder_of(&self.0)] {
             atomic_file::sync_folder(made)?;
         }

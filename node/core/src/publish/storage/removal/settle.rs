@@ -56,9 +56,9 @@ impl Publisher {
     }
 
     async fn settle(&self) -> Result<(), PublishError> {
-        let turn = self.lock().await;
+        let locked = self.lock().await;
         let purged = self.blocking(|this| this.storage.purge()).await;
-        turn.publish_removals(FileIntent::default()).await.and(purged)
+        locked.publish_removals(FileIntent::default()).await.and(purged)
     }
 }
 
@@ -72,7 +72,9 @@ impl Storage {
     /// Deletes the removed editions that are still on the disk. They pass through the trash, where
     /// their labels distinguish them from later uploads of the same bytes.
     fn purge(&self) -> Result<(), PublishError> {
-        if let Some(set) = self.own_files.own_removals().filter(|_| !self.is_incomplete()) {
+        if let Some(set) = self.own_files.own_removals()
+            && !self.is_incomplete()
+        {
             let present = set.removals().filter(|removal| self.files.find(&removal.file).is_some());
             let mut datasets: BTreeSet<EntityId> = present.map(|removal| removal.dataset).collect();
             let covered = self.index.reader().covered_records(&set)?;

@@ -29,12 +29,14 @@ impl Storage {
         let dataset = self.dataset_to_remove_from(&request.dataset)?;
         let own_editions =
             chosen.iter().filter(|(of, name, _)| *of == dataset && *name == request.name);
+
         // A retraction that reaches into the future would cover the file's later uploads. An edition
         // that a fast clock has dated is removed by its hash instead.
         let time = self.index.clock().bounds(now());
         let is_retracted_ahead = self.own_files.own_removals().is_some_and(|set| {
             set.retracting(dataset, &request.name, time.latest).next().is_some()
         });
+
         // Peers may have later editions than an incomplete catalogue.
         let present =
             if self.index.driver_status().is_whole() { time.earliest } else { time.latest };
@@ -42,6 +44,7 @@ impl Storage {
             .map(|(.., edition)| edition.issued_at)
             .filter(|issued_at| is_retracted_ahead || !time.is_future(*issued_at))
             .fold(present, Ord::max);
+
         let others = self.other_names(dataset, &request.name)?;
         let retract = |name: &String| {
             let starts = others.iter().filter(|(other, _)| other == name);
