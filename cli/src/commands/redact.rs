@@ -32,7 +32,7 @@ pub(crate) struct RedactArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL
     #[arg(value_name = "DATASET")]
     dataset: DatasetName,
-    /// A file or a multi-file table [default: all files, if they are one series]
+    /// A file or a multi-file table [default: the dataset's only series]
     #[arg(value_name = "FILE")]
     file: Option<String>,
     /// Remove all rules, so that later editions are published as they are
@@ -50,7 +50,7 @@ pub(crate) struct RedactArgs {
     /// Show the result without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Add a rule although it matches no row, or fits only some files
+    /// Add a rule although it matches no row or fits only some files, or end one that has a filter
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -81,6 +81,9 @@ pub(super) struct RuleArgs {
     /// Read rules from a JSON file, as `dela redact --json` prints them
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     rules: Option<String>,
+    /// Make the existing rules accept a column under its new name too; can be repeated
+    #[arg(long, value_name = "OLD=NEW", conflicts_with = "replace_rules", help_heading = HEADING)]
+    rename_column: Vec<String>,
     /// Replace all the file's rules with these, instead of adding to them
     #[arg(long, help_heading = HEADING)]
     replace_rules: bool,
@@ -105,8 +108,18 @@ impl RuleArgs {
         rules.extend(self.drop_sheet.iter().map(|name| Rule::drop_sheet(name)));
         let mut rules: Vec<Value> = rules.iter().map(|rule| json!(rule)).collect();
         rules.extend(self.rules.as_deref().map(read_rules).transpose()?.into_iter().flatten());
-        Ok((self.replace_rules || !rules.is_empty())
-            .then(|| json!({"rules": rules, "replace": self.replace_rules})))
+        if !self.replace_rules && rules.is_empty() && self.rename_column.is_empty() {
+            return Ok(None);
+        }
+
+        let mut change = json!({"rules": rules, "replace": self.replace_rules});
+        for names in &self.rename_column {
+            let (old, new) = names.split_once('=').ok_or_else(|| {
+                Error::usage(format!("`{}` has no new name", clean(names))).hint("write OLD=NEW")
+            })?;
+            change["renamed_columns"][old] = json!(new);
+        }
+        Ok(Some(change))
     }
 
     /// Gives a job's file its rules. This comes before the job, which runs as soon as it is added.
@@ -148,6 +161,10 @@ fn read_rules(path: &str) -> Result<Vec<Value>, Error> {
 
 impl RedactArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        if !self.rules.rename_column.is_empty() {
+            return Err(Error::usage("--rename-column needs a file that has the new name")
+                .hint("give it to `dela held accept` or `dela put`"));
+        }
         let stated = self.rules.change()?;
         if stated.as_ref().is_some_and(|change| change["rules"] == json!([])) {
             return Err(Error::usage("--replace-rules needs the new rules")
@@ -222,11 +239,17 @@ impl RedactArgs {
             show_files(&redaction.files, output)?;
         }
 
-        let others = redaction.other_files.len() as u64;
-        if others > 0 && !redaction.rules.is_empty() {
-            let others = count(others, "other file", "other files");
+        if redaction.other_files.is_empty() || redaction.rules.is_empty() {
+            return Ok(());
+        }
+        if redaction.file.is_some() {
+            let others = count(redaction.other_files.len() as u64, "other file", "other files");
             output.warning(&format!("the series has {others}, which did not change"));
             output.suggest("leave out the file's name, or name its table, to change them all");
+        } else {
+            let others = redaction.other_files.join(", ");
+            output
+                .warning(&clean(&format!("these files of the dataset were not checked: {others}")));
         }
         Ok(())
     }

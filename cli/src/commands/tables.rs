@@ -6,7 +6,7 @@ use dela_protocol::api::Finding;
 use dela_protocol::edition::Edition;
 use dela_tables::diff::{Counts, Difference};
 use dela_tables::schema::{ColumnSchema, Dialect, Summing, TableSchema};
-use dela_tables::{Kind, exchange, mask_identity_numbers};
+use dela_tables::{Kind, exchange, has_identity_number, mask_identity_numbers};
 use serde_json::Value;
 
 use crate::client::ListedFile;
@@ -44,13 +44,18 @@ pub(super) fn first_rows(edition: &Edition, output: &mut Output) -> io::Result<(
     let names: Vec<_> = outline.columns.iter().map(|column| clean(&column.name)).collect();
     let mut table = Table::new(names.iter().map(|name| Cut(name)).collect::<Vec<_>>());
     for row in &outline.first_rows {
-        table.row(row.iter().map(|cell| mask_identity_numbers(cell)));
+        table.row(row.iter().map(|cell| {
+            if has_identity_number(cell) { mask_identity_numbers(cell) } else { cell.clone() }
+        }));
     }
 
     output.line("")?;
     let hidden = output.wide_table(table)? as u64;
     if hidden > 0 {
         output.say(&format!("{} not shown; --json has them", count(hidden, "column", "columns")));
+    }
+    if outline.first_rows.iter().flatten().any(|cell| has_identity_number(cell)) {
+        output.warning("identity numbers are hidden only in this preview, and not in the file");
     }
     output.line("")
 }

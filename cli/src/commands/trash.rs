@@ -168,6 +168,7 @@ impl RestoreArgs {
         files.retain(|file| {
             let why = match file.reason.as_str() {
                 "removed" => "it was removed or replaced; name it to restore it",
+                "superseded" => "it shows more than the newest edition; name it to restore it",
                 "withdrawn" if !self.confirm.can_confirm() => {
                     "its dataset was withdrawn; name it, or pass --yes, to publish that again"
                 }

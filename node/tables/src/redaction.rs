@@ -125,6 +125,16 @@ impl Redaction {
         }
     }
 
+    /// Accepts the values that the same rules have let through in another file of its series.
+    pub fn accept_values_of(&mut self, other: &Self) {
+        self.evidence.add_categories(&other.evidence);
+    }
+
+    /// Returns whether a rule has been tried on the file.
+    pub fn has_tried(&self, rule: &Rule) -> bool {
+        self.evidence.has_tried(rule)
+    }
+
     /// Returns whether a rule has been tried on the file, and selected no row.
     pub fn is_idle(&self, rule: &Rule) -> bool {
         self.evidence.is_idle(rule)

@@ -223,6 +223,7 @@ async fn a_clerk_reviews_a_held_edition_and_goes_back_to_an_earlier_one() {
     let review =
         browser.follow(&browser.post("/share/held/review?lang=en", &[("id", &id)]).await).await;
     assert!(review.text().contains("45 rows removed"), "{}", review.text());
+    assert!(review.text().contains("The file replaces natt.csv"), "{}", review.text());
 
     let unanswered = browser.post("/share/files/share?lang=en", &[dataset]).await;
     assert!(unanswered.header("location").contains("unsaid"));

@@ -194,5 +194,11 @@ fn preview(
     redact::show(&notices.redaction, output)?;
     tables::first_rows(&file.edition, output)?;
     tables::warn(&file.warnings, output);
+    if job.is_every_file() {
+        output.warning(
+            "this is only the folder's newest file; the job also publishes the others, unless \
+             their own checks hold them",
+        );
+    }
     Ok(answer.value.would_publish)
 }

@@ -77,19 +77,51 @@ impl Jobs {
     ) -> Result<EditionPlan, JobError> {
         let handle = self.handle();
         let _cancel_on_drop = handle.stop.clone().drop_guard();
-        let fetched = self.preview(job.clone(), handle).await?;
+        let fetched = self.preview(job.clone(), handle.clone()).await?;
 
         if job.is_every_file() {
             options.name = fetched.name.ok_or_else(not_a_folder)?;
             options.series = Some(NewJob::EVERY_FILE.to_owned());
         } else {
-            options.name = job.file;
+            options.name.clone_from(&job.file);
         }
         options.declared = fetched.declared;
         options.is_paged = fetched.is_paged;
         options.dry_run = true;
-        Ok(Box::pin(self.0.publisher.prepare(EditionSource::New(fetched.received), options))
-            .await?)
+        let source = EditionSource::New(fetched.received);
+        let plan = Box::pin(self.0.publisher.prepare(source, options)).await?;
+        Box::pin(self.try_rules_on_folder(&job, plan, &handle)).await
+    }
+
+    /// Keeps the finding about a rule that hides nothing only if that is so in all files of a folder.
+    async fn try_rules_on_folder(
+        &self,
+        job: &NewJob,
+        plan: EditionPlan,
+        handle: &RunHandle,
+    ) -> Result<EditionPlan, JobError> {
+        let mut idle = plan.idle_rules();
+        if idle.is_empty() || !job.is_every_file() || plan.replaced_edition().is_some() {
+            return Ok(plan);
+        }
+
+        let publisher = &self.0.publisher;
+        let listing = self.list_folder(job, handle.clone()).await?;
+        for other in listing.files.iter().rev().filter(|other| other.name != plan.file.name()) {
+            // A file that cannot be read proves nothing, and its own delivery reports the error.
+            let fetched = self.fetch_named(job, other.name.clone(), None, handle.clone()).await;
+            let Ok(Some(fetched)) = fetched else { continue };
+            let options =
+                EditionOptions { name: other.name.clone(), dry_run: true, ..plan.options.clone() };
+            let tried = Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
+            let Ok(tried) = tried.await else { continue };
+
+            idle.retain(|rule| !tried.needs(rule));
+            if idle.is_empty() {
+                break;
+            }
+        }
+        Ok(publisher.with_idle_rules(plan, idle).await?)
     }
 
     /// Brings a job's state up to date, and returns its dataset's shared files. Fails if the job may
@@ -264,7 +296,9 @@ impl Jobs {
         options.is_paged = fetched.is_paged;
         options.succeeds = target.state.delivered.as_ref().map(|last| last.file);
         let reading = Box::pin(publisher.prepare(EditionSource::New(fetched.received), options));
-        let mut plan = handle.stop.run_until_cancelled(reading).await.ok_or_else(cancelled)??;
+        let plan = handle.stop.run_until_cancelled(reading).await.ok_or_else(cancelled)??;
+        let mut plan = Box::pin(self.try_rules_on_folder(attempt.definition, plan, handle)).await?;
+
         // A person may have uploaded the first edition while the job was fetching.
         if editions_of(attempt.files, &target.name).is_empty() && plan.replaced_edition().is_some()
         {

@@ -62,8 +62,7 @@ pub async fn add_job(
     job: &NewJob,
     table: Option<String>,
 ) -> Result<(), PublishError> {
-    let pattern =
-        if job.is_every_file() { job.label().to_owned() } else { Pattern::escape(&job.file) };
+    let pattern = pattern_of(job);
     sign(publisher, dataset, move |editor| {
         let files = editor.matching_pattern(&pattern)?;
         let table = match (table, files.iter().find_map(|file| editor.index_of_file(&file.name))) {
@@ -74,6 +73,35 @@ pub async fn add_job(
         editor.add_pattern(table, &pattern)
     })
     .await
+}
+
+/// Returns the name of the multi-file table that a job's files join, if any.
+pub async fn table_of_job(
+    publisher: &Publisher,
+    dataset: EntityId,
+    job: &NewJob,
+) -> Result<Option<String>, PublishError> {
+    let pattern = pattern_of(job);
+    let find = move |this: &Publisher| {
+        let files = this.own_files.signed(&dataset)?;
+        let key = DatasetKey { agency: this.index.own(), dataset };
+        let groups = this.index.groups_among(key, &files)?;
+        let has_job_files = |table: &&StatedTable| {
+            let matching = Pattern::new(&pattern).ok();
+            let mut own = files
+                .iter()
+                .map(|file| &file.name)
+                .filter(|name| matching.as_ref().is_some_and(|it| it.matches_with(name, MATCHING)));
+            table.patterns.contains(&pattern)
+                || own.any(|name| groups.table(&table.name).is_some_and(|it| it.has(name)))
+        };
+        Ok(groups.grouping().tables.iter().find(has_job_files).map(|table| table.name.clone()))
+    };
+    publisher.blocking(find).await
+}
+
+fn pattern_of(job: &NewJob) -> String {
+    if job.is_every_file() { job.label().to_owned() } else { Pattern::escape(&job.file) }
 }
 
 async fn sign(

@@ -42,6 +42,13 @@ pub enum RedactionChange {
     Add(Vec<Rule>),
     /// Replaces all rules. An empty list ends the redaction.
     Replace(Vec<Rule>),
+    /// Gives columns a second name in all rules, and then adds rules.
+    Rename {
+        /// Each old name with its new one.
+        columns: Vec<(String, String)>,
+        /// The rules to add.
+        added: Vec<Rule>,
+    },
     /// Adds the rules of another file, with the facts about its originals.
     Copy(Box<Redaction>),
     /// Replaces the rules during a review. Rules that somebody else has stored meanwhile are kept.
@@ -76,6 +83,8 @@ pub(crate) struct PlannedRules {
     pub(crate) seen: Option<Timestamp>,
     /// Whether the submitter has changed them.
     pub(crate) is_changed: bool,
+    /// The rules with a filter that the submitter has left out of a replacement.
+    pub(crate) ended: Vec<Rule>,
     /// The public edition that was redacted, if no new file was submitted.
     pub(crate) rewrites: Option<FileId>,
 }

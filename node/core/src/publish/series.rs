@@ -35,6 +35,10 @@ impl Candidate {
         }
     }
 
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
     /// Returns whether a job has taken it from a folder.
     pub(crate) const fn is_from_folder(&self) -> bool {
         self.follows.is_some()
@@ -155,7 +159,7 @@ impl<'a> SeriesFinder<'a> {
     }
 
     /// Resolves the name of a file or a multi-file table, or `*` for a folder's files. Without a name,
-    /// the dataset must have only one file or one series.
+    /// the dataset must have only one file, or only one series of several files.
     pub fn scope(&self, name: Option<String>) -> Result<Scope, PublishError> {
         let Some(name) = name else { return self.only_scope() };
         if name == NewJob::EVERY_FILE {
@@ -169,10 +173,15 @@ impl<'a> SeriesFinder<'a> {
 
     fn only_scope(&self) -> Result<Scope, PublishError> {
         let files = self.groups.files();
-        match (files, self.all().as_slice()) {
-            ([], _) => Err(refused("the dataset has no files", "share a file first")),
+        let mut all = self.all();
+        all.retain(|series| series.files.len() > 1);
+        match (files, all.as_slice()) {
+            ([], _) => Err(refused(
+                "the dataset has no files",
+                "share a file first; for the rules of a job, name its file, or '*' for a folder",
+            )),
             ([only], _) => Ok(Scope::File(only.name.clone())),
-            (_, [only]) if only.files.len() > 1 => Ok(Scope::Series(only.clone())),
+            (_, [only]) => Ok(Scope::Series(only.clone())),
             _ => {
                 let tables = self.groups.tables().map(|table| table.name);
                 let names: Vec<_> =

@@ -65,20 +65,27 @@ fn audited(about: &About, job: Job) -> Json<Job> {
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
 struct RulesOf {
-    /// The id of a job whose redaction rules this one gets, such as last year's
+    /// The id of a job whose redaction rules and multi-file table this one gets, such as last year's
     rules_of: Option<String>,
 }
 
+/// The settings that a job takes over from another.
+struct Copied {
+    rules: RedactionChange,
+    table: Option<String>,
+}
+
 impl RulesOf {
-    async fn read(app: &App, parameters: &mut Parameters) -> ApiResult<Option<RedactionChange>> {
+    async fn read(app: &App, parameters: &mut Parameters) -> ApiResult<Option<Copied>> {
         let parameter = Self { rules_of: parameters.one("rules_of")? };
         let Some(id) = parameter.rules_of else { return Ok(None) };
         let jobs = app.jobs()?;
         let original = blocking(move || jobs.get(&id)).await?.definition;
 
         let dataset = app.publisher.own_dataset(original.dataset.parse()?).await?;
+        let table = grouping::table_of_job(&app.publisher, dataset, &original).await?;
         let scope = redaction::scope(app, dataset, Some(original.file)).await?;
-        Ok(Some(app.publisher.rules_like(dataset, scope).await?))
+        Ok(Some(Copied { rules: app.publisher.rules_like(dataset, scope).await?, table }))
     }
 }
 
@@ -120,7 +127,7 @@ async fn preview_job(
 
     let dataset = app.publisher.own_dataset(job.dataset.parse()?).await?;
     let mut options = EditionOptions::new(Some(dataset), &job.file, Submitter::Job, language);
-    options.redaction = stated.or(copied);
+    options.redaction = stated.or(copied.map(|copied| copied.rules));
     let plan = Box::pin(app.jobs()?.dry_run(job, options)).await?;
     let would_publish = matches!(plan.verdict(), Ok(Verdict::Publish));
     let (plan, tables) = schemas::describe(plan).await?;
@@ -146,12 +153,13 @@ async fn add_job(
     headers: HeaderMap,
     body: Body,
 ) -> ApiResult<(StatusCode, Json<Job>)> {
-    let PartOf { part_of } = PartOf::read(&mut parameters)?;
+    let PartOf { mut part_of } = PartOf::read(&mut parameters)?;
     let copied = RulesOf::read(&app, &mut parameters).await?;
     let new: NewJob = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
 
-    if let Some(rules) = copied {
+    if let Some(Copied { rules, table }) = copied {
+        part_of = part_of.or(table);
         app.jobs()?.check(&new, Some(dataset))?;
         let mut options =
             EditionOptions::new(Some(dataset), &new.file, Submitter::Job, Language::English);

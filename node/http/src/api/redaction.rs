@@ -22,7 +22,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
-use crate::error::{ApiError, ApiResult};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DatasetPath, DryRunParameter, LanguageParameter};
 use crate::request::{Parameters, Segment, blocking, run_to_completion, sent};
@@ -86,6 +86,9 @@ struct NewRedactionRules {
     /// Whether they replace all the file's rules. With no rules, that ends the redaction.
     #[serde(default)]
     replace: bool,
+    /// The new name of each renamed column, by its old one. The existing rules then accept both.
+    #[serde(default)]
+    renamed_columns: BTreeMap<String, String>,
 }
 
 impl From<NewRedactionRules> for RedactionChange {
@@ -96,7 +99,13 @@ impl From<NewRedactionRules> for RedactionChange {
             stated.filter.iter().fold(rule, |rule, (name, value)| rule.with_condition(name, value))
         };
         let rules = new.rules.into_iter().map(rule).collect();
-        if new.replace { Self::Replace(rules) } else { Self::Add(rules) }
+        if new.replace {
+            Self::Replace(rules)
+        } else if new.renamed_columns.is_empty() {
+            Self::Add(rules)
+        } else {
+            Self::Rename { columns: new.renamed_columns.into_iter().collect(), added: rules }
+        }
     }
 }
 
@@ -202,7 +211,8 @@ struct ChangedRedaction {
     file: Option<UploadReport>,
     /// The effect on each shared file that the request was for.
     files: Vec<RedactedFile>,
-    /// For one file: the other files of its series, which the request has not changed.
+    /// The files that the request has not changed: for one file the rest of its series, and for a
+    /// series the dataset's other tables.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     other_files: Vec<String>,
@@ -268,7 +278,7 @@ pub(crate) async fn scope(app: &App, dataset: EntityId, name: Option<String>) ->
     security(("token" = ["publish"])),
     params(
         DatasetPath,
-        ("name" = Option<String>, Query, description = "A file, a multi-file table, or `*` for the files of a folder's job; by default all files, if they are one series"),
+        ("name" = Option<String>, Query, description = "A file, a multi-file table, or `*` for the files of a folder's job; by default the dataset's only series"),
         LanguageParameter,
     ),
     responses(
@@ -313,7 +323,7 @@ async fn get_redaction(
     security(("token" = ["publish"])),
     params(
         DatasetPath,
-        ("name" = Option<String>, Query, description = "A file, a multi-file table, or `*` for the files of a folder's job; by default all files, if they are one series"),
+        ("name" = Option<String>, Query, description = "A file, a multi-file table, or `*` for the files of a folder's job; by default the dataset's only series"),
         ("future" = Option<bool>, Query,
             description = "Allow the name of a file that is not shared yet, such as a new job's"),
         ("anyway" = Option<bool>, Query, description = "Add a rule although it matches no row, or fits only some files"),
@@ -352,6 +362,14 @@ async fn change_redaction(
         }
         Scope::Series(series) => {
             about.file(NewJob::EVERY_FILE);
+            let has_job = app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, NewJob::EVERY_FILE));
+            if series.is_folder && !has_job && !may_be_future {
+                return Err(ApiError::new(
+                    Kind::BadContent,
+                    "`*` means the files of a job that publishes a whole folder, and there is none",
+                    "leave out the name to change all files of a series, or add --future (?future=true)",
+                ));
+            }
             run_to_completion(Box::pin(change_series(app, dataset, series, options))).await
         }
     }
@@ -412,11 +430,13 @@ async fn change_series(
     blocking(move || {
         let rules = app.publisher.redactor().series_rules(dataset, &series)?;
         let files = changed.iter().map(|file| RedactedFile::new(&app, dataset, file, language));
+        let mut others = app.index.public_files(&app.index.own(), &dataset)?;
+        others.retain(|file| file.has_table() && !series.files.contains(&file.name));
         Ok::<_, PublishError>(ChangedRedaction {
             redaction: FileRedaction::of_series(rules, &changed, language),
             file: None,
             files: files.collect::<Result<_, _>>()?,
-            other_files: Vec::new(),
+            other_files: others.into_iter().map(|file| file.name).collect(),
         })
     })
     .await

@@ -312,10 +312,9 @@ fn names_identifier(name: &str) -> bool {
         .filter(|word| !word.is_empty())
         .collect();
     match words.as_slice() {
-        ["total", "number"] => false,
+        [] | ["total", "number"] => false,
         [_, .., "number" | "no"] | [.., "id"] => true,
         [.., last] => last.ends_with("nummer") || last.ends_with("nr"),
-        [] => false,
     }
 }
 

@@ -24,6 +24,9 @@ const CATEGORIES_MAX: usize = 30;
 /// Nor is one whose values have fewer rows than this on average.
 const ROWS_PER_CATEGORY_MIN: usize = 5;
 
+/// Takes the place of the values in such a column.
+const TOO_MANY: &str = "…";
+
 /// With fewer expected matches, an edition can lack them by chance.
 const EXPECTED_ROWS_MIN: usize = 6;
 
@@ -63,6 +66,8 @@ pub(super) struct Observation {
     pub(super) changed_rows: usize,
     /// The rows that it would change if they matched, but whose filtered cell is already masked.
     pub(super) untested_rows: usize,
+    /// Whether its rows cannot be told from those that another rule has masked.
+    pub(super) shares_masks: bool,
     /// Whether it looks for persons in a table that has the numbers of organisations.
     pub(super) has_organisations: bool,
     /// Whether it selects named parties. Those come and go, so their rows have no usual share.
@@ -81,7 +86,14 @@ impl Observation {
         if self.effect.rows.is_none() || self.changed_rows > 0 {
             return None;
         }
-        let end = if !rule.filter.is_empty() {
+        let end = if self.untested_rows > 0 {
+            say(
+                "träffar ingen rad. Kontrollera stavningen. Om den gäller rader som redan är maskerade, \
+                 lägg till den ändå och ladda upp originalen igen.",
+                "matches no row. Check its spelling. If it is meant for rows that are already masked, \
+                 add it anyway and submit the originals again.",
+            )
+        } else if !rule.filter.is_empty() {
             say("träffar ingen rad. Kontrollera stavningen.", "matches no row. Check its spelling.")
         } else if self.has_organisations {
             say(
@@ -107,12 +119,30 @@ impl Observation {
         if values.is_empty() || !known.has_categories() {
             return None;
         }
+        if values.contains(TOO_MANY) {
+            let end = sentence!(
+                "släpper igenom fler än {CATEGORIES_MAX} olika värden, mot ett fåtal förut.",
+                "lets through more than {CATEGORIES_MAX} different values, where it had only a few."
+            );
+            return Some(about(rule, end));
+        }
+
         let values = Vec::from_iter(values).join(", ");
         let end = sentence!(
             "släpper igenom de här nya värdena: {values}.",
             "lets through these new values: {values}."
         );
         Some(about(rule, end))
+    }
+
+    fn overreach(&self, rule: &Rule) -> Option<Sentence> {
+        let end = say(
+            "maskerar också rader som andra regler har maskerat, eftersom de inte går att skilja åt. \
+             Det rättas när originalen laddas upp igen.",
+            "also masks rows that other rules have masked, because they cannot be told apart. \
+             Submit the originals again to correct that.",
+        );
+        (self.shares_masks && self.changed_rows > 0).then(|| about(rule, end))
     }
 
     fn untested(&self, rule: &Rule) -> Option<Sentence> {
@@ -158,10 +188,15 @@ impl Evidence {
                 report.rows.push(effect.rows.and(Some(seen.changed_rows)));
             }
             report.details.extend(seen.untested(rule));
+            report.details.extend(seen.overreach(rule));
             effects.insert(key(rule), effect.merged(known));
         }
         self.effects = effects;
         report
+    }
+
+    pub(super) fn has_tried(&self, rule: &Rule) -> bool {
+        self.effects.contains_key(&key(rule))
     }
 
     pub(super) fn is_idle(&self, rule: &Rule) -> bool {
@@ -182,6 +217,22 @@ impl Evidence {
         }
     }
 
+    /// Adds the values that the rules have let through in another file.
+    pub(super) fn add_categories(&mut self, other: &Self) {
+        for (key, effect) in &mut self.effects {
+            let Some(known) = other.effects.get(key) else { continue };
+            let all = effect.categories.union(&known.categories);
+            effect.categories = all.take(CATEGORIES_MAX + 1).copied().collect();
+        }
+    }
+
+    /// Keeps the facts about a rule that is written in another way.
+    pub(super) fn rewrite(&mut self, old: &Rule, new: &Rule) {
+        if let Some(effect) = self.effects.remove(&key(old)) {
+            self.effects.insert(key(new), effect);
+        }
+    }
+
     /// Returns whether the column or sheet that a rule used to leave out is gone, and not renamed.
     pub(super) fn shows_removal(&self, rule: &Rule, tables: &[RedactedTable<'_>]) -> bool {
         let is_known = |table: &Table| match rule.action {
@@ -192,7 +243,7 @@ impl Evidence {
             Action::DropSheet => self.sheets.contains(&name_hash(&table.source)),
             Action::DropRows | Action::Mask => false,
         };
-        self.effects.contains_key(&key(rule)) && tables.iter().all(|table| is_known(table.original))
+        self.has_tried(rule) && tables.iter().all(|table| is_known(table.original))
     }
 
     /// Returns whether a file has at least two thirds of the known columns.
@@ -274,8 +325,9 @@ pub(super) fn categories(table: &Table, rule: &Rule, selected: &Bits) -> BTreeMa
             match column.kind {
                 // These may be names, so only their number is recorded.
                 Kind::Text if codes.count() > CATEGORIES_MAX => {
-                    hashes
-                        .extend((0..).take(CATEGORIES_MAX + 1).map(|hash| (hash, "…".to_owned())));
+                    hashes.extend(
+                        (0..).take(CATEGORIES_MAX + 1).map(|hash| (hash, TOO_MANY.to_owned())),
+                    );
                 }
                 Kind::Text => hashes.extend(texts.map(|text| (name_hash(text), example(text)))),
                 Kind::Code | Kind::Number if !filter.comparison.is_order() => {

@@ -11,7 +11,7 @@ use crate::model::column::Column;
 use crate::model::table::fold_name;
 use crate::privacy::has_identity_number;
 use crate::query::{Comparison, Filter};
-use crate::text::sentence::{Sentence, is_blank, say, sentence};
+use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
 
 /// The effect of a rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,6 +96,26 @@ impl Rule {
     /// Returns whether it removes everything that another rule does.
     pub fn covers(&self, other: &Self) -> bool {
         self.selects_like(other) && other.columns.iter().all(|name| has_name(&self.columns, name))
+    }
+
+    /// Returns whether it filters on all the values of another rule, in whichever columns.
+    pub fn has_values_of(&self, other: &Self) -> bool {
+        let has_value = |value: &String| self.filter.values().any(|own| own.contains(value));
+        other.filter.values().all(has_value)
+    }
+
+    /// Returns it with a second name for a column.
+    fn with_new_name(&self, old: &str, new: &str) -> Self {
+        let renamed = |stated: &str| {
+            let has = |name: &str| alternatives(stated).any(|it| fold_name(it) == fold_name(name));
+            if has(old) && !has(new) { format!("{stated}|{new}") } else { stated.to_owned() }
+        };
+        let filter = self.filter.iter().map(|(parameter, value)| {
+            let column = Filter::parse(parameter, value).column;
+            (parameter.replacen(&column, &renamed(&column), 1), value.clone())
+        });
+        let columns = self.columns.iter().map(|name| renamed(name));
+        Self { columns: columns.collect(), filter: filter.collect(), ..self.clone() }
     }
 
     pub(super) fn selects_like(&self, other: &Self) -> bool {
@@ -247,6 +267,25 @@ impl Redaction {
             Some(known) if rule.action == Action::Mask => known.columns.extend(rule.columns),
             _ => self.rules.push(rule),
         }
+    }
+
+    /// Makes all rules accept a column under its new name too.
+    pub fn rename_column(&mut self, old: &str, new: &str) -> Result<(), Sentence> {
+        if is_blank(new) || !self.rules.iter().any(|rule| rule.names_column(old)) {
+            let old = excerpt(old);
+            return Err(sentence!(
+                "Ingen regel gäller kolumnen ”{old}”, eller så saknas dess nya namn.",
+                "No rule names the column “{old}”, or its new name is missing."
+            ));
+        }
+
+        for rule in &mut self.rules {
+            let renamed = rule.with_new_name(old, new.trim());
+            renamed.validate()?;
+            self.evidence.rewrite(rule, &renamed);
+            *rule = renamed;
+        }
+        check_size(&self.rules)
     }
 
     /// Returns whether a file has most of the columns of the originals that the rules were made for.

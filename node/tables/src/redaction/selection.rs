@@ -171,11 +171,20 @@ impl<'t> RedactedTable<'t> {
             let exposed = untested.iter_from(0).filter(|row| !rows.contains(*row));
             seen.untested_rows += exposed.filter(is_changed).count();
         } else if !task.applied.is_empty() {
-            masks.iter().for_each(|mask| rows.union(mask));
+            seen.shares_masks |= task.applied.iter().any(|other| {
+                other.action == Action::Mask
+                    && !other.selects_like(rule)
+                    && rule.columns.iter().any(|name| other.names_column(name))
+            });
+            for mask in &masks {
+                rows.union(mask);
+            }
         }
         seen.changed_rows += rows.iter_from(0).filter(is_changed).count();
         if task.applied.is_empty() {
-            masks.iter().for_each(|mask| rows.union(mask));
+            for mask in &masks {
+                rows.union(mask);
+            }
         }
 
         *seen.effect.rows.get_or_insert(0) += rows.count();

@@ -150,7 +150,7 @@ async fn an_added_rule_rewrites_the_public_edition_and_the_job_goes_on() {
     assert_eq!(earlier.len(), 2);
     for hash in earlier.iter().map(|hash| hash.as_str().unwrap()) {
         let download = format!("/dataset/{}/file/natt.csv?edition={hash}", steward.dataset);
-        assert_eq!(get(&steward.node, &download).await.status, 404);
+        assert_eq!(get(&steward.node, &download).await.status, 410);
         let revert =
             steward.path(&format!("files/current?language=en&name=natt.csv&edition={hash}"));
         expect(&call(&steward.node, "POST", &revert).await, 422, "later editions");

@@ -20,6 +20,7 @@ use crate::http::requests::{assert_has, call};
 use crate::http::share::Browser;
 use crate::http::{get, write};
 
+mod later_rules;
 mod rules;
 mod submitters;
 

@@ -219,7 +219,10 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     let (language, publisher) = (signed.language(), &app.publisher);
     let open = async {
         let (received, held) = publisher.reopen_held(fields.one("id"), language).await?;
-        let placement = held.file.replaces.map_or(Placement::Adds(None), Placement::Replaces);
+        let placement = match held.file.replaces {
+            Some(former) => Placement::Replaces(former),
+            None => Placement::by_name(app.index.clone(), held.dataset, &held.name).await?,
+        };
         let kind = (
             held.name.as_str(),
             Arrival {

@@ -4,10 +4,14 @@
 
 use core::cmp::Reverse;
 
+use dela_core::publish::PublishError;
 use dela_core::publish::grouping::Membership;
+use dela_core::query::Index;
 use dela_core::query::similar_files::{Appearance, like_files};
 use dela_core::query::upload_names::has_namesake;
+use dela_core::tasks::blocking;
 use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
 use super::files::Chosen;
@@ -26,6 +30,19 @@ impl Placement {
         } else {
             Self::Undecided
         }
+    }
+
+    /// Returns the placement of a file that can only replace one with its own name.
+    pub(super) async fn by_name(
+        index: Index,
+        dataset: Option<EntityId>,
+        name: &str,
+    ) -> Result<Self, PublishError> {
+        let Some(dataset) = dataset else { return Ok(Self::Adds(None)) };
+        let read = move || index.public_files(&index.own(), &dataset).map_err(PublishError::from);
+        let mut files = blocking(read).await?;
+        files.retain(|file| file.name == name);
+        Ok(Self::of_upload(name, &files))
     }
 }
 

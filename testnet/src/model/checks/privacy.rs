@@ -8,7 +8,7 @@ use super::Check;
 use super::answers::figure_paths;
 use crate::model::edition::{EditionId, REDACTED, SEARCH_WORD, markers_in_folder};
 use crate::model::operation::NODES;
-use crate::model::state::{Access, Process, Reason, Standing, Store};
+use crate::model::state::{Access, Node, Process, Reason, Standing, Store};
 use crate::model::system::items;
 use crate::model::violation::Invariant;
 
@@ -61,7 +61,7 @@ impl Check<'_> {
 
     /// Checks that the data folder has no redacted cell, except in a held original.
     pub(super) fn redacted_cells(self) -> anyhow::Result<()> {
-        if !self.model.nodes.iter().any(|node| node.redacts()) {
+        if !self.model.nodes.iter().any(Node::redacts) {
             return Ok(());
         }
         let data = self.system.data(self.node);

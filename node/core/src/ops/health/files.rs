@@ -150,6 +150,14 @@ fn name(bad: &BadFile, say: Localiser) -> String {
 }
 
 fn trash(check: &FileCheck, say: Localiser) -> PartStatus {
+    let superseded = check.superseded;
+    if check.trashed == 0 && superseded > 0 {
+        let text = say.of(
+            format!("Papperskorgen har bara tidigare utgåvor av maskerade filer: {superseded}."),
+            format!("The trash has only earlier editions of redacted files: {superseded}."),
+        );
+        return (HealthState::Good, text, None);
+    }
     if check.trashed == 0 {
         return say.good("Papperskorgen är tom.", "The trash is empty.");
     }

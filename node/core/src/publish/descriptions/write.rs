@@ -218,10 +218,12 @@ impl Publisher {
         plan: Option<EditionPlan>,
     ) -> Result<WrittenEntry, CommitError> {
         let language = options.check.language;
+        let dry_run = options.dry_run;
         let id = change.entry(&self.index.own());
         // A patch removes only what it names, which needs no warning.
         let is_explicit = matches!(change, EntryChange::Patch(..));
         let fields_hash = change.fields_hash().map_err(PublishError::from)?;
+
         let locked = self.lock_for_publishing().await?;
         locked.require(&options.precondition, &DatasetName::Id(id), None).await?;
         if let (EntryChange::Fields(fields), Some(plan)) = (&mut change, &plan) {
@@ -244,8 +246,7 @@ impl Publisher {
         let mut warnings =
             Vec::from_iter(plan.as_ref().and_then(|plan| plan.file.no_table_warning(language)));
         if entry.as_ref().is_some_and(ends_files) {
-            warnings
-                .extend(self.trash_warnings(id, &description, options.dry_run, language).await?);
+            warnings.extend(self.trash_warnings(id, &description, dry_run, language).await?);
         }
         let mut changes = DescriptionChanges::default();
         if let Some((_, before)) = &before {
@@ -254,7 +255,7 @@ impl Publisher {
             let reduced = reduced.filter(|entry| entry.lifts_restriction || !is_explicit);
             warnings.extend(losses::warnings(reduced.as_slice(), language));
         }
-        changes.dry_run = options.dry_run;
+        changes.dry_run = dry_run;
         warnings.extend(identity_numbers::warning(&description, language));
         warnings.extend(keeps_edit.then(|| messages::edit_kept(description.iri(), language)));
         warnings.extend(findings);
@@ -263,7 +264,7 @@ impl Publisher {
 
         let position = match (plan, entry) {
             (Some(mut plan), entry) => {
-                plan.options.dry_run |= options.dry_run;
+                plan.options.dry_run |= dry_run;
                 let (report, position) = Box::pin(locked.commit(entry, id, plan)).await?;
                 changes
                     .added
@@ -271,14 +272,13 @@ impl Publisher {
                 warnings.splice(..0, report.more.warnings);
                 position
             }
-            (None, Some(entry)) if !options.dry_run => {
-                Some(locked.send(vec![entry]).await?.position)
-            }
+            (None, Some(entry)) if !dry_run => Some(locked.send(vec![entry]).await?.position),
             (None, _) => locked.position().await?,
         };
-        if (fields_hash.is_some() || options.follows_files) && !options.dry_run {
+        if (fields_hash.is_some() || options.follows_files) && !dry_run {
             self.remember_fields(id, fields_hash, options.follows_files).await?;
         }
+
         let base = PublishReport {
             id,
             iri: description.iri().to_owned(),

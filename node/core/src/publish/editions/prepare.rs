@@ -21,6 +21,7 @@ use crate::publish::review::history::History;
 use crate::publish::review::verdict::Doubt;
 use crate::publish::{
     Concern, FileOptions, Precondition, PublishError, Publisher, ReadFile, RedactionChange, Review,
+    refused,
 };
 
 /// The bytes of an edition.
@@ -281,6 +282,11 @@ impl Publisher {
             }
         };
 
+        let is_renaming = matches!(options.redaction, Some(RedactionChange::Rename { .. }));
+        if is_renaming && !file.rules.after.are_in_force() {
+            let reason = "the file has no redaction rules in which a column could be renamed";
+            return Err(refused(reason, "nothing was shared; state the rules themselves"));
+        }
         self.plan(file, options, is_submitted).await
     }
 

@@ -71,9 +71,15 @@ impl EditionPlan {
         self.redaction_misfit().is_some() && !self.awaits_original()
     }
 
-    fn is_idle(&self, rule: &Rule) -> bool {
-        let idle = self.file.redacted().map(|redacted| &redacted.report.idle);
-        idle.is_some_and(|idle| idle.iter().any(|one| one.rule == *rule))
+    /// Returns the new rules that hide nothing in its file.
+    pub(crate) fn idle_rules(&self) -> Vec<Rule> {
+        let idle = self.file.redacted().into_iter().flat_map(|redacted| &redacted.report.idle);
+        idle.map(|idle| idle.rule.clone()).collect()
+    }
+
+    /// Returns whether a rule selects rows in its file.
+    pub(crate) fn needs(&self, rule: &Rule) -> bool {
+        self.counted_rows().iter().any(|(counted, rows)| counted == rule && *rows > 0)
     }
 
     fn counted_rows(&self) -> Vec<(Rule, usize)> {
@@ -122,10 +128,8 @@ fn require_fit(plans: &[EditionPlan], anyway: bool, language: Language) -> Resul
 /// Keeps the finding about a rule that hides nothing only if that is so in every file.
 fn forget_idle_rules(plans: &mut [EditionPlan]) {
     let fitting = || plans.iter().filter(|plan| !plan.is_skipped());
-    let idle = fitting().filter_map(|plan| plan.file.redacted()).flat_map(|it| &it.report.idle);
-    let rules = idle.map(|idle| idle.rule.clone());
-    let mut everywhere: Vec<Rule> =
-        rules.filter(|rule| fitting().all(|it| it.is_idle(rule))).collect();
+    let mut everywhere: Vec<Rule> = fitting().flat_map(EditionPlan::idle_rules).collect();
+    everywhere.retain(|rule| fitting().all(|plan| plan.idle_rules().contains(rule)));
 
     for plan in plans.iter_mut().filter(|plan| plan.redaction_misfit().is_none()) {
         if let Some(redacted) = &mut plan.file.redacted {
@@ -177,7 +181,7 @@ impl Publisher {
         let dry_run = options.dry_run;
         let stored = self.blocking(move |this| {
             let _locked = locked;
-            Ok(this.store_series_rules(dataset, plans, folder, dry_run))
+            Ok(this.store_series_rules(dataset, plans, folder.as_ref(), dry_run))
         });
 
         let mut changed = Vec::new();
@@ -202,7 +206,7 @@ impl Publisher {
         &self,
         dataset: EntityId,
         mut plans: Vec<EditionPlan>,
-        folder: Option<StoredRules>,
+        folder: Option<&StoredRules>,
         dry_run: bool,
     ) -> Result<Vec<EditionPlan>, CommitError> {
         for plan in &mut plans {
@@ -216,10 +220,27 @@ impl Publisher {
         if !dry_run {
             let rules: Vec<_> = plans.iter().map(EditionPlan::rules_in_series).collect();
             let mut files: Vec<_> = plans.iter().map(|plan| plan.file.name()).zip(&rules).collect();
-            files.extend(folder.as_ref().map(|rules| (NewJob::EVERY_FILE, rules)));
+            files.extend(folder.map(|rules| (NewJob::EVERY_FILE, rules)));
             self.redactor.save_rules(dataset, &files)?;
         }
         Ok(plans)
+    }
+
+    /// Reviews a plan again, in which only the rules in `idle` still count as hiding nothing.
+    pub(crate) async fn with_idle_rules(
+        &self,
+        mut plan: EditionPlan,
+        idle: Vec<Rule>,
+    ) -> Result<EditionPlan, PublishError> {
+        self.blocking(move |this| {
+            if let Some(redacted) = &mut plan.file.redacted {
+                redacted.report.idle.retain(|one| idle.contains(&one.rule));
+            }
+            let dataset = plan.options.dataset;
+            plan.check(&this.review, dataset)?;
+            Ok(plan)
+        })
+        .await
     }
 
     /// Returns the change that gives a file the rules of another file or series.

@@ -33,6 +33,7 @@ impl Publisher {
         Ok(PlannedRules {
             is_changed: after.changed_at != before.changed_at,
             seen: before.changed_at,
+            ended: before.ended_by(options.redaction.as_ref()),
             before,
             after,
             rewrites: None,
@@ -207,11 +208,13 @@ impl Publisher {
         let signed = self.schemas_of(options, public).await?;
         let is_redacted = redaction::is_redacted(&signed);
         let lacks_rules = rules.hides_more() || (!is_redacted && rules.after.are_in_force());
+
         if options.redaction.is_none() || !lacks_rules {
             let file = self.read_shared(dataset, name, options.file.schemas.clone()).await?;
             let has_new_schema = file.has_new_schema || rules.is_changed;
             return Ok(ReadFile { rules: Box::new(rules), has_new_schema, ..file });
         }
+
         let mut task = Task::default();
         task.has_exact_dialects = is_redacted || options.file.schemas.is_none();
         task.schemas = options.file.schemas.clone().unwrap_or_else(|| signed.clone());
@@ -226,6 +229,7 @@ impl Publisher {
                 schema.warnings.clone_from(&signed.warnings);
             }
         }
+
         rules.rewrites = Some(public);
         self.read_redacted(self.stored_bytes(name, public).await?, rules, task, options).await
     }
@@ -267,6 +271,7 @@ impl Publisher {
         task.redaction = rules.after.redaction.clone();
         let draft = self.files.draft();
         let mut report = self.readers.redact(original.draft.path(), &task, draft.path()).await?;
+
         if rules.after.is_lost {
             // The names of the columns are still needed, to state the rules again.
             let tables = report.tables;
@@ -274,6 +279,7 @@ impl Publisher {
             report.tables = tables;
             std::fs::write(draft.path(), [])?;
         }
+
         let received = blocking(move || Ok(Files::received(draft)?)).await?;
         let schemas = report.schemas.clone();
         let how = if options.file.schemas.is_some() {
@@ -285,12 +291,14 @@ impl Publisher {
         let options = EditionOptions { media_type, ..options.clone() };
         let previous = self.previous(&options).await?;
         let mut file = self.read_after(received, &how, previous, &options).await?;
+
         if report.misfit.is_none() && !redaction::is_redacted(file.schemas()) {
             report.misfit = Some(unmarked());
         }
         if let Some(message) = report.misfit.clone() {
             file.contents.refusal = Some(Refusal { message, hint: None });
         }
+
         rules.after.redaction = report.next.clone();
         let redacted = Some(Box::new(Redacted { original, report, inherited_from: None }));
         Ok(ReadFile { redacted, rules: Box::new(rules), ..file })
@@ -328,6 +336,7 @@ impl PlannedRules {
     ) -> Result<(), PublishError> {
         self.after = base.changed(options.redaction.as_ref(), options.language)?;
         self.seen = base.changed_at;
+        self.ended = base.ended_by(options.redaction.as_ref());
         self.is_changed = self.after.changed_at != base.changed_at;
         Ok(())
     }

@@ -83,11 +83,24 @@ impl StoredRules {
         change: Option<&RedactionChange>,
         language: Language,
     ) -> Result<Self, PublishError> {
+        let invalid = |reason| {
+            refused(in_language(&reason, language), "nothing was changed; correct the rule")
+        };
         let mut next = self.clone();
         let (rules, is_addition) = match change {
             None => return Ok(next),
             Some(RedactionChange::Add(rules)) => (rules, true),
             Some(RedactionChange::Replace(rules)) => (rules, false),
+            Some(RedactionChange::Rename { columns, added }) => {
+                // A new file has no rules until it has taken over those of its series.
+                if self.redaction.rules.is_empty() {
+                    return Ok(next);
+                }
+                for (old, new) in columns {
+                    next.redaction.rename_column(old, new).map_err(invalid)?;
+                }
+                (added, true)
+            }
             Some(RedactionChange::Copy(other)) => {
                 next.redaction.learn_from(other);
                 (&other.rules, true)
@@ -107,9 +120,7 @@ impl StoredRules {
             next.is_restated = self.is_lost;
             next.is_lost = false;
         }
-        next.redaction.add(rules).map_err(|reason| {
-            refused(in_language(&reason, language), "nothing was changed; correct the rule")
-        })?;
+        next.redaction.add(rules).map_err(invalid)?;
 
         let covers_all = |own: &Self, other: &Self| {
             let is_covered = |rule| own.redaction.rules.iter().any(|known| known.covers(rule));
@@ -123,6 +134,16 @@ impl StoredRules {
             next.settled_at = next.changed_at;
         }
         Ok(next)
+    }
+
+    /// Returns the rules with a filter that a replacement lacks, which may be an oversight.
+    pub(super) fn ended_by(&self, change: Option<&RedactionChange>) -> Vec<Rule> {
+        let Some(RedactionChange::Replace(new)) = change else { return Vec::new() };
+        if self.is_lost || new.is_empty() {
+            return Vec::new();
+        }
+        let is_ended = |old: &&Rule| !new.iter().any(|rule| rule.has_values_of(old));
+        self.redaction.rules.iter().filter(is_ended).cloned().collect()
     }
 
     /// Adds the rules that another file has got since these were settled.
@@ -225,6 +246,9 @@ impl DatasetRules<'_> {
             rules.take_over(&self.list, source)?;
             rules.is_lost |= source.is_lost;
         }
+        for source in &sources {
+            rules.redaction.accept_values_of(&source.originals);
+        }
 
         // The columns of lost rules are unknown, so they may be meant for any table.
         let mut source = None;
@@ -302,6 +326,35 @@ impl Redactor {
         let series = series_of(&self.index, dataset, &all.files, candidate)?;
         let series: Vec<&str> = series.iter().map(|file| file.name.as_str()).collect();
         all.inherited(own, &series, candidate.is_from_folder(), tables)
+    }
+
+    /// Returns today's rules for a file that returns from the trash.
+    pub(crate) fn rules_on_return(
+        &self,
+        dataset: EntityId,
+        candidate: &Candidate,
+        tables: &[SourceTable],
+    ) -> Result<Redaction, PublishError> {
+        let own = self.redaction_rules(dataset, candidate.name())?;
+        let (_, today) = self.inherited_rules(dataset, own, candidate, tables)?;
+        let with_folder = self.with_folder_rules(dataset, today.clone())?.redaction;
+        let mut added = with_folder.rules.iter().filter(|it| !today.redaction.rules.contains(it));
+        Ok(if added.any(|rule| rule.fits(tables)) { with_folder } else { today.redaction })
+    }
+
+    /// Returns the rules that a file had been redacted by at some time, each with its own time.
+    pub(crate) fn rules_applied_by(
+        &self,
+        dataset: EntityId,
+        name: &str,
+        time: Timestamp,
+    ) -> Result<Vec<(Rule, Timestamp)>, PublishError> {
+        let list = RuleList::read(&self.folder(), dataset)?;
+        let Some(file) = list.file(name_hash(name)) else { return Ok(Vec::new()) };
+        let rules = list.rules_of(file.name);
+        let applied =
+            rules.filter(|(rule, since)| *since <= time && file.originals.has_tried(rule));
+        Ok(applied.map(|(rule, since)| (rule.clone(), since)).collect())
     }
 
     /// Returns the rules of a dataset's other files that hide rows there, or have not been tried yet.

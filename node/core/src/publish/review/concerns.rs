@@ -205,6 +205,33 @@ pub(crate) fn privacy(findings: &[dela_tables::Finding]) -> Vec<Concern> {
     findings.iter().take(PRIVACY_FINDINGS_MAX).map(concern).collect()
 }
 
+/// Only a person who replaces the rules is shown this, so it may quote the rule's values.
+pub(super) fn ended_rule(rule: &dela_tables::redaction::Rule) -> Concern {
+    let Sentence { swedish, english } = rule.describe();
+    Concern::new(
+        ConcernKind::Redaction,
+        format!("De nya reglerna saknar den här, så dess rader skulle visas: {swedish}."),
+        format!("The new rules lack this one, so its rows would be shown: {english}."),
+    )
+}
+
+pub(crate) fn restored_under_new_rules() -> Concern {
+    Concern::new(
+        ConcernKind::Redaction,
+        "Filen har maskerats efter dagens regler. Dess tidigare utgåvor ligger kvar i papperskorgen.",
+        "The file was redacted by today's rules. Its former editions stay in the trash.",
+    )
+}
+
+pub(super) fn untested_editions() -> Concern {
+    Concern::new(
+        ConcernKind::Redaction,
+        "Tidigare utgåvor har inte prövats, och kan ha raderna. De slutar visas om regeln läggs till ändå.",
+        "The earlier editions were not tested, and may have such rows. They stop being public if you add \
+         the rule anyway.",
+    )
+}
+
 pub(crate) fn redaction(message: &Sentence) -> Concern {
     Concern::with_message(ConcernKind::Redaction, message.clone())
 }
@@ -335,7 +362,10 @@ pub(crate) fn broken_off(new: &Shape<'_>, content: ContentKind) -> Option<Concer
 
 /// Returns a concern if a file is a page of an API, unless the previous edition was one too.
 pub(crate) fn partial(old: Option<&Shape<'_>>, new: &Shape<'_>) -> Option<Concern> {
-    let message = new.partial().filter(|_| old.and_then(Shape::partial).is_none())?;
+    if old.and_then(Shape::partial).is_some() {
+        return None;
+    }
+    let message = new.partial()?;
     Some(Concern::with_message(ConcernKind::PartialTable, message.clone()))
 }
 

@@ -66,6 +66,7 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
             doubt.because(concerns::redaction(&idle.message))
         }));
     }
+    found.extend(new.about_rules(history).map(|concern| Doubt::IdleRule.because(concern)));
 
     match &history.public {
         Some(_) if !new.is_submitted || history.is_same_as(&new.file.edition) => return found,
@@ -79,6 +80,19 @@ pub(crate) fn find(new: Submission<'_>, history: &History) -> Vec<Finding> {
 impl Submission<'_> {
     fn shape(&self) -> Shape<'_> {
         Shape::of(self.file)
+    }
+
+    /// Explains what a change of rules would leave public.
+    fn about_rules(self, history: &History) -> impl Iterator<Item = Concern> {
+        let rules = &self.file.rules;
+        let mut found: Vec<_> = rules.ended.iter().map(concerns::ended_rule).collect();
+
+        let mut idle = self.file.redacted().into_iter().flat_map(|it| &it.report.idle);
+        let has_untested = history.public.as_ref().is_some_and(|it| it.has_unredacted_editions);
+        if has_untested && rules.rewrites.is_some() && idle.any(|it| !it.has_nothing_to_hide) {
+            found.push(concerns::untested_editions());
+        }
+        found.into_iter()
     }
 
     fn about_privacy(self, history: &History) -> Vec<Finding> {

@@ -3,6 +3,7 @@
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::EntityId;
 use dela_tables::contract::Contract;
+use dela_tables::redaction::is_redacted;
 use dela_tables::schema::TableSchema;
 
 use super::Review;
@@ -35,6 +36,8 @@ pub(crate) struct PublicEdition {
     /// The schemas of the last edition that awaits no review.
     pub(crate) approved_schemas: Vec<TableSchema>,
     pub(crate) period: Option<Period>,
+    /// Whether it is not redacted, so that its earlier editions may have any rows.
+    pub(crate) has_unredacted_editions: bool,
     /// The file's state now, if this edition was published despite a concern.
     pub(crate) doubtful: Option<DoubtfulFile>,
     /// Its state if the new edition is published despite one.
@@ -115,9 +118,11 @@ impl Review {
             is_private: last_good.is_some_and(|doubtful| doubtful.is_private),
         };
 
+        let schemas = self.own_files.signed_schemas(dataset, &signed.name, &newest.file)?;
         Ok(Some(PublicEdition {
             edition: newest.clone(),
-            schemas: self.own_files.signed_schemas(dataset, &signed.name, &newest.file)?,
+            has_unredacted_editions: signed.editions.len() > 1 && !is_redacted(&schemas),
+            schemas,
             approved_schemas: self.own_files.signed_schemas(
                 dataset,
                 &signed.name,

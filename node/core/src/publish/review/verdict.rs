@@ -17,7 +17,7 @@ use crate::publish::{
 pub(crate) enum Doubt {
     /// Its redaction rules are lost, or do not fit it.
     Misfit,
-    /// A new rule hides nothing.
+    /// A new rule hides nothing, or a replacement ends a rule with a filter.
     IdleRule,
     /// A rule may miss rows that it is meant for.
     MissedRows,

@@ -16,10 +16,10 @@ use super::removal::trashed_editions;
 use crate::publish::editions::file_warnings;
 use crate::publish::editions::{UploadReport, add};
 use crate::publish::storage::Storage;
-use crate::publish::{
-    EditionOptions, PublishError, Publisher, ReadFile, Submitter, blocking, refused,
-};
+use crate::publish::{PublishError, Publisher, ReadFile, blocking};
 use crate::query::{DatasetName, IndexError};
+
+mod redacted;
 
 /// The shortest prefix that names an entry by its id or by the hash of an edition.
 const PREFIX_DIGITS_MIN: usize = 8;
@@ -122,6 +122,7 @@ impl Publisher {
             Some(name) => Some(self.trashed(name).await?),
             None => None,
         };
+
         let deleted = self.blocking(move |Self { own_files, .. }| {
             let entries = only.map_or_else(|| own_files.trash().entries(), |one| Ok(vec![one]));
             let mut views = Vec::new();
@@ -140,6 +141,7 @@ impl Publisher {
             own_files.forget_check();
             Ok((views, removed))
         });
+
         let (views, removed) = deleted.await?;
         // An incomplete catalogue does not show which editions are shared again.
         if self.refuse_while_recovering().is_ok() {
@@ -168,6 +170,7 @@ impl Publisher {
         {
             return Err(TrashError::PersonalData);
         }
+
         let (dataset, description) = self.destination(request.dataset.clone(), &entry).await?;
         locked.refuse_restricted(description.as_ref(), dataset).await?;
         let former_name = entry.origin().map(|origin| origin.file.name.clone());
@@ -182,7 +185,17 @@ impl Publisher {
             return Err(TrashError::NameTaken(name));
         }
         let mut files = self.read_trashed(&entry, &name, &request).await?;
-        let newest = files.first().ok_or_else(|| TrashError::NotFound(name.clone()))?;
+        let newest = files.first_mut().ok_or_else(|| TrashError::NotFound(name.clone()))?;
+        if present.is_none()
+            && let Some(rules) = self.rules_since_removal(dataset, &entry, newest, &request).await?
+        {
+            drop(locked);
+            let is_withdrawn = description.is_some();
+            let newest = files.swap_remove(0);
+            return Box::pin(self.recover_under(dataset, newest, rules, is_withdrawn, &request))
+                .await;
+        }
+
         let mut more = UploadNotices::default();
         more.repaired = present.is_some();
         more.warnings = newest.warnings(request.language);
@@ -215,28 +228,6 @@ impl Publisher {
         })
         .await?;
         Ok(Extended { base, more })
-    }
-
-    /// Makes a superseded edition current again, under the rules that its file has now.
-    async fn recover_superseded(
-        &self,
-        entry: &TrashEntry,
-        request: RecoverRequest,
-    ) -> Result<UploadReport, TrashError> {
-        let (origin, edition) =
-            entry.origin().zip(entry.editions.first()).ok_or(TrashError::UnknownOrigin)?;
-        if request.dataset.is_some() || request.name.is_some() {
-            let reason = "an earlier edition of a redacted file can only return to that file";
-            let hint = "restore it without a dataset or a name, or save it and upload it";
-            return Err(refused(reason, hint).into());
-        }
-
-        let dataset = self.own_dataset(DatasetName::Id(origin.dataset)).await?;
-        let name = &origin.file.name;
-        let mut options =
-            EditionOptions::new(Some(dataset), name, Submitter::Reviewer, request.language);
-        options.anyway = request.anyway;
-        Ok(self.revert(options, *edition).await.map_err(PublishError::from)?)
     }
 
     /// Returns the dataset to recover a file to, and its description if that must be published.

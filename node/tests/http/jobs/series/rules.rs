@@ -5,10 +5,10 @@ use crate::http::Answer;
 use crate::http::requests::ok;
 use crate::http::share::form;
 
-const SUPPLIER: &str = "Hemligt Boende AB";
+pub(super) const SUPPLIER: &str = "Hemligt Boende AB";
 
 /// Returns a month with a sole trader. The supplier has ten invoices in even months.
-fn month(number: u32) -> String {
+pub(super) fn month(number: u32) -> String {
     let row = |row: u32| {
         let name = match row {
             0 => "Berit Zyx;121212-1212".to_owned(),
@@ -20,11 +20,11 @@ fn month(number: u32) -> String {
     format!("ver;namn;orgnr;sekretess;belopp\n{}", (0..30).map(row).collect::<String>())
 }
 
-fn mask(filter: &Value, columns: &[&str]) -> Value {
+pub(super) fn mask(filter: &Value, columns: &[&str]) -> Value {
     json!({"rules": [{"action": "mask", "filter": filter, "columns": columns}]})
 }
 
-fn hide_supplier() -> Value {
+pub(super) fn hide_supplier() -> Value {
     mask(&json!({"namn": SUPPLIER}), &["namn", "orgnr"])
 }
 
@@ -38,7 +38,7 @@ fn column(list: &Value, field: &str) -> Vec<Value> {
 
 impl Ledger {
     /// Publishes the first months, with masks for sole traders and without the column `sekretess`.
-    async fn masked(months: u32) -> Self {
+    pub(super) async fn masked(months: u32) -> Self {
         let ledger = Self::new().await;
         let rules = json!({"rules": [
             {"action": "mask", "columns": ["namn", "orgnr"]},
@@ -48,21 +48,23 @@ impl Ledger {
         for number in 1..=months {
             ledger.export(number as _, &month(number));
         }
-        assert_eq!(ledger.run().await, vec!["published"; months as usize]);
+        if months > 0 {
+            assert_eq!(ledger.run().await, vec!["published"; months as usize]);
+        }
         ledger
     }
 
-    fn api(&self, rest: &str) -> String {
+    pub(super) fn api(&self, rest: &str) -> String {
         format!("/api/v1/datasets/{}/{rest}", self.dataset)
     }
 
-    async fn redact(&self, query: &str, change: &Value) -> Answer {
+    pub(super) async fn redact(&self, query: &str, change: &Value) -> Answer {
         let path = self.api(&format!("redaction?language=en&{query}"));
         write(&self.node, "PATCH", &path, "application/json", &change.to_string()).await
     }
 
     /// Returns everything that visitors can download or compare.
-    async fn everything(&self) -> String {
+    pub(super) async fn everything(&self) -> String {
         let mut all = get(&self.node, &self.api("files")).await.text();
         for file in serde_json::from_str::<Value>(&all).unwrap()["files"].as_array().unwrap() {
             let name = file["name"].as_str().unwrap();
@@ -76,7 +78,7 @@ impl Ledger {
         all
     }
 
-    async fn redaction_problems(&self) -> usize {
+    pub(super) async fn redaction_problems(&self) -> usize {
         let listed = ok(&call(&self.node, "GET", "/api/v1/problems").await);
         column(&listed["problems"], "kind").iter().filter(|kind| *kind == "redaction").count()
     }
@@ -285,7 +287,11 @@ async fn next_years_job_is_previewed_and_gets_all_rules() {
 
     let rules = format!("/api/v1/datasets/{}/redaction?name=*", dataset["id"].as_str().unwrap());
     assert_eq!(ok(&call(&ledger.node, "GET", &rules).await)["rules"], json!([]));
+    let table = json!({"table": "inköp", "add": ["m-01.csv", "m-02.csv"]}).to_string();
+    ok(&write(&ledger.node, "PATCH", &ledger.api("tables"), "application/json", &table).await);
     assert_eq!(post(&format!("/api/v1/jobs{query}")).await.status, 201);
+    let tables = rules.replace("redaction?name=*", "tables");
+    assert_has(&call(&ledger.node, "GET", &tables).await.text(), &["inköp"]);
     assert_eq!(ok(&call(&ledger.node, "GET", &rules).await)["rules"].as_array().unwrap().len(), 3);
 }
 

@@ -4,9 +4,7 @@
 
 use axum::http::{HeaderValue, StatusCode};
 use dela_core::jobs::{Fetched, JobError, RunHandle, suggested_name};
-use dela_core::publish::{PublishError, grouping};
-use dela_core::query::Index;
-use dela_core::tasks::blocking;
+use dela_core::publish::grouping;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_protocol::api::NewJob;
@@ -124,19 +122,6 @@ fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Markup {
     )
 }
 
-/// Places one file of a series, which replaces no file with another name.
-async fn place_in_series(
-    index: Index,
-    dataset: Option<EntityId>,
-    name: &str,
-) -> Result<Placement, PublishError> {
-    let Some(dataset) = dataset else { return Ok(Placement::Adds(None)) };
-    let read = move || index.public_files(&index.own(), &dataset).map_err(PublishError::from);
-    let mut files = blocking(read).await?;
-    files.retain(|file| file.name == name);
-    Ok(Placement::of_upload(name, &files))
-}
-
 /// Starts the first run.
 pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let (jobs, publisher, mut job) = (app.jobs()?, app.publisher.clone(), typed(&fields));
@@ -167,7 +152,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
             jobs.preview(job.clone(), handle).await?;
         let name = name.filter(|_| job.is_every_file()).unwrap_or_else(|| job.file.clone());
         let placement = if job.is_every_file() {
-            place_in_series(index, dataset, &name).await?
+            Placement::by_name(index, dataset, &name).await?
         } else {
             placement
         };

@@ -50,6 +50,8 @@ pub struct FileCheck {
     /// How many files are in the trash.
     pub(crate) trashed: usize,
     pub(crate) trashed_bytes: u64,
+    /// How many earlier editions of redacted files are there too. They need no decision.
+    pub(crate) superseded: usize,
 }
 
 impl OwnFiles {
@@ -67,16 +69,19 @@ impl OwnFiles {
             (Depth::Thorough, _) => Duration::from_secs(20),
             (Depth::Step, _) => Duration::from_secs(2),
         };
-        let mut trash = self.trash.entries()?;
-        trash.retain(|entry| !entry.is_superseded());
+
+        let (superseded, trash): (Vec<_>, Vec<_>) =
+            self.trash.entries()?.into_iter().partition(TrashEntry::is_superseded);
         let mut check = FileCheck {
             at: Instant::now(),
             editions: 0,
             unchecked: 0,
             bad: Vec::new(),
             trashed: trash.len(),
+            superseded: superseded.len(),
             trashed_bytes: trash.iter().map(TrashEntry::bytes).sum(),
         };
+
         for (dataset, files) in self.all_signed()? {
             if !matches!(self.standing(&dataset)?, DatasetVisibility::Public(_)) {
                 continue;
@@ -110,6 +115,7 @@ impl OwnFiles {
                 }
             }
         }
+
         // A file may have been removed while the others were hashed.
         check.bad.retain(|bad| {
             let signed = self.signed(&bad.dataset).map(|files| super::hashes(&files));
