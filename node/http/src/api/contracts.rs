@@ -84,7 +84,7 @@ struct ContractChange {
     ),
     responses(
         (status = 200, body = FileContract, description = "The contract"),
-        (status = 422, description = "Nothing is named, and the files are not one series"),
+        (status = 422, description = "Nothing is named, and the dataset has no single file or series"),
     )
 )]
 async fn get_contract(

@@ -283,7 +283,7 @@ pub(crate) async fn scope(app: &App, dataset: EntityId, name: Option<String>) ->
     ),
     responses(
         (status = 200, body = FileRedaction, description = "The rules"),
-        (status = 422, description = "Nothing is named, and the files are not one series"),
+        (status = 422, description = "Nothing is named, and the dataset has no single file or series"),
     )
 )]
 async fn get_redaction(
@@ -312,7 +312,7 @@ async fn get_redaction(
 
 /// Change the redaction rules of a file or a series
 ///
-/// The rules apply to every later edition and file, whoever submits it. An added rule is also applied
+/// The rules apply to every later edition and file, from any submitter. An added rule is also applied
 /// to the public editions, which gives new ones. Earlier editions that show more move to the trash, and
 /// `file.editions_with_findings` lists them for removal. A removed rule has effect from the next upload.
 #[utoipa::path(

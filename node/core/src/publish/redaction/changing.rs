@@ -26,7 +26,7 @@ pub struct ChangedFile {
     pub name: String,
     /// The rules that have just selected rows in it, with their numbers.
     pub rows: Vec<(Rule, usize)>,
-    /// What became of it.
+    /// Whether it has got the rules.
     pub outcome: FileOutcome,
 }
 

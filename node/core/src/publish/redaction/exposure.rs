@@ -86,7 +86,9 @@ impl Redactor {
 /// Returns whether an edition is known to have all rows and columns of the one before it.
 fn has_all_of(later: &EditionSchema, earlier: &EditionSchema) -> bool {
     // Only main tables are compared.
-    let ([new], [old]) = (later.tables.as_slice(), earlier.tables.as_slice()) else { return false };
+    let [new] = later.tables.as_slice() else { return false };
+    let [old] = earlier.tables.as_slice() else { return false };
+
     let has_column = |name: &String| new.columns.iter().any(|column| column.name == *name);
     later.changes.is_some_and(|changes| changes.counts.removed == 0 && changes.counts.changed == 0)
         && old.columns.iter().all(|column| has_column(&column.name))

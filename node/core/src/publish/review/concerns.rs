@@ -245,12 +245,12 @@ pub(crate) fn redacted_link() -> Concern {
     )
 }
 
+fn say(swedish: &str, english: &str) -> Sentence {
+    Sentence { swedish: swedish.to_owned(), english: english.to_owned() }
+}
+
 /// Returns the privacy finding for bytes that the agency has removed as personal data.
 pub(crate) fn removed_before() -> dela_tables::Finding {
-    let say = |swedish: &str, english: &str| Sentence {
-        swedish: swedish.to_owned(),
-        english: english.to_owned(),
-    };
     dela_tables::Finding {
         table: 0,
         column: None,
@@ -264,10 +264,6 @@ pub(crate) fn removed_before() -> dela_tables::Finding {
 
 /// Returns the privacy finding for going back to an edition that shows more than the newest.
 pub(crate) fn hidden_since() -> dela_tables::Finding {
-    let say = |swedish: &str, english: &str| Sentence {
-        swedish: swedish.to_owned(),
-        english: english.to_owned(),
-    };
     dela_tables::Finding {
         table: 0,
         column: None,

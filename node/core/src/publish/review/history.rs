@@ -86,7 +86,9 @@ impl Review {
             });
         }
 
-        if let (None, Some(predecessor)) = (&history.public, history.series.first()) {
+        if history.public.is_none()
+            && let Some(predecessor) = history.series.first()
+        {
             let has_bytes = |file: &&DataFile| {
                 file.newest().is_some_and(|edition| edition.file == new.edition.file)
             };

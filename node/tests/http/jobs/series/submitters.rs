@@ -1,4 +1,4 @@
-//! A new month gets the same findings whoever submits it.
+//! A new month gets the same findings from every kind of submitter.
 
 use std::collections::BTreeSet;
 
