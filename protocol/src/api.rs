@@ -29,6 +29,7 @@ mod invitation;
 mod job_state;
 mod jobs;
 mod links;
+mod listings;
 mod nodes;
 mod notes;
 mod peers;
@@ -91,6 +92,12 @@ pub use jobs::{
     NewJob,
 };
 pub use links::{Link, LinkList, LinkState, LinksChange};
+pub use listings::{
+    AttachmentCandidate, AttachmentReport, CandidateList, CataloguePreview, EntryListing,
+    ListedFiles, ListedOrganisation, ListingCounts, ListingSettings, MemberClaim,
+    MemberConfirmation, NewAttachment, OrganisationAlias, OrganisationExclusion, OrganisationList,
+    OrganisationReport, PublisherCount, SourcePublishers,
+};
 pub use nodes::{KnownNode, NodeList};
 pub use notes::{
     NewNote, NoteList, NoteReport, NoteSummary, NoteView, NoteWarnings, Subject, SubjectKind,

@@ -36,6 +36,9 @@ use crate::limits::{
     HEADS_PER_MESSAGE_MAX, MESSAGE_BYTES_MAX, POSITIONS_PER_REQUEST_MAX, PRESENCE_BYTES_MAX,
     RECORD_BYTES_MAX, RECOVERY_KEYS_MAX, STATEMENT_BYTES_MAX, STATEMENTS_MAX, TRIPLES_MAX,
 };
+use crate::listing::{
+    Attachment, ListingBody, MarkBatch, MonthlyOrganisations, OrganisationDecisions,
+};
 use crate::pieces::{Leaves, PIECE_BYTES, PieceQuestion, QUESTION_BYTES_MAX};
 use crate::presence::Presence;
 use crate::record::{Position, Record, RecordKind, Statement, Withdrawal};
@@ -197,6 +200,16 @@ pub fn later_bodies(data: &[u8]) {
     }
     if let Ok(body) = FileGrouping::decode(data) {
         assert_eq!(read_signed(data, body.statement(), FileGrouping::of), Some(body));
+    }
+    listing_body::<MarkBatch>(data);
+    listing_body::<OrganisationDecisions>(data);
+    listing_body::<Attachment>(data);
+    listing_body::<MonthlyOrganisations>(data);
+}
+
+fn listing_body<T: ListingBody + PartialEq + core::fmt::Debug>(data: &[u8]) {
+    if let Some(body) = T::decode(data) {
+        assert_eq!(read_signed(data, body.statement(), T::of), Some(body));
     }
 }
 

@@ -52,6 +52,8 @@ pub mod hubs;
 pub mod id;
 pub mod key;
 pub mod limits;
+#[doc(hidden)]
+pub mod listing;
 pub mod node_record;
 pub mod node_wire;
 pub mod note;

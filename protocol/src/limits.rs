@@ -547,6 +547,27 @@ pub const SUMMARY_FIGURES_MAX: usize = 64;
 /// The most specifications in a monthly summary, which keeps it to a few kilobytes.
 pub const SUMMARY_SPECIFICATIONS_MAX: usize = 200;
 
+/// The maximum size of a record about listed entries or organisations. A batch of marks for a national
+/// portal takes about 3 KB, and 30 KB for its largest publishers.
+pub const LISTING_BYTES_MAX: usize = 256 * 1024;
+
+/// The maximum length of a name, an IRI or a contact in such a record. Each is repeated in search hits.
+pub const LISTING_TEXT_BYTES_MAX: usize = 300;
+
+/// The most entries that one agency lists. Readers keep their marks in memory, at about 60 bytes
+/// each. It is eight times Sweden's national portal.
+pub const LISTED_ENTRIES_MAX: usize = 200_000;
+
+/// The most publishers that one agency lists. Sweden's national portal has 360.
+pub const LISTED_PUBLISHERS_MAX: usize = 5_000;
+
+/// The most aliases, and the most decisions about members, that one agency states. Each listed
+/// publisher is compared with all of them.
+pub const ORGANISATION_DECISIONS_MAX: usize = 500;
+
+/// The most specifications that a listed dataset is attached to. One or two are usual.
+pub const ATTACHED_SPECIFICATIONS_MAX: usize = 10;
+
 /// The maximum total size of the specifications that a node shows. They are kept in memory, and
 /// one with hundreds of aliases takes 40 KB.
 pub const SPECIFICATIONS_BYTES_MAX: usize = 32 * 1024 * 1024;

@@ -22,6 +22,9 @@ use crate::handover::Handover;
 use crate::id::{AgencyId, EntityId, FederationId, RecordId};
 use crate::key::KeyError;
 use crate::limits::{EPOCHS_PER_KEY, RECORD_BYTES_MAX, SEQS_PER_KEY};
+use crate::listing::{
+    Attachment, ListingBody as _, MarkBatch, MonthlyOrganisations, OrganisationDecisions,
+};
 use crate::specification::SpecificationBody;
 use crate::summary::MonthlySummary;
 use crate::table_schema::FileSchemas;
@@ -375,6 +378,10 @@ impl Record {
             LaterKind::Handover => Handover::of(self)?.statement(&self.agency()).iri,
             LaterKind::FileGrouping => FileGrouping::iri(&FileGrouping::of(self)?.dataset),
             LaterKind::Campaign => CampaignBody::of(self)?.iri(),
+            LaterKind::MarkBatch => MarkBatch::of(self)?.iri(),
+            LaterKind::OrganisationDecisions => OrganisationDecisions::of(self)?.iri(),
+            LaterKind::Attachment => Attachment::of(self)?.iri(),
+            LaterKind::MonthlyOrganisations => MonthlyOrganisations::of(self)?.iri(),
             LaterKind::MonthlySummary => MonthlySummary::iri(&MonthlySummary::of(self)?.month),
         })
     }

@@ -65,11 +65,14 @@ pub struct CampaignProgress {
     pub joined: Vec<CampaignParty>,
     /// The members that it concerns, and that have not joined.
     pub missing: Vec<CampaignParty>,
-    /// The missing municipalities that are not members.
+    /// The missing municipalities that are neither members nor listed.
     pub outside: Vec<CampaignParty>,
     /// Those that have a dataset for the specification, but share no rows. They have not joined.
     #[serde(default)]
     pub describing: Vec<CampaignParty>,
+    /// The organisations that are not members, but whose tables a member lists. They have not joined.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub listed: Vec<CampaignParty>,
 }
 
 /// An organisation that a campaign concerns.

@@ -38,6 +38,12 @@ pub struct DataOrigin {
     pub agency: AgencyId,
     /// The id of the dataset.
     pub dataset: EntityId,
+    /// True if the agency only lists the dataset for its publisher.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    pub listed: bool,
+    /// True if the lister, and not the publisher, has attached it to the specification.
+    #[serde(skip_serializing_if = "core::ops::Not::not", default)]
+    pub attached: bool,
 }
 
 /// A table that is included in a combined table.
@@ -86,7 +92,7 @@ impl DataOrigin {
     /// Names a dataset.
     pub fn new(publisher: &str, agency_name: &str, agency: AgencyId, dataset: EntityId) -> Self {
         let (publisher, agency_name) = (publisher.to_owned(), agency_name.to_owned());
-        Self { publisher, agency_name, agency, dataset }
+        Self { publisher, agency_name, agency, dataset, listed: false, attached: false }
     }
 }
 

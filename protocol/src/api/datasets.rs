@@ -36,8 +36,8 @@ pub struct SearchPage {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Facet {
     /// The name of the query parameter: `agency`, `theme`, `format`, `licence`,
-    /// `api`, `access_rights`, `frequency`, `high_value`, `language`, `quality`
-    /// or `kind`.
+    /// `api`, `access_rights`, `frequency`, `high_value`, `language`, `quality`,
+    /// `kind` or `listed_by`.
     pub name: String,
     /// The most frequent values.
     pub values: Vec<FacetValue>,
@@ -102,7 +102,7 @@ pub struct DatasetSummary {
     pub description: Vec<Text>,
     /// Its keywords. Search results include at most 30.
     pub keyword: Vec<Text>,
-    /// The agency that publishes it.
+    /// The agency that signed it.
     pub agency: AgencyId,
     /// That agency's name.
     pub agency_name: String,
@@ -115,7 +115,7 @@ pub struct DatasetSummary {
     /// The column names of its shared tables, at most 100.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub columns: Vec<String>,
-    /// The original publishers, if the agency publishes the entry on behalf of others.
+    /// The original publishers, if the agency lists the entry or publishes it on behalf of others.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     pub publisher: Vec<String>,
     /// The modification date in its metadata, or else the issue date. Empty if it has neither.
@@ -125,6 +125,13 @@ pub struct DatasetSummary {
     pub verified: bool,
     /// The origin of the record.
     pub provenance: Provenance,
+}
+
+impl DatasetSummary {
+    /// Returns the name of the organisation that the data belong to.
+    pub fn publisher_name(&self) -> &str {
+        self.publisher.first().unwrap_or(&self.agency_name)
+    }
 }
 
 /// The origin of a record: its signature, and the agency's latest confirmation.

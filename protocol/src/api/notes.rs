@@ -151,6 +151,27 @@ pub struct NewNote {
     pub licence: Option<String>,
 }
 
+impl From<Note> for NewNote {
+    /// Returns the request that publishes a note again, for editing it.
+    fn from(note: Note) -> Self {
+        Self {
+            kind: note.kind,
+            iri: Some(note.iri),
+            title: note.title,
+            text: note.text,
+            about: note.about,
+            creator: note.creator,
+            page: note.page,
+            benefit: note.benefit,
+            cost: note.cost,
+            state: note.state,
+            dataset: note.dataset,
+            code_repository: note.code_repository,
+            licence: note.license,
+        }
+    }
+}
+
 impl NewNote {
     /// Creates an empty note.
     pub fn new(kind: NoteKind) -> Self {

@@ -65,7 +65,8 @@ pub struct ReportMonth {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct ReportSection {
-    /// `members`, `datasets`, `high_value`, `specifications`, `use`, `requests` or `improved`.
+    /// `members`, `datasets`, `high_value`, `specifications`, `use`, `requests`, `improved`,
+    /// `participants`, `listed` or `invite`.
     pub name: String,
     /// Its heading.
     pub label: String,

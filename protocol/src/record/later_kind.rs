@@ -14,10 +14,14 @@ pub(crate) enum LaterKind {
     MonthlySummary = 13,
     Handover = 14,
     FileGrouping = 15,
+    MarkBatch = 16,
+    OrganisationDecisions = 17,
+    Attachment = 18,
+    MonthlyOrganisations = 19,
 }
 
 impl LaterKind {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 11] = [
         Self::FileSchemas,
         Self::Offer,
         Self::Specification,
@@ -25,6 +29,10 @@ impl LaterKind {
         Self::MonthlySummary,
         Self::Handover,
         Self::FileGrouping,
+        Self::MarkBatch,
+        Self::OrganisationDecisions,
+        Self::Attachment,
+        Self::MonthlyOrganisations,
     ];
 
     /// Returns `None` for a kind of a later release.
