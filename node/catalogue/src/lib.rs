@@ -51,6 +51,8 @@ pub mod links;
 pub mod municipalities;
 #[doc(hidden)]
 pub mod organisation;
+#[doc(hidden)]
+pub mod origins;
 pub mod prose;
 pub mod quality;
 pub mod rdf;

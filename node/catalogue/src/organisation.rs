@@ -1,9 +1,22 @@
-//! The identity of an organisation, for combined tables, maps, campaigns and reports.
+//! The identity of an organisation, for every place that compares or groups publishers.
 //!
 //! Its number and its type decide what kind of body it is. Its name only says which one.
+//!
+//! Invariant: [`Organisation::is`] is the only rule for whether two publishers are one.
+
+use std::collections::BTreeMap;
+
+use dela_protocol::dcat::{Agent, Text};
+use dela_protocol::listing::Party;
 
 use crate::municipalities::{self, words};
-use crate::vocabulary::names::organisation_number;
+use crate::vocabulary::names::{fold, organisation_number};
+
+/// The most names of one organisation that are compared. Real ones have two or three.
+const NAMES_MAX: usize = 10;
+
+/// The most groups with one name that an organisation is compared with: one for each municipality.
+const NAMESAKES_MAX: usize = 300;
 
 /// The regions whose names differ from those of their counties.
 const COUNTY_OF_REGION: [(&str, &str); 2] =
@@ -94,6 +107,13 @@ impl Area {
     }
 }
 
+/// Returns the name to show among those of an agent: the Swedish one, if there is one.
+pub fn main_name(names: &[Text]) -> Option<&str> {
+    let is_named = |name: &&str| !name.is_empty();
+    let preferred = Text::in_languages(names, &["sv", "en"]).map(str::trim).filter(is_named);
+    preferred.or_else(|| names.iter().map(|name| name.text.trim()).find(is_named))
+}
+
 /// A publisher or a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -106,6 +126,14 @@ pub struct Organisation {
     pub is_department: bool,
     /// Whether its number, type or name shows that it governs no area.
     pub is_other_body: bool,
+    /// The ten digits of its organisation number.
+    pub number: Option<String>,
+    /// Its IRI, unless that is generated.
+    iri: Option<String>,
+    /// Its folded names.
+    names: Vec<String>,
+    /// The organisation or the IRI within which its name is unique, if it has only a name.
+    scope: Option<String>,
 }
 
 impl Organisation {
@@ -133,13 +161,145 @@ impl Organisation {
         let key = match &area {
             Some(Area { code: Some(code), .. }) => code.clone(),
             Some(Area { level, name, .. }) => format!("{level:?} {name}"),
-            None => number.unwrap_or_else(|| format!("named {}", name.to_lowercase())),
+            None => number.clone().unwrap_or_else(|| format!("named {}", name.to_lowercase())),
         };
-        Self { key, area, is_department, is_other_body }
+
+        // The form gives the agency's own IRI to any publisher that has no number.
+        let is_iri = |text: &&str| text.contains(':') && !text.starts_with("urn:dela:");
+        let iri = identifier.filter(is_iri).map(str::to_owned);
+        let identity =
+            Self { key, area, is_department, is_other_body, number, iri, ..Self::default() };
+        identity.with_names([name])
+    }
+
+    /// Identifies the agent in a description. Returns `None` if it has no name.
+    pub fn of_agent(agent: &Agent) -> Option<Self> {
+        let kind = agent.agent_type.first().map(String::as_str);
+        let identity = Self::identify(main_name(&agent.name)?, agent.iri.as_deref(), kind);
+        Some(identity.with_names(agent.name.iter().map(|name| name.text.as_str())))
+    }
+
+    /// Identifies an organisation in a signed mark.
+    pub fn of_party(party: &Party) -> Self {
+        let identifier = party.number.as_ref().or(party.iri.as_ref());
+        let identity =
+            Self::identify(&party.name, identifier.map(String::as_str), party.kind.as_deref());
+        let with_iri = Self::identify(&party.name, party.iri.as_deref(), None);
+        Self { iri: with_iri.iri, ..identity }
+    }
+
+    /// Identifies an agency by its names, its number and the IRI of its type.
+    pub fn of_agency(names: &[Text], number: Option<&str>, kind: Option<&str>) -> Self {
+        Self::identify(main_name(names).unwrap_or_default(), number, kind)
+            .with_names(names.iter().map(|name| name.text.as_str()))
+    }
+
+    /// Adds other names of the same organisation.
+    #[must_use]
+    pub fn with_names<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        for name in names.into_iter().map(fold) {
+            if !name.is_empty() && !self.names.contains(&name) && self.names.len() < NAMES_MAX {
+                self.names.push(name);
+            }
+        }
+        self
+    }
+
+    /// Places a publisher in the catalogue of `owner`. A mere name, such as that of a department,
+    /// then differs from the same name in another organisation's catalogue.
+    #[must_use]
+    pub fn within(mut self, owner: &Self) -> Self {
+        if self.is_same_body(owner) && (owner.number.is_some() || owner.area.is_some()) {
+            return Self { names: [self.names, owner.names.clone()].concat(), ..owner.clone() };
+        }
+        if self.number.is_some() || self.area.is_some() {
+            return self;
+        }
+
+        self.scope = if self.is(owner) {
+            owner.iri.clone()
+        } else {
+            Some(owner.iri.clone().filter(|_| owner.has_only_name()).unwrap_or(owner.key.clone()))
+        };
+        if let Some(scope) = &self.scope {
+            self.key = format!("{} in {scope}", self.key);
+        }
+        self
+    }
+
+    const fn has_only_name(&self) -> bool {
+        self.number.is_none() && self.area.is_none()
+    }
+
+    /// Returns whether two are one organisation, or departments of one. The first of these that both
+    /// have decides: the area that they govern, their numbers, an equal IRI, and their names.
+    pub fn is(&self, other: &Self) -> bool {
+        if let Some((own, others)) = self.area.as_ref().zip(other.area.as_ref()) {
+            return own.is(others);
+        }
+        if let Some((own, others)) = self.number.as_ref().zip(other.number.as_ref()) {
+            return own == others;
+        }
+        if self.iri.is_some() && self.iri == other.iri {
+            return true;
+        }
+
+        let scopes = self.scope.as_ref().zip(other.scope.as_ref());
+        scopes.is_none_or(|(own, others)| own == others)
+            && self.names.iter().any(|name| other.names.contains(name))
+    }
+
+    /// Returns whether it is the other organisation itself, and not one of its departments.
+    pub fn is_same_body(&self, other: &Self) -> bool {
+        self.is(other)
+            && (!self.is_department || self.names.iter().any(|name| other.names.contains(name)))
+    }
+
+    /// Returns whether it is a mere name in the catalogue of a municipality or a region.
+    pub fn is_part_of(&self, owner: &Self) -> bool {
+        owner.area.is_some() && !self.is_other_body && self.scope.as_ref() == Some(&owner.key)
+    }
+
+    /// Returns whether a typed name, organisation number or IRI means it.
+    pub fn is_named(&self, typed: &str) -> bool {
+        let typed = typed.trim();
+        Self::identify(typed, Some(typed), None).is_same_body(self)
+    }
+
+    /// Returns, for each organisation, the index of the first one that is the same.
+    pub fn group(all: &[&Self]) -> Vec<usize> {
+        let mut firsts: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut groups = Vec::with_capacity(all.len());
+        for (index, one) in all.iter().enumerate() {
+            let identifiers = one.number.iter().chain(&one.iri).chain([&one.key]).chain(&one.names);
+            let candidates = identifiers.clone().filter_map(|text| firsts.get(text.as_str()));
+            let first = candidates
+                .flatten()
+                .copied()
+                .find(|first| all.get(*first).is_some_and(|other| other.is(one)))
+                .unwrap_or(index);
+
+            for text in identifiers {
+                let known = firsts.entry(text).or_default();
+                if !known.contains(&first) && known.len() < NAMESAKES_MAX {
+                    known.push(first);
+                }
+            }
+            groups.push(first);
+        }
+        groups
     }
 
     /// Returns the area in a name, and whether the name has more than the area and its form.
     fn area_of(name: &str, stated: Option<Level>) -> Option<(Area, bool)> {
+        // A name in two languages, as in `Umeå Kommun/Municipality of Umeå`.
+        if let Some((one, other)) = name.split_once('/').filter(|(_, rest)| !rest.contains('/'))
+            && let Some((area, false)) = Self::area_of(one, stated)
+            && Self::area_of(other, stated).is_some_and(|(same, _)| same.is(&area))
+        {
+            return Some((area, false));
+        }
+
         let (form, bare) = split_form(name);
         let known = municipalities::of_publisher(name);
         let Some(known) =
@@ -188,6 +348,65 @@ mod tests {
             let found =
                 Organisation::identify(name, Some(number), publisher_type_iri(kind).as_deref());
             assert_eq!(found.area.and_then(|area| area.code).as_deref(), code, "{name} {kind}");
+        }
+    }
+
+    fn named(name: &str, identifier: &str) -> Organisation {
+        Organisation::identify(name, Some(identifier), None)
+    }
+
+    #[test]
+    fn a_number_or_an_iri_decides_before_the_name() {
+        let portal = "http://dataportal.se/organisation/SE2021000001";
+        for (one, other, is_same) in [
+            (("Provverket", portal), ("Testing Agency", "202100-0001"), true),
+            (("Provverket", portal), ("Provverket", "202100-0002"), false),
+            (("Provverket", portal), ("PROVVERKET", ""), true),
+            (
+                ("Provverket", "https://a.example/1"),
+                ("Testing Agency", "https://a.example/1"),
+                true,
+            ),
+            (("Provverket", "urn:dela:a"), ("Skogsverket", "urn:dela:a"), false),
+            (("Provverket", ""), ("Provverket i Norr", ""), false),
+            (("Provby Kommun/Municipality of Provby", ""), ("Provby kommun", ""), true),
+            (("Umeå Kommun/Municipality of Umeå", ""), ("Umeå kommun", "212000-2627"), true),
+            (("Aby kommun/Beby kommun", ""), ("Aby kommun", ""), false),
+            (("", ""), ("", ""), false),
+        ] {
+            let (one, other) = (named(one.0, one.1), named(other.0, other.1));
+            assert_eq!([one.is(&other), other.is(&one)], [is_same; 2], "{one:?} {other:?}");
+        }
+    }
+
+    #[test]
+    fn departments_with_one_name_are_told_apart_by_their_catalogues() {
+        let owners = [named("Aby kommun", ""), named("Beby kommun", ""), named("Aby Kommun", "")];
+        let departments = owners.each_ref().map(|owner| named("Miljökontoret", "").within(owner));
+        assert_eq!(Organisation::group(&departments.each_ref()), [0, 1, 0]);
+        assert!(departments[0].is_part_of(&owners[0]));
+        assert!(!departments[0].is_part_of(&owners[1]));
+
+        // Each department may also publish a catalogue of its own.
+        let alone = ["https://aby.example/m", "https://beby.example/m"].map(|iri| {
+            let department = named("Miljökontoret", iri);
+            department.clone().within(&department)
+        });
+        assert_eq!(Organisation::group(&alone.each_ref()), [0, 1]);
+    }
+
+    #[test]
+    fn an_organisation_is_found_by_its_name_number_or_iri() {
+        let mut party = Party::named("Provverket");
+        party.iri = Some("https://provverket.example/om".to_owned());
+        party.number = Some("2021000001".to_owned());
+        let organisation = Organisation::of_party(&party);
+
+        for typed in [" provverket", "202100-0001", "https://provverket.example/om"] {
+            assert!(organisation.is_named(typed), "{typed}");
+        }
+        for typed in ["Prov", "202100-0002", ""] {
+            assert!(!organisation.is_named(typed), "{typed}");
         }
     }
 }

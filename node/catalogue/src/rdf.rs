@@ -41,6 +41,11 @@ pub(crate) use write::{expanded, is_xml_name};
 
 pub use dela_protocol::limits::FILE_BYTES_MAX;
 
+/// The maximum size of a document that is fetched from a URL. The whole national portal is one
+/// document, of about 100 MB.
+#[doc(hidden)]
+pub const DOCUMENT_BYTES_MAX: usize = 4 * FILE_BYTES_MAX;
+
 /// The maximum number of triples in a file. It is about the capacity of 64 MiB of N-Triples with
 /// very short names, and ten times the largest real catalogue.
 pub const FILE_TRIPLES_MAX: usize = 5_000_000;

@@ -535,6 +535,6 @@ fn short_names_for_long_iris_do_not_fill_the_memory() {
 
 #[test]
 fn a_file_that_is_too_large_is_not_parsed() {
-    let text = " ".repeat(rdf::FILE_BYTES_MAX + 1);
+    let text = " ".repeat(rdf::DOCUMENT_BYTES_MAX + 1);
     assert!(refused(&text, Format::Turtle).contains("bytes, more than the limit"));
 }

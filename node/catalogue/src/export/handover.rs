@@ -7,10 +7,9 @@ use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::{Description, DescriptionError, Node, Object, Triple};
 use dela_protocol::id::AgencyId;
 
-use super::national::ORGANISATION;
 use super::{merge, portal};
 use crate::compose::Publisher;
-use crate::vocabulary::names;
+use crate::organisation::Organisation;
 
 const PROVENANCE: &str = "http://purl.org/dc/terms/provenance";
 const PROVENANCE_STATEMENT: &str = "http://purl.org/dc/terms/ProvenanceStatement";
@@ -68,12 +67,14 @@ fn is_agency(
     agency: &Publisher,
 ) -> bool {
     let text = publisher.text().unwrap_or_default();
-    let listed =
-        publisher.as_node().map(|it| description.objects(&it, term::FOAF_NAME)).unwrap_or_default();
-    let mut listed = listed.iter().filter_map(Object::text).chain([text]).map(names::fold);
-    text == agency.iri
-        || number.is_some_and(|number| text.strip_prefix(ORGANISATION) == Some(number))
-        || listed.any(|name| agency.name.iter().any(|own| names::fold(&own.text) == name))
+    let names = match publisher.as_node() {
+        Some(node) => {
+            description.objects(&node, term::FOAF_NAME).iter().filter_map(Text::of).collect()
+        }
+        None => Vec::from_iter(Text::of(publisher)),
+    };
+    let own = Organisation::of_agency(&agency.name, number, agency.kind.as_deref());
+    text == agency.iri || Organisation::of_agency(&names, Some(text), None).is_same_body(&own)
 }
 
 /// Returns the triples that give an entry an agent in a role.

@@ -7,14 +7,15 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use dela_protocol::dcat::term;
+use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 
 use super::{Document, files, portal};
 use crate::check::{CC0, is_high_value};
-use crate::vocabulary::{self, names};
+use crate::organisation::Organisation;
+use crate::vocabulary;
 
 /// The national portal names an organisation by this prefix and its number.
 pub(crate) const ORGANISATION: &str = "http://dataportal.se/organisation/SE";
@@ -125,8 +126,11 @@ impl Export {
     /// Gives all publishers that are the agency one IRI, and returns that.
     fn unify_publisher(&self, document: &mut Document<'_>) -> String {
         let official = self.number.as_ref().map(|number| format!("{ORGANISATION}{number}"));
-        let own_names: Vec<String> =
-            self.agency.name.iter().map(|it| names::fold(&it.text)).collect();
+        let agency = Organisation::of_agency(
+            &self.agency.name,
+            self.number.as_deref(),
+            self.agency.kind.as_deref(),
+        );
         let named = document.triples().filter(|it| it.1 == term::DCTERMS_PUBLISHER);
         let mut same: BTreeSet<String> =
             named.filter_map(|it| Some(it.2.as_node()?.iri()?.to_owned())).collect();
@@ -136,7 +140,8 @@ impl Export {
                 return official.as_ref() == Some(publisher);
             }
             let names = document.values(publisher, term::FOAF_NAME);
-            names.iter().filter_map(Object::text).any(|it| own_names.contains(&names::fold(it)))
+            let names: Vec<Text> = names.iter().filter_map(Text::of).collect();
+            Organisation::of_agency(&names, Some(publisher), None).is_same_body(&agency)
         });
         let best = same.iter().min_by_key(|it| {
             (!it.starts_with(ORGANISATION), it.starts_with("urn:"), **it != self.agency.iri)
@@ -146,10 +151,7 @@ impl Export {
         let mut added = Document::default();
         added.say(&own, term::RDF_TYPE, iri(term::FOAF_AGENT));
         let single: [(_, Vec<Object>); 3] = [
-            (
-                term::FOAF_NAME,
-                self.agency.name.iter().map(dela_protocol::dcat::Text::to_object).collect(),
-            ),
+            (term::FOAF_NAME, self.agency.name.iter().map(Text::to_object).collect()),
             (term::DCTERMS_TYPE, self.agency.kind.iter().map(iri).collect()),
             (term::DCTERMS_IDENTIFIER, self.number.iter().map(Object::plain).collect()),
         ];

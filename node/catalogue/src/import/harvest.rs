@@ -12,7 +12,7 @@
 
 use self::error::unreadable;
 use crate::fetch::{Answer, Document, Fetch, FetchError, Request, Validators};
-use crate::rdf::{self, Annotations, FILE_BYTES_MAX, Format, Remark};
+use crate::rdf::{self, Annotations, DOCUMENT_BYTES_MAX, Format, Remark};
 use dela_protocol::api::SourceKind;
 use dela_protocol::id::AgencyId;
 
@@ -41,9 +41,9 @@ const ACCEPT: &str = "text/turtle, application/trig;q=0.9, application/rdf+xml;q
 /// smallest page size known from portals.
 const DOCUMENTS_MAX: u64 = 10_000;
 
-/// The maximum total size of a harvest: eight files of the maximum size. A feed repeats an entity's
+/// The maximum total size of a harvest: two documents of the maximum size. A feed repeats an entity's
 /// description each time it changes.
-const BYTES_MAX: u64 = 8 * FILE_BYTES_MAX as u64;
+const BYTES_MAX: u64 = 2 * DOCUMENT_BYTES_MAX as u64;
 
 /// The maximum number of attempts if the catalogue changes during the harvest.
 const ATTEMPTS_MAX: u32 = 3;
@@ -283,7 +283,7 @@ impl<'a> Session<'a> {
             return Err(HarvestError::TooManyDocuments { address: address.to_owned() });
         }
         self.documents += 1;
-        let request = Request { address, accept, bytes_max: FILE_BYTES_MAX, known };
+        let request = Request { address, accept, bytes_max: DOCUMENT_BYTES_MAX, known };
         let (answer, links) = self.fetch.get_with_links(&request)?;
         match answer {
             Answer::Found(mut document) => {

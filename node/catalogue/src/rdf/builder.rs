@@ -17,8 +17,8 @@ use oxrdf::{BlankNode, GraphName, NamedOrBlankNode, Quad, Term};
 use super::graph::{Annotations, Graph, TermId};
 use super::iri;
 use super::{
-    FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Notice, NoticeKind, Noticed, ParseError,
-    Remark, lines, shorten, shortened,
+    FILE_BYTES_MAX, FILE_TEXT_BYTES_MAX, FILE_TRIPLES_MAX, FINDINGS_MAX, Notice, NoticeKind,
+    Noticed, ParseError, Remark, lines, shorten, shortened,
 };
 use crate::language::words;
 
@@ -95,6 +95,8 @@ pub(crate) struct Builder {
     media_types: BTreeMap<TermId, String>,
     base: Option<Iri<String>>,
     deadline: Option<Instant>,
+    /// How many times the input exceeds the size of a file.
+    extra_files: u32,
 }
 
 impl Builder {
@@ -108,10 +110,17 @@ impl Builder {
         self.base.as_ref().unwrap_or(&iri::FALLBACK)
     }
 
-    /// Creates a builder for a parser's output, with a deadline of [`PARSE_TIME_MAX`].
-    pub(super) fn of_file(base: Option<&str>) -> Result<Self, ParseError> {
-        let deadline = Some(Instant::now() + PARSE_TIME_MAX);
-        Ok(Self { deadline, ..Self::new(base)? })
+    /// Creates a builder for the output of a parser that reads `bytes` bytes. Its deadline is
+    /// [`PARSE_TIME_MAX`] for each [`FILE_BYTES_MAX`] that has begun.
+    pub(super) fn of_file(base: Option<&str>, bytes: usize) -> Result<Self, ParseError> {
+        let extra_files = u32::try_from(bytes.saturating_sub(1) / FILE_BYTES_MAX).unwrap_or(0);
+        let deadline = Some(Instant::now() + PARSE_TIME_MAX * (extra_files + 1));
+        Ok(Self { deadline, extra_files, ..Self::new(base)? })
+    }
+
+    /// Returns the limit on the text, which grows with a document that is larger than a file.
+    const fn text_bytes_max(&self) -> usize {
+        FILE_TEXT_BYTES_MAX + self.extra_files as usize * FILE_BYTES_MAX
     }
 
     /// Adds a quad from a parser.
@@ -184,7 +193,7 @@ impl Builder {
         let triples = self.triples.len() + self.named_triples;
         // The text size is checked on every triple, because a prefix, and so each name that uses
         // it, can be as long as the file.
-        let is_long = self.text_bytes > FILE_TEXT_BYTES_MAX;
+        let is_long = self.text_bytes > self.text_bytes_max();
         if is_long || triples.is_multiple_of(TRIPLES_PER_CHECK) {
             self.within_bounds(triples)
         } else {
@@ -198,14 +207,16 @@ impl Builder {
             let message = format!("the file has more than the limit of {FILE_TRIPLES_MAX} triples");
             return Err(ParseError::new(None, message, split));
         }
-        if self.text_bytes > FILE_TEXT_BYTES_MAX {
+        if self.text_bytes > self.text_bytes_max() {
             let message = format!(
-                "the IRIs and literals expand to more than the limit of {FILE_TEXT_BYTES_MAX} bytes"
+                "the IRIs and literals expand to more than the limit of {} bytes",
+                self.text_bytes_max()
             );
             return Err(ParseError::new(None, message, split));
         }
         if self.deadline.is_some_and(|deadline| Instant::now() > deadline) {
-            let message = format!("reading took longer than {} seconds", PARSE_TIME_MAX.as_secs());
+            let seconds = (PARSE_TIME_MAX * (self.extra_files + 1)).as_secs();
+            let message = format!("reading took longer than {seconds} seconds");
             return Err(ParseError::new(None, message, split));
         }
         Ok(())

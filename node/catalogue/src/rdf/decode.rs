@@ -14,7 +14,7 @@ use std::borrow::Cow;
 use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 
 use super::guard::line_at;
-use super::{FILE_BYTES_MAX, Notice, NoticeKind, ParseError};
+use super::{DOCUMENT_BYTES_MAX, Notice, NoticeKind, ParseError};
 use crate::language::words;
 
 const GUESSED: NoticeKind = NoticeKind {
@@ -70,10 +70,13 @@ pub(crate) fn decode<'a>(
     bytes: &'a [u8],
     media_type: Option<&str>,
 ) -> Result<Decoded<'a>, ParseError> {
-    if bytes.len() > FILE_BYTES_MAX {
+    if bytes.len() > DOCUMENT_BYTES_MAX {
         return Err(ParseError::new(
             None,
-            format!("the file has {} bytes, more than the limit of {FILE_BYTES_MAX}", bytes.len()),
+            format!(
+                "the file has {} bytes, more than the limit of {DOCUMENT_BYTES_MAX}",
+                bytes.len()
+            ),
             "split the catalogue into several files, or remove content that is not needed",
         ));
     }

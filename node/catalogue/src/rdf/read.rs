@@ -27,7 +27,7 @@ pub(crate) fn parse_named(
 ) -> Result<NamedGraphs, ParseError> {
     let Decoded { text, notice } = decode(bytes, None)?;
     let mut checked = guard::check(text.as_bytes(), format, base)?;
-    let mut builder = Builder::of_file(base)?;
+    let mut builder = Builder::of_file(base, bytes.len())?;
     builder.annotations.extend(notice.into_iter().chain(checked.notices.drain(..)));
     checked.remarks.drain(..).for_each(|remark| builder.report(remark));
     fill(&mut builder, &checked.text, format)

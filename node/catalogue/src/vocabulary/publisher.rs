@@ -2,25 +2,16 @@
 
 use dela_protocol::dcat::{Resource, Text};
 
+use crate::organisation::Organisation;
+
 /// Returns the names of a resource's publisher, unless that is the named agency. A portal that
 /// republishes others' datasets is not responsible for the data.
 pub fn publisher_beside<'a>(resource: &'a Resource, agency: &str) -> Option<&'a [Text]> {
-    let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty())?;
-    let is_other = publisher.name.iter().all(|name| !is_same(&name.text, agency));
-    let is_named = publisher.name.iter().any(|name| !name.text.trim().is_empty());
-    (is_other && is_named).then_some(&publisher.name)
-}
-
-/// Returns whether two names are of one organisation: all words of the shorter are in
-/// the longer, as in `Statistikmyndigheten SCB`.
-fn is_same(one: &str, other: &str) -> bool {
-    let words = |name: &str| -> Vec<String> {
-        let words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
-        words.map(str::to_lowercase).collect()
-    };
-    let (one, other) = (words(one), words(other));
-    let (short, long) = if one.len() <= other.len() { (one, other) } else { (other, one) };
-    !short.is_empty() && short.iter().all(|word| long.contains(word))
+    let mut publishers = resource.publisher.iter();
+    let (agent, publisher) =
+        publishers.find_map(|agent| Some((agent, Organisation::of_agent(agent)?)))?;
+    let is_agency = publisher.is_same_body(&Organisation::identify(agency, None, None));
+    (!is_agency).then_some(&agent.name)
 }
 
 #[cfg(test)]
@@ -39,7 +30,7 @@ mod tests {
         };
         assert_eq!(beside(&["Skogsdirektoratet"], "Felles datakatalog"), Some(1));
         assert_eq!(beside(&["Norrviks kommun/Municipality of Norrvik"], "Norrviks kommun"), None);
-        assert_eq!(beside(&["Office of Numbers", "SKB"], "Sifferverket SKB"), None);
+        assert_eq!(beside(&["Office of Numbers", "Sifferverket"], "Sifferverket"), None);
         assert_eq!(beside(&[], "Norrviks kommun"), None);
         assert_eq!(beside(&[" "], "Norrviks kommun"), None);
     }

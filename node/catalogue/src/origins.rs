@@ -1,0 +1,248 @@
+//! Finds the organisation that each entry of a harvested catalogue belongs to.
+//!
+//! Invariant: every entry gets a publisher, and it is never the agency that happens to harvest it. An
+//! entry that names none has that of its catalogue, or else a host name.
+
+use std::collections::BTreeMap;
+
+use dela_protocol::dcat::{Resource, Text, term};
+use dela_protocol::description::{Description, Node, Object};
+use dela_protocol::limits::LISTING_TEXT_BYTES_MAX;
+use dela_protocol::listing::{Origin, Party};
+use dela_protocol::record::{RecordKind, Statement};
+
+use crate::import::MEMBERSHIP;
+use crate::organisation::{Organisation, main_name};
+use crate::text::prefix;
+use crate::vocabulary::names::organisation_number;
+
+/// The origins of a catalogue's entries.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Origins {
+    /// Each origin, once.
+    pub distinct: Vec<Origin>,
+    /// For each entry, the index of its origin.
+    pub of_entries: Vec<usize>,
+    /// For each entry, whether a host name stands in for its publisher.
+    pub is_unnamed: Vec<bool>,
+}
+
+/// A publisher, and the ways to reach it.
+#[derive(Debug, Clone, Default)]
+struct StatedPublisher {
+    /// Its name may be empty.
+    party: Party,
+    email: Option<String>,
+    homepage: Option<String>,
+}
+
+/// What an entry says about its origin.
+#[derive(Debug, Default)]
+struct EntryFacts {
+    publisher: Option<StatedPublisher>,
+    /// The IRIs of the catalogues that have it.
+    catalogues: Vec<String>,
+}
+
+/// Finds the origins of the entries that were harvested from `address`.
+pub fn find(entries: &[Statement], address: &str) -> Origins {
+    let facts: Vec<EntryFacts> = entries.iter().map(EntryFacts::read).collect();
+    let mut sizes: BTreeMap<&str, usize> = BTreeMap::new();
+    for iri in facts.iter().flat_map(|entry| &entry.catalogues) {
+        *sizes.entry(iri).or_default() += 1;
+    }
+
+    let catalogues = entries.iter().zip(&facts).filter(|(it, _)| it.kind == RecordKind::Catalogue);
+    let catalogues: BTreeMap<&str, Option<&StatedPublisher>> = catalogues
+        .map(|(entry, facts)| {
+            (entry.iri.as_str(), facts.publisher.as_ref().filter(|it| !it.party.name.is_empty()))
+        })
+        .collect();
+    let sole_owner =
+        catalogues.values().next().copied().filter(|_| catalogues.len() == 1).flatten();
+
+    let mut origins = Origins::default();
+    let mut indexes: BTreeMap<(Party, Party), usize> = BTreeMap::new();
+    for (entry, facts) in entries.iter().zip(&facts) {
+        // A portal has every entry, so the smallest catalogue is the publisher's own.
+        let parents = facts
+            .catalogues
+            .iter()
+            .filter_map(|iri| Some((sizes.get(iri.as_str()), (*catalogues.get(iri.as_str())?)?)));
+        let parent = parents.min_by_key(|(size, _)| *size).map(|(_, owner)| owner);
+        let itself = catalogues.get(entry.iri.as_str()).copied().flatten();
+        let owner = itself.or(parent).or(sole_owner);
+
+        let (origin, is_unnamed) = origin(facts.publisher.as_ref(), owner, address);
+        let key = (origin.publisher.clone(), origin.owner.clone());
+        let index = *indexes.entry(key).or_insert(origins.distinct.len());
+        if index == origins.distinct.len() {
+            origins.distinct.push(origin);
+        }
+        origins.of_entries.push(index);
+        origins.is_unnamed.push(is_unnamed);
+    }
+    origins
+}
+
+/// Returns an entry's origin, and whether its publisher has no name.
+fn origin(
+    stated: Option<&StatedPublisher>,
+    owner: Option<&StatedPublisher>,
+    address: &str,
+) -> (Origin, bool) {
+    let is_owner = |stated: &StatedPublisher| {
+        stated.party.name.is_empty()
+            && (stated.party.iri.is_none()
+                || owner.is_some_and(|owner| owner.party.iri == stated.party.iri))
+    };
+    let publisher = stated.filter(|stated| !is_owner(stated)).or(owner);
+    let mut publisher = publisher.cloned().unwrap_or_default();
+
+    let is_unnamed = publisher.party.name.is_empty();
+    if is_unnamed {
+        let host = host(publisher.party.iri.as_deref().unwrap_or(address));
+        publisher.party.name = publisher.party.number.clone().unwrap_or(host);
+    }
+
+    let mut origin = Origin::default();
+    origin.owner = owner.map_or_else(|| Party::named(&host(address)), |it| it.party.clone());
+    origin.email = publisher.email;
+    origin.homepage = publisher.homepage;
+    origin.publisher = publisher.party;
+
+    // A portal's contact is not that of the organisations in it.
+    if let Some(owner) = owner {
+        let of_owner = Organisation::of_party(&owner.party);
+        let identity = Organisation::of_party(&origin.publisher).within(&of_owner);
+        if identity.is(&of_owner) || identity.is_part_of(&of_owner) {
+            origin.email = origin.email.or_else(|| owner.email.clone());
+            origin.homepage = origin.homepage.or_else(|| owner.homepage.clone());
+        }
+    }
+    (origin, is_unnamed)
+}
+
+/// Returns the host of a URL, or else the start of the text.
+pub fn host(address: &str) -> String {
+    let place = address.split_once("://").map_or(address, |(_, place)| place);
+    let authority = place.split(['/', '?', '#']).next().unwrap_or_default();
+    let host = authority.rsplit('@').next().unwrap_or_default().trim_start_matches("www.");
+    prefix(if host.is_empty() { "?" } else { host }, LISTING_TEXT_BYTES_MAX).to_owned()
+}
+
+impl EntryFacts {
+    fn read(entry: &Statement) -> Self {
+        let Ok(description) = Description::decode(&entry.body) else { return Self::default() };
+        let memberships = description.triples().filter(|(_, predicate, object)| {
+            MEMBERSHIP.contains(predicate) && object.text() == Some(&entry.iri)
+        });
+        let catalogues = memberships.filter_map(|(subject, ..)| subject.iri().map(str::to_owned));
+
+        let stated = description.entity_objects(term::DCTERMS_PUBLISHER).iter();
+        let stated = stated.map(|object| StatedPublisher::read(&description, object));
+        let mut publisher = stated.min_by_key(|one| one.party.name.is_empty());
+        if entry.kind == RecordKind::Catalogue
+            && let Some(publisher) = &mut publisher
+            && publisher.email.is_none()
+        {
+            let contacts = Resource::of(&description).contact_point.into_iter();
+            publisher.email = contacts.flat_map(|contact| contact.email).find(|it| fits(it));
+        }
+        Self { publisher, catalogues: catalogues.collect() }
+    }
+}
+
+fn fits(text: &str) -> bool {
+    !text.is_empty() && text.len() <= LISTING_TEXT_BYTES_MAX
+}
+
+impl StatedPublisher {
+    fn read(description: &Description, object: &Object) -> Self {
+        let Some(node) = object.as_node() else {
+            let party = Party::named(&clean_name(object.text().unwrap_or_default()));
+            return Self { party, ..Self::default() };
+        };
+        let texts = |property| description.objects(&node, property).iter().filter_map(Object::text);
+        let first = |property| texts(property).find(|text| fits(text)).map(str::to_owned);
+
+        let names = description.objects(&node, term::FOAF_NAME).iter().filter_map(Text::of);
+        let names: Vec<Text> = names.collect();
+        let mut party = Party::named(&clean_name(main_name(&names).unwrap_or_default()));
+        party.iri = Node::iri(&node).filter(|iri| fits(iri)).map(str::to_owned);
+        party.kind = first(term::DCTERMS_TYPE);
+        party.number = node
+            .iri()
+            .into_iter()
+            .chain(texts(term::DCTERMS_IDENTIFIER))
+            .find_map(organisation_number);
+
+        let email = first(term::FOAF_MBOX).map(|it| it.trim_start_matches("mailto:").to_owned());
+        Self { party, email, homepage: first(term::FOAF_HOMEPAGE) }
+    }
+}
+
+/// Returns a name on one line, and short enough for a mark.
+fn clean_name(name: &str) -> String {
+    let words = name.split(|c: char| c.is_whitespace() || c.is_control());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    prefix(&words.join(" "), LISTING_TEXT_BYTES_MAX).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use dela_protocol::id::AgencyId;
+
+    use super::*;
+    use crate::import::{self, ImportOptions};
+
+    /// Returns the publisher, the owner and the e-mail address of each dataset.
+    fn origins_of(turtle: &str) -> Vec<String> {
+        let text = format!(
+            "@prefix dcat: <http://www.w3.org/ns/dcat#>. @prefix dct: <http://purl.org/dc/terms/>.
+             @prefix foaf: <http://xmlns.com/foaf/0.1/>. @prefix : <https://data.example/>. {turtle}"
+        );
+        let agency = AgencyId::from_bytes([0; 32]);
+        let read = import::read(text.as_bytes(), &ImportOptions::default(), &agency).unwrap();
+        let entries = read.entries.iter().map(|it| Statement::describe(it.kind, &it.description));
+        let entries: Vec<Statement> = entries.collect();
+
+        let origins = find(&entries, "https://user:secret@www.portal.example/all.ttl?key=1");
+        let all = entries.iter().zip(&origins.of_entries);
+        all.filter(|(entry, _)| entry.kind == RecordKind::Dataset)
+            .map(|(_, index)| {
+                let Origin { publisher, owner, email, .. } = &origins.distinct[*index];
+                format!("{}|{}|{}", publisher.name, owner.name, email.as_deref().unwrap_or(""))
+            })
+            .collect()
+    }
+
+    #[test]
+    fn an_entry_without_a_publisher_has_that_of_its_smallest_catalogue() {
+        let found = origins_of(
+            r#":portal a dcat:Catalog; dct:publisher :host; dcat:dataset :d1, :d2, :d3, :d4.
+               :host foaf:name "Portalverket"; foaf:mbox <mailto:portal@portal.example>.
+               :part a dcat:Catalog; dct:publisher :aby; dcat:dataset :d1, :d2.
+               :aby foaf:name "Aby kommun"; foaf:mbox <mailto:data@aby.example>.
+               :d1 a dcat:Dataset.
+               :d2 a dcat:Dataset; dct:publisher [ foaf:name "Miljökontoret" ].
+               :d3 a dcat:Dataset; dct:publisher "Skogsverket".
+               :d4 a dcat:Dataset; dct:publisher <https://okand.example/org>."#,
+        );
+        assert_eq!(
+            found,
+            [
+                "Aby kommun|Aby kommun|data@aby.example",
+                "Miljökontoret|Aby kommun|data@aby.example",
+                "Skogsverket|Portalverket|",
+                "okand.example|Portalverket|",
+            ]
+        );
+    }
+
+    #[test]
+    fn the_host_stands_in_if_nobody_is_named_and_no_credentials_are_signed() {
+        assert_eq!(origins_of(":d1 a dcat:Dataset."), ["portal.example|portal.example|"]);
+    }
+}
