@@ -20,6 +20,7 @@ use dela_core::identity::key_file::Passphrase;
 use dela_core::identity::tokens::Tokens;
 use dela_core::identity::{Identity, IdentityError};
 use dela_core::links::Links;
+use dela_core::links::listed::ListingBudget;
 use dela_core::membership::{CurrentFederation, MembershipError, moving};
 use dela_core::policy;
 use dela_core::query::hidden::Hidden;
@@ -131,7 +132,7 @@ impl Node {
         let (listener, address) =
             before.map_or_else(|| listen(config.base.http), Handover::resume)?;
         let (jobs, mailer) = (config.job_access()?, config.mailer(address)?);
-        let FullConfig { combined, hub, sql, population, base: config, .. } = config;
+        let FullConfig { combined, hub, listing, sql, population, base: config, .. } = config;
         let starting = begin(&config)?;
         let mut store = open_store(program, &config, starting.home.federation.id())?;
         record_address(&config.data, address);
@@ -148,7 +149,7 @@ impl Node {
         let keys = apply_for_membership(&mut replica, council_keys(&config, &identity), &reader)?;
         let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
         let ReadSide { index, indexer, history, links } =
-            ReadSide::open(&config, &home, agency, &reader, &network, &live)?;
+            ReadSide::open(&config, listing, &home, agency, &reader, &network, &live)?;
         let ((commands, inbox), tasks) = (mpsc::channel(COMMANDS_MAX), Tasks::default());
         // If the start fails from here on, its tasks must end, because they hold the store.
         let (stop, on_failure) = (tasks.token(), tasks.token().drop_guard());
@@ -413,6 +414,7 @@ struct ReadSide {
 impl ReadSide {
     fn open(
         config: &Config,
+        listing: ListingBudget,
         home: &CurrentFederation,
         own: AgencyId,
         reader: &Reader,
@@ -426,7 +428,8 @@ impl ReadSide {
         let indexer = Indexer::start(SearchSource::new(reader.clone()), &search)?;
         let history = History::open(&config.data.join(data_folder::HISTORY));
         let links = Links::open(&config.data.join(data_folder::LINKS), config.link_bytes)
-            .map_err(system("opening the link checker's data"))?;
+            .map_err(system("opening the link checker's data"))?
+            .with_listing_budget(listing);
         let index = Index::new(IndexParts {
             own,
             federation: home.federation.clone(),
@@ -541,6 +544,7 @@ fn start_driver(
     let driver = Driver::new(parts(stop.clone()))
         .with_introductions(details.introductions())
         .reporting_acts(details.index().lacks_acts())
+        .with_listings(details.index().listings())
         .with_task_monitor(tasks.monitor().clone());
     let (sender, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Handle::current();

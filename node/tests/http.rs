@@ -49,6 +49,7 @@ mod jobs;
 mod joining;
 mod large_files;
 mod links;
+mod listings;
 mod maps;
 mod marks;
 mod mcp;

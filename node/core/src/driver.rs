@@ -46,6 +46,7 @@ mod erased_records;
 mod erasure;
 mod failures;
 mod full_disk;
+mod listing_changes;
 mod lone_start;
 mod rollback;
 pub mod startup_publish;
@@ -136,6 +137,7 @@ pub struct Driver {
     disk: Disk,
     eraser: erasure::Eraser,
     agencies_checked: Option<agency_changes::LastCheck>,
+    listed: listing_changes::ListedState,
     failures: failures::DriverFailures,
     /// Since when a recovery has had all that the peers serve, without being complete.
     recovery_stalled_since: Option<Instant>,
@@ -181,6 +183,7 @@ impl Driver {
             disk,
             eraser: erasure::Eraser::new(),
             agencies_checked: None,
+            listed: listing_changes::ListedState::default(),
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
             is_confirming: false,

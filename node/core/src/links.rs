@@ -12,6 +12,7 @@
 //! - A file uploaded manually under the same name is kept, and a file removed manually is not
 //!   shared again automatically.
 //! - After a restore, only requested links are fetched until a person turns checking on again.
+//! - The links of listed datasets follow their source's setting, whether checking is enabled or not.
 //! - A link is reported as broken or working only if it has been checked.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,24 +30,25 @@ use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
-use crate::fetch::backoff;
-
 pub mod checker;
 pub mod closed;
 pub(crate) mod entry;
+pub mod listed;
 pub(crate) mod paging;
+mod queue;
 mod servers;
 pub(crate) mod succession;
 #[cfg(test)]
 mod tests;
 
 use entry::{DeclaredLink, LinkEntry};
+use listed::ListingBudget;
 use servers::CachedServer;
 use succession::FormerFile;
 
-/// The maximum number of links: five times as many as in Sweden's largest catalogue. Each has a
-/// file of half a kilobyte, and is checked once a day.
-const LINKS_MAX: usize = 10_000;
+/// The maximum number of links: nearly three times as many as in Sweden's national portal. Each
+/// has a file of half a kilobyte, and is checked once a day.
+pub(crate) const LINKS_MAX: usize = 100_000;
 
 /// The default disk budget for fetched files: two thousand tables of official statistics with their
 /// editions, on a disk of twenty gigabytes.
@@ -90,6 +92,11 @@ struct State {
     resting: BTreeMap<String, Timestamp>,
     /// PxWeb servers, by the URL of their configuration.
     servers: BTreeMap<String, CachedServer>,
+    /// The hosts to which a request is in progress.
+    busy: BTreeSet<String>,
+    budget: ListingBudget,
+    /// How many links were left out at the last listing, because there are too many.
+    surplus: usize,
 }
 
 /// The numbers of distributions whose URLs are known to work or to be broken.
@@ -141,7 +148,7 @@ impl Links {
     /// Returns the links that are not fetched because their files changed after a restored backup.
     pub(crate) fn stopped_by_restore(&self) -> Vec<DeclaredLink> {
         let state = self.state();
-        let checked = state.entries.values().filter(|_| state.is_on && !state.is_restored);
+        let checked = state.own().filter(|_| state.is_on && !state.is_restored);
         let stopped = checked.filter(|entry| entry.is_stopped_by_restore());
         stopped.map(|entry| entry.wanted.clone()).collect()
     }
@@ -177,13 +184,11 @@ impl Links {
     /// returns them.
     #[doc(hidden)]
     pub fn fetch_now(&self, is_meant: impl Fn(EntityId, &str) -> bool) -> LinkList {
-        let mut list = LinkList { links: Vec::new(), ..self.list() };
+        let mut list = self.list_where(|_| false);
         let mut state = self.state();
-        if state.is_restored {
-            return list;
-        }
+        let fetches_own = state.fetches_own();
         let State { entries, resting, .. } = &mut *state;
-        for entry in entries.values_mut().filter(|it| list.is_on && it.is_checked()) {
+        for entry in entries.values_mut().filter(|it| it.is_fetched(fetches_own)) {
             if is_meant(entry.wanted.dataset, &entry.wanted.address) {
                 list.links.push(entry.view());
                 resting.remove(entry.host());
@@ -197,8 +202,30 @@ impl Links {
 
     /// Returns all links, with those that have problems first.
     pub fn list(&self) -> LinkList {
+        self.list_where(|_| true)
+    }
+
+    /// Like [`Self::list`], without the links of listed datasets.
+    #[doc(hidden)]
+    pub fn own_list(&self) -> LinkList {
+        self.list_where(|entry| !entry.is_listed())
+    }
+
+    /// Like [`Self::list`], with only the links of listed datasets.
+    #[doc(hidden)]
+    pub fn listed_list(&self) -> LinkList {
+        self.list_where(LinkEntry::is_listed)
+    }
+
+    /// Returns how many links are not checked, because there are too many.
+    pub(crate) fn surplus(&self) -> usize {
+        self.state().surplus
+    }
+
+    fn list_where(&self, is_wanted: impl Fn(&LinkEntry) -> bool) -> LinkList {
         let state = self.state();
-        let mut links: Vec<_> = state.entries.values().map(LinkEntry::view).collect();
+        let mut links: Vec<_> =
+            state.entries.values().filter(|entry| is_wanted(entry)).map(LinkEntry::view).collect();
         links.sort_by(|a, b| (a.state, &a.title, &a.address).cmp(&(b.state, &b.title, &b.address)));
         let bytes_max = self.inner.bytes_max;
         LinkList { is_on: state.is_on, bytes: state.bytes(), bytes_max, links }
@@ -215,6 +242,16 @@ impl Links {
         }
         all.dedup();
         all
+    }
+
+    /// Returns the agency's own links that have a mark which needs a review.
+    pub(crate) fn own_held(&self) -> Vec<DeclaredLink> {
+        let state = self.state();
+        state
+            .own()
+            .filter(|entry| entry.wanted.held.is_some())
+            .map(|entry| entry.wanted.clone())
+            .collect()
     }
 
     /// Makes the checker list the links again at once, because a dataset with files has changed.
@@ -247,7 +284,7 @@ impl Links {
     /// Counts the distributions whose URLs are known to work or to be broken.
     pub(crate) fn tested(&self) -> CheckedCounts {
         let mut tested = CheckedCounts::default();
-        for entry in self.state().entries.values() {
+        for entry in self.state().own() {
             let Some(answers) = entry.answers() else { continue };
             let add = |(met, missed): &mut (u64, u64), count| {
                 *(if answers { met } else { missed }) += count;
@@ -268,18 +305,15 @@ impl Links {
     /// it has a result, or the file of an earlier link.
     pub(crate) fn follow(
         &self,
-        wanted: Vec<DeclaredLink>,
+        mut wanted: Vec<DeclaredLink>,
         now: Timestamp,
     ) -> io::Result<Vec<LinkEntry>> {
-        if wanted.len() > LINKS_MAX {
-            tracing::warn!(
-                links = wanted.len(),
-                "too many links; only the first {LINKS_MAX} are checked"
-            );
-        }
+        let surplus = wanted.len().saturating_sub(LINKS_MAX);
+        wanted.sort_by_key(|link| link.listed.map(|listed| listed.priority));
         let mut wanted: BTreeMap<String, DeclaredLink> =
             wanted.into_iter().take(LINKS_MAX).map(|one| (one.id(), one)).collect();
         let mut state = self.state();
+        state.surplus = surplus;
         let mut gone = Vec::new();
         for entry in state.entries.values_mut() {
             match wanted.get(&entry.id) {
@@ -350,35 +384,6 @@ impl Links {
         Ok(())
     }
 
-    /// Returns the next link to check, or else the time until one is due.
-    pub(crate) fn due(&self, now: Timestamp) -> Result<LinkEntry, Duration> {
-        let mut state = self.state();
-        let State { is_on, is_restored, entries, resting, .. } = &mut *state;
-        resting.retain(|_, until| *until > now);
-        let mut next: Option<(Timestamp, &LinkEntry)> = None;
-        for entry in entries.values().filter(|entry| *is_on && !*is_restored && entry.is_checked())
-        {
-            let at = if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
-            let at = resting.get(entry.host()).map_or(at, |until| at.max(*until));
-            let order = |one: &LinkEntry| one.next_at;
-            if next.is_none_or(|(first, other)| (at, order(entry)) < (first, order(other))) {
-                next = Some((at, entry));
-            }
-        }
-        match next {
-            Some((at, entry)) if at <= now => Ok(entry.clone()),
-            Some((at, _)) => Err(at.since(now)),
-            None => Err(EVERY),
-        }
-    }
-
-    /// Pauses requests to a host until at least `until`.
-    pub(crate) fn rest(&self, host: &str, until: Timestamp) {
-        let mut state = self.state();
-        let rest = state.resting.entry(host.to_owned()).or_insert(until);
-        *rest = until.max(*rest);
-    }
-
     /// Changes and saves the state of a link, if it still exists.
     pub(crate) fn update(&self, id: &str, update: impl FnOnce(&mut LinkEntry)) -> io::Result<()> {
         let mut state = self.state();
@@ -402,8 +407,17 @@ impl Links {
 }
 
 impl State {
+    /// Returns the links of the agency's own datasets.
+    fn own(&self) -> impl Iterator<Item = &LinkEntry> {
+        self.entries.values().filter(|entry| !entry.is_listed())
+    }
+
+    const fn fetches_own(&self) -> bool {
+        self.is_on && !self.is_restored
+    }
+
     fn bytes(&self) -> u64 {
-        self.entries.values().map(|entry| entry.bytes).sum()
+        self.own().map(|entry| entry.bytes).sum()
     }
 }
 

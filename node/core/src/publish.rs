@@ -58,6 +58,7 @@ pub mod descriptions;
 mod editions;
 pub mod grouping;
 mod handover;
+pub(crate) mod listing;
 pub mod own_records;
 mod precondition;
 mod redaction;
@@ -75,6 +76,7 @@ pub use descriptions::filled_in::follow_other_file;
 pub(crate) use descriptions::plan::is_marked;
 pub use descriptions::plan::{ImportScope, PublishedEntries, UploadPolicy, Withdraw, title_of};
 pub use descriptions::postponed::Withdrawals;
+pub(crate) use descriptions::shares::ShareKind;
 pub use descriptions::shares::Shares;
 pub use descriptions::shrink::is_suspicious;
 pub use descriptions::strict::refuse_errors;
@@ -355,6 +357,10 @@ impl Publisher {
         &self.redactor
     }
 
+    pub(crate) const fn index(&self) -> &Index {
+        &self.index
+    }
+
     /// Returns the parser sandbox.
     pub fn readers(&self) -> &Sandbox {
         &self.readers
@@ -439,7 +445,10 @@ impl Publisher {
             refuse_errors(reading.account.findings(), request.check.profile)?;
         }
 
-        let part = ImportScope { left: self.shares.all(), withdraw, hold_new: false, uploads };
+        // Listed entries are not the agency's to import, even if their source is gone.
+        let marks = self.blocking(|this| Ok(this.index.own_marks()?)).await?;
+        let left = self.shares.all().and(marks.entries().map(|(mark, _)| mark.entry).collect());
+        let part = ImportScope { left, withdraw, hold_new: false, uploads };
         let mut planned = locked.plan(held, Arc::clone(&reading), part, request.dry_run).await?;
 
         // This only adds warnings, so it runs on another core while the records are signed.

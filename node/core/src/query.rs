@@ -52,6 +52,8 @@ pub mod gaps;
 mod handovers;
 pub mod hidden;
 mod listing;
+#[doc(hidden)]
+pub mod listings;
 mod names;
 mod notes;
 pub(crate) mod opportunities;
@@ -144,6 +146,8 @@ struct Caches {
     directory: specifications::Directory,
     candidates: specifications::Candidates,
     campaigns: campaigns::Cache,
+    claims: listings::claims::Cache,
+    listed_publishers: listings::Counted,
     census: census::Cache,
     summaries: Mutex<summaries::Cache>,
 }

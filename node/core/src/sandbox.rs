@@ -56,6 +56,9 @@ pub use worker::serve;
 /// the worst file within the limits of [`dela_catalogue::rdf`] takes 900 MB.
 const MEMORY_BYTES: u64 = 1024 * 1024 * 1024;
 
+/// The memory limit for a URL, whose largest document is four times the largest file.
+const ADDRESS_MEMORY_BYTES: u64 = 4 * MEMORY_BYTES;
+
 /// A worker's CPU time limit for one file: ten times the worst case.
 const FILE_SECONDS: u64 = 60;
 
@@ -73,11 +76,14 @@ const STDERR_BYTES_MAX: u64 = 4 * 1024;
 
 /// Returns a worker's resource limits for a task.
 fn limits(task: &Task) -> Limits {
-    let processor_seconds = match task.place {
-        Place::File { .. } => FILE_SECONDS,
-        Place::Address { .. } => ADDRESS_SECONDS,
-    };
-    Limits { memory_bytes: MEMORY_BYTES, processor_seconds }
+    match task.place {
+        Place::File { .. } => {
+            Limits { memory_bytes: MEMORY_BYTES, processor_seconds: FILE_SECONDS }
+        }
+        Place::Address { .. } => {
+            Limits { memory_bytes: ADDRESS_MEMORY_BYTES, processor_seconds: ADDRESS_SECONDS }
+        }
+    }
 }
 
 /// The hint for [`ReadError::NotStarted`].

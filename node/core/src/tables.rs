@@ -142,6 +142,7 @@ impl Tables {
         let view = self.index.dataset(dataset)?;
         let mut hasher = blake3::Hasher::new();
         hasher.update(blake3::hash(view.summary.agency_name.as_bytes()).as_bytes());
+        hasher.update(blake3::hash(view.summary.publisher.concat().as_bytes()).as_bytes());
         // A signed removal takes editions off the list without a new record.
         for edition in view.files.iter().flat_map(|file| &file.editions) {
             hasher.update(edition.file.as_bytes());

@@ -22,6 +22,7 @@ pub(crate) mod imports;
 pub(crate) mod inventory;
 pub(crate) mod jobs;
 pub(crate) mod links;
+pub(crate) mod listings;
 pub(crate) mod multi_file;
 pub(crate) mod nodes;
 pub(crate) mod notes;

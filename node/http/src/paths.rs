@@ -46,7 +46,8 @@ pub(crate) fn is_audited_form(path: &str) -> bool {
 /// Returns the role that is needed to view an admin page or submit its form. An unlisted path needs
 /// the highest role.
 pub fn required_role(method: &Method, path: &str) -> Role {
-    const READABLE: [&str; 11] = [
+    const READABLE: [&str; 12] = [
+        "/share/organisations",
         "/share/suggestions",
         "/share/jobs",
         "/share",
@@ -59,7 +60,8 @@ pub fn required_role(method: &Method, path: &str) -> Role {
         "/share/replicas/copies",
         "/share/specifications",
     ];
-    const PUBLISHING: [&str; 17] = [
+    const PUBLISHING: [&str; 18] = [
+        "/share/organisations",
         "/share/campaigns",
         "/share/suggestions",
         "/share/jobs",

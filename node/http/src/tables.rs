@@ -267,7 +267,7 @@ fn cite(
         Language::Swedish => ("Datamängd", "utgåva"),
         Language::English => ("Data set", "edition of"),
     };
-    let agency = &summary.agency_name;
+    let agency = summary.publisher_name();
     let page = format!("{}/dataset/{}", here.trim_end_matches('/'), summary.id);
     format!("{agency} ({year}). {title} [{kind}]. {name}, {version} {day}. {page}/{path}")
 }

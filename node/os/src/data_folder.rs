@@ -32,6 +32,8 @@ pub const COUNCIL_ACTS: &str = "council-acts";
 pub const ADDRESS_BOOK: &str = "address-book";
 /// Present from `--reset-catalogue` until a peer responds.
 pub const PEERS_GONE: &str = "peers-gone";
+/// Present if a key recovery began with an empty data folder.
+pub const RECOVERED: &str = "recovered";
 /// Daily statistics of the catalogues.
 pub const HISTORY: &str = "history";
 /// Usage counts.

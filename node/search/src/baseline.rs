@@ -80,7 +80,7 @@ impl Baseline {
     /// Converts documents to tantivy's format.
     pub fn prepare(&self, documents: &[Document]) -> Prepared {
         let mut builder = DocumentBuilder::verbatim(self.search.inner.fields);
-        Prepared(documents.iter().map(|document| builder.fill(document)).collect())
+        Prepared(documents.iter().map(|document| builder.fill(document, false)).collect())
     }
 
     /// Indexes documents with tantivy's own analyzers, commits, and waits for the merges.

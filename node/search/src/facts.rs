@@ -25,12 +25,16 @@ pub struct Derived {
     /// The keys of the specifications that a dataset follows.
     pub specifications: Vec<String>,
     pub(crate) overdue_at: Option<Timestamp>,
+    /// Whether its agency only lists it. It then counts for no agency.
+    pub is_listed: bool,
+    /// Whether another entry is shown in its place. Only its specifications then find it.
+    pub is_duplicate: bool,
 }
 
 impl Derived {
     /// Creates it for a dataset that becomes overdue at this time, if ever.
     pub const fn new(specifications: Vec<String>, overdue_at: Option<Timestamp>) -> Self {
-        Self { specifications, overdue_at }
+        Self { specifications, overdue_at, is_listed: false, is_duplicate: false }
     }
 }
 

@@ -56,5 +56,5 @@ pub fn search_document(resource: Resource) {
         tables: Vec::new(),
         note: None,
     };
-    DocumentBuilder::new(fields).fill(&document);
+    DocumentBuilder::new(fields).fill(&document, false);
 }

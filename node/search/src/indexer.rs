@@ -80,6 +80,12 @@ pub trait Source: Send + 'static {
         Ok(self.document(entity)?.map(|document| (document, Vec::new())))
     }
 
+    /// Returns the other entities whose documents may have changed with these.
+    #[doc(hidden)]
+    fn dependants(&self, _changed: &BTreeSet<EntityId>) -> Result<Vec<EntityId>, SourceError> {
+        Ok(Vec::new())
+    }
+
     /// Like [`Self::document`], with all that is derived from the entity.
     #[doc(hidden)]
     fn derived_document(
@@ -210,8 +216,9 @@ impl<S: Source> Follower<S> {
 
     /// Reindexes each changed entity once.
     fn apply(&mut self, changes: &[(u64, EntityId)]) -> Result<(), IndexerError> {
-        let entities: BTreeSet<&EntityId> = changes.iter().map(|(_, entity)| entity).collect();
-        for entity in entities {
+        let mut entities: BTreeSet<EntityId> = changes.iter().map(|(_, entity)| *entity).collect();
+        entities.extend(self.source.dependants(&entities).map_err(IndexerError::Source)?);
+        for entity in &entities {
             match self.source.derived_document(entity).map_err(IndexerError::Source)? {
                 Some((document, derived)) => self.writer.put_derived(&document, &derived)?,
                 None => self.writer.remove(entity),

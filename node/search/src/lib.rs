@@ -72,7 +72,7 @@ pub use refinement::{Refinement, SortKey, created_at};
 use schema::Fields;
 pub use schema::{kind_name, publishers_of};
 pub use selection::{Key, Order, Selected, Selection};
-pub use term::{Filter, Filters, Term, kind_words, note_words};
+pub use term::{DUPLICATE, Filter, Filters, LISTED_BY, Term, kind_words, note_words};
 pub use value_index::{FileValues, ValueIndex, ValueMatch};
 use value_ranking::RankedValues;
 pub use writer::Writer;

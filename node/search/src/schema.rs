@@ -18,12 +18,12 @@ use tantivy::schema::{
 
 use crate::places::PlaceKeys;
 use crate::refinement::RefinementFields;
-use crate::term::{TABLE, YES};
+use crate::term::{DUPLICATE, LISTED_BY, TABLE, YES};
 use crate::token_cache::{Forms, TokenCache};
 use crate::{Document, FILTER_BYTES_MAX, Term, analysis};
 
 /// The schema version. Increase it whenever indexing changes, so that existing indexes are rebuilt.
-pub(crate) const VERSION: u32 = 14;
+pub(crate) const VERSION: u32 = 15;
 
 /// How many URL words are indexed per entry, enough for a hundred files.
 const ADDRESS_WORDS_MAX: usize = 1_000;
@@ -250,8 +250,24 @@ impl DocumentBuilder {
         Self { is_verbatim: true, ..Self::new(fields) }
     }
 
-    /// Builds the tantivy document for an entry.
-    pub(crate) fn fill(&mut self, document: &Document) -> TantivyDocument {
+    /// Builds a document that has only the entry's id and the kind [`DUPLICATE`], and so matches no word
+    /// and no other filter.
+    pub(crate) fn bare(&self, id: &EntityId) -> TantivyDocument {
+        let mut filled = TantivyDocument::new();
+        self.add_id(&mut filled, id);
+        filled.add_text(self.fields.term(Term::Kind), DUPLICATE);
+        filled
+    }
+
+    fn add_id(&self, filled: &mut TantivyDocument, id: &EntityId) {
+        let (high, low) = halves(id);
+        filled.add_bytes(self.fields.id, id.as_bytes());
+        filled.add_u64(self.fields.id_high, high);
+        filled.add_u64(self.fields.id_low, low);
+    }
+
+    /// Builds the tantivy document for an entry, which its agency publishes or only lists.
+    pub(crate) fn fill(&mut self, document: &Document, is_listed: bool) -> TantivyDocument {
         let Fields { title, keyword, body, title_words, name_words, body_words, .. } = self.fields;
         let resource = &document.resource;
         let mut filled = TantivyDocument::with_capacity(DOCUMENT_BYTES);
@@ -284,7 +300,7 @@ impl DocumentBuilder {
         let publishers = resource.publisher.iter().flat_map(|publisher| &publisher.name);
         let names: BTreeSet<&str> = publishers
             .map(|name| name.text.as_str())
-            .chain(core::iter::once(document.agency_name.as_str()))
+            .chain((!is_listed).then_some(document.agency_name.as_str()))
             .collect();
         for name in names {
             self.text(&mut filled, name, name_words, [None; 2]);
@@ -297,6 +313,12 @@ impl DocumentBuilder {
             filled.add_text(*field, &terms);
             terms.clear();
         }
+        let prefix = if is_listed { LISTED_BY } else { "" };
+        filled.add_text(self.fields.term(Term::Agency), format!("{prefix}{}", document.agency));
+        if is_listed {
+            // No IRI looks like this, so the term can also select all listed entries.
+            filled.add_text(self.fields.term(Term::Refers), LISTED_BY);
+        }
         self.count(&mut filled, document);
         self.add_spellings(&mut filled, resource);
         self.add_publisher_spellings(&mut filled, resource);
@@ -306,11 +328,8 @@ impl DocumentBuilder {
 
     /// Adds the entry's identifiers and sort keys.
     fn identify(&self, filled: &mut TantivyDocument, document: &Document) {
-        let Fields { id, id_high, id_low, exact, modified, title_key, .. } = self.fields;
-        let (high, low) = halves(&document.id);
-        filled.add_bytes(id, document.id.as_bytes());
-        filled.add_u64(id_high, high);
-        filled.add_u64(id_low, low);
+        let Fields { exact, modified, title_key, .. } = self.fields;
+        self.add_id(filled, &document.id);
         filled.add_bytes(exact, &exact_key(&document.resource.iri));
         for identifier in &document.resource.identifier {
             filled.add_bytes(exact, &exact_key(identifier));
@@ -324,7 +343,7 @@ impl DocumentBuilder {
     fn count(&self, filled: &mut TantivyDocument, document: &Document) {
         let resource = &document.resource;
         let mut add = |term: Term, value: &str| filled.add_text(self.fields.term(term), value);
-        add(Term::Agency, &document.agency.to_string());
+
         for code in vocabulary::themes_of(resource) {
             add(Term::Theme, code);
         }

@@ -17,6 +17,15 @@ pub(crate) const YES: &str = "true";
 /// and cannot gain a variant, so [`Filter::HasTable`] is indexed in that term's field.
 pub(crate) const TABLE: &str = "table";
 
+/// What precedes the id in the [`Term::Agency`] of an entry that the agency only lists. Counts and
+/// filters for an agency therefore cover only its own entries.
+pub const LISTED_BY: &str = "listed:";
+
+/// The [`Term::Kind`] of an entry in whose place a search shows another. Only a listing of everything
+/// selects it.
+#[doc(hidden)]
+pub const DUPLICATE: &str = "duplicate";
+
 /// An exact-match field of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Term {

@@ -303,6 +303,11 @@ impl ValueIndex {
         self.0.write().remove(&(dataset, name.to_owned()));
     }
 
+    /// Counts the files whose datasets `is_counted` selects.
+    pub fn count(&self, is_counted: impl Fn(&EntityId) -> bool) -> usize {
+        self.0.read().keys().filter(|(dataset, _)| is_counted(dataset)).count()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.0.read().is_empty()
     }

@@ -160,6 +160,15 @@ pub(super) enum RecoverError {
          nodes; nothing was changed. Run `delad keys` to see them"
     )]
     NotPreferred(PathBuf),
+    /// No key holder has signed the draft.
+    #[error(
+        "the draft has no signatures, and needs {needed}; nothing was changed. Each key holder \
+         signs it with `delad recovery sign DRAFT --key FILE`"
+    )]
+    Unsigned {
+        /// The number of signatures that it needs.
+        needed: usize,
+    },
     /// The key holder did not confirm.
     #[error("the draft was not signed: type yes at the prompt, or pass --yes")]
     NotAgreed,
@@ -296,12 +305,19 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
         }
     }
     let draft = draft.ok_or_else(|| RecoverError::NoStatements(folder.clone()))?;
+    if draft.signers().next().is_none() {
+        return Err(RecoverError::Unsigned { needed: draft.needed() });
+    }
     let agency = draft.finish()?;
     let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
     key_file::finish(folder)?;
     ensure_same_agency(folder, &agency)?;
     if Identity::exists(folder) && agency.preferred(&identity::stated(folder)?).is_le() {
         return Err(RecoverError::NotPreferred(folder.clone()));
+    }
+    if !Identity::exists(folder) {
+        let marker = folder.join(data_folder::RECOVERED);
+        atomic_file::replace(&marker, b"").map_err(at(&marker))?;
     }
     install(config, &draft, &agency)?;
     Ok(format!(

@@ -115,6 +115,13 @@ impl Reader {
         self.shared.read(|| self.find_newest(entity, |found| found == number))
     }
 
+    /// Returns the position of an agency's newest record about an entity, without reading it. The
+    /// record may not be visible yet.
+    pub fn newest_position(&self, agency: &AgencyId, entity: &EntityId) -> Option<Position> {
+        let number = self.shared.number(agency)?;
+        self.shared.tables.newest.read().position(number, entity)
+    }
+
     /// Returns the agency that owns an entity, without reading the record.
     pub fn agency_of(&self, entity: &EntityId) -> Option<AgencyId> {
         let first = self.shared.tables.newest.read().onwards(*entity).next();

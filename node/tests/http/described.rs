@@ -29,7 +29,7 @@ async fn a_search_exported_as_a_table_has_its_hits_and_links_to_the_next_page() 
         ",Sjöviks kommun,https://sjovik.example/,CC0-1.0,",
         ",2025-12-24,2026-01-01T08:00:00Z,http://localhost/dataset/",
         // A URL that would run a script is left out.
-        ",2,https://sjovik.example/luft.csv\r\n",
+        ",2,https://sjovik.example/luft.csv,\r\n",
     ] {
         assert!(found.contains(cell), "{cell}: {found}");
     }

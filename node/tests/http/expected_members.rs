@@ -158,6 +158,16 @@ async fn listed_agencies_may_share_a_domain_and_write_their_names_in_capitals() 
 }
 
 #[tokio::test]
+async fn a_domain_matches_with_or_without_www() {
+    let seat = Seat::expecting(&[[ABY[0], ABY[1], "www.aby.example"], BEBY]).await;
+    let aby = seat.apply(10, ABY);
+    seat.round(Confirmed).await;
+    let beby = seat.apply(12, [BEBY[0], BEBY[1], "www.beby.example"]);
+    seat.round(Confirmed).await;
+    assert_eq!(seat.used_for(), [Some(aby), Some(beby)]);
+}
+
+#[tokio::test]
 async fn an_impostor_does_not_share_the_proof_of_the_real_agency() {
     for real in 0..2 {
         let seat = Seat::expecting(&[ABY]).await;

@@ -206,7 +206,7 @@ async fn exports_list_an_uploaded_file_and_count_the_copy_of_a_link_once() {
     assert_eq!(insight.distributions, 2);
     let csv = get(&node, "/api/v1/datasets.csv").await.text();
     assert!(csv.contains(&format!(",CSV; PC-Axis,2,{LINK} http")), "{csv}");
-    assert!(csv.trim_end().ends_with(&format!("/dataset/{id}/file/folk.px")), "{csv}");
+    assert!(csv.trim_end().ends_with(&format!("/dataset/{id}/file/folk.px,")), "{csv}");
 
     let package = ckan(&node, &format!("package_show?id={id}")).await;
     let resources = package["resources"].as_array().unwrap();

@@ -328,3 +328,16 @@ async fn a_request_stops_waiting_when_its_addressee_answers_also_without_a_statu
     assert_eq!(found(&node, "?unanswered").await, [""; 0]);
     assert!(get(&node, "/report/requests_answered?lang=en").await.text().contains("requests: 1"));
 }
+
+#[tokio::test]
+async fn words_also_find_an_answer() {
+    let node = super::fixture::empty_node();
+    let question = note("fraga", NoteKind::Question, "Vilken licens?");
+    let reply = Note {
+        title: note("", NoteKind::Answer, "Vi valde Creative Commons").title,
+        ..answer("svar", &question, None)
+    };
+    sign(&node, false, &[question, reply]);
+    assert_eq!(found(&node, "?q=creative").await, ["svar"]);
+    assert_eq!(found(&node, "").await, ["fraga"]);
+}

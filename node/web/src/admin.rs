@@ -16,6 +16,7 @@ use axum::routing::{get, post};
 use dela_http::app::App;
 use dela_http::middleware::security_headers::PrivatePage;
 use dela_http::session::SessionKey;
+use dela_protocol::api::{ListingSettings, PublisherCount};
 use dela_protocol::limits::FILE_BYTES_MAX;
 pub(super) use files::offer;
 
@@ -45,6 +46,7 @@ mod layout;
 mod links;
 mod multi_file;
 mod notes;
+mod organisations;
 mod overview;
 mod placement;
 mod places;
@@ -150,6 +152,10 @@ struct RejectedInput {
     owner: String,
     every: String,
     grace: String,
+    /// Whose catalogue it is, and which of its publishers are wanted.
+    listing: ListingSettings,
+    /// The catalogue's publishers other than the agency, if it has been read.
+    others: Vec<PublisherCount>,
 }
 
 /// Marks a response as private, so that it is not cached and its forms submit their origin.
@@ -187,11 +193,9 @@ pub(crate) fn routes() -> Router<App> {
         .route("/share/import/difference", get(import::difference))
         .route(import::INVENTORY_PATH, get(import::download_inventory))
         .route("/share/import/report", get(import::report))
-        .route("/share/sources", get(sources::list).post(sources::add))
         .route("/share/sources/run", post(sources::run))
         .route("/share/sources/accept", post(sources::accept))
         .route("/share/sources/change", post(sources::change))
-        .route("/share/sources/remove", post(sources::remove))
         .route(replicas::PATH, get(replicas::page))
         .route(replicas::COPIES_PATH, get(replicas::copies))
         .route(replicas::rules::RULE_PATH, post(replicas::rules::change))
@@ -229,6 +233,9 @@ pub(crate) fn slow_routes() -> Router<App> {
         .route(updating::PATH, get(updating::page).post(updating::choose))
         .route(jobs::address::PATH, post(jobs::address::identify))
         .merge(held::routes())
+        .merge(organisations::routes())
+        .route("/share/sources", get(sources::list).post(sources::add))
+        .route("/share/sources/remove", post(sources::remove))
         .merge(contract::routes())
         .merge(series_rules::routes())
         .merge(multi_file::routes())

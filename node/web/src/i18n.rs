@@ -18,6 +18,7 @@ pub(super) mod jobs;
 pub(super) mod joining;
 pub(crate) mod language;
 pub(super) mod links;
+pub(super) mod listings;
 pub(super) mod map;
 pub(crate) mod multi_file;
 pub(crate) mod network;

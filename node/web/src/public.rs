@@ -12,6 +12,7 @@ pub(crate) mod handlers;
 pub(crate) mod members;
 pub(crate) mod network_report;
 pub(crate) mod notes;
+pub(crate) mod organisations;
 pub(crate) mod quality;
 pub(crate) mod schema_org;
 pub(crate) mod search;

@@ -7,7 +7,7 @@ use dela_core::site::OwnPage;
 use dela_http::{App, WebUi};
 
 use crate::page::{PageRequest, not_found};
-use crate::public::{campaigns, handlers, members, network_report};
+use crate::public::{campaigns, handlers, members, network_report, organisations};
 use crate::{admin, assets, error_page, quote, specification_page, sql_page, table_page};
 
 /// Returns the router of the whole server: the web UI, the APIs and the feeds.
@@ -40,6 +40,7 @@ fn pages() -> Router<App> {
         .route("/notes", get(handlers::notes))
         .route("/note/{id}", get(handlers::note))
         .route("/agencies", get(members::page))
+        .route(organisations::PATH, get(organisations::page))
         .route("/agency/{id}", get(handlers::agency))
         .route("/agency/{id}/year", get(handlers::annual_report))
         .route("/agency/{id}/year.svg", get(handlers::annual_report_chart))

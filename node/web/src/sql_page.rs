@@ -110,7 +110,7 @@ fn candidates(
                 .map(move |it| (file, it))
         });
         for (file, (number, table)) in tables.take(FOUND_MAX) {
-            let detail = format!("{}, {} {}", hit.agency_name, file.name, table.title);
+            let detail = format!("{}, {} {}", hit.publisher_name(), file.name, table.title);
             found.push(Candidate::new(
                 query,
                 frame.title(&hit.title).0,

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use dela_protocol::id::AgencyId;
 use dela_tables::WarningCode;
 use dela_tables::basis::{DayRange, DaySet};
 use dela_tables::combine::MonthProfile;
@@ -52,10 +53,30 @@ impl Doubt {
 pub(super) fn find(files: &[&IncludedFile]) -> Vec<Doubt> {
     let mut doubts = about_meaning(files);
     doubts.extend(alike(files));
+    doubts.extend(about_listings(files));
     let numbered: Vec<_> = files.iter().copied().enumerate().collect();
     for own in numbered.chunk_by(|(_, one), (_, next)| one.publisher() == next.publisher()) {
         doubts.extend(overlapping(own));
         doubts.extend(summaries(own));
+    }
+    doubts
+}
+
+/// Finds the files of listed datasets that another agency has too.
+fn about_listings(files: &[&IncludedFile]) -> Vec<Doubt> {
+    let mut by_dataset = BTreeMap::<_, Vec<usize>>::new();
+    for (index, file) in files.iter().enumerate() {
+        by_dataset.entry(file.participant.named.dataset).or_default().push(index);
+    }
+
+    let mut doubts = Vec::new();
+    for (index, IncludedFile { participant, .. }) in files.iter().enumerate() {
+        if let Some(beside) = participant.rival.and_then(|rival| by_dataset.get(&rival)) {
+            doubts.push(Doubt::new(WarningCode::ListedAndPublished, index, beside.clone()));
+        }
+        if participant.has_other_copy {
+            doubts.push(Doubt::new(WarningCode::ListingsDiffer, index, Vec::new()));
+        }
     }
     doubts
 }
@@ -134,7 +155,8 @@ impl FileMonth<'_> {
 
 /// Finds the months that a publisher appears to have in two files.
 fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
-    let mut earlier = BTreeMap::<DayRange, Vec<FileMonth<'_>>>::new();
+    // After a merger, the successor has two ledgers for the same months.
+    let mut earlier = BTreeMap::<(Option<AgencyId>, DayRange), Vec<FileMonth<'_>>>::new();
     let mut pairs = BTreeMap::<(usize, usize), Vec<DayRange>>::new();
     for &(index, file) in files {
         let most_rows = file.profile.dated.iter().map(|month| month.rows).fold(0, u64::max);
@@ -143,7 +165,7 @@ fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
             let month = FileMonth { file: index, profile, is_stray };
 
             let days = profile.days.widened(1);
-            let others = earlier.entry(days).or_default();
+            let others = earlier.entry((file.participant.former, days)).or_default();
             let mut compared = others.iter().rev().take(COMPARED_MAX);
             if let Some(similar) = compared.find(|other| month.may_repeat(**other)) {
                 pairs.entry((index, similar.file)).or_default().push(days);

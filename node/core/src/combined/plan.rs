@@ -14,6 +14,7 @@ use dela_protocol::agency::profile_iri;
 use dela_protocol::edition::{Edition, Editions};
 use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, EntityId, FileId};
+use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::replica::Policy;
 use dela_protocol::table_schema::FileSchemas;
 use dela_protocol::time::Timestamp;
@@ -209,6 +210,12 @@ impl Plan {
     fn outdated_by(&self, index: &Index, changes: &[Change]) -> Result<Outdated, IndexError> {
         let (mut outdated, specification) = (Outdated::default(), &self.specification);
         for Change { agency, entity, .. } in changes {
+            // Marks, attachments and files decide which listings take part, and under which name.
+            if !index.marks(agency)?.is_empty() {
+                let record = index.reader().newest_of(agency, entity)?;
+                outdated.needs_search |= record.is_some_and(|it| it.kind() == Attachment::KIND);
+                outdated.participants = true;
+            }
             if let Some(dataset) = self.file_records.get(entity) {
                 outdated.datasets.insert(*dataset);
             } else if self.descriptions.contains(entity) || *entity == specification.id {

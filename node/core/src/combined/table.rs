@@ -224,7 +224,10 @@ impl Absence {
 /// Returns the names and ids of a dataset, as the API lists them.
 pub fn origin(participant: &Participant) -> DataOrigin {
     let Participant { named, agency_name, publisher, .. } = participant;
-    DataOrigin::new(publisher, agency_name, named.agency, named.dataset)
+    let mut origin = DataOrigin::new(publisher, agency_name, named.agency, named.dataset);
+    origin.listed = participant.is_listed;
+    origin.attached = participant.is_attached;
+    origin
 }
 
 impl IncludedFile {

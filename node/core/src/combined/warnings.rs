@@ -13,7 +13,17 @@ use crate::basis::messages::{append, naming, sentence};
 use crate::query::specifications::Participant;
 
 /// The warnings about some rows, in Swedish and English. `{}` stands for their publishers.
-pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 10] = [
+pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 12] = [
+    (
+        WarningCode::ListedAndPublished,
+        "En datamängd från {} är både listad av en medlem och publicerad av en annan. Båda är med.",
+        "A dataset from {} is listed by one member and published by another, and both are included.",
+    ),
+    (
+        WarningCode::ListingsDiffer,
+        "Två medlemmar listar samma datamängd från {} med olika filer. Bara den som listades först är med.",
+        "Two members list the same dataset from {} with different files. Only the first listing is included.",
+    ),
     (
         WarningCode::OverlappingPeriods,
         "Flera filer från {} har liknande rader för samma månader, så rader kan finnas med två gånger.",
@@ -67,7 +77,8 @@ pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 10] = [
 ];
 
 /// The warnings that make a sum too high.
-pub(super) const COUNTING_TWICE: [WarningCode; 5] = [
+pub(super) const COUNTING_TWICE: [WarningCode; 6] = [
+    WarningCode::ListedAndPublished,
     WarningCode::OverlappingPeriods,
     WarningCode::RepeatedRows,
     WarningCode::SharedRows,

@@ -13,6 +13,7 @@ use super::{Config, ConfigError, Flags};
 use crate::combined::CombinedSettings;
 use crate::fetch::{Outbound, OutboundSettings};
 use crate::jobs::{JobAccess, JobSettings};
+use crate::links::listed::ListingBudget;
 use crate::oidc::OidcSettings;
 use crate::ops::mail::{MailSettings, Mailer};
 use crate::replicas::ReplicaSettings;
@@ -33,6 +34,8 @@ pub struct FullConfig {
     pub replicas: ReplicaSettings,
     /// The budgets for searching the cell values of tables.
     pub search: SearchSettings,
+    /// The budgets for copying the files of listed datasets.
+    pub listing: ListingBudget,
     /// The disk space for combined tables.
     pub combined: CombinedSettings,
     /// The tile server for the background of maps.
@@ -78,6 +81,7 @@ impl FullConfig {
             outbound: table(&sources, "outbound")?,
             replicas: table(&sources, "replicas")?,
             search: table(&sources, "search")?,
+            listing: table(&sources, "listing")?,
             hub: table(&sources, "hub")?,
             jobs: table(&sources, "jobs")?,
             mail: table(&sources, "mail")?,

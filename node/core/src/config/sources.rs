@@ -17,7 +17,8 @@ use super::{Config, ConfigError, FILE_NAME, Flags, FullConfig};
 const PACKAGE_FILE: &str = "/etc/dela/delad.toml";
 
 /// The keys of the tables that [`Config`] does not have.
-const LATER_TABLES: [&str; 12] = [
+const LATER_TABLES: [&str; 13] = [
+    "listing",
     "outbound",
     "replicas",
     "search",

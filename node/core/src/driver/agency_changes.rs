@@ -17,6 +17,7 @@ use dela_store::StoreError;
 
 use super::Driver;
 use crate::files::availability::ensure_served_under;
+use crate::query::listings::Marks;
 use crate::query::{IndexError, dataset_kind, profile_in};
 
 /// The most changes that one check reads. After more, it checks all agencies.
@@ -50,7 +51,8 @@ impl Driver {
             }
             _ => self.reader.catalogues().iter().map(|catalogue| catalogue.id()).collect(),
         };
-        agencies.into_iter().try_for_each(|agency| self.check_agency(agency, is_first_check))
+        agencies.into_iter().try_for_each(|agency| self.check_agency(agency, is_first_check))?;
+        self.check_dropped_listers()
     }
 
     fn check_agency(&mut self, agency: AgencyId, is_first_check: bool) -> Result<(), StoreError> {
@@ -62,9 +64,23 @@ impl Driver {
         };
         let is_served = self.replica.own_agency() == Some(agency)
             || ensure_served_under(&self.council, &self.policy, &agency).is_ok();
-        let state = [name.as_bytes(), &[u8::from(is_served)]].concat();
-        let outdated = match self.replica.store().agency_state(&agency)? {
+        self.listed.cache.set_departed(agency, !is_served);
+
+        let marks = self.listed.cache.of(&self.reader, &agency)?;
+        let former = self.listed.announced.insert(agency, Arc::clone(&marks)).unwrap_or_default();
+        let state_with = |marks: &Marks| {
+            let digest = (!marks.is_empty()).then(|| *marks.digest().as_bytes());
+            [name.as_bytes(), &[u8::from(is_served)], digest.as_ref().map_or(&[], |it| it)].concat()
+        };
+        let state = state_with(&marks);
+        let mut outdated = match self.replica.store().agency_state(&agency)? {
             Some(known) if known == state => return Ok(()),
+            Some(known)
+                if known == state_with(&former)
+                    && former.decisions.aliases == marks.decisions.aliases =>
+            {
+                Vec::new()
+            }
             Some(_) => self.entries_of(agency, None)?,
             None if is_first_check => Vec::new(),
             // Of a new agency, only the entries that arrived before its name.
@@ -74,6 +90,9 @@ impl Driver {
                 self.entries_of(agency, Some(named_at))?
             }
         };
+        outdated.extend(self.marked_anew(agency, &former, &marks)?);
+        outdated.sort_unstable();
+        outdated.dedup();
         self.announce(&outdated)?;
         let store = |driver: &mut Self| driver.replica.store().set_agency_state(&agency, &state);
         if self.disk.room() == DiskSpace::Ample { store(self) } else { self.with_reserve(store) }

@@ -8,7 +8,6 @@ use std::{fs, io};
 
 use dela_os::{atomic_file, data_folder};
 use dela_protocol::federation::Standing;
-use dela_protocol::record::RecordKind;
 
 use super::own_details::OwnDetails;
 
@@ -44,10 +43,8 @@ impl OwnDetails {
         let has_others = federation
             .members()
             .any(|(agency, member)| *agency != own && member.standing == Standing::Member);
-        let has_dataset = index
-            .reader()
-            .records(&own)
-            .any(|record| record.is_ok_and(|record| record.kind() == RecordKind::Dataset));
+        let has_dataset =
+            index.own_datasets().is_ok_and(|mut all| all.any(|record| record.is_ok()));
         let steps = FirstSteps {
             is_named: self.is_named(),
             has_data: has_sources || has_dataset,

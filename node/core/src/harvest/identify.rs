@@ -1,25 +1,21 @@
 //! Finds out whether a URL leads to a catalogue, or to the data of one dataset.
 
+use std::io;
+
+use dela_catalogue::reading::Unreadable;
+use dela_protocol::api::CataloguePreview;
 use dela_protocol::description::Description;
 use dela_protocol::record::RecordKind;
 use dela_tables::collect::Api;
 
+use super::source::listing::CataloguePublishers;
 use super::source::{Scheduler, SourceFault};
 use crate::fetch::check_address;
 use crate::publish::title_of;
+use crate::tasks::blocking;
 
 /// Enough titles to recognise a catalogue.
 const TITLES_MAX: usize = 5;
-
-/// A first look at a catalogue.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct FoundCatalogue {
-    /// The number of its datasets.
-    pub datasets: u64,
-    /// The titles of the first few.
-    pub titles: Vec<String>,
-}
 
 impl Scheduler {
     /// Returns the catalogue at a URL, or `None` if none with datasets can be read there.
@@ -27,17 +23,43 @@ impl Scheduler {
     pub async fn find_catalogue(
         &self,
         address: &str,
-    ) -> Result<Option<FoundCatalogue>, SourceFault> {
+    ) -> Result<Option<CataloguePreview>, SourceFault> {
         if check_address(address).is_err() || Api::of_url(address).is_some() {
             return Ok(None);
         }
-        let Ok(reading) = self.read_once(address, None).await? else { return Ok(None) };
-        let datasets = reading.statements.iter().filter(|one| one.kind == RecordKind::Dataset);
-        let first =
-            datasets.clone().take(TITLES_MAX).filter_map(|one| Description::decode(&one.body).ok());
-        let titles: Vec<_> =
-            first.map(|description| format!("{:.200}", title_of(&description))).collect();
-        Ok((!titles.is_empty())
-            .then(|| FoundCatalogue { datasets: datasets.count() as u64, titles }))
+        let preview = self.preview(address).await?.ok();
+        Ok(preview.filter(|preview| preview.datasets > 0))
+    }
+
+    /// Reads the catalogue at a URL, and tells whose datasets it has. Nothing is published.
+    #[doc(hidden)]
+    pub async fn preview(
+        &self,
+        address: &str,
+    ) -> Result<Result<CataloguePreview, Unreadable>, SourceFault> {
+        let reading = match self.read_once(address, None).await? {
+            Ok(reading) => reading,
+            Err(error) => return Ok(Err(error)),
+        };
+        let index = self.publisher().index().clone();
+        let address = address.to_owned();
+        blocking(move || {
+            let entries = &reading.statements;
+            let datasets = entries.iter().filter(|one| one.kind == RecordKind::Dataset);
+            let first = datasets
+                .clone()
+                .take(TITLES_MAX)
+                .filter_map(|one| Description::decode(&one.body).ok());
+            let publishers =
+                CataloguePublishers::find(&index, entries, &address).map_err(io::Error::other)?;
+
+            let mut preview = CataloguePreview::default();
+            preview.datasets = datasets.count() as u64;
+            preview.titles =
+                first.map(|description| format!("{:.200}", title_of(&description))).collect();
+            preview.other_publishers = publishers.others(entries, |_| true);
+            Ok(Ok(preview))
+        })
+        .await
     }
 }

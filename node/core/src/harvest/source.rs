@@ -25,7 +25,8 @@ use dela_os::data_folder::{damage, review};
 use dela_os::disk;
 use dela_os::state_file::{self, StateFile};
 use dela_protocol::api::{
-    Extended, NewSource, Source, SourceChange, SourceFiles, SourceState, SourcesStatus,
+    Extended, ListingSettings, NewSource, Source, SourceChange, SourceFiles, SourcePublishers,
+    SourceState, SourcesStatus,
 };
 use dela_protocol::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
@@ -37,6 +38,8 @@ use crate::fetch;
 use crate::publish::Shares;
 
 mod entry;
+pub(super) mod listing;
+mod organisations;
 mod private;
 mod run;
 mod scheduler;
@@ -46,9 +49,9 @@ pub use scheduler::{READ_MAX, Scheduler, SourceAccess};
 
 use crate::fetch::backoff;
 
-/// The maximum number of sources. An agency has a handful of catalogue systems, and each source
-/// costs a file, three metrics and a place in the schedule.
-pub const SOURCES_MAX: usize = 100;
+/// The maximum number of sources. A lister may have one for each of Sweden's 650 catalogues, and
+/// each source costs a file, three metrics and a place in the schedule.
+pub const SOURCES_MAX: usize = 1_000;
 
 /// The default interval. A change in the morning is published in the afternoon, and four requests a
 /// day, mostly answered with 304, put no load on a server.
@@ -185,7 +188,7 @@ impl Sources {
         let mut oldest: Vec<&SourceEntry> = entries.values().collect();
         oldest.sort_by_key(|entry| (entry.added_at, entry.id.clone()));
         for entry in oldest {
-            shares.set(&entry.id, Arc::new(entry.share.clone()));
+            entry.register(&shares);
         }
         let state = Mutex::new(State { entries, running: BTreeMap::new() });
         let folder = folder.to_owned();
@@ -244,6 +247,17 @@ impl Sources {
 
     /// Adds a source, which is due at once.
     pub fn add(&self, new: &NewSource, now: Timestamp) -> Result<Source, SourceFault> {
+        self.add_with(new, &ListingSettings::default(), now)
+    }
+
+    /// Like [`Self::add`], with the settings that say whose catalogue it is.
+    #[doc(hidden)]
+    pub fn add_with(
+        &self,
+        new: &NewSource,
+        listing: &ListingSettings,
+        now: Timestamp,
+    ) -> Result<Source, SourceFault> {
         fetch::check_address(&new.address)
             .map_err(|error| SourceFault::BadAddress(error.to_string()))?;
         let id = id_of(&new.address);
@@ -265,6 +279,7 @@ impl Sources {
             every_minutes: every(new.every_minutes.unwrap_or(EVERY_MINUTES))?,
             grace_hours: grace(new.grace_hours.unwrap_or(GRACE_HOURS))?,
             strict: new.strict.unwrap_or_default(),
+            listing: listing::merged(&ListingSettings::default(), listing)?,
             added_at,
             next_run_at: now,
             ..SourceEntry::default()
@@ -303,6 +318,35 @@ impl Sources {
             entry.is_restored = false;
         }
         self.save(&mut state, entry)
+    }
+
+    /// Changes whose catalogue a source is, or which of its publishers are wanted. It is then due at once.
+    #[doc(hidden)]
+    pub fn set_listing(
+        &self,
+        name: &str,
+        change: &ListingSettings,
+        now: Timestamp,
+    ) -> Result<Source, SourceFault> {
+        let mut state = self.state();
+        let mut entry = state.find(name)?.clone();
+        let listing = listing::merged(&entry.listing, change)?;
+        if listing != entry.listing {
+            entry.listing = listing;
+            entry.publishers.other_publishers.clear();
+            entry.repeat_harvest(now);
+        }
+        self.save(&mut state, entry)
+    }
+
+    /// Returns whose catalogue a source is, and the publishers in its last harvest.
+    #[doc(hidden)]
+    pub fn listing(&self, name: &str) -> Extended<ListingSettings, SourcePublishers> {
+        let state = self.state();
+        let found = state
+            .find(name)
+            .map(|entry| Extended { base: entry.listing.clone(), more: entry.publishers.clone() });
+        found.unwrap_or_default()
     }
 
     /// Adds to a source its setting for uploaded files, and the datasets that it keeps for them.
@@ -372,7 +416,7 @@ impl Sources {
         if !entry.is_restored {
             review::end(&self.file(&entry.id))?;
         }
-        self.inner.shares.set(&entry.id, Arc::new(entry.share.clone()));
+        entry.register(&self.inner.shares);
         let view = state.view(&entry);
         state.entries.insert(entry.id.clone(), entry);
         self.inner.changed.notify_one();

@@ -1,43 +1,55 @@
-//! The link checker: one task that fetches one link at a time, with a rate limit per host.
+//! The link checker: a few tasks that each fetch one link at a time, with a rate limit per host.
 //!
-//! Invariant: a local failure on the node never counts against a link.
+//! Invariants:
+//! - A local failure on the node never counts against a link.
+//! - A file is not shared if its link has left the description during the download.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use dela_catalogue::access::{Hold, Marks};
 use dela_catalogue::fetch::{FetchError, Validators};
 use dela_catalogue::language::words;
-use dela_catalogue::links::{LeadsTo, links};
-use dela_catalogue::vocabulary::web_address;
+use dela_catalogue::links::LeadsTo;
+
 use dela_os::clock::now;
 use dela_protocol::api::LinkState;
-use dela_protocol::dcat::Resource;
-use dela_protocol::description::Description;
-use dela_protocol::id::EntityId;
+
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
-use dela_protocol::record::{Position, RecordKind};
+use dela_protocol::record::Position;
 use dela_protocol::time::Timestamp;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, RwLock};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use self::declared::declared_links;
 use self::fetch::{LinkContent, LinkRequest};
 use self::share::{linked_file, not_shared, share};
 use crate::fetch::{Limits, Networks, Outbound, Robots, RobotsCache, Web, is_proxy_down};
 use crate::links::Links;
-use crate::links::entry::{CheckOutcome, DeclaredLink, LinkEntry};
-use crate::links::paging::{is_paged, joinable};
-use crate::publish::{HeldEdition, PublishError, Publisher, blocking};
+use crate::links::entry::{CheckOutcome, LinkEntry};
+use crate::links::listed::{Allowance, Priority};
+use crate::links::paging::is_paged;
+use crate::publish::{HeldEdition, LinkedFile, PublishError, Publisher, blocking};
 use crate::query::Index;
 use crate::tasks::{Backoff, Tasks, Work};
 
+mod declared;
 mod fetch;
 mod share;
 
 /// The minimum time between listings of the links after a publication. New links are fetched within
 /// minutes of an import, and listing thousands takes a tenth of a second.
 const LISTED_EVERY: Duration = Duration::from_secs(5 * 60);
+
+/// How many hosts are fetched from at once. A few slow servers then do not stop the others.
+const HOSTS_AT_ONCE: usize = 6;
+
+/// The records of the quota that are kept for listed files that follow a specification.
+const RESERVED_RECORDS: u64 = 1_000;
+
+/// The records that a dataset's first file takes: its list of files, and its schema.
+const FILE_RECORDS: u64 = 2;
 
 /// The longest sleep, so that changes of the clock are noticed.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
@@ -104,6 +116,8 @@ pub struct LinkChecker {
     outbound: Outbound,
     robots: RobotsCache,
     followed: Arc<Mutex<Option<LastLookup>>>,
+    /// Held for reading while a result is applied, and for writing while the links are listed.
+    applying: Arc<RwLock<()>>,
     stop: CancellationToken,
 }
 
@@ -126,8 +140,8 @@ struct LastLookup {
     at: Timestamp,
     /// The position of the agency's head.
     position: Option<Position>,
-    /// The revision of [`Links`]. A change triggers a new listing at once.
-    revision: u64,
+    /// The revisions of [`Links`] and of the sources. A change triggers a new listing at once.
+    revision: (u64, u64),
 }
 
 impl LinkChecker {
@@ -147,6 +161,7 @@ impl LinkChecker {
             outbound: Outbound::default(),
             robots: RobotsCache::default(),
             followed: Arc::default(),
+            applying: Arc::default(),
             stop,
         }
     }
@@ -170,14 +185,16 @@ impl LinkChecker {
     /// Like [`Self::start`], with an owner that waits for the task at shutdown.
     #[doc(hidden)]
     pub fn start_in(&self, tasks: &Tasks) {
-        let checker = self.clone();
-        tasks.spawn("link checker", async move {
-            while !checker.stop.is_cancelled() {
-                let Some(wait) = checker.step(now()).await else { continue };
-                let changed = timeout(wait.min(SLEEP_MAX), checker.links.inner.changed.notified());
-                checker.stop.run_until_cancelled(changed).await;
-            }
-        });
+        for checker in core::iter::repeat_n(self.clone(), HOSTS_AT_ONCE) {
+            tasks.spawn("link checker", async move {
+                while !checker.stop.is_cancelled() {
+                    let Some(wait) = checker.step(now()).await else { continue };
+                    let changed =
+                        timeout(wait.min(SLEEP_MAX), checker.links.inner.changed.notified());
+                    checker.stop.run_until_cancelled(changed).await;
+                }
+            });
+        }
     }
 
     /// Checks the next link that is due at `now` and returns `None`. If none can be checked,
@@ -191,9 +208,9 @@ impl LinkChecker {
             Err(error) if error.is_not_ready() => return Some(SLEEP_MAX),
             Err(error) => return Some(LISTING.reporter().failed(&error)),
         }
-        match self.links.due(now) {
+        match self.links.claim_due(now) {
             Err(wait) => Some(wait),
-            Ok(entry) => {
+            Ok((entry, _host)) => {
                 self.visit(entry, now).await;
                 None
             }
@@ -206,6 +223,7 @@ impl LinkChecker {
         let index = self.index.clone();
         let position = blocking(move || Ok(index.own_position()?)).await?;
         let (is_on, revision) = self.links.revision();
+        let revision = (revision, self.publisher.shares().revision());
         let is_known = |last: &LastLookup| {
             let is_soon = now.since(last.at) < LISTED_EVERY;
             last.revision == revision && (last.position == position || is_soon)
@@ -213,12 +231,11 @@ impl LinkChecker {
         if followed.as_ref().is_some_and(is_known) {
             return Ok(());
         }
-        let (index, links) = (self.index.clone(), self.links.clone());
-        let gone = blocking(move || {
-            let wanted = if is_on { declared_links(&index)? } else { Vec::new() };
-            links.follow(wanted, now).map_err(PublishError::Disk)
-        });
-        let gone = gone.await?;
+        let wanted =
+            self.publisher.blocking(move |publisher| declared_links(publisher, is_on)).await?;
+        let _exclusive = self.applying.write().await;
+        let links = self.links.clone();
+        let gone = blocking(move || links.follow(wanted, now).map_err(PublishError::Disk)).await?;
         let obsolete = self.links.obsolete_files(&gone);
         let linked = obsolete.iter().map(|(dataset, file)| linked_file(*dataset, file));
         self.publisher.retire_linked(linked.collect()).await?;
@@ -237,7 +254,27 @@ impl LinkChecker {
     /// Checks a link, pauses its host and saves the result.
     async fn visit(&self, entry: LinkEntry, now: Timestamp) {
         let begun = Instant::now();
-        let checked = self.check(&entry, now).await;
+        let downloaded = Arc::new(AtomicU64::new(0));
+        let allowance = self.links.allowance(&entry, now);
+        let fetched = match self.reason_to_skip(&entry, allowance) {
+            Some(outcome) => Err(outcome),
+            None => Ok(self.fetch(&entry, allowance, Arc::clone(&downloaded), now).await),
+        };
+        let took = begun.elapsed();
+        let is_requested = fetched.is_ok();
+
+        let _shared = self.applying.read().await;
+        let is_current = self.links.is_current(&entry);
+        let mut checked = match fetched {
+            _ if !is_current => Ok(CheckOutcome::NotNow(self.access.pause)),
+            Ok(fetched) => self.apply(&entry, fetched, allowance, now).await,
+            Err(outcome) => Ok(outcome),
+        };
+        let is_taken_down =
+            entry.is_listed() && checked.as_ref().is_ok_and(CheckOutcome::takes_down);
+        if is_taken_down && let Err(error) = self.take_down(&entry).await {
+            checked = Err(LocalFailure::new(error));
+        }
         if self.stop.is_cancelled() {
             // A check that shutdown interrupted must not count against the link.
             return;
@@ -247,6 +284,7 @@ impl LinkChecker {
             Err(LocalFailure { pause, error }) => (CheckOutcome::NotNow(pause), Some(error)),
         };
         let rest = match &outcome {
+            _ if !is_requested => Duration::ZERO,
             // A pause after each of thousands of tables would delay their successors for weeks. The
             // cache of `robots.txt` limits the requests to the unreachable host instead.
             CheckOutcome::Failed(FetchError::Unreachable { .. })
@@ -257,32 +295,82 @@ impl LinkChecker {
             }
             CheckOutcome::NotNow(wait) => *wait,
             // A slow host leaves as much time to the others as it took.
-            _ if begun.elapsed() > SLOW => begun.elapsed(),
+            _ if took > SLOW => took,
             _ => self.access.pause,
         };
         if !rest.is_zero() {
             self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
         }
         tracing::debug!(address = entry.wanted.address, seen = ?outcome, "checked a link");
-        let reporter = CHECKING.reporter().about(&entry.wanted.file_name);
+        if !is_current {
+            return;
+        }
+
+        // One problem covers the thousands of listed links.
+        let subject = if entry.is_listed() { "listed files" } else { &entry.wanted.file_name };
+        let reporter = CHECKING.reporter().about(subject);
         let chance = getrandom::u64().unwrap_or_default();
         let links = self.links.clone();
         let noted = blocking(move || {
-            let noted = links.update(&entry.id, |entry| entry.record_check(outcome, now, chance));
+            let noted = links.update(&entry.id, |entry| {
+                entry.count_traffic(downloaded.load(Ordering::Relaxed), now);
+                entry.record_check(outcome, now, chance);
+            });
             noted.map_err(PublishError::Disk)
         });
         let saved = noted.await.map_err(|error| error.to_string());
         reporter.record(failure.map_or(saved, Err));
     }
 
-    async fn check(&self, entry: &LinkEntry, now: Timestamp) -> Result<CheckOutcome, LocalFailure> {
+    /// Returns the outcome for a link that is not requested at all.
+    fn reason_to_skip(&self, entry: &LinkEntry, allowance: Allowance) -> Option<CheckOutcome> {
         if entry.file_names().any(|name| self.publisher.is_link_paused(entry.wanted.dataset, name))
         {
-            return Ok(CheckOutcome::NotNow(Duration::ZERO));
+            return Some(CheckOutcome::NotNow(Duration::ZERO));
         }
-        let room = self.links.room();
-        let bytes_max = room.min(SHARED_FILE_BYTES_MAX);
-        Ok(match self.fetch(entry, bytes_max, now).await {
+        let listed = entry.wanted.listed.filter(|_| !entry.has_file())?;
+        let (room, quota) = self.publisher.listing_quota();
+        let reserved = if listed.priority == Priority::FollowsSpecification {
+            0
+        } else {
+            RESERVED_RECORDS.min(quota / 50)
+        };
+        let reason = if room < reserved + FILE_RECORDS {
+            "the agency's quota of records has no room for more listed files"
+        } else if allowance.disk_bytes == 0 {
+            "the disk budget for listed files is used up"
+        } else {
+            return None;
+        };
+        Some(CheckOutcome::Other(LinkState::NoRoom, Some(reason.to_owned()), Validators::default()))
+    }
+
+    /// Withdraws and deletes the copy of a listed file, if there is one.
+    async fn take_down(&self, entry: &LinkEntry) -> Result<(), PublishError> {
+        let dataset = entry.wanted.dataset;
+        let copies = entry.file_names().map(|name| LinkedFile {
+            dataset,
+            name: name.clone(),
+            editions: Vec::new(),
+        });
+        self.publisher.retire_linked(copies.collect()).await?;
+
+        let links = self.links.clone();
+        let id = entry.id.clone();
+        blocking(move || Ok(links.update(&id, LinkEntry::forget_file)?)).await
+    }
+
+    /// Shares what a link has returned, if that is a file, and returns the outcome.
+    async fn apply(
+        &self,
+        entry: &LinkEntry,
+        fetched: std::io::Result<Result<LinkContent, FetchError>>,
+        allowance: Allowance,
+        now: Timestamp,
+    ) -> Result<CheckOutcome, LocalFailure> {
+        // Other downloads may have taken room since this one began.
+        let room = self.links.allowance(entry, now).disk_bytes;
+        Ok(match fetched {
             Ok(Ok(LinkContent::Same)) => CheckOutcome::Unchanged(None),
             Ok(Ok(LinkContent::NoFile(validators))) => {
                 CheckOutcome::Other(LinkState::Page, None, validators)
@@ -294,15 +382,22 @@ impl LinkChecker {
             }
             Ok(Ok(LinkContent::File(file))) => {
                 let validators = file.validators.clone();
-                let is_public = self.access.networks.is_empty();
+                let is_public = entry.is_listed() || self.access.networks.is_empty();
                 let shared =
                     Box::pin(share(&self.publisher, &self.links, entry, *file, is_public, now))
                         .await;
                 shared.or_else(|error| not_shared(error, validators)).map_err(LocalFailure::new)?
             }
             Ok(Err(FetchError::TooLong { .. })) => {
-                let is_full = room < SHARED_FILE_BYTES_MAX;
-                let state = if is_full { LinkState::NoRoom } else { LinkState::TooLarge };
+                let file_bytes = allowance.file_bytes.min(SHARED_FILE_BYTES_MAX);
+                if allowance.traffic_bytes < file_bytes.min(allowance.disk_bytes) {
+                    return Ok(CheckOutcome::NotNow(self.access.pause));
+                }
+                let state = if allowance.disk_bytes < file_bytes {
+                    LinkState::NoRoom
+                } else {
+                    LinkState::TooLarge
+                };
                 CheckOutcome::Other(state, None, Validators::default())
             }
             Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Other(
@@ -325,9 +420,12 @@ impl LinkChecker {
     async fn fetch(
         &self,
         entry: &LinkEntry,
-        bytes_max: u64,
+        allowance: Allowance,
+        downloaded: Arc<AtomicU64>,
         now: Timestamp,
     ) -> std::io::Result<Result<LinkContent, FetchError>> {
+        let Allowance { disk_bytes, traffic_bytes, file_bytes } = allowance;
+        let bytes_max = SHARED_FILE_BYTES_MAX.min(disk_bytes).min(traffic_bytes).min(file_bytes);
         let files = self.publisher.files().clone();
         files.demand_room(0)?;
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
@@ -342,8 +440,25 @@ impl LinkChecker {
         let web = Web::new(&address, networks, *limits, deadline, stop, contact);
         let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
         let (entry, links, pause) = (entry.clone(), self.links.clone(), *pause);
-        let visit = LinkRequest { web, address, known, bytes_max, pause, files, entry, links, now };
-        visit.fetch(self.publisher.readers()).await
+        let counter = Arc::clone(&downloaded);
+        let visit = LinkRequest {
+            web,
+            address,
+            known,
+            bytes_max,
+            pause,
+            files,
+            entry,
+            links,
+            now,
+            downloaded,
+        };
+        let content = visit.fetch(self.publisher.readers()).await;
+        // A table that is joined from the pages of an API counts with its own size.
+        if let Ok(Ok(LinkContent::File(file))) = &content {
+            counter.fetch_max(file.received.bytes, Ordering::Relaxed);
+        }
+        content
     }
 
     fn robots_at(&self, now: Timestamp) -> Robots {
@@ -352,69 +467,3 @@ impl LinkChecker {
         Robots { cache: self.robots.clone(), evaluate, now, pause: self.access.pause }
     }
 }
-
-/// Returns the links of the agency's datasets, except those with restricted access.
-fn declared_links(index: &Index) -> Result<Vec<DeclaredLink>, PublishError> {
-    let mut above = Vec::new();
-    for record in index.reader().records(&index.own()) {
-        let record = record?;
-        if let RecordKind::Catalogue | RecordKind::DatasetSeries | RecordKind::DataService =
-            record.kind()
-        {
-            above.extend(Description::decode(record.body()).ok());
-        }
-    }
-    let (marks, mut all) = (Marks::new(above), Vec::new());
-    for record in index.reader().records_of_kind(&index.own(), RecordKind::Dataset) {
-        let record = record?;
-        if let Ok(description) = Description::decode(record.body()) {
-            add_links(record.entity(), &description, &marks, &mut all);
-        }
-    }
-    Ok(all)
-}
-
-/// Adds the distinct links of a dataset to `all`.
-fn add_links(
-    dataset: EntityId,
-    description: &Description,
-    marks: &Marks,
-    all: &mut Vec<DeclaredLink>,
-) {
-    let (resource, held) = (&Resource::of(description), marks.held_links(description));
-    let first = all.len();
-    let title = resource.title_in(&["sv", "en"]).unwrap_or_default();
-    for link in links(resource) {
-        let hold = held.get(&link.address);
-        if hold.is_some_and(Hold::is_explicit) {
-            continue;
-        }
-        let names = |raw: &[String]| {
-            u64::from(raw.iter().any(|raw| web_address(raw).as_deref() == Some(&*link.address)))
-        };
-        let access = names(&link.distribution.access_url);
-        let download = names(&link.distribution.download_url);
-        let known = all.iter_mut().skip(first).find(|one| one.address == link.address);
-        if let Some(known) = known {
-            known.access += access;
-            known.download += download;
-            continue;
-        }
-        let is_table = joinable(&link.address, &link.file_name).is_some();
-        all.push(DeclaredLink {
-            dataset,
-            title: title.chars().take(TITLE_CHARS_MAX).collect(),
-            address: link.address,
-            leads_to: if is_table { LeadsTo::File } else { link.leads_to },
-            file_name: link.file_name,
-            access,
-            download,
-            identifiers: DeclaredLink::identifiers_of(resource),
-            held: hold.map(Hold::to_string),
-            is_beside_mark: !held.is_empty(),
-        });
-    }
-}
-
-/// How many characters of a dataset's title are stored with a link, for display.
-const TITLE_CHARS_MAX: usize = 200;

@@ -90,8 +90,7 @@ impl LinkEntry {
 impl Links {
     /// Returns the PxWeb version 1 links that do not work, those with a successor first.
     pub fn closed(&self) -> Vec<ClosedLink> {
-        let mut closed: Vec<_> =
-            self.state().entries.values().filter_map(LinkEntry::closed).collect();
+        let mut closed: Vec<_> = self.state().own().filter_map(LinkEntry::closed).collect();
         closed.sort_by(|a, b| {
             (a.successor.is_none(), &a.address).cmp(&(b.successor.is_none(), &b.address))
         });

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::EVERY;
 use super::closed::SuccessorSearch;
+use super::listed::ListedLink;
 use super::succession::FormerFile;
 use crate::fetch::backoff::RunResult;
 use crate::fetch::{backoff, has_unknown_rules};
@@ -66,6 +67,9 @@ pub(crate) struct DeclaredLink {
     /// which may be the marked one.
     #[serde(skip)]
     pub(crate) is_beside_mark: bool,
+    /// Set if its dataset is only listed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) listed: Option<ListedLink>,
 }
 
 /// The stored state of a link.
@@ -73,7 +77,7 @@ pub(crate) struct DeclaredLink {
 pub(crate) struct LinkEntry {
     pub(crate) id: String,
     pub(crate) wanted: DeclaredLink,
-    state: LinkState,
+    pub(super) state: LinkState,
     reason: Option<String>,
     asked_at: Option<Timestamp>,
     pub(super) next_at: Timestamp,
@@ -105,6 +109,9 @@ pub(crate) struct LinkEntry {
     /// Whether a person has asked for the next check, which may share a second edition in a day.
     #[serde(skip)]
     pub(super) is_requested: bool,
+    /// For a listed link: the first of its downloads in the last day, and their total size.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) traffic: Option<(Timestamp, u64)>,
 }
 
 /// The outcome of a link check.
@@ -148,6 +155,8 @@ pub(crate) struct SharedLinkFile {
     /// Its size on the disk, with all editions.
     pub(crate) bytes: u64,
     pub(crate) validators: Validators,
+    /// The findings that it was shared despite.
+    pub(crate) warning: Option<String>,
 }
 
 /// Derives the id of a link from its dataset and URL.
@@ -174,6 +183,7 @@ impl LinkEntry {
     pub(super) fn new(id: String, wanted: DeclaredLink, now: Timestamp) -> Self {
         let (state, reason) = match &wanted.held {
             _ if wanted.leads_to == LeadsTo::Service => (LinkState::Service, None),
+            Some(reason) if wanted.listed.is_some() => (LinkState::Refused, Some(reason.clone())),
             Some(reason) => (LinkState::Sensitive, Some(reason.clone())),
             None => (LinkState::New, None),
         };
@@ -196,6 +206,7 @@ impl LinkEntry {
             former: None,
             is_restored: false,
             is_requested: false,
+            traffic: None,
         }
     }
 
@@ -276,10 +287,19 @@ impl LinkEntry {
         (self.next_at, self.known, self.shared_at) = (now, None, None);
     }
 
+    /// Forgets its file, which has been taken down. The link shares it anew when it returns.
+    pub(crate) fn forget_file(&mut self) {
+        self.ours.clear();
+        self.shared_at = None;
+        self.former = None;
+        self.known = None;
+        self.bytes = 0;
+    }
+
     /// Records that a person has published its held edition.
     pub(crate) fn accept(&mut self, file: FileId, bytes: u64, now: Timestamp) {
         let validators = self.known.take().map(|(known, _)| known).unwrap_or_default();
-        let shared = SharedLinkFile { file, is_new: true, bytes, validators };
+        let shared = SharedLinkFile { file, is_new: true, bytes, validators, warning: None };
         self.record_check(CheckOutcome::Shared(shared), now, 0);
     }
 
@@ -346,9 +366,9 @@ impl LinkEntry {
                 (self.state, self.reason, self.known) =
                     (LinkState::Page, Some(reason.to_owned()), None);
             }
-            CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators }) => {
+            CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators, warning }) => {
                 (self.state, self.reason, self.known) =
-                    (LinkState::Shared, None, Some((validators, now)));
+                    (LinkState::Shared, warning, Some((validators, now)));
                 self.shared_at = self.shared_at.filter(|_| !is_new).or(Some(now));
                 (self.ours, self.bytes) = (vec![file], bytes);
                 self.is_restored = false;

@@ -20,7 +20,14 @@ fn wanted(address: &str) -> DeclaredLink {
         download: 0,
         held: None,
         is_beside_mark: false,
+        listed: None,
         identifiers: Vec::new(),
+    }
+}
+
+impl Links {
+    fn due(&self, now: Timestamp) -> Result<LinkEntry, Duration> {
+        self.claim_due(now).map(|(entry, _)| entry)
     }
 }
 
@@ -51,6 +58,7 @@ fn shared(is_new: bool) -> CheckOutcome {
         file,
         is_new,
         bytes: 400,
+        warning: None,
         validators: Validators::default(),
     })
 }

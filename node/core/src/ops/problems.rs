@@ -39,6 +39,7 @@ pub(crate) mod jobs;
 pub(crate) mod keys;
 pub(crate) mod like_files;
 pub(crate) mod links;
+pub(crate) mod listings;
 pub(crate) mod membership;
 pub mod overdue;
 pub(crate) mod redaction;

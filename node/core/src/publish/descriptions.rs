@@ -11,7 +11,7 @@ pub(super) mod messages;
 pub(super) mod other_publisher;
 pub(super) mod plan;
 pub mod postponed;
-pub(super) mod shares;
+pub(crate) mod shares;
 pub(super) mod shrink;
 pub(super) mod strict;
 mod titles;

@@ -130,6 +130,16 @@ impl Publisher {
         for text in &request.datasets {
             iris.insert(self.iri_of(text.parse()?)?);
         }
+        // Listed entries are not the agency's to give.
+        let marks = self.index.marks(former)?;
+        let is_listed = |iri: &String| marks.is_listed(&EntityId::of(former, iri));
+        if !request.all && iris.iter().any(is_listed) {
+            return Err(refused(
+                "a listed dataset cannot be handed over",
+                "add its catalogue as a source at the other agency instead",
+            ));
+        }
+        iris.retain(|iri| !is_listed(iri));
         Ok(iris)
     }
 

@@ -12,11 +12,13 @@ use dela_os::panics::OnPanic;
 use dela_protocol::api::Extended;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::listing::{Attachment, ListingBody as _, MarkBatch};
 use dela_protocol::record::{Position, RecordKind, Statement};
 use tokio::sync::OwnedMutexGuard;
 
 use super::descriptions::plan::{ImportPlan, ImportScope, PublishedEntries, Withdraw, is_marked};
 use super::editions::schemas;
+use super::listing::MarkChanges;
 use super::storage::own_files::{FileIntent, restricts};
 use super::storage::removal::whole_dataset::ReplacedLists;
 use super::{ImportOutcome, PublishError, Publisher};
@@ -98,13 +100,25 @@ impl PublishGuard {
         &self,
         planned: ImportPlan,
     ) -> Result<ImportOutcome, PublishError> {
-        let ImportPlan { statements, mut report, files, .. } = planned;
-        report.position = if report.dry_run || statements.is_empty() {
-            self.position().await?
-        } else {
-            Some(self.send(statements).await?.position)
-        };
+        let ImportPlan { statements, marks, mut report, files, .. } = planned;
+        if !report.dry_run {
+            self.send_if_any(statements, marks).await?;
+        }
+        report.position = self.position().await?;
         Ok(Extended { base: report, more: files })
+    }
+
+    /// Signs statements together with changes to the marks of listed entries, unless nothing changes.
+    pub(super) async fn send_if_any(
+        &self,
+        statements: Vec<Statement>,
+        marks: MarkChanges,
+    ) -> Result<(), PublishError> {
+        let statements = self.blocking(move |this| this.with_marks(statements, marks)).await?;
+        if !statements.is_empty() {
+            self.send(statements).await?;
+        }
+        Ok(())
     }
 
     /// Signs statements. Uploaded files that lose their record move to the trash.
@@ -184,10 +198,16 @@ impl PreparedPublication {
     ) -> Result<Self, PublishError> {
         let own = publisher.index.own();
         let own_files = &publisher.own_files;
+        if statements.iter().all(|statement| statement.kind != MarkBatch::KIND) {
+            statements = publisher.with_marks(statements, MarkChanges::default())?;
+        }
         let mut datasets = BTreeSet::new();
         let mut withdrawals = Vec::new();
         // After an import the links are listed anyway, which spares decoding every description.
-        let mut is_redescribed = statements.len() > 100 || statements.iter().any(is_marked);
+        let mut is_redescribed = statements.len() > 100
+            || statements
+                .iter()
+                .any(|it| [MarkBatch::KIND, Attachment::KIND].contains(&it.kind) || is_marked(it));
 
         for statement in &mut statements {
             if let Some(dataset) = Editions::dataset_of(&statement.iri) {
@@ -239,8 +259,11 @@ pub(crate) fn takes_away(statements: &[Statement]) -> bool {
     let withdraws = |statement: &Statement| statement.kind == RecordKind::Withdrawal;
     let is_restriction =
         |statement: &Statement| statement.kind == RecordKind::Dataset && restricts(&statement.body);
-    !statements.is_empty()
-        && statements.iter().all(|statement| withdraws(statement) || is_restriction(statement))
+    // Withdrawn entries lose their marks in the same publication.
+    let mut others =
+        statements.iter().filter(|statement| statement.kind != MarkBatch::KIND).peekable();
+    others.peek().is_some()
+        && others.all(|statement| withdraws(statement) || is_restriction(statement))
 }
 
 /// Returns the withdrawal of all files of a dataset.

@@ -78,11 +78,15 @@ pub struct Overview {
 }
 
 impl Index {
-    /// Returns an agency's present name, and those that the council has known it by.
+    /// Returns an agency's present name, those that the council has known it by, and its aliases.
     pub(crate) fn renaming(&self, agency: &AgencyId) -> Result<Renaming, IndexError> {
         let federation = self.live_federation();
         let former = federation.admitted_cards(*agency).map(|card| card.statement().name.as_str());
-        Ok(Renaming::new(profile_iri(agency), &self.profile(agency)?.names, former))
+        let identity = self.organisation(agency)?;
+        let marks = self.marks(agency)?;
+        let aliases = marks.decisions.aliases.iter().filter(|(_, main)| identity.is_named(main));
+        let others = former.chain(aliases.map(|(name, _)| name.as_str()));
+        Ok(Renaming::new(profile_iri(agency), &self.profile(agency)?.names, others))
     }
 
     /// Returns the node's details for the header and footer of each web page.
@@ -106,15 +110,17 @@ impl Index {
     }
 
     /// Identifies an agency by its profile.
-    pub(crate) fn organisation(&self, agency: &AgencyId) -> Result<Organisation, IndexError> {
+    #[doc(hidden)]
+    pub fn organisation(&self, agency: &AgencyId) -> Result<Organisation, IndexError> {
         let read = || {
             let profile = self.profile(agency)?;
             let number = self.profile_number(agency)?;
-            Ok(Organisation::identify(
+            let identity = Organisation::identify(
                 &profile.name,
                 number.as_deref(),
                 profile.agent_type.as_deref(),
-            ))
+            );
+            Ok(identity.with_names(profile.names.iter().map(|name| name.text.as_str())))
         };
         match self.shown_catalogue(agency) {
             Some(catalogue) => cached(&self.caches.organisations, &catalogue, read),
@@ -292,14 +298,15 @@ impl Index {
         Ok(catalogue)
     }
 
-    /// Returns an agency's descriptions for export, without its profile, in order of publication.
-    /// Fails if this node has never held its whole catalogue.
+    /// Returns an agency's descriptions for export, in order of publication. Its profile and the
+    /// entries that it only lists are left out. Fails if this node has never held its whole catalogue.
     pub fn descriptions(&self, agency: &AgencyId) -> Result<Vec<Description>, IndexError> {
         self.whole_catalogue(agency)?;
+        let marks = self.marks(agency)?;
         let mut found = Vec::new();
         for record in self.parts.reader.records(agency) {
             let record = record?;
-            if record.kind() != RecordKind::Profile {
+            if record.kind() != RecordKind::Profile && !marks.is_listed(&record.entity()) {
                 found.extend(description(&record)?);
             }
         }

@@ -2,7 +2,8 @@
 //!
 //! Invariants:
 //! - A campaign is shown only while its author and its specification are.
-//! - An organisation takes part in a specification only if it shares a table that follows it.
+//! - An organisation takes part in a specification only if it shares a table that follows it. One
+//!   whose table is only listed is shown apart.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -24,7 +25,7 @@ use super::agencies::{CatalogueVersion, version_of};
 use super::dataset_cache::DatasetCache;
 use super::datasets::public_editions;
 use super::record_cache::{Extract, RecordCache};
-use super::specifications::{Participant, Specification, SpecificationError};
+use super::specifications::{DatasetKey, Participant, Specification, SpecificationError};
 use super::statistics::census::Member;
 use super::statistics::months::Month;
 use super::{Index, IndexError, State, VersionedCache, printable};
@@ -36,7 +37,7 @@ const PREFIX_MIN: usize = 8;
 pub(super) struct Cache {
     labels: Mutex<RecordCache<Label>>,
     progress: VersionedCache<State, String, Arc<CampaignProgress>>,
-    participant_counts: VersionedCache<State, EntityId, usize>,
+
     /// Valid for a version of the agency's catalogue and a revision of its removals.
     has_table: DatasetCache<(CatalogueVersion, u64), bool>,
 }
@@ -47,6 +48,8 @@ struct Parties {
     joined: Vec<(CampaignParty, Organisation)>,
     /// Those whose dataset shares no rows.
     describing: Vec<(CampaignParty, Organisation)>,
+    /// Those whose rows a member only lists.
+    listed: Vec<(CampaignParty, Organisation)>,
 }
 
 #[derive(Debug)]
@@ -173,7 +176,7 @@ impl Index {
     ) -> Result<Vec<(AgencyId, EntityId)>, IndexError> {
         let mut found = Vec::new();
         for (agency, dataset) in self.conforming(&specification.keys)? {
-            if self.shares_rows(&agency, &dataset)? {
+            if !self.marks(&agency)?.is_listed(&dataset) && self.shares_rows(&agency, &dataset)? {
                 found.push((agency, dataset));
             }
         }
@@ -186,28 +189,55 @@ impl Index {
         &self,
         specification: &Specification,
     ) -> Result<Option<EntityId>, IndexError> {
-        for Participant { named, publisher, agency_name, .. } in self.participants(specification)? {
-            if named.agency == self.own()
-                && publisher == agency_name
-                && !self.shares_rows(&named.agency, &named.dataset)?
-            {
+        for named in self.own_participants(specification)? {
+            if !self.shares_rows(&named.agency, &named.dataset)? {
                 return Ok(Some(named.dataset));
             }
         }
         Ok(None)
     }
 
-    /// Counts the organisations that take part in a specification, as a campaign for all would.
-    pub(crate) fn count_participants(
+    /// Returns whether this agency shares rows of its own that follow a specification.
+    pub(super) fn has_own_rows(&self, specification: &Specification) -> Result<bool, IndexError> {
+        for named in self.own_participants(specification)? {
+            if self.shares_rows(&named.agency, &named.dataset)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns this agency's datasets for a specification, without those of other organisations.
+    fn own_participants(
         &self,
         specification: &Specification,
-    ) -> Result<usize, IndexError> {
-        self.caches.campaigns.participant_counts.get(self.now()?, specification.id, || {
-            let parties = self.parties(specification)?;
-            let keys: BTreeSet<_> =
-                parties.joined.iter().map(|(_, organisation)| &organisation.key).collect();
-            Ok(keys.len())
-        })
+    ) -> Result<Vec<DatasetKey>, IndexError> {
+        let signer = self.organisation(&self.own())?;
+        let members = self.current_members()?;
+        let all = self.participants(specification)?.into_iter();
+        let own = all.filter(|one| {
+            one.named.agency == self.own() && !one.is_listed && !is_hosted(one, &signer, &members)
+        });
+        Ok(own.map(|one| one.named).collect())
+    }
+
+    /// Returns the organisations that have rows for a specification in an agency's datasets, each with
+    /// its name and whether it is only listed.
+    pub(super) fn organisations_with_rows(
+        &self,
+        specification: &Specification,
+    ) -> Result<Vec<(AgencyId, String, Organisation, bool)>, IndexError> {
+        let Parties { joined, listed, .. } = self.parties(specification)?;
+        let all = joined
+            .into_iter()
+            .map(|one| (one, false))
+            .chain(listed.into_iter().map(|one| (one, true)));
+        Ok(all
+            .filter_map(|((party, organisation), is_listed)| {
+                let agency = self.reader().agency_of(&party.dataset?.parse().ok()?)?;
+                Some((agency, party.name, organisation, is_listed))
+            })
+            .collect())
     }
 
     fn current_members(&self) -> Result<Vec<Member>, IndexError> {
@@ -223,8 +253,10 @@ impl Index {
             let named = participant.named;
             let party = self.joined_party(&participant, specification.id, &members)?;
             if self.shares_rows(&named.agency, &named.dataset)? {
-                parties.joined.extend(party);
-            } else if !self.has_left(&named.agency) {
+                let side =
+                    if participant.is_listed { &mut parties.listed } else { &mut parties.joined };
+                side.extend(party);
+            } else if !participant.is_listed && !self.has_left(&named.agency) {
                 parties.describing.extend(party);
             }
         }
@@ -236,7 +268,8 @@ impl Index {
         campaign: CampaignSummary,
         specification: &Specification,
     ) -> Result<CampaignProgress, IndexError> {
-        let Parties { mut joined, mut describing } = self.parties(specification)?;
+        let Parties { mut joined, mut describing, listed: only_listed } =
+            self.parties(specification)?;
         describing.retain(|(_, organisation)| concerns(&campaign, organisation));
         let mut seen: BTreeSet<_> =
             joined.iter().map(|(_, organisation)| organisation.key.clone()).collect();
@@ -244,7 +277,7 @@ impl Index {
         // An organisation's own dataset comes before another's claim to publish for it.
         joined.sort_by_key(|(party, _)| (party.via.is_some(), party.since.clone()));
 
-        // Each organisation is listed once: as joined, else as missing, else as outside.
+        // Each organisation is listed once: as joined, else as missing, else as listed or outside.
         let mut listed = BTreeSet::new();
         let mut list_once = |(party, organisation): (CampaignParty, Organisation)| {
             (concerns(&campaign, &organisation) && listed.insert(organisation.key)).then_some(party)
@@ -265,6 +298,7 @@ impl Index {
                 organisation,
             )));
         }
+        progress.listed = only_listed.into_iter().filter_map(&mut list_once).collect();
         if campaign.municipalities {
             progress.outside = municipalities::all()
                 .iter()
@@ -286,6 +320,18 @@ impl Index {
         let Some(candidate) = self.candidate(participant.named)? else {
             return Ok(None);
         };
+        if let Some(listed) = &candidate.listed {
+            let (name, organisation) = listed.top();
+            let organisation = match self.member_behind(listed, &self.member_identities()?) {
+                Some(member) => self.organisation(&member)?,
+                None => organisation.clone(),
+            };
+            let mut party = party(name, organisation.municipal_code());
+            party.dataset = Some(participant.named.dataset.to_string());
+            party.via = Some(participant.agency_name.clone());
+            return Ok(Some((party, organisation)));
+        }
+
         let signer = self.organisation(&participant.named.agency)?;
         let is_hosted = is_hosted(participant, &signer, members);
         let mut since = Month::of(candidate.signed_at.min(now()));
@@ -316,11 +362,11 @@ impl Index {
 /// Returns whether a member publishes this dataset for another organisation. A publisher about which
 /// nothing is known is taken to be a part of the member.
 fn is_hosted(participant: &Participant, signer: &Organisation, members: &[Member]) -> bool {
-    let Participant { publisher, agency_name, organisation, .. } = participant;
+    let Participant { publisher, organisation, .. } = participant;
     let is_known = organisation.area.is_some()
         || organisation.is_other_body && signer.area.is_some()
         || members.iter().any(|member| member.name == *publisher);
-    is_known && publisher != agency_name && organisation.key != signer.key
+    is_known && !organisation.is(signer)
 }
 
 fn concerns(campaign: &CampaignSummary, organisation: &Organisation) -> bool {

@@ -21,8 +21,10 @@ use dela_protocol::federation::Standing;
 use dela_protocol::file_grouping::FileGrouping;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{Record, RecordKind, Withdrawal};
+use dela_search::DUPLICATE;
 use dela_search::{
-    Filters, Matching, Part, Query, Search, SearchError, Term, ValueMatch, kind_name, publishers_of,
+    Filters, LISTED_BY, Matching, Part, Query, Search, SearchError, Term, ValueMatch, kind_name,
+    publishers_of,
 };
 use dela_store::{FileList, Reader, Version};
 
@@ -173,6 +175,11 @@ impl Index {
         }
         let mut query = self.query(request)?;
         query.after = None;
+        if query.filters.is_empty() {
+            // Events are also about duplicates, so a copy that follows them needs those too.
+            let kinds = SEARCHED_KINDS.map(kind_name).into_iter().chain([DUPLICATE]);
+            query.filters = query.filters.with(Term::Kind, kinds);
+        }
         query.filters = with_default_kinds(query.filters, &SEARCHED_KINDS);
         let part = Part { after, limit: query.limit, ..Part::default() };
         let found = self.parts.search.list(&query, part).map_err(refused)?;
@@ -268,9 +275,10 @@ impl Index {
         Described { record, description }: &Described,
     ) -> Result<DatasetView, IndexError> {
         let context = self.context(&record.agency())?;
-        let resource = Resource::of(description);
+        let resource = self.resource(&record.agency(), description)?;
         let editions = self.editions(&record.agency(), &record.entity())?;
-        let Some(summary) = summary(record, &resource, &context, editions.as_ref()) else {
+        let Some(summary) = self.entry_summary(record, &resource, &context, editions.as_ref())?
+        else {
             return Err(IndexError::NotFound(shown(name)));
         };
         let triples = description.triples().count() as u64;
@@ -347,7 +355,11 @@ impl Index {
 
     /// Returns the newest record of a live entry, as it was signed.
     pub fn record(&self, name: &DatasetName) -> Result<Record, IndexError> {
-        let Some(record) = only(name, self.records_named(name)?)? else {
+        let mut found = self.records_named(name)?;
+        if found.len() > 1 && matches!(name, DatasetName::Iri(_)) {
+            found = self.without_duplicates(found)?;
+        }
+        let Some(record) = only(name, found)? else {
             self.ensure_visible(name)?;
             self.ensure_recovered()?;
             return Err(IndexError::NotFound(shown(name)));
@@ -447,7 +459,8 @@ impl Index {
         let agency = record.agency();
         let context = get_or_try_insert(contexts, agency, || self.context(&agency))?;
         let editions = self.editions(&agency, &record.entity())?;
-        let summary = summary(record, &Resource::of(&description), context, editions.as_ref());
+        let resource = self.resource(&record.agency(), &description)?;
+        let summary = self.entry_summary(record, &resource, context, editions.as_ref())?;
         Ok(summary.map(|mut summary| {
             summary.description.iter_mut().for_each(shorten);
             summary.keyword.truncate(KEYWORDS_MAX);
@@ -455,15 +468,56 @@ impl Index {
         }))
     }
 
-    /// Labels the values of the agency facet with the agencies' names.
+    /// Returns an entry's properties, with the publisher that its agency has stated for it.
+    #[doc(hidden)]
+    pub fn resource(
+        &self,
+        agency: &AgencyId,
+        description: &Description,
+    ) -> Result<Resource, IndexError> {
+        let mut resource = Resource::of(description);
+        self.marks(agency)?.complete(&EntityId::of(agency, description.iri()), &mut resource);
+        Ok(resource)
+    }
+
+    fn entry_summary(
+        &self,
+        record: &Record,
+        resource: &Resource,
+        context: &AgencyContext,
+        editions: Option<&Editions>,
+    ) -> Result<Option<DatasetSummary>, IndexError> {
+        let Some(mut summary) = summary(record, resource, context, editions) else {
+            return Ok(None);
+        };
+        let attribution = self.attribution(&record.agency(), resource)?;
+        let others = publishers_of(resource).into_iter().skip(1).map(str::to_owned);
+        summary.publisher.extend((!attribution.is_agency).then_some(attribution.name));
+        summary.publisher.extend(others.filter(|name| *name != context.name));
+        Ok(Some(summary))
+    }
+
+    /// Labels the values of the agency facet with the agencies' names, and moves the entries that
+    /// they only list to a last facet, `listed_by`.
     fn named_facets(&self, mut facets: Vec<Facet>) -> Result<Vec<Facet>, IndexError> {
-        for facet in facets.iter_mut().filter(|facet| facet.name == "agency") {
-            for value in &mut facet.values {
-                if let Ok(agency) = value.value.parse() {
-                    value.label = self.profile(&agency)?.name;
-                }
-            }
+        for kinds in facets.iter_mut().filter(|facet| facet.name == Term::Kind.name()) {
+            kinds.values.retain(|kind| kind.value != DUPLICATE);
         }
+        let Some(agencies) = facets.iter_mut().find(|facet| facet.name == "agency") else {
+            return Ok(facets);
+        };
+        let mut listers = Facet { name: "listed_by".to_owned(), values: Vec::new() };
+        for mut value in core::mem::take(&mut agencies.values) {
+            let is_listed = value.value.starts_with(LISTED_BY);
+            if is_listed {
+                value.value.drain(..LISTED_BY.len());
+            }
+            if let Ok(agency) = value.value.parse() {
+                value.label = self.profile(&agency)?.name;
+            }
+            if is_listed { &mut listers } else { &mut *agencies }.values.push(value);
+        }
+        facets.extend(Some(listers).filter(|listers| !listers.values.is_empty()));
         Ok(facets)
     }
 }
@@ -533,12 +587,6 @@ pub(crate) fn modified(resource: &Resource) -> String {
         vocabulary::moment(date).is_some_and(|moment| moment.as_millis() >= DAY_MILLIS)
     });
     dates.next().cloned().unwrap_or_default()
-}
-
-/// Returns the names of an entry's publishers, other than the agency itself.
-fn other_publishers(resource: &Resource, agency_name: &str) -> Vec<String> {
-    let names = publishers_of(resource).into_iter();
-    names.filter(|name| !name.eq_ignore_ascii_case(agency_name)).map(str::to_owned).collect()
 }
 
 /// Returns the editions of a dataset unless its access is restricted. Release 0.1.0 signs
@@ -617,7 +665,7 @@ fn summary(
         licences: vocabulary::licences_of(resource).into_iter().map(|known| known.key).collect(),
         themes: vocabulary::themes_of(resource).into_iter().map(str::to_owned).collect(),
         columns: editions.map(columns_of).unwrap_or_default(),
-        publisher: other_publishers(resource, &context.name),
+        publisher: Vec::new(),
         modified: modified(resource),
         verified: true,
         provenance: Provenance {

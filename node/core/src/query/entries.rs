@@ -152,13 +152,21 @@ impl Index {
         Ok(values)
     }
 
-    /// Returns an agency by its id, its UUID or its name in CKAN.
+    /// Returns an agency or a listed publisher by its id, its UUID or its name in CKAN.
     pub fn agency_entry(&self, name: &str) -> Result<Agency, IndexError> {
         let digits = ckan::digits_of(name);
         let digits = digits.ok_or_else(|| IndexError::NoAgency(printable(name, 80)))?;
-        let id = self.agency_named(&digits)?;
-        self.catalogue(&id)?;
-        self.agency_of(&id)
+        let member = self.agency_named(&digits).and_then(|id| {
+            self.catalogue(&id)?;
+            self.agency_of(&id)
+        });
+        if !matches!(member, Err(IndexError::NoAgency(_))) {
+            return member;
+        }
+        let mut listed = self.listed_owners(Condition::Everything)?.into_iter();
+        listed
+            .find(|(one, _)| one.id.to_string().starts_with(&digits))
+            .map_or(member, |(one, _)| Ok(one))
     }
 
     /// Returns the ids of all agencies, ascending.
@@ -203,7 +211,7 @@ impl Index {
             kind,
             record: record.id(),
             signed_at: record.issued_at(),
-            resource: Resource::of(&description),
+            resource: self.resource(&record.agency(), &description)?,
             agency,
         }))
     }

@@ -119,7 +119,7 @@ impl Index {
         let count = usize::try_from(count).unwrap_or(usize::MAX);
         let mut changes = self.parts.reader.changes_after(first.saturating_sub(1), count)?;
         changes.retain(|change| change.number <= last);
-        let marks = self.marks(changes.iter().map(|change| change.entity))?;
+        let marks = self.change_marks(changes.iter().map(|change| change.entity))?;
         let mut activities = Vec::with_capacity(changes.len());
         for change in changes {
             if let Some(mark) = marks.get(&change.entity)
@@ -149,7 +149,7 @@ impl Index {
         let entities: Vec<EntityId> = entities.collect();
         let is_last = entities.len() < ENTITIES_PER_PAGE_MAX;
         let end = entities.last().copied().filter(|_| !is_last);
-        let marks = self.marks(entities.iter().copied())?;
+        let marks = self.change_marks(entities.iter().copied())?;
         let is_in_the_log =
             |entity: &EntityId| marks.get(entity).is_some_and(|mark| mark.number >= first);
         let mut activities = Vec::new();
@@ -171,7 +171,7 @@ impl Index {
     /// Returns the numbers of the changes that created their entities, which are those with no
     /// other change in the log.
     pub(super) fn creations(&self, changes: &[Change]) -> Result<BTreeSet<u64>, IndexError> {
-        let marks = self.marks(changes.iter().map(|change| change.entity))?;
+        let marks = self.change_marks(changes.iter().map(|change| change.entity))?;
         let first = self.parts.reader.first_change()?;
         // If the log has been pruned, an entity may be older than its first change in it.
         let creations = marks.values().filter(|mark| mark.is_first && first <= 1);
@@ -179,7 +179,7 @@ impl Index {
     }
 
     /// Returns the latest change to each of these entities.
-    fn marks(
+    fn change_marks(
         &self,
         entities: impl Iterator<Item = EntityId>,
     ) -> Result<BTreeMap<EntityId, ChangeMark>, IndexError> {

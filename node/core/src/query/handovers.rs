@@ -133,7 +133,7 @@ impl Index {
         Ok(iris)
     }
 
-    /// Returns the published entry that a withdrawn one was handed over to. This also works after the
+    /// Returns the published entry that a withdrawn one was handed over to, or gave way to. This also works after the
     /// withdrawal has expired, if the name is a whole id.
     #[doc(hidden)]
     pub fn moved_to(&self, name: &DatasetName) -> Result<Option<EntityId>, IndexError> {
@@ -142,6 +142,11 @@ impl Index {
             (_, [only]) => only.entity(),
             _ => return Ok(None),
         };
+        if !self.is_published(&first)?
+            && let Some(entry) = self.in_place_of_listing(&first)?
+        {
+            return Ok(self.follow(entry)?.or(Some(entry)));
+        }
         Ok(self.follow(first)?.filter(|found| *found != first))
     }
 

@@ -6,7 +6,7 @@
 
 use dela_catalogue::vocabulary::names;
 use dela_protocol::id::AgencyId;
-use dela_search::{Condition, Filters, Term, Unmatched};
+use dela_search::{Condition, Filters, LISTED_BY, Term, Unmatched};
 
 use super::datasets::refused;
 use super::{Index, IndexError, printable};
@@ -18,9 +18,12 @@ impl Index {
     /// Returns filters with the values that the search index has: full ids for agencies, and keys
     /// and codes for other spellings.
     pub fn resolve_filters(&self, filters: &Filters) -> Result<Filters, IndexError> {
-        let agencies = filters.of(Term::Agency).iter().map(|name| self.agency_named(name));
+        let resolve = |name: &String| match name.strip_prefix(LISTED_BY) {
+            Some(lister) => self.agency_named(lister).map(|id| format!("{LISTED_BY}{id}")),
+            None => self.agency_named(name).map(|id| id.to_string()),
+        };
         let agencies: Vec<String> =
-            agencies.map(|id| id.map(|id| id.to_string())).collect::<Result<_, _>>()?;
+            filters.of(Term::Agency).iter().map(resolve).collect::<Result<_, _>>()?;
         let filters = self.parts.search.resolve(filters).map_err(refused)?;
         Ok(filters.with(Term::Agency, agencies))
     }

@@ -47,7 +47,7 @@ const STATE_PRECEDENCE: [RequestState; 4] =
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NotesRequest {
     /// The words, filters ([`Term::Note`], [`Term::About`], [`Term::Agency`]) and page. Answers are
-    /// included only if the filters name that kind.
+    /// included only if there are words, or the filters name that kind.
     pub search: SearchRequest,
     /// Selects the requests that are in this state.
     pub state: Option<RequestState>,
@@ -101,7 +101,10 @@ impl NotesRequest {
         match (self.state, self.is_unanswered) {
             (Some(_), _) => &[Request],
             (None, true) => &[Request, Question],
-            (None, false) => &[Use, Request, Question, Lesson, Tool],
+            (None, false) if self.search.words.is_empty() => {
+                &[Use, Request, Question, Lesson, Tool]
+            }
+            (None, false) => &NoteKind::ALL,
         }
     }
 
@@ -279,7 +282,10 @@ impl Index {
                 let is_data =
                     dataset_kind(record.kind()).is_some_and(|kind| kind != DatasetKind::Note);
                 let Some(described) = description(&record)?.filter(|_| is_data) else { continue };
-                beside.push(profile_iri(&record.agency()));
+                // A lister cannot answer for another organisation's data.
+                if !self.marks(&record.agency())?.is_listed(&record.entity()) {
+                    beside.push(profile_iri(&record.agency()));
+                }
                 let themes = Resource::of(&described).theme.into_iter();
                 beside.extend(themes.filter(|theme| vocabulary::theme(theme).is_some()));
             }
@@ -441,7 +447,9 @@ impl Index {
                 _ => SubjectKind::Dataset,
             };
             let (id, title) = (record.entity().to_string(), Resource::of(&described).title);
-            return Ok(subject(kind, Some(id), title, Some(record.agency())));
+            // A lister cannot answer for another organisation's data.
+            let is_listed = self.marks(&record.agency())?.is_listed(&record.entity());
+            return Ok(subject(kind, Some(id), title, (!is_listed).then(|| record.agency())));
         }
         Ok(subject(SubjectKind::Unknown, None, Vec::new(), None))
     }

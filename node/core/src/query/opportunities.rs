@@ -97,7 +97,10 @@ impl Index {
             let mut members: BTreeSet<_> =
                 self.sharing_rows(&specification)?.into_iter().map(|it| it.0).collect();
             // Rows that it shares for others are not its own.
-            if members.remove(&self.own()) && self.own_without_rows(&specification)?.is_none() {
+            if members.remove(&self.own())
+                && self.has_own_rows(&specification)?
+                && self.own_without_rows(&specification)?.is_none()
+            {
                 continue;
             }
             members.retain(|it| self.shown_catalogue(it).is_some());

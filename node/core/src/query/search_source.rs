@@ -3,6 +3,7 @@
 //! It is here because only this module depends on both the store and the search index, which do not
 //! depend on each other.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use dela_catalogue::quality::Marks;
@@ -11,17 +12,19 @@ use dela_protocol::api::DatasetKind;
 use dela_protocol::dcat::Resource;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::note::Note;
 use dela_protocol::record::{Record, RecordKind};
 use dela_search::Document;
 use dela_search::facts::Derived;
 use dela_search::indexer::{Source, SourceError};
+use dela_store::Reader;
 use dela_tables::specification::iri_key;
 
 use super::agencies::{description, profile_in};
 use super::datasets::{dataset_kind, modified, public_editions};
 use super::deadline::UpdateDeadline;
-use super::specifications::conforms_to;
+
 use super::visible::VisibleReader;
 use super::{IndexError, VersionedCache};
 
@@ -45,10 +48,13 @@ impl SearchSource {
         self.names.get(last, *agency, || Ok(profile_in(&self.reader, agency)?.name))
     }
 
-    /// Returns the record to index when an entity has changed. A change to a dataset's editions
-    /// returns the dataset's record.
+    /// Returns the record to index when an entity has changed. A change to a dataset's editions or
+    /// attachment returns the dataset's record.
     fn changed(&self, entity: &EntityId) -> Result<Option<Record>, IndexError> {
         let Some(record) = self.reader.newest(entity)? else { return Ok(None) };
+        if let Some(attachment) = Attachment::of(&record) {
+            return Ok(self.reader.newest(&attachment.dataset)?);
+        }
         let about = match record.kind() {
             RecordKind::Editions | RecordKind::Withdrawal => record.iri(),
             _ => Ok(None),
@@ -65,6 +71,8 @@ impl SearchSource {
         let Some(kind) = dataset_kind(record.kind()) else { return Ok(None) };
         let Some(description) = description(&record)? else { return Ok(None) };
         let mut resource = Resource::of(&description);
+        let marks = self.reader.marks(&record.agency())?;
+        marks.complete(&record.entity(), &mut resource);
         let note = if kind == DatasetKind::Note { Note::of(&description) } else { None };
         if let Some(note) = &note {
             resource.theme.clone_from(&note.about);
@@ -89,8 +97,14 @@ impl SearchSource {
             let created = dela_search::created_at(&resource, record.issued_at());
             resource.issued = Some(created.to_string());
         }
-        let iris =
-            if kind == DatasetKind::Dataset { conforms_to(&description) } else { Vec::new() };
+        let iris = if kind == DatasetKind::Dataset {
+            self.reader.followed_iris(&record.agency(), &description)?
+        } else {
+            Vec::new()
+        };
+        let mut derived = Derived::new(iris.iter().map(|iri| iri_key(iri)).collect(), overdue_at);
+        derived.is_listed = marks.is_listed(&record.entity());
+        derived.is_duplicate = self.reader.is_duplicate(&record.agency(), description.iri())?;
         let document = Document {
             id: record.entity(),
             agency: record.agency(),
@@ -103,10 +117,7 @@ impl SearchSource {
             tables: editions.iter().flat_map(Editions::tables).cloned().collect(),
             note,
         };
-        Ok(Some((
-            document,
-            Derived::new(iris.iter().map(|iri| iri_key(iri)).collect(), overdue_at),
-        )))
+        Ok(Some((document, derived)))
     }
 }
 
@@ -145,6 +156,25 @@ impl Source for SearchSource {
         entity: &EntityId,
     ) -> Result<Option<(Document, Vec<String>)>, SourceError> {
         Ok(self.find(entity)?.map(|(document, derived)| (document, derived.specifications)))
+    }
+
+    fn dependants(&self, changed: &BTreeSet<EntityId>) -> Result<Vec<EntityId>, SourceError> {
+        let listers = self.reader.listings().listers(&self.reader)?;
+        let has_confirmed = listers.iter().any(|(_, marks)| !marks.decisions.members.is_empty());
+        let mut twins = Vec::new();
+        if listers.len() < 2 && !has_confirmed {
+            return Ok(twins);
+        }
+        for entity in changed {
+            // Hiding a listing brings the next one into view.
+            let record = match self.changed(entity)? {
+                Some(record) => Some(record),
+                None => Reader::newest(&self.reader, entity)?,
+            };
+            twins
+                .extend(record.iter().flat_map(|record| VisibleReader::twins_of(&listers, record)));
+        }
+        Ok(twins)
     }
 
     fn derived_document(

@@ -212,10 +212,14 @@ impl Index {
         stored: &Files,
     ) -> Result<Vec<SimilarFile>, IndexError> {
         let own = self.own();
+        let marks = self.own_marks()?;
 
         let mut found = Vec::new();
         for record in self.reader().records_of_kind(&own, RecordKind::Editions) {
             let Ok(Editions { dataset, .. }) = Editions::decode(record?.body()) else { continue };
+            if marks.is_listed(&dataset) {
+                continue;
+            }
             let ranked = self.public_files(&own, &dataset)?.into_iter().filter_map(|file| {
                 Some(((Likeness::between(upload, &file)?, file.newest()?.issued_at), file))
             });

@@ -1,4 +1,5 @@
-//! Finds specifications, and the datasets that have joined them by `dcterms:conformsTo`.
+//! Finds specifications, and the datasets that have joined them by `dcterms:conformsTo` or by their
+//! lister's attachment.
 //!
 //! Invariant: nothing that is withdrawn, hidden, blocked or expelled is returned. IRIs are compared
 //! by [`iri_key`].
@@ -7,11 +8,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use dela_catalogue::links::{derived_files, links};
 use dela_catalogue::organisation::Organisation;
-use dela_catalogue::vocabulary;
+
 use dela_protocol::api::SpecificationSummary;
-use dela_protocol::dcat::{Resource, Text, term};
+use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::{Description, Node, Object};
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Withdrawal};
@@ -26,6 +26,7 @@ use super::{DatasetName, Index, IndexError, printable};
 
 mod candidate;
 mod directory;
+mod participants;
 
 pub(super) use candidate::Candidates;
 pub(super) use directory::Directory;
@@ -132,11 +133,9 @@ pub struct DatasetKey {
     pub dataset: EntityId,
 }
 
-/// How many of a dataset's links are compared with its files: twenty years of months.
-const LINKS_MAX: usize = 240;
-
 /// A dataset that has joined a specification.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Participant {
     /// The dataset.
     pub named: DatasetKey,
@@ -148,6 +147,18 @@ pub struct Participant {
     pub publisher_iri: Option<String>,
     /// The identity of its publisher.
     pub organisation: Organisation,
+    /// Whether its publisher is the agency that signed it.
+    pub is_agency: bool,
+    /// Whether that agency only lists it.
+    pub is_listed: bool,
+    /// Whether the lister, and not the publisher, has attached it to the specification.
+    pub is_attached: bool,
+    /// Another participant with the same IRI, if one is listed and nobody has said which counts.
+    pub(crate) rival: Option<EntityId>,
+    /// Whether a later listing of the same dataset, which is left out, has other files.
+    pub(crate) has_other_copy: bool,
+    /// The agency that has handed it over.
+    pub(crate) former: Option<AgencyId>,
     /// Its titles.
     pub title: Vec<Text>,
     /// The keys of its licences, such as `CC0-1.0`.
@@ -240,7 +251,7 @@ impl Index {
         let Some(description) = self.visible_dataset(agency, dataset)? else {
             return Ok(Vec::new());
         };
-        self.specifications_claiming(&conforms_to(&description))
+        self.specifications_claiming(&self.followed_iris(agency, &description)?)
     }
 
     /// Returns the specifications that claim any of these IRIs.
@@ -255,28 +266,6 @@ impl Index {
         let mut found = self.specifications()?;
         found.retain(|one| one.is_among(&keys));
         Ok(found)
-    }
-
-    /// Returns the datasets that have joined a specification, with or without files. They are
-    /// ordered by publisher, agency id and dataset id.
-    pub fn participants(
-        &self,
-        specification: &Specification,
-    ) -> Result<Vec<Participant>, IndexError> {
-        let mut participants = Vec::new();
-        for (agency, dataset) in self.conforming(&specification.keys)? {
-            // The search index may be behind the store.
-            let Some(candidate) = self.candidate(DatasetKey { agency, dataset })? else { continue };
-            // During a handover, two agencies have the same rows.
-            if specification.is_among(&candidate.keys)
-                && !self.is_secondary(&agency, &candidate.iri)?
-            {
-                participants.push(candidate.participant.clone());
-            }
-        }
-        unify_names(&mut participants);
-        participants.sort_by(|a, b| (&a.publisher, a.named).cmp(&(&b.publisher, b.named)));
-        Ok(participants)
     }
 
     /// Returns the names and licences of a dataset, if this node shows it.
@@ -341,54 +330,6 @@ pub fn conforms_to(description: &Description) -> Vec<String> {
     let subjects = distributions.filter_map(Object::as_node).chain([dataset.clone()]);
     let values = subjects.flat_map(|node| description.objects(&node, term::DCTERMS_CONFORMS_TO));
     values.filter_map(Object::text).map(str::to_owned).collect()
-}
-
-fn participant(named: DatasetKey, agency_name: String, description: &Description) -> Participant {
-    let resource = Resource::of(description);
-    let licences = vocabulary::licences_of(&resource).into_iter().map(|one| one.key).collect();
-    let name = resource.publisher.iter().find_map(|agent| {
-        let name = Text::in_languages(&agent.name, &["sv", "en"])?.trim();
-        (!name.is_empty()).then(|| (name.to_owned(), agent.iri.clone()))
-    });
-    let (publisher, publisher_iri) = name.unwrap_or_else(|| {
-        (agency_name.clone(), resource.publisher.iter().find_map(|agent| agent.iri.clone()))
-    });
-    let agent = resource.publisher.iter().find(|agent| agent.iri == publisher_iri);
-    let kind = agent.and_then(|agent| agent.agent_type.first()).map(String::as_str);
-    let organisation = Organisation::identify(&publisher, publisher_iri.as_deref(), kind);
-    let texts = resource.title.iter().chain(&resource.description);
-    let units =
-        texts.flat_map(|it| dela_tables::specification::mentioned_units(&it.text)).collect();
-    let mut links = links(&resource);
-    links.truncate(LINKS_MAX);
-    let derived = derived_files(description, &links).into();
-    let links = links.into_iter().map(|link| link.file_name).collect();
-    Participant {
-        named,
-        agency_name,
-        publisher,
-        organisation,
-        publisher_iri,
-        title: resource.title,
-        licences,
-        units,
-        links,
-        derived,
-    }
-}
-
-/// Gives an organisation one name in all datasets that one agency signs for it, so that its rows are
-/// one group. A department keeps its name, and no agency can rename another's publisher.
-fn unify_names(participants: &mut [Participant]) {
-    participants
-        .sort_by_cached_key(|one| (one.publisher != one.agency_name, one.publisher.clone()));
-    let mut names = std::collections::BTreeMap::new();
-    for one in participants.iter_mut().filter(|one| !one.organisation.is_department) {
-        let name = names
-            .entry((one.named.agency, one.organisation.key.clone()))
-            .or_insert_with(|| one.publisher.clone());
-        one.publisher.clone_from(name);
-    }
 }
 
 fn words_of(text: &str) -> Vec<String> {

@@ -89,11 +89,16 @@ impl Index {
             |agency: Option<&AgencyId>| tallies.of(agency).map_or(0, |tally| tally.datasets);
         let catalogues = self.catalogues();
         let offering = catalogues.iter().filter(|catalogue| datasets(Some(&catalogue.id())) > 0);
+        let listed = self.listed_publishers()?;
+        let only_listed = listed
+            .iter()
+            .filter(|one| one.member.is_none_or(|id| datasets(Some(&id)) == 0))
+            .count();
         let news =
             self.caches.news.get(self.now()?, today, || self.find_news(today).map(Arc::new))?;
         Ok(StartPage {
-            datasets: datasets(None),
-            agencies: offering.count() as u64,
+            datasets: self.dataset_count()?,
+            agencies: (offering.count() + only_listed) as u64,
             agency: self.parts.own,
             own: datasets(Some(&self.parts.own)),
             themes: themes
@@ -129,6 +134,9 @@ impl Index {
             let hits = self.parts.search.query(&query).map_err(refused)?;
             for latest in hits.ids {
                 let Some(record) = self.parts.reader.newest(&latest)? else { continue };
+                if self.marks(&record.agency())?.is_listed(&latest) {
+                    continue;
+                }
                 let Some(description) = description(&record)? else { continue };
                 let files = self.public_files(&record.agency(), &latest)?;
                 let resource = with_files(&Resource::of(&description), &files).into_owned();

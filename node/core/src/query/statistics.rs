@@ -10,5 +10,6 @@ pub(crate) mod figures;
 pub mod history;
 pub(super) mod insight;
 pub(crate) mod months;
+pub(crate) mod organisations;
 pub(crate) mod summaries;
 pub(super) mod usage;

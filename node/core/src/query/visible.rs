@@ -10,6 +10,7 @@ use dela_protocol::record::Record;
 use dela_store::{Reader, StoreError};
 
 use super::hidden::Hidden;
+use super::listings::Listings;
 
 /// A reader that omits hidden entries. It overrides the methods that return records to queries, and
 /// dereferences to the store's reader for the rest.
@@ -17,12 +18,17 @@ use super::hidden::Hidden;
 pub struct VisibleReader {
     reader: Reader,
     hidden: Hidden,
+    listings: Listings,
 }
 
 impl VisibleReader {
     /// Wraps `reader`, omitting the entries in `hidden`.
     pub fn new(reader: Reader, hidden: Hidden) -> Self {
-        Self { reader, hidden }
+        Self { reader, hidden, listings: Listings::default() }
+    }
+
+    pub(super) const fn listings(&self) -> &Listings {
+        &self.listings
     }
 
     /// Returns the hidden entries.

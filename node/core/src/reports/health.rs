@@ -234,6 +234,8 @@ impl HealthReporter<'_> {
             problems::handover::find(self.publisher, say),
             self.tasks,
         );
+        let listings = problems::listings::find(self.index, self.publisher, say);
+        survey.add(problems::listings::KIND, listings, self.tasks);
         let editions = problems::editions::find(self.publisher, say);
         survey.add(problems::editions::KIND, editions, self.tasks);
         let unredacted = problems::redaction::find(self.publisher, say);

@@ -17,9 +17,11 @@ use crate::query::{Index, IndexError};
 
 mod maturity;
 mod opening;
+mod organisations;
 mod period;
 mod snapshot;
 
+use organisations::Organisations;
 pub use period::Period;
 use snapshot::{Snapshot, Sources, sum};
 
@@ -50,7 +52,8 @@ pub fn report(
         .iter()
         .filter(|member| (period.first..=period.last).contains(&member.joined));
     report.new_members = new.map(|member| member.name.clone()).collect();
-    let comparison = Comparison { sources, before, after, period, agency, language };
+    let organisations = Organisations::at(index, &sources, &after, period.last)?;
+    let comparison = Comparison { sources, before, after, organisations, period, agency, language };
     report.compared = comparison.compared() as u64;
     report.sections = comparison.sections(index)?;
     let say = Localiser(language);
@@ -100,6 +103,8 @@ struct Comparison<'a> {
     sources: Sources<'a>,
     before: Snapshot,
     after: Snapshot,
+    /// Those at the end of the period, if they are known.
+    organisations: Option<Organisations>,
     period: Period,
     agency: Option<&'a AgencyId>,
     language: Language,
@@ -178,23 +183,6 @@ impl Comparison<'_> {
         rows.collect()
     }
 
-    /// Counts the organisations in each combined table. Summaries lack that number.
-    fn participants(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
-        let mut rows = Vec::new();
-        if self.agency.is_some() || self.after.overview.basis != "current" {
-            return Ok(rows);
-        }
-        for specification in index.specifications()? {
-            let label = format!("{} ({})", specification.title, specification.agency_name);
-            let count = index.count_participants(&specification)? as u64;
-            let mut row = row(&format!("participants_{}", specification.id), &label, Some(count));
-            row.page = Some(format!("/specification/{}/coverage", specification.id));
-            rows.push(row);
-        }
-        rows.sort_by_key(|row| Reverse(row.value));
-        Ok(rows)
-    }
-
     fn specifications(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
         let mut specifications = Vec::new();
         for specification in index.specifications()? {
@@ -256,14 +244,15 @@ impl Comparison<'_> {
                 self.participants(index)?,
             ),
         ];
-        let sections = sections.map(|(name, label, figures)| {
+        let about_listed = self.about_listed(index)?;
+        let sections = sections.into_iter().chain(about_listed).map(|(name, label, figures)| {
             let mut section = ReportSection::default();
             section.name = name.to_owned();
             section.figures = figures;
             label.text(self.language).clone_into(&mut section.label);
             section
         });
-        Ok(sections.into())
+        Ok(sections.collect())
     }
 
     fn members(&self) -> Vec<ReportFigure> {

@@ -15,7 +15,6 @@ use dela_catalogue::quality::{INDICATORS, Indicator};
 use dela_protocol::api::{CampaignSummary, NodeProblem, NoteSummary};
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::{AgencyId, EntityId};
-use dela_protocol::record::RecordKind;
 
 use super::health::HealthReporter;
 use crate::ops::health::Localiser;
@@ -358,9 +357,7 @@ fn unread_links(index: &Index, say: Localiser) -> Result<Option<Suggestion>, Ind
     if index.links().is_on() {
         return Ok(None);
     }
-    for record in
-        index.reader().records_of_kind(&index.own(), RecordKind::Dataset).take(EXAMINED_MAX)
-    {
+    for record in index.own_datasets()?.take(EXAMINED_MAX) {
         let Ok(Some(description)) = record?.description() else { continue };
         if links_of(&Resource::of(&description))
             .iter()

@@ -6,7 +6,7 @@
 use std::io::{self, Read, Write};
 
 use dela_catalogue::fetch::{Document, FetchError, Validators};
-use dela_catalogue::rdf::FILE_BYTES_MAX;
+use dela_catalogue::rdf::DOCUMENT_BYTES_MAX;
 use dela_protocol::limits::RECORD_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
@@ -67,7 +67,7 @@ impl FrameKind {
         match self {
             // These carry only short metadata.
             Self::Task | Self::Answer | Self::Want | Self::Unreadable => 1024 * 1024,
-            Self::Body => FILE_BYTES_MAX,
+            Self::Body => DOCUMENT_BYTES_MAX,
             Self::Statement => RECORD_BYTES_MAX,
             // Room for three lists of a thousand findings, with their texts.
             Self::Done => 64 * 1024 * 1024,

@@ -173,13 +173,20 @@ fn text(sentence: &Sentence, language: Language) -> &str {
 fn of_dataset(index: &Index, dataset: EntityId) -> Result<Vec<Fact>, IndexError> {
     let summary = index.dataset(&DatasetName::Id(dataset))?.summary;
     let title = Text::in_languages(&summary.title, &["sv", "en"]).unwrap_or_default().to_owned();
-    Ok(vec![
+    let lister = index.entry_listing(&summary.agency, dataset)?.listed_by;
+    let publisher = lister.as_ref().and(summary.publisher.into_iter().next());
+
+    let mut facts = vec![
         ("title", words("Datamängd", "Dataset"), title),
-        ("publisher", words("Utgivare", "Publisher"), summary.agency_name),
+        ("publisher", words("Utgivare", "Publisher"), publisher.unwrap_or(summary.agency_name)),
+    ];
+    facts.extend(lister.map(|name| ("listed_by", words("Listad av", "Listed by"), name)));
+    facts.extend([
         ("licence", LICENCE, summary.licences.join(", ")),
         ("iri", IRI, summary.iri),
         ("dataset", ID, summary.id.to_string()),
-    ])
+    ]);
+    Ok(facts)
 }
 
 fn of_edition(

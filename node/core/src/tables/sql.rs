@@ -245,12 +245,9 @@ impl Tables {
             }
             Origin::Edition(shared, index) => {
                 let it = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
-                let origin = DataOrigin::new(
-                    it.publisher.first().unwrap_or(&it.agency_name),
-                    &it.agency_name,
-                    it.agency,
-                    it.id,
-                );
+                let mut origin =
+                    DataOrigin::new(it.publisher_name(), &it.agency_name, it.agency, it.id);
+                origin.listed = self.index.marks(&it.agency)?.is_listed(&it.id);
                 let mut edition = CombinedEdition::new(
                     origin,
                     &shared.name,

@@ -154,6 +154,7 @@ impl Follower {
 /// Returns the editions of a dataset's servable files with tables, the newest first, if they are
 /// known. A small file is always read again, so it needs only the newest.
 fn sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
+    let is_listed = index.marks(&named.agency).ok()?.is_listed(&named.dataset);
     let mut sources = Vec::new();
     for file in servable_editions(index, named)? {
         let Some(newest) = file.newest().filter(|edition| !edition.tables.is_empty()) else {
@@ -170,7 +171,14 @@ fn sources(index: &Index, named: DatasetRef) -> Option<Vec<Source>> {
         for edition in editions {
             let how = instructions(index, named, &file.name, edition).ok()?;
             let (name, key) = (file.name.clone(), how.key());
-            sources.push(Source { named, name, edition: edition.file, bytes: edition.bytes, key });
+            sources.push(Source {
+                named,
+                name,
+                edition: edition.file,
+                bytes: edition.bytes,
+                key,
+                is_listed,
+            });
         }
     }
     Some(sources)

@@ -33,12 +33,19 @@ const FILE_BYTES_MIN: u64 = 1024;
 /// An agency gets at most the total budget divided by this.
 const AGENCY_PARTS: u64 = 4;
 
+/// The files that one agency lists come from hundreds of organisations, so they have an account of
+/// their own. All such accounts together get what one agency's share leaves of the total.
+type AccountKey = (AgencyId, bool);
+
+/// A listed file gets at most the remaining budget of all listed files, divided by this.
+const PARTS_OF_LISTED: u64 = 128;
+
 /// A file gets at most its agency's remaining budget, and the remaining total, divided by these.
 const PARTS_OF_AGENCY: u64 = 16;
 const PARTS_OF_TOTAL: u64 = 64;
 
-/// The most files of one agency that are listed. Each takes memory while it waits.
-const FILES_OF_AGENCY_MAX: usize = 10_000;
+/// The most files in one account: more than a national portal has. Each takes memory while it waits.
+const FILES_OF_AGENCY_MAX: usize = 50_000;
 
 /// The most that is downloaded in a day, for one agency and for all. An agency could otherwise
 /// keep every node busy with new editions.
@@ -74,9 +81,14 @@ pub(super) struct Source {
     pub(super) bytes: u64,
     /// The key of the instructions by which it is read.
     pub(super) key: String,
+    /// Whether its agency only lists its dataset.
+    pub(super) is_listed: bool,
 }
 
 impl Source {
+    pub(super) const fn account(&self) -> AccountKey {
+        (self.named.agency, self.is_listed)
+    }
     fn file_name(&self) -> String {
         let Self { named, name, edition, key, .. } = self;
         let hash = blake3::hash(format!("{edition} {key} {name}").as_bytes());
@@ -104,7 +116,7 @@ pub(super) struct Ledger {
     search: Search,
     budget_bytes: u64,
     datasets: BTreeMap<EntityId, Vec<(Source, State)>>,
-    accounts: BTreeMap<AgencyId, Account>,
+    accounts: BTreeMap<AccountKey, Account>,
     /// When the accounts' downloads and times were last reset.
     day_began: Instant,
     /// Whether the leftovers of the last run have been removed, so that reading may begin.
@@ -143,8 +155,8 @@ impl Ledger {
         let (mut files, gone): (Vec<_>, Vec<_>) =
             before.into_iter().partition(|(source, _)| sources.contains(source));
         self.forget(gone);
-        let account = self.accounts.entry(named.agency).or_default();
         for source in sources {
+            let account = self.accounts.entry(source.account()).or_default();
             if account.files < FILES_OF_AGENCY_MAX && files.iter().all(|it| it.0 != source) {
                 account.files += 1;
                 let is_stored = self.folder.join(source.file_name()).is_file();
@@ -163,7 +175,7 @@ impl Ledger {
     /// Deletes the values of editions that are no longer listed.
     fn forget(&mut self, gone: Vec<(Source, State)>) {
         for (source, state) in gone {
-            let account = self.accounts.entry(source.named.agency).or_default();
+            let account = self.accounts.entry(source.account()).or_default();
             account.files -= 1;
             if let State::Indexed { cost_bytes } = state {
                 account.cost_bytes -= cost_bytes;
@@ -219,7 +231,7 @@ impl Ledger {
         let waiting = || {
             self.files().filter(|_| self.is_tidy).filter_map(|(source, state)| match *state {
                 State::Waiting { failures, due, is_stored, .. } => {
-                    let busy = self.accounts.get(&source.named.agency).map(|it| it.busy);
+                    let busy = self.accounts.get(&source.account()).map(|it| it.busy);
                     Some((due, (!is_stored, busy, failures, source.bytes), source))
                 }
                 State::Indexed { .. } => None,
@@ -229,18 +241,30 @@ impl Ledger {
         first.map(|(.., source)| source.clone()).ok_or_else(|| waiting().map(|it| it.0).min())
     }
 
-    /// Returns an agency's remaining budget, and the remaining total.
-    fn rest_bytes(&self, agency: &AgencyId) -> (u64, u64) {
-        let own = self.accounts.get(agency).map_or(0, |account| account.cost_bytes);
-        let all: u64 = self.accounts.values().map(|account| account.cost_bytes).sum();
+    /// Returns an account's remaining budget, and the remaining total.
+    fn rest_bytes(&self, key: AccountKey) -> (u64, u64) {
+        let (_, is_listed) = key;
+        let cost = |is_counted: &dyn Fn(&AccountKey) -> bool| -> u64 {
+            self.accounts
+                .iter()
+                .filter(|(key, _)| is_counted(key))
+                .map(|(_, account)| account.cost_bytes)
+                .sum()
+        };
         let of_agency = self.budget_bytes / AGENCY_PARTS;
-        (of_agency.saturating_sub(own), self.budget_bytes.saturating_sub(all))
+        let rest = if is_listed {
+            (self.budget_bytes - of_agency).saturating_sub(cost(&|(_, is_listed)| *is_listed))
+        } else {
+            of_agency.saturating_sub(cost(&|other| *other == key))
+        };
+        (rest, self.budget_bytes.saturating_sub(cost(&|_| true)))
     }
 
-    /// Returns the budget for an agency's next file, unless nothing remains.
-    pub(super) fn file_budget_bytes(&self, agency: &AgencyId) -> Option<u64> {
-        let (of_agency, of_total) = self.rest_bytes(agency);
-        let share = (of_agency / PARTS_OF_AGENCY).min(of_total / PARTS_OF_TOTAL);
+    /// Returns the budget for an account's next file, unless nothing remains.
+    pub(super) fn file_budget_bytes(&self, key: AccountKey) -> Option<u64> {
+        let (of_agency, of_total) = self.rest_bytes(key);
+        let parts = if key.1 { PARTS_OF_LISTED } else { PARTS_OF_AGENCY };
+        let share = (of_agency / parts).min(of_total / PARTS_OF_TOTAL);
         (of_agency.min(of_total) >= FILE_BYTES_MIN)
             .then(|| share.clamp(FILE_BYTES_MIN, FILE_BYTES_MAX))
     }
@@ -251,7 +275,7 @@ impl Ledger {
             return false;
         }
         let daily_bytes = if thrift == Thrift::QuietLeaf { QUIET_DAILY_BYTES } else { DAILY_BYTES };
-        let own = self.accounts.get(&source.named.agency).map_or(0, |it| it.downloaded_bytes);
+        let own = self.accounts.get(&source.account()).map_or(0, |it| it.downloaded_bytes);
         let all: u64 = self.accounts.values().map(|account| account.downloaded_bytes).sum();
         own.saturating_add(source.bytes) <= DAILY_BYTES_OF_AGENCY
             && all.saturating_add(source.bytes) <= daily_bytes
@@ -270,7 +294,7 @@ impl Ledger {
     }
 
     pub(super) fn count_download(&mut self, source: &Source) {
-        self.accounts.entry(source.named.agency).or_default().downloaded_bytes += source.bytes;
+        self.accounts.entry(source.account()).or_default().downloaded_bytes += source.bytes;
     }
 
     /// Returns a path for temporary files, which are removed at the next start at the latest.
@@ -282,7 +306,7 @@ impl Ledger {
     /// Returns the stored values of a file, unless they are damaged or no longer fit the budgets.
     pub(super) fn stored(&self, source: &Source) -> Option<Vec<ColumnValues>> {
         let columns = VALUES.load(&self.folder.join(source.file_name()))?;
-        let (of_agency, of_total) = self.rest_bytes(&source.named.agency);
+        let (of_agency, of_total) = self.rest_bytes(source.account());
         (cost_bytes(&columns) <= of_agency.min(of_total)).then_some(columns)
     }
 
@@ -291,7 +315,7 @@ impl Ledger {
         let Some(state @ State::Waiting { .. }) = self.state_mut(source) else { return };
         let cost_bytes = cost_bytes(columns);
         *state = State::Indexed { cost_bytes };
-        self.accounts.entry(source.named.agency).or_default().cost_bytes += cost_bytes;
+        self.accounts.entry(source.account()).or_default().cost_bytes += cost_bytes;
         if !is_stored && let Some(files) = self.datasets.get_mut(&source.named.dataset) {
             let earlier = files
                 .extract_if(.., |(other, _)| other.name == source.name && other != source)
@@ -309,7 +333,7 @@ impl Ledger {
 
     /// Records the time that an attempt took, and schedules a retry if the file is still waiting.
     pub(super) fn finish(&mut self, source: &Source, began: Instant, now: Instant) {
-        self.accounts.entry(source.named.agency).or_default().busy += now.duration_since(began);
+        self.accounts.entry(source.account()).or_default().busy += now.duration_since(began);
         if let Some(State::Waiting { failures, due, is_stored, .. }) = self.state_mut(source) {
             *failures = failures.saturating_add(1);
             *due = now + Backoff::new(RETRY_FIRST, RETRY_MAX).pause(*failures);
@@ -357,6 +381,7 @@ mod tests {
         let named = DatasetRef { agency, dataset: EntityId::from_bytes([dataset; 16]) };
         Source {
             named,
+            is_listed: false,
             name: "a.csv".to_owned(),
             edition,
             bytes: dataset.into(),
@@ -428,7 +453,7 @@ mod tests {
 
         ledger.keep(newest, &columns(), false);
         assert_eq!(ledger.stored(first), None);
-        assert_eq!(ledger.accounts[&first.named.agency].cost_bytes, FILE_BYTES_MIN);
+        assert_eq!(ledger.accounts[&first.account()].cost_bytes, FILE_BYTES_MIN);
     }
 
     #[test]
@@ -438,13 +463,13 @@ mod tests {
         let files = [source(1, 1), source(1, 2), source(2, 3)];
         list(&mut ledger, &files);
         for file in &files[..2] {
-            assert_eq!(ledger.file_budget_bytes(&file.named.agency), Some(FILE_BYTES_MIN));
+            assert_eq!(ledger.file_budget_bytes(file.account()), Some(FILE_BYTES_MIN));
             ledger.keep(file, &columns(), false);
         }
-        assert_eq!(ledger.file_budget_bytes(&files[0].named.agency), None);
-        assert_eq!(ledger.file_budget_bytes(&files[2].named.agency), Some(FILE_BYTES_MIN));
+        assert_eq!(ledger.file_budget_bytes(files[0].account()), None);
+        assert_eq!(ledger.file_budget_bytes(files[2].account()), Some(FILE_BYTES_MIN));
         ledger.list(files[0].named, &[]);
-        assert_eq!(ledger.file_budget_bytes(&files[0].named.agency), Some(FILE_BYTES_MIN));
+        assert_eq!(ledger.file_budget_bytes(files[0].account()), Some(FILE_BYTES_MIN));
 
         let large = Source { bytes: DAILY_BYTES_OF_AGENCY, ..source(1, 4) };
         assert!(ledger.may_download(&large, Thrift::Hub));

@@ -107,7 +107,7 @@ fn read_stored(shared: &Shared, source: &Source) -> io::Result<Option<Unparsed>>
         shared.ledger().keep(source, &columns, true);
         return Ok(None);
     }
-    let budget_bytes = shared.ledger().file_budget_bytes(&named.agency);
+    let budget_bytes = shared.ledger().file_budget_bytes(source.account());
     let budget_bytes = budget_bytes.ok_or_else(|| io::Error::other("the budget is used up"))?;
     let files = servable_editions(index, named).unwrap_or_default();
     let newest = files.iter().find(|it| it.name == source.name).and_then(|it| it.newest());

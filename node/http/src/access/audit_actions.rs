@@ -237,6 +237,36 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "confirmed|confirm the withdrawal of the datasets that are missing from {source}",
     ),
     (
+        &["POST /api/v1/source-previews"],
+        "förhandsgranskade|förhandsgranska en katalog",
+        "previewed|preview a catalogue",
+    ),
+    (
+        &["POST /share/organisations/alias", "POST /api/v1/organisations/aliases"],
+        "ändrade|ändra vilka namn som är samma organisation",
+        "changed|change which names are one organisation",
+    ),
+    (
+        &["POST /share/organisations/confirm", "POST /api/v1/organisations/confirmations"],
+        "svarade|svara på om en medlem är en listad organisation",
+        "answered|answer whether a member is a listed organisation",
+    ),
+    (
+        &["POST /share/organisations/exclude", "POST /api/v1/organisations/exclusions"],
+        "slutade|sluta lista en organisation",
+        "stopped|stop listing an organisation",
+    ),
+    (
+        &["POST /share/organisations/attach", "POST /api/v1/attachments"],
+        "anslöt|ansluta en listad datamängd till en specifikation",
+        "attached|attach a listed dataset to a specification",
+    ),
+    (
+        &["DELETE /api/v1/attachments/{id}"],
+        "tog|ta bort {dataset} från en specifikation",
+        "detached|detach {dataset} from a specification",
+    ),
+    (
         &["POST /share/links", "PUT /api/v1/links"],
         "ändrade|ändra inställningen för länkkontroll",
         "changed|change the setting for link checking",

@@ -41,7 +41,7 @@ const BYTES_MAX: usize = 32 * 1024 * 1024;
 /// cell into the rows below.
 const CELL_CHARS_MAX: usize = 32_000;
 
-const COLUMNS: [&str; 18] = [
+const COLUMNS: [&str; 19] = [
     "id",
     "iri",
     "kind",
@@ -60,6 +60,7 @@ const COLUMNS: [&str; 18] = [
     "formats",
     "distributions",
     "files",
+    "listed_by",
 ];
 
 /// Export datasets as CSV
@@ -152,7 +153,7 @@ impl<'a> RowWriter<'a> {
     }
 
     fn write(&mut self, entry: &Listed) -> ApiResult<()> {
-        let stated = Resource::of(&entry.description);
+        let stated = self.app.index.resource(&entry.agency, &entry.description)?;
         let shared = self.app.index.public_files(&entry.agency, &entry.id)?;
         let resource = with_files_at(&stated, &shared, |file| address(self.here, &entry.id, file));
         if !self.names.contains_key(&entry.agency) {
@@ -187,6 +188,8 @@ impl<'a> RowWriter<'a> {
         }
         self.table.number(u64::try_from(resource.distribution.len()).unwrap_or(u64::MAX));
         self.table.text(&files(&resource));
+        let listing = self.app.index.entry_listing(&entry.agency, entry.id)?;
+        self.table.text(&listing.listed_by.unwrap_or_default());
         Ok(())
     }
 }

@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use dela_core::publish::dataset_version;
 use dela_core::query::{DatasetName, Index};
+use dela_protocol::api::EntryListing;
 use dela_protocol::api::{
     DatasetSpecifications, DatasetView, Extended, MultiFileTableView, Proof, SearchPage, Sort,
 };
@@ -70,18 +71,36 @@ const COSE_SIGN1: &str = "application/cose; cose-type=\"cose-sign1\"";
     ),
     responses((status = 200, body = SearchPage, description = "A page of results"))
 )]
-pub(crate) async fn search(
-    app: App,
-    mut parameters: Parameters,
-) -> ApiResult<Json<Extended<SearchPage, SearchDetails>>> {
+pub(crate) async fn search(app: App, mut parameters: Parameters) -> ApiResult<Response> {
     let iri = parameters.one("iri")?;
-    if let Some(iri) = iri {
+    let index = app.index.clone();
+    let page = if let Some(iri) = iri {
         // A lookup by IRI takes no search parameters.
         parameters.finish()?;
         let base = blocking(move || app.index.about_iri(&iri)).await?;
-        return Ok(Json(Extended { base, more: SearchDetails::default() }));
+        Extended { base, more: SearchDetails::default() }
+    } else {
+        crate::search::search(app, parameters).await?
+    };
+    blocking(move || with_listings(&index, &page)).await
+}
+
+/// Responds with a page of hits. Their released struct cannot get fields, so a listed entry gets
+/// them as JSON.
+fn with_listings(index: &Index, page: &Extended<SearchPage, SearchDetails>) -> ApiResult<Response> {
+    let mut hits = Vec::new();
+    for base in &page.datasets {
+        hits.push(Extended { base, more: index.entry_listing(&base.agency, base.id)? });
     }
-    crate::search::search(app, parameters).await.map(Json)
+    if hits.iter().all(|hit| hit.more.listed_by.is_none()) {
+        return Ok(Json(page).into_response());
+    }
+
+    let mut body = json!(page);
+    if let Some(datasets) = body.get_mut("datasets") {
+        *datasets = json!(hits);
+    }
+    Ok(Json(body).into_response())
 }
 
 /// Get a dataset and the agency that signed it
@@ -135,7 +154,7 @@ pub(super) struct StatedTables {
 
 /// The response about a dataset, with its validators.
 pub(super) struct TaggedDataset {
-    body: Extended<DatasetView, DatasetSpecifications>,
+    body: Extended<DatasetView, Extended<DatasetSpecifications, EntryListing>>,
     pub(super) version: String,
     pub(super) tag: String,
 }
@@ -150,7 +169,8 @@ impl TaggedDataset {
             more.specifications.push(index.specification_summary(specification)?);
         }
         let version = dataset_version(&base.summary.provenance.record, &base.files);
-        let mut body = Extended { base, more };
+        let listing = index.entry_listing(&base.summary.agency, base.summary.id)?;
+        let mut body = Extended { base, more: Extended { base: more, more: listing } };
         // This time changes whenever the agency publishes anything, so the tag leaves it out.
         let confirmed_at = body.base.summary.provenance.confirmed_at.take();
         let mut json = serde_json::to_vec(&body).map_err(|error| ApiError::internal(&error))?;

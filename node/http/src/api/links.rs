@@ -3,8 +3,8 @@
 //! Reading also needs a token, because a broken link is first of all its publisher's concern.
 
 use axum::Json;
-use dela_core::links::Links;
 use dela_core::links::closed::ClosedLink;
+use dela_protocol::api::ListedFiles;
 use dela_protocol::api::{Extended, LinkList, LinkSelection, LinkState, LinksChange};
 use dela_protocol::id::EntityId;
 use serde::Serialize;
@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::error::ApiResult;
-use crate::request::{JsonBody, NoParameters, Parameters};
+use crate::request::{JsonBody, NoParameters, Parameters, blocking};
 
 /// The fields that were added to the list of links after its release.
 #[derive(Debug, Serialize, ToSchema)]
@@ -20,6 +20,9 @@ pub(crate) struct LinkAdvice {
     /// The listed links to version 1 of a PxWeb API that do not work.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     closed_pxweb_links: Vec<ClosedPxWebLink>,
+    /// The progress of copying the files of the datasets that the agency lists, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    listed_files: Option<ListedFiles>,
 }
 
 /// A link to version 1 of a PxWeb API that does not work.
@@ -37,9 +40,19 @@ pub(crate) struct ClosedPxWebLink {
     is_verified: bool,
 }
 
-/// Lists all links, or only the broken ones.
-fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
-    let mut base = links.list();
+/// Lists all links or only the broken ones. `of_listed` selects those of listed datasets, or the
+/// others. It reads the disk.
+fn list(
+    app: &App,
+    only_gone: bool,
+    of_listed: Option<bool>,
+) -> ApiResult<Extended<LinkList, LinkAdvice>> {
+    let links = app.links()?;
+    let mut base = match of_listed {
+        None => links.list(),
+        Some(true) => links.listed_list(),
+        Some(false) => links.own_list(),
+    };
     base.links.retain(|link| !only_gone || link.state == LinkState::Gone);
     let closed = links.closed().into_iter().filter(|link| !only_gone || link.is_gone);
     let closed = closed.map(|ClosedLink { address, dataset, successor, .. }| ClosedPxWebLink {
@@ -48,7 +61,8 @@ fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
         is_verified: successor.as_ref().is_some_and(|found| found.is_verified),
         successor: successor.map(|found| found.address),
     });
-    Extended { base, more: LinkAdvice { closed_pxweb_links: closed.collect() } }
+    let listed_files = Some(app.index.listed_files()?).filter(|files| files.links > 0);
+    Ok(Extended { base, more: LinkAdvice { closed_pxweb_links: closed.collect(), listed_files } })
 }
 
 /// List the agency's links
@@ -62,7 +76,11 @@ fn listed(links: &Links, only_gone: bool) -> Extended<LinkList, LinkAdvice> {
     operation_id = "links",
     tag = "publishing",
     security(("token" = ["read"])),
-    params(("gone" = Option<bool>, Query, description = "Only broken links")),
+    params(
+        ("gone" = Option<bool>, Query, description = "Only broken links"),
+        ("listed" = Option<bool>, Query, description = "If true, only the links of datasets that the agency lists for others. If false, \
+                       only those of its own"),
+    ),
     responses((status = 200, body = LinkList, description = "The links"))
 )]
 pub(crate) async fn links(
@@ -70,8 +88,9 @@ pub(crate) async fn links(
     mut parameters: Parameters,
 ) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
     let gone = parameters.flag("gone")?;
+    let of_listed = parameters.parsed("listed", "true or false")?;
     parameters.finish()?;
-    Ok(Json(listed(app.links()?, gone)))
+    blocking(move || list(&app, gone, of_listed)).await.map(Json)
 }
 
 /// Turn link checking on or off
@@ -92,7 +111,7 @@ pub(crate) async fn set_link_checking(
     JsonBody(change): JsonBody<LinksChange>,
 ) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
     app.set_link_checking(change.is_on).await?;
-    Ok(Json(listed(app.links()?, false)))
+    blocking(move || list(&app, false, None)).await.map(Json)
 }
 
 /// Fetch links now

@@ -10,15 +10,18 @@ use axum::http::{HeaderMap, StatusCode};
 use dela_core::harvest::source::Sources;
 use dela_core::publish::UploadPolicy;
 use dela_os::clock::now;
+use dela_protocol::api::{CataloguePreview, ListingSettings, SourcePublishers};
 use dela_protocol::api::{
     Extended, ImportFiles, NewSource, Source, SourceChange, SourceFiles, SourceList, SourceReport,
 };
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
 
 use crate::app::App;
-use crate::error::ApiResult;
+use crate::error::{ApiError, ApiResult};
 use crate::middleware::auth::About;
 use crate::request::openapi::{DryRunParameter, WithdrawFilesParameter};
-use crate::request::{NoParameters, Parameters, Segment, blocking, run_to_completion, sent};
+use crate::request::{NoParameters, Parameters, Segment, blocking, json, run_to_completion, sent};
 
 /// The completeness of a source's last harvest.
 #[derive(Debug, serde::Serialize, utoipa::ToSchema)]
@@ -29,11 +32,27 @@ pub(crate) struct SourceCompleteness {
 }
 
 /// A source with all its fields.
-type FullSource = Extended<Extended<Source, SourceFiles>, SourceCompleteness>;
+type FullSource = Extended<
+    Extended<Source, SourceFiles>,
+    Extended<SourceCompleteness, Extended<ListingSettings, SourcePublishers>>,
+>;
 
 fn full(sources: &Sources, source: Source) -> FullSource {
-    let more = SourceCompleteness { incomplete: sources.is_incomplete(&source.id) };
+    let base = SourceCompleteness { incomplete: sources.is_incomplete(&source.id) };
+    let more = Extended { base, more: sources.listing(&source.id) };
     Extended { base: sources.with_files(source), more }
+}
+
+/// Parses a body that has a released request's fields and those of [`ListingSettings`]. Serde cannot
+/// refuse unknown fields in flattened structs, so the object is split first.
+fn with_listing<T: DeserializeOwned>(
+    mut fields: Map<String, Value>,
+) -> ApiResult<(T, ListingSettings)> {
+    let names = ["listed", "publishers", "excluded_publishers", "copy_files"];
+    let listing: Map<_, _> =
+        names.into_iter().filter_map(|name| fields.remove_entry(name)).collect();
+    let text = |fields| Value::Object(fields).to_string();
+    Ok((json(text(fields).as_bytes())?, json(text(listing).as_bytes())?))
 }
 
 /// A [`SourceList`] with all fields of its sources.
@@ -63,6 +82,9 @@ pub(crate) async fn sources(app: App, _: NoParameters) -> ApiResult<Json<FullSou
 ///
 /// The source is harvested immediately and then at its interval. Its datasets are published, and a
 /// dataset that disappears from it is withdrawn after a grace period.
+///
+/// Set `listed` for another organisation's catalogue or a portal. Otherwise its datasets count as
+/// the agency's own.
 #[utoipa::path(
     post,
     path = "/api/v1/sources",
@@ -84,10 +106,10 @@ pub(crate) async fn add(
     stream: Body,
 ) -> ApiResult<(StatusCode, Json<FullSource>)> {
     let withdraw_files = parameters.flag("withdraw_files")?;
-    let new: NewSource = sent(parameters, &headers, stream).await?;
+    let (new, listing) = with_listing::<NewSource>(sent(parameters, &headers, stream).await?)?;
     let sources = app.sources()?;
     let source = blocking(move || {
-        let added = sources.add(&new, now())?;
+        let added = sources.add_with(&new, &listing, now())?;
         if withdraw_files { sources.set_withdraw_files(&added.id, true) } else { Ok(added) }
     })
     .await?;
@@ -136,10 +158,12 @@ pub(crate) async fn change(
     stream: Body,
 ) -> ApiResult<Json<FullSource>> {
     let withdraw_files: Option<bool> = parameters.parsed("withdraw_files", "true or false")?;
-    let change: SourceChange = sent(parameters, &headers, stream).await?;
+    let (change, listing) =
+        with_listing::<SourceChange>(sent(parameters, &headers, stream).await?)?;
     let sources = app.sources()?;
     blocking(move || {
-        let changed = sources.change(&id, &change, now())?;
+        sources.change(&id, &change, now())?;
+        let changed = sources.set_listing(&id, &listing, now())?;
         let set = |is_set| sources.set_withdraw_files(&id, is_set);
         withdraw_files.map_or(Ok(changed), set).map(|source| full(&sources, source))
     })
@@ -149,24 +173,52 @@ pub(crate) async fn change(
 
 /// Remove a source
 ///
-/// Its datasets stay published, as if they had been published manually. A run in progress is
-/// cancelled.
+/// The agency's own datasets stay published, as if they had been published manually. Listed
+/// datasets are withdrawn, because nothing would keep them current. A run in progress is cancelled.
 #[utoipa::path(
     delete,
     path = "/api/v1/sources/{id}",
     operation_id = "remove",
     tag = "publishing",
     security(("token" = ["publish"])),
-    params(("id" = String, Path, description = "The source's id, or its percent-encoded URL")),
+    params(
+        ("id" = String, Path, description = "The source's id, or its percent-encoded URL"),
+        ("withdraw" = Option<bool>, Query, description = "Also withdraw the agency's own datasets"),
+    ),
     responses((status = 200, body = Source, description = "The removed source"))
 )]
 pub(crate) async fn remove(
     app: App,
     Segment(id): Segment,
-    _: NoParameters,
-) -> ApiResult<Json<Source>> {
-    let sources = app.sources()?;
-    blocking(move || sources.remove(&id)).await.map(Json)
+    mut parameters: Parameters,
+) -> ApiResult<Json<Extended<Source, ListingSettings>>> {
+    let withdraw = parameters.flag("withdraw")?;
+    parameters.finish()?;
+    let more = app.sources()?.listing(&id).base;
+    Ok(Json(Extended { base: app.remove_source(id, withdraw).await?, more }))
+}
+
+/// Preview a catalogue
+///
+/// Fetches the catalogue, and tells whose datasets it has. Nothing is published.
+#[utoipa::path(
+    post,
+    path = "/api/v1/source-previews",
+    operation_id = "preview_source",
+    tag = "publishing",
+    security(("token" = ["publish"])),
+    params(("address" = String, Query, description = "The URL of the catalogue")),
+    responses((status = 200, body = CataloguePreview, description = "Its size and its publishers"))
+)]
+pub(crate) async fn preview(
+    app: App,
+    mut parameters: Parameters,
+) -> ApiResult<Json<CataloguePreview>> {
+    let address = parameters.one("address")?.ok_or_else(|| {
+        ApiError::bad_request("the catalogue's URL is missing", "give it as address=URL")
+    })?;
+    parameters.finish()?;
+    Ok(Json(app.scheduler()?.preview(&address).await??))
 }
 
 /// Harvest a source now

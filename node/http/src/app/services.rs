@@ -1,6 +1,7 @@
 //! Access to the optional services, which fails with an error response if one is missing.
 
 use core::time::Duration;
+use dela_protocol::api::Source;
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -38,6 +39,17 @@ impl App {
 
     pub fn sources(&self) -> ApiResult<Sources> {
         Ok(self.scheduler()?.sources().clone())
+    }
+
+    /// Removes a source. Its entries are withdrawn too if they are listed, or if `withdraw` is set.
+    #[doc(hidden)]
+    pub async fn remove_source(&self, name: String, withdraw: bool) -> ApiResult<Source> {
+        let scheduler = self.scheduler()?.clone();
+        if withdraw || scheduler.sources().listing(&name).base.listed == Some(true) {
+            let remove = async move { scheduler.remove_with_entries::<ApiError>(&name).await };
+            return run_to_completion(remove).await;
+        }
+        blocking(move || scheduler.sources().remove(&name)).await
     }
 
     pub(crate) fn replica_service(&self) -> ApiResult<&Replicas> {

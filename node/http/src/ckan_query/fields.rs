@@ -8,7 +8,6 @@ use core::ops::Bound;
 
 use dela_catalogue::vocabulary::{self, ckan};
 use dela_core::query::{Agency, Index};
-use dela_protocol::id::AgencyId;
 use dela_protocol::time::Timestamp;
 use dela_search::{Condition, Key, Order, Refinement, Selection, SortKey, Term};
 
@@ -82,22 +81,14 @@ pub(crate) struct Fields<'a> {
     now: Timestamp,
     terms: Cell<usize>,
     searched: Cell<usize>,
-    /// All agencies, loaded on first use.
-    ids: OnceCell<Vec<AgencyId>>,
-    agencies: OnceCell<Vec<Agency>>,
+    /// All agencies and listed publishers by id, loaded on first use.
+    owners: OnceCell<Vec<Agency>>,
 }
 
 impl<'a> Fields<'a> {
     /// Creates a translator that looks names up in `index`, and evaluates `NOW` as `now`.
     pub(crate) const fn new(index: &'a Index, now: Timestamp) -> Self {
-        Self {
-            index,
-            now,
-            terms: Cell::new(0),
-            searched: Cell::new(0),
-            ids: OnceCell::new(),
-            agencies: OnceCell::new(),
-        }
+        Self { index, now, terms: Cell::new(0), searched: Cell::new(0), owners: OnceCell::new() }
     }
 
     /// Adds to a count of terms, and fails if it exceeds its limit.
@@ -111,27 +102,31 @@ impl<'a> Fields<'a> {
         Ok(())
     }
 
-    /// Returns the one agency whose id begins with these digits.
-    fn agency(&self, digits: &str) -> Option<AgencyId> {
-        let ids = self.ids.get_or_init(|| self.index.agency_ids());
-        let from = ids.partition_point(|id| id.to_string().as_str() < digits);
-        let mut fitting = ids.iter().skip(from);
-        let first = fitting.next().filter(|id| id.to_string().starts_with(digits))?;
-        let is_only = fitting.next().is_none_or(|id| !id.to_string().starts_with(digits));
-        is_only.then_some(*first)
+    /// Returns all agencies and listed publishers.
+    fn owners(&self) -> Result<&[Agency], Failure> {
+        if let Some(all) = self.owners.get() {
+            return Ok(all);
+        }
+        let mut all = self.index.agency_entries()?;
+        all.extend(self.index.listed_owners(packages())?.into_iter().map(|(one, _)| one));
+        all.sort_by_key(|one| one.id);
+        Ok(self.owners.get_or_init(|| all))
+    }
+
+    /// Returns the condition for the one organisation that a CKAN name or id means.
+    fn owner(&self, name: &str) -> Result<Condition, Failure> {
+        let Some(digits) = ckan::digits_of(name) else { return Ok(NOTHING) };
+        let all = self.owners()?;
+        let from = all.partition_point(|one| one.id.to_string() < digits);
+        let mut fitting =
+            all.iter().skip(from).take_while(|one| one.id.to_string().starts_with(&digits));
+        Ok(fitting.next().filter(|_| fitting.next().is_none()).map_or(NOTHING, Agency::condition))
     }
 
     /// Returns the condition for the agencies whose CKAN name has this prefix.
     fn agencies(&self, prefix: &str) -> Result<Condition, Failure> {
-        let all = if let Some(all) = self.agencies.get() {
-            all
-        } else {
-            let all = self.index.agency_entries()?;
-            self.agencies.get_or_init(|| all)
-        };
-        Ok(begins_in(Term::Agency, all.iter(), |agency| {
-            agency.package_name().starts_with(prefix).then(|| agency.id.to_string())
-        }))
+        let fitting = self.owners()?.iter().filter(|one| one.package_name().starts_with(prefix));
+        Ok(Condition::Any(fitting.map(Agency::condition).collect()))
     }
 
     /// Returns the condition for the packages that match `q` and all of `fq`.
@@ -256,9 +251,7 @@ impl<'a> Fields<'a> {
             Field::Title => self.text_condition(value, true),
             Field::Text => self.text_condition(value, false),
             _ => match value {
-                Value::Word(text) | Value::Phrase(text) => {
-                    Ok(self.exact_condition(field, text.trim()))
-                }
+                Value::Word(text) | Value::Phrase(text) => self.exact_condition(field, text.trim()),
                 Value::Beginning(text) => self.prefix_condition(field, text),
                 Value::Range(..) | Value::Anything => Err(Failure::Query(format!(
                     "{name} does not support ranges; only metadata_modified and {CREATED} do"
@@ -267,16 +260,14 @@ impl<'a> Fields<'a> {
         }
     }
 
-    fn exact_condition(&self, field: Field, text: &str) -> Condition {
-        match field {
+    fn exact_condition(&self, field: Field, text: &str) -> Result<Condition, Failure> {
+        Ok(match field {
             Field::Id => match ckan::digits_of(text).and_then(|digits| digits.parse().ok()) {
                 Some(id) => Condition::Id(id),
                 None => NOTHING,
             },
             Field::Name => Condition::Is(Term::Package, text.to_owned()),
-            Field::Organization => ckan::digits_of(text)
-                .and_then(|digits| self.agency(&digits))
-                .map_or(NOTHING, |agency| Condition::Is(Term::Agency, agency.to_string())),
+            Field::Organization => self.owner(text)?,
             Field::Group => vocabulary::theme(text)
                 .map_or(NOTHING, |theme| Condition::Is(Term::Theme, theme.code.to_owned())),
             Field::Tag => ckan::tag(text).map_or(NOTHING, |tag| Condition::Is(Term::Tag, tag)),
@@ -290,7 +281,7 @@ impl<'a> Fields<'a> {
             }
             Field::Constant(constant) if constant == text => Condition::Everything,
             Field::Constant(_) | Field::Title | Field::Text | Field::Modified => NOTHING,
-        }
+        })
     }
 
     fn prefix_condition(&self, field: Field, text: &str) -> Result<Condition, Failure> {

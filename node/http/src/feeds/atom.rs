@@ -9,7 +9,9 @@
 //! - A feed that the client already has is not sent again.
 
 use core::time::Duration;
+use dela_core::query::Agency;
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use axum::Router;
 use axum::response::Response;
@@ -227,6 +229,8 @@ fn language(query: &str) -> Language {
 /// The latest change to a dataset.
 struct Update {
     entry: Entry,
+    /// The organisation that the entry belongs to.
+    owner: Arc<Agency>,
     /// The file that was added or replaced, unless only the description changed.
     file: Option<FileChange>,
 }
@@ -238,7 +242,7 @@ impl Update {
             let margin = if change.is_new_edition { SAME_CHANGE_WITHIN } else { Duration::ZERO };
             change.at.after(margin) > entry.signed_at
         });
-        Ok(Self { entry, file })
+        Ok(Self { owner: index.owner_of(&entry)?, entry, file })
     }
 
     fn at(&self) -> Timestamp {
@@ -276,7 +280,7 @@ async fn feed(
             .with(&request.query)
             .with(found.total.to_be_bytes())
             .modified_at(updates.iter().map(Update::at).max());
-        for Update { entry, file } in &updates {
+        for Update { entry, file, .. } in &updates {
             version = version.with(entry.record.as_bytes()).with(&entry.agency.profile.name);
             if let Some(FileChange { name, at, is_new_edition, .. }) = file {
                 version = version.with(name).with(at.as_millis().to_be_bytes());
@@ -368,12 +372,13 @@ impl FeedPage<'_> {
         ];
         links.extend(landing_page.map(|page| Link::new("related", "text/html", page.into_owned())));
         let issued = resource.issued.as_deref().and_then(vocabulary::moment);
-        let homepage = entry.agency.profile.homepage.as_deref();
+        let owner = &update.owner.profile;
+        let homepage = owner.homepage.as_deref();
         Item {
             id: format!("urn:uuid:{}", ckan::uuid(entry.id.as_bytes())),
             title: title.to_owned(),
             language: written.and_then(|text| text.language.clone()),
-            author: entry.agency.profile.name.clone(),
+            author: owner.name.clone(),
             author_uri: homepage.and_then(followable).map(Cow::into_owned),
             published: issued.filter(|issued| *issued <= entry.signed_at),
             updated: update.at(),
@@ -407,7 +412,12 @@ fn title(index: &Index, request: &SearchRequest) -> ApiResult<String> {
     }
     for (filter, value) in request.filters.selected() {
         parts.push(match filter {
-            Filter::Term(Term::Agency) => index.profile(&index.agency_named(value)?)?.name,
+            Filter::Term(Term::Agency) => match value.strip_prefix(dela_search::LISTED_BY) {
+                Some(lister) => {
+                    format!("listade av {}", index.profile(&index.agency_named(lister)?)?.name)
+                }
+                None => index.profile(&index.agency_named(value)?)?.name,
+            },
             other => other.label(value, Language::Swedish),
         });
     }

@@ -4,7 +4,7 @@ use dela_catalogue::quality::Rating;
 use dela_core::query::{AgencyRequest, Index, IndexError, NotesRequest, SearchRequest};
 use dela_protocol::api::{AgencySort, AgencyState, DatasetKind, InsightSort, Sort};
 use dela_protocol::note::{NoteKind, RequestState};
-use dela_search::{Filter, Filters, Matching, Term};
+use dela_search::{Filter, Filters, LISTED_BY, Matching, Term};
 
 use crate::error::ApiResult;
 use crate::request::{Parameters, word};
@@ -89,6 +89,11 @@ pub fn filters(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
                 _ => {}
             }
         }
+        if term == Term::Agency {
+            values.extend(
+                parameters.many("listed_by").iter().map(|name| format!("{LISTED_BY}{name}")),
+            );
+        }
         filters = filters.with(term, values);
     }
     let has_table = parameters.word(Filter::HasTable.name(), &[("true", ())])?;
@@ -108,6 +113,10 @@ pub(crate) struct FilterParameters {
     /// Filter by agency id, id prefix, name or organisation number (repeatable)
     #[param(required = false)]
     agency: Vec<String>,
+    /// Filter by the agency that lists other organisations' entries (repeatable). `agency` finds
+    /// only its own
+    #[param(required = false)]
+    listed_by: Vec<String>,
     /// Filter by EU theme code, such as ENVI (repeatable)
     #[param(required = false)]
     theme: Vec<String>,

@@ -23,6 +23,9 @@ pub const REGISTRY: &[Name] = &[
     Name::new("rotation-*.cose", "The later key statements", FROM_BACKUP),
     Name::new("keys-coming", "Keys that are being put in place", FROM_BACKUP),
     Name::new("recovery", "An unfinished key recovery", "Begin the recovery again.").rebuilt(),
+    Name::new("recovered", "Present if a key recovery began with an empty folder", NONE)
+        .rebuilt()
+        .left_out(),
     Name::new("*.key.replaced", "Keys that a recovery replaced", NONE).rebuilt().left_out(),
     Name::new("*.replaced", "Key statements that a recovery replaced", NONE).rebuilt(),
     // The agency's files.

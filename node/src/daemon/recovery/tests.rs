@@ -70,6 +70,9 @@ fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
     assert!(told.contains(&before.agency.id().to_string()), "{told}");
     assert!(told.contains("recovery requires 2 of these 3 keys"), "{told}");
 
+    let unsigned = finish(&config, &[scene.path("draft")]).unwrap_err().to_string();
+    assert!(unsigned.contains("has no signatures, and needs 2"), "{unsigned}");
+
     let one = scene.signed("draft", HOLDERS[0]).unwrap();
     let refused = finish(&config, std::slice::from_ref(&one)).unwrap_err().to_string();
     assert!(refused.contains("1 of the 2") && refused.contains("nothing was changed"), "{refused}");
@@ -82,6 +85,7 @@ fn an_agency_whose_keys_are_lost_is_recovered_by_two_of_three() {
     assert_ne!(after.key.public(), before.key.public());
     assert_eq!(after.agency.current().recovery_keys, before.agency.current().recovery_keys);
     assert!(!config.data.join(FOLDER).exists());
+    assert!(config.data.join(data_folder::RECOVERED).exists());
     let again = finish(&config, &[one, other]).unwrap_err();
     assert!(matches!(again, RecoverError::NotPreferred(_)), "{again}");
     // The recovered agency can rotate its key as usual.

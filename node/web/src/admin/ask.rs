@@ -17,13 +17,13 @@ use dela_catalogue::language::Words;
 use dela_core::publish::community::inbox::{
     Inbox, InboxError, LINE_CHARS_MAX, Outcome, Received, Submission, TEXT_CHARS_MAX,
 };
-use dela_core::query::DatasetName;
+use dela_core::query::{DatasetName, Index, IndexError};
 use dela_http::error::{ApiError, HINT_PATHS, Kind};
 use dela_http::limits::{Client, RequestContext};
 use dela_http::request::Segment;
 use dela_http::{App, url};
 use dela_os::clock::now;
-use dela_protocol::api::{NoteView, Subject};
+use dela_protocol::api::{DatasetKind, DatasetSummary, DatasetView, NoteView, Subject};
 use dela_protocol::note::NoteKind;
 use maud::{Markup, html};
 
@@ -38,6 +38,7 @@ use crate::i18n::notes::{HEADING_ANSWERS, ask as msg};
 use crate::page::{PageRequest, PageResult, PathId, with_status};
 use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
+use crate::public::organisations::publisher_notice;
 
 /// The kinds of note that the public can submit.
 const KINDS: [NoteKind; 3] = [NoteKind::Request, NoteKind::Question, NoteKind::Use];
@@ -169,16 +170,39 @@ async fn show(
     let response = request.show_parsed(app, proof, move |index, frame, proof| {
         let about = submission.about.first().and_then(|name| index.subject_named(name).ok());
         let about = about.map(|iri| index.subject_of(&iri)).transpose()?;
-        Ok(page(frame, &submission, about.as_ref(), &proof, error))
+        let notice = others_dataset(index, frame, submission.about.first())?;
+        let notice = notice.map(|view| publisher_notice(frame, &view)).unwrap_or_default();
+        Ok(page(frame, &submission, (about.as_ref(), &notice), &proof, error))
     });
     let response = mark_private(response.await);
     if error.is_some() { with_status(response, StatusCode::UNPROCESSABLE_ENTITY) } else { response }
 }
 
+/// Returns the dataset that a submission is about, unless it is this agency's own.
+fn others_dataset(
+    index: &Index,
+    frame: &Frame,
+    name: Option<&String>,
+) -> Result<Option<DatasetView>, IndexError> {
+    let Some(Ok(name)) = name.map(|name| name.parse::<DatasetName>()) else { return Ok(None) };
+    let view = match index.own_first(name).and_then(|name| index.dataset(&name)) {
+        Ok(view) => view,
+        Err(
+            error
+            @ (IndexError::Storage(_) | IndexError::Search(_) | IndexError::Unreadable { .. }),
+        ) => return Err(error),
+        // The subject is no dataset, or no longer one.
+        Err(_) => return Ok(None),
+    };
+    let DatasetSummary { agency, id, kind, .. } = view.summary;
+    let is_own = agency == index.own() && !frame.is_listed(&agency, &id);
+    Ok((!is_own && kind != DatasetKind::Note).then_some(view))
+}
+
 fn page(
     frame: &Frame,
     submission: &Submission,
-    about: Option<&Subject>,
+    (about, notice): (Option<&Subject>, &Markup),
     proof: &str,
     error: Option<Words>,
 ) -> Markup {
@@ -187,6 +211,7 @@ fn page(
     let main = html! {
         div.wide.narrow.share {
             h1 { (frame.text(msg::TITLE)) }
+            (notice)
             p { (frame.text(msg::LEDE)) }
             @if let Some(error) = error { p.error role="alert" { span aria-hidden="true" { "⚠ " } (frame.text(error)) } }
             form method="post" action=(frame.path("/ask")) {

@@ -35,7 +35,7 @@ use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::{admin, files as msg, general, joining, replicas, review as correct};
+use crate::i18n::{admin, files as msg, general, joining, listings, replicas, review as correct};
 use crate::page::{PageResult, Rejection};
 use crate::public::dataset::files::{self, rows};
 use crate::public::statistics::usage_link;
@@ -113,6 +113,10 @@ pub(super) fn chooser_for(
 /// Lets a signed-in publisher update or edit a dataset from its public page.
 pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
     let dataset = view.summary.id.to_string();
+    if frame.is_listed(&view.summary.agency, &view.summary.id) {
+        let href = frame.url(PATH, [("dataset", &*dataset)]);
+        return html! { p.actions { a.button.second href=(href) { (frame.text(listings::ATTACH_OR_MAP)) } } };
+    }
     html! {
         p.actions {
             a.button.second href=(frame.url(PATH, [("dataset", &*dataset)])) { (frame.text(msg::UPDATE_DATA)) }
@@ -146,6 +150,9 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let all_jobs = node_jobs.as_ref().map(|jobs| jobs.list().jobs).unwrap_or_default();
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
+        if ui.frame.is_listed(&view.summary.agency, &view.summary.id) {
+            return super::organisations::dataset_page(index, ui, &view, &done);
+        }
         let is_from_source = publisher.shares().keeper(&view.summary.id).is_some();
         let membership = Membership::load(index, &view, is_from_source)?;
         let waiting = waiting.as_ref().map(|file| {
@@ -241,26 +248,34 @@ fn shown(
         h2 { (ui.text(msg::UPDATE_DATA)) }
         (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
     }
-    h2 { (ui.text(general::FILES)) }
-    @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
-        ul.own { @for file in &view.files { li {
-            div {
-                a href=(files::address(view, file)) { (file.name) }
-                @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
-                    div.quiet { (rows(ui.frame, table.rows)) }
-                }
-            }
-            (review_form(ui, &id, file))
-            (super::editions::earlier(ui, view, file))
-            details {
-                summary { (ui.text(msg::TAKE_BACK)) span.hidden { " " (file.name) } }
-                p { (ui.text(msg::TAKE_BACK_TEXT)) }
-                (take_back_form(ui, &id, file, None))
-            }
-            (removal::editions(ui, view, file))
-            (removal::personal_data(ui, &id, &file.name))
-        } } }
+    (list(ui, view))
     }
+}
+
+/// Lists a dataset's files, with the buttons that review and remove them.
+pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
+    let id = view.summary.id.to_string();
+    html! {
+        h2 { (ui.text(general::FILES)) }
+        @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
+            ul.own { @for file in &view.files { li {
+                div {
+                    a href=(files::address(view, file)) { (file.name) }
+                    @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
+                        div.quiet { (rows(ui.frame, table.rows)) }
+                    }
+                }
+                (review_form(ui, &id, file))
+                (super::editions::earlier(ui, view, file))
+                details {
+                    summary { (ui.text(msg::TAKE_BACK)) span.hidden { " " (file.name) } }
+                    p { (ui.text(msg::TAKE_BACK_TEXT)) }
+                    (take_back_form(ui, &id, file, None))
+                }
+                (removal::editions(ui, view, file))
+                (removal::personal_data(ui, &id, &file.name))
+            } } }
+        }
     }
 }
 

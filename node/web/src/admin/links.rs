@@ -12,12 +12,12 @@ use maud::{Markup, html};
 use super::auth::{SignedIn, Submitted};
 use super::findings::technical;
 use super::layout::redirect;
-use super::{AdminUi, held};
+use super::{AdminUi, held, organisations};
 use crate::components::external_link;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{general, jobs, links as msg};
+use crate::i18n::{general, jobs, links as msg, listings};
 use crate::page::PageResult;
 use crate::public::dataset::{date, size};
 
@@ -29,7 +29,7 @@ const LISTED: usize = 100;
 
 /// Shows the link checking page.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
-    let listed = app.links().map(Links::list).unwrap_or_default();
+    let listed = app.links().map(Links::own_list).unwrap_or_default();
     let closed = app.links().map(Links::closed).unwrap_or_default();
     let is_fetching = signed.param("done") == "fetch";
     signed.show(app, move |_, ui| Ok(page(ui, &listed, &closed, is_fetching))).await
@@ -67,6 +67,9 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
         h1 { (text(msg::LINKS)) }
         @if is_fetching { (ui.success(jobs::FETCHING)) }
         p { (text(msg::LEAD)) }
+        @if ui.frame.has_listings() {
+            p { a href=(ui.path(organisations::PATH)) { (text(listings::FILES)) } }
+        }
         @if list.is_on {
             p.done { "✓ " (text(msg::IS_ON)) }
             dl.counts {

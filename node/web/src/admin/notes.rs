@@ -241,7 +241,7 @@ fn similar_entries(ui: &AdminUi<'_>, known: &NoteReport) -> Markup {
             ul.plain {
                 @for dataset in &known.datasets {
                     @let title = Text::in_languages(&dataset.title, &["sv", "en"]).unwrap_or(&dataset.iri);
-                    li { a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (title) } " – " (dataset.agency_name) }
+                    li { a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (title) } " – " (dataset.publisher_name()) }
                 }
             }
             (rows(ui.frame, &notes))

@@ -4,8 +4,8 @@ use dela_catalogue::language::{Words, words};
 use maud::{Markup, html};
 
 use super::{
-    AdminUi, campaigns, govern, health, held, jobs, links, notes, replicas, setup, specifications,
-    suggestions, tokens, trash,
+    AdminUi, campaigns, govern, health, held, jobs, links, notes, organisations, replicas, setup,
+    specifications, suggestions, tokens, trash,
 };
 use crate::i18n::{self, admin, general};
 
@@ -33,6 +33,7 @@ const PLACES: [(Words, &[Page]); 5] = [
         &[
             (jobs::PATH, i18n::jobs::NAME),
             ("/share/sources", admin::SOURCES),
+            (organisations::PATH, i18n::listings::NAME),
             (links::PATH, i18n::links::LINKS),
         ],
     ),

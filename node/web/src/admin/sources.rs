@@ -5,9 +5,8 @@ use dela_catalogue::compose::address_meant;
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
 use dela_core::harvest::source::{Scheduler, SourceFault};
 use dela_http::App;
-use dela_http::error::ApiError;
-use dela_http::request::run_to_completion;
 use dela_os::clock::now;
+use dela_protocol::api::ListingSettings;
 use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError, SourceFiles};
 use maud::{Markup, html};
 
@@ -19,20 +18,48 @@ use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX};
 use crate::admin::Workspaces as _;
 use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::files::KEPT_FOR_FILES;
-use crate::i18n::general;
 use crate::i18n::language::Localised as _;
+use crate::i18n::{general, listings};
 use crate::page::PageResult;
 use crate::public::sources as shown;
+use crate::public::table::pages;
+
+mod listing;
 
 const PATH: &str = "/share/sources";
 
+/// The number of sources on a page. Each has its own forms.
+const PAGE_SOURCES: usize = 15;
+
+/// A source with everything that the page shows about it.
+struct ShownSource {
+    source: Extended<Source, SourceFiles>,
+    is_incomplete: bool,
+    listing: listing::Listing,
+}
+
+/// One page of the sources.
+struct SourcePage {
+    shown: Vec<ShownSource>,
+    after: usize,
+    total: usize,
+}
+
 /// Lists the sources.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
-    let mut listed = Vec::new();
+    let mut listed = SourcePage { shown: Vec::new(), after: 0, total: 0 };
     if let Some(all) = app.scheduler.as_ref().map(Scheduler::sources) {
-        for source in all.list() {
-            let is_incomplete = all.is_incomplete(&source.id);
-            listed.push((all.with_files(source), is_incomplete));
+        let (sources, wanted) = (all.list(), signed.param("id"));
+        let place = sources.iter().position(|source| source.id == wanted);
+        let after = place.map(|place| place - place % PAGE_SOURCES);
+        listed.after = after.unwrap_or_else(|| signed.param("after").parse().unwrap_or_default());
+        listed.total = sources.len();
+        for source in sources.into_iter().skip(listed.after).take(PAGE_SOURCES) {
+            listed.shown.push(ShownSource {
+                is_incomplete: all.is_incomplete(&source.id),
+                listing: all.listing(&source.id),
+                source: all.with_files(source),
+            });
         }
     }
     let (done, fault) = (signed.param("done"), signed.param("fault"));
@@ -41,10 +68,9 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     signed.show(app, move |_, ui| Ok(page(ui, &listed, &done, &fault, &typed))).await
 }
 
-/// Shows the sources, each with whether its last harvest was incomplete.
 fn page(
     ui: &AdminUi<'_>,
-    sources: &[(Extended<Source, SourceFiles>, bool)],
+    sources: &SourcePage,
     done: &str,
     fault: &str,
     typed: &RejectedInput,
@@ -60,15 +86,22 @@ fn page(
     let wrong = match fault {
         "address" => Some(msg::NO_ADDRESS),
         "number" => Some(msg::NUMBER_NEEDED),
+        "whose" => Some(listings::ANSWER_WHOSE),
+        "publishers" => Some(listings::BAD_PUBLISHERS),
         _ => None,
     };
+    let SourcePage { shown, after, total } = sources;
+    let link = |after: usize| ui.path_with(PATH, [("after", &*after.to_string())]);
     let main = html! {
         h1 { (text(msg::SOURCES)) }
         @if let Some(notice) = notice { (ui.success(notice)) }
         @if let Some(wrong) = wrong { div.errors role="alert" { p { (text(wrong)) } } }
         p { (text(msg::SOURCES_LEAD)) }
-        @if sources.is_empty() { p { (text(msg::NO_SOURCES)) } }
-        @for (source, is_incomplete) in sources { (one(ui, source, *is_incomplete)) }
+        @if *total == 0 { p { (text(msg::NO_SOURCES)) } }
+        @for source in shown { (one(ui, source)) }
+        @if *total > PAGE_SOURCES {
+            (pages(ui.frame, *after..after.saturating_add(shown.len()), *total, PAGE_SOURCES, link))
+        }
         details open[wrong.is_some()] {
             summary { (text(msg::ADD_SOURCE)) }
             (form(ui, typed, fault))
@@ -85,6 +118,7 @@ pub(super) fn form(ui: &AdminUi<'_>, typed: &RejectedInput, fault: &str) -> Mark
                 aria-describedby="address-hint"
                 aria-invalid=[(fault == "address").then_some("true")];
         }))
+        (listing::fields(ui, "new", &typed.listing, &typed.others))
         (ui.field("owner", msg::SOURCE_OWNER, Some(msg::SOURCE_OWNER_HINT), &html! {
             input #owner name="owner" value=(typed.owner) autocomplete="off"
                 aria-describedby="owner-hint";
@@ -119,14 +153,14 @@ fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Markup {
     }
 }
 
-fn one(ui: &AdminUi<'_>, source: &Extended<Source, SourceFiles>, is_incomplete: bool) -> Markup {
+fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownSource) -> Markup {
     let language = ui.language();
     let text = |words| ui.text(words);
     html! {
         section.source id=(format!("s-{}", source.id)) {
             h2 { (source.address) }
             p { (shown::state(language, source)) }
-            @if is_unfiltered_geodata(&source.address) { p.hint { (text(msg::SOURCE_ALL_OWNERS)) } }
+            @if is_unfiltered_geodata(&source.address) && listing.listed != Some(true) { p.hint { (text(msg::SOURCE_ALL_OWNERS)) } }
             dl.counts {
                 div { dt { (text(general::RECORDS)) } dd { (language.number(source.records)) } }
                 div {
@@ -138,14 +172,15 @@ fn one(ui: &AdminUi<'_>, source: &Extended<Source, SourceFiles>, is_incomplete: 
                     dd { @match source.next_run_at { Some(at) => (shown::moment(at)), None => (text(msg::BY_HAND)) } }
                 }
             }
+            (listing::figures(ui, listing))
             @if let Some(error) = &source.error { (failure(ui, error)) }
-            @if is_incomplete { p.warning { (text(msg::SOURCE_INCOMPLETE)) } }
+            @if *is_incomplete { p.warning { (text(msg::SOURCE_INCOMPLETE)) } }
             (by_dataset(ui, KEPT_FOR_FILES, &source.more.kept_for_files))
             @if let Some(waiting) = &source.waiting {
                 p.warning[waiting.suspicion.is_some()] { (shown::waiting(language, waiting)) }
             }
             (buttons(ui, source))
-            (settings(ui, source))
+            (settings(ui, source, listing))
         }
     }
 }
@@ -193,20 +228,25 @@ fn buttons(ui: &AdminUi<'_>, source: &Source) -> Markup {
     }
 }
 
-fn settings(ui: &AdminUi<'_>, source: &Source) -> Markup {
+fn settings(ui: &AdminUi<'_>, source: &Source, listing: &ListingSettings) -> Markup {
     let text = |words| ui.text(words);
     let (paused, sure) = (format!("{}-paused", source.id), format!("{}-sure", source.id));
     html! {
         details {
             summary { (text(msg::SOURCE_SETTINGS)) span.hidden { ": " (source.address) } }
             (ui.form("/share/sources/change", &[("id", &source.id)], &html! {
+                (listing::fields(ui, &source.id, listing, &[]))
                 (times(ui, &source.id, &source.every_minutes.to_string(), &source.grace_hours.to_string()))
                 (ui.checkbox(&paused, "paused", msg::PAUSED, source.paused))
                 p { button.button type="submit" { (text(general::SAVE)) } }
             }))
             (ui.form("/share/sources/remove", &[("id", &source.id)], &html! {
-                p { (text(msg::REMOVE_TEXT)) }
-                (ui.checkbox(&format!("withdraw-{}", source.id), "withdraw", msg::WITHDRAW_TOO, false))
+                @if listing.listed == Some(true) {
+                    p { (text(listings::REMOVE_TEXT)) }
+                } @else {
+                    p { (text(msg::REMOVE_TEXT)) }
+                    (ui.checkbox(&format!("withdraw-{}", source.id), "withdraw", msg::WITHDRAW_TOO, false))
+                }
                 div.choice {
                     input id=(sure) type="checkbox" name="sure" value="yes" required;
                     label for=(sure) { (text(msg::REMOVE_SURE)) }
@@ -231,19 +271,33 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
         grace_hours: number(&fields, "grace"),
         ..NewSource::default()
     };
+    let listing = listing::read(&fields);
+    let mut others = Vec::new();
+    if listing.listed.is_none() {
+        // The first harvest reports why a catalogue cannot be read.
+        let preview = Box::pin(app.scheduler()?.find_catalogue(&new.address)).await?;
+        others = preview.map(|preview| preview.other_publishers).unwrap_or_default();
+    }
+    let is_unanswered = !others.is_empty();
     let typed = |name: &str| fields.one(name).chars().take(TYPED_CHARS_MAX).collect();
     let typed = RejectedInput {
         address: typed("address"),
         owner: typed("owner"),
         every: typed("every"),
         grace: typed("grace"),
+        listing: listing.clone(),
+        others,
     };
     // The input is shown again only if it is rejected.
     app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
     if new.every_minutes.is_none() || new.grace_hours.is_none() {
         return redirect(signed.language(), PATH, [("fault", "number")], "");
     }
-    let added = run_blocking(move || Ok(app.scheduler()?.sources().add(&new, now())));
+    if is_unanswered {
+        return redirect(signed.language(), PATH, [("fault", "whose")], "new-whose");
+    }
+    let added =
+        run_blocking(move || Ok(app.scheduler()?.sources().add_with(&new, &listing, now())));
     redirect_to_list(&signed, added.await?, "added")
 }
 
@@ -259,10 +313,13 @@ fn redirect_to_list(
             signed.about.set_target(&source.id);
             let place =
                 if notice == "removed" { String::new() } else { format!("s-{}", source.id) };
-            redirect(language, PATH, [("done", notice)], &place)
+            redirect(language, PATH, [("done", notice), ("id", &source.id)], &place)
         }
         Err(SourceFault::BadAddress(_)) => {
             redirect(language, PATH, [("fault", "address")], "address")
+        }
+        Err(SourceFault::OutOfRange { name, .. }) if name.contains("publisher") => {
+            redirect(language, PATH, [("fault", "publishers")], "")
         }
         Err(SourceFault::OutOfRange { .. }) => redirect(language, PATH, [("fault", "number")], ""),
         Err(fault) => Err(fault.into()),
@@ -282,7 +339,13 @@ pub(super) async fn change(app: App, Submitted { signed, fields }: Submitted) ->
         ..SourceChange::default()
     };
     let id = fields.one("id").to_owned();
-    let changed = run_blocking(move || Ok(app.scheduler()?.sources().change(&id, &change, now())));
+    let listing = listing::read(&fields);
+    let changed = run_blocking(move || {
+        let sources = app.sources()?;
+        Ok(sources
+            .change(&id, &change, now())
+            .and_then(|_| sources.set_listing(&id, &listing, now())))
+    });
     redirect_to_list(&signed, changed.await?, "saved")
 }
 
@@ -291,15 +354,8 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     if fields.one("sure") != "yes" {
         return redirect(signed.language(), PATH, [], "");
     }
-    let id = fields.one("id").to_owned();
-    if fields.one("withdraw") == "yes" {
-        let scheduler = app.scheduler()?.clone();
-        let remove = async move { scheduler.remove_with_entries::<ApiError>(&id).await };
-        let removed = run_to_completion(Box::pin(remove)).await?;
-        return redirect_to_list(&signed, Ok(removed), "removed");
-    }
-    let removed = run_blocking(move || Ok(app.scheduler()?.sources().remove(&id)));
-    redirect_to_list(&signed, removed.await?, "removed")
+    let removal = app.remove_source(fields.one("id").to_owned(), fields.one("withdraw") == "yes");
+    redirect_to_list(&signed, Ok(Box::pin(removal).await?), "removed")
 }
 
 /// Starts a harvest in the background, because it may take half an hour. The list shows its state.

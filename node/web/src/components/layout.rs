@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use dela_catalogue::language::Words;
+use dela_core::query::listings::Listers;
 use dela_core::query::{Index, IndexError, Overview};
 use dela_core::site::Site;
 use dela_core::site::profile::placeholder_name;
@@ -14,7 +15,7 @@ use dela_http::public_url::PublicAddress;
 use dela_http::url;
 use dela_protocol::api::SourcesStatus;
 use dela_protocol::dcat::Text;
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_tables::Sentence;
 use maud::{DOCTYPE, Markup, Render, html};
 
@@ -96,6 +97,7 @@ pub(crate) struct Frame {
     gap_message: Option<Sentence>,
     sources: SourcesStatus,
     preview: LinkPreview,
+    listers: Listers,
     /// The settings of SQL, on the pages that can link to it.
     pub(crate) sql: Option<SqlSettings>,
 }
@@ -114,8 +116,25 @@ impl Frame {
             gap_message: index.gap_message(&index.gaps())?,
             sources: SourcesStatus::default(),
             preview: LinkPreview::default(),
+            listers: index.listers()?,
             sql: None,
         })
+    }
+
+    /// Returns whether an agency only lists an entry that it has signed.
+    pub(crate) fn is_listed(&self, agency: &AgencyId, entry: &EntityId) -> bool {
+        self.listers.iter().any(|(lister, marks)| lister == agency && marks.is_listed(entry))
+    }
+
+    /// Returns whether any member lists other organisations' entries.
+    pub(crate) fn has_listings(&self) -> bool {
+        self.listers.iter().any(|(_, marks)| marks.has_entries())
+    }
+
+    /// Returns the words between the publisher of an entry and another agency that has signed it.
+    pub(crate) fn via(&self, agency: &AgencyId, entry: &EntityId) -> &'static str {
+        let is_listed = self.is_listed(agency, entry);
+        self.text(if is_listed { crate::i18n::listings::LISTED_BY } else { general::PASSED_ON_BY })
     }
 
     /// Adds the status of the sources, for the warnings in the footer.

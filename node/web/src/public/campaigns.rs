@@ -14,7 +14,7 @@ use crate::components::chart::{self, Chart, Series};
 use crate::components::layout::Frame;
 use crate::components::map::{self, MapData};
 use crate::components::ranking::{Bar, Ranking};
-use crate::i18n::{general, network as msg};
+use crate::i18n::{general, listings, network as msg};
 use crate::page::{PageRequest, PageResult, PathId};
 
 /// The number of campaigns or participants on a page, and the most missing members that are named.
@@ -72,7 +72,7 @@ pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResu
 }
 
 fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
-    let CampaignProgress { campaign, joined, missing, outside, describing, .. } = progress;
+    let CampaignProgress { campaign, joined, missing, outside, describing, listed, .. } = progress;
     let count = |label, all: &[CampaignParty]| {
         figure(frame.text(label), &number(frame, all.len()), &html! {})
     };
@@ -89,6 +89,7 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
             @for line in campaign.description.lines().filter(|line| !line.trim().is_empty()) { p { (line) } }
             dl.figures {
                 (count(msg::JOINED, joined)) (count(msg::MISSING, missing))
+                @if !listed.is_empty() { (count(listings::IN_CAMPAIGN, listed)) }
                 @if campaign.municipalities { (count(msg::OUTSIDE, outside)) }
             }
             p.options {
@@ -118,12 +119,30 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Markup {
                         h2 { (frame.text(msg::MISSING)) }
                         p { (names.join(", ")) (and_more(frame, missing.len() - names.len())) }
                     }
+                    (only_listed(frame, listed))
                     @if !absent.is_empty() { details.remarks { summary { (frame.text(msg::OUTSIDE)) } (coverage::counties(&absent)) } }
                 }
             }
         }
     };
     frame.around(&campaign.title, &html! {}, &main)
+}
+
+/// Names the organisations whose tables a member lists, and which could be invited.
+fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Markup {
+    html! {
+        @if !listed.is_empty() {
+            h2 #listed { (frame.text(listings::IN_CAMPAIGN)) }
+            p.quiet { (frame.text(listings::IN_CAMPAIGN_TEXT)) }
+            p {
+                @for (place, party) in listed.iter().take(MISSING_MAX).enumerate() {
+                    @if place > 0 { ", " }
+                    (cut(&party.name))
+                }
+                (and_more(frame, listed.len().saturating_sub(MISSING_MAX)))
+            }
+        }
+    }
 }
 
 fn participant(frame: &Frame, party: &CampaignParty) -> Markup {
@@ -138,11 +157,12 @@ fn participant(frame: &Frame, party: &CampaignParty) -> Markup {
 
 /// Colours the municipalities by their part, if the campaign concerns any.
 fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
-    let CampaignProgress { joined, missing, outside, .. } = progress;
+    let CampaignProgress { joined, missing, outside, listed, .. } = progress;
     let groups = [
         (joined, 2.0, msg::JOINED),
         (missing, 1.0, msg::STATE_MISSING),
         (outside, 0.0, msg::STATE_OUTSIDE),
+        (listed, 0.0, listings::IN_CAMPAIGN),
     ];
     let bars = groups.into_iter().flat_map(|(parties, value, text)| {
         let known = parties

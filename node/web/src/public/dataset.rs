@@ -17,7 +17,7 @@ use super::{quality, schema_org};
 use crate::components::layout::Frame;
 use crate::components::{external_link, map};
 use crate::i18n::language::{Language, Localised as _};
-use crate::i18n::{dataset as msg, general, uses};
+use crate::i18n::{dataset as msg, general, listings, uses};
 
 pub(crate) mod changes;
 pub(crate) mod code_samples;
@@ -63,7 +63,9 @@ pub(crate) fn page(
                 }
                 h1 lang=[lang] { (title) }
                 p.tags {
-                    span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
+                    @if !frame.is_listed(&summary.agency, &summary.id) {
+                        span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
+                    }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
                     span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
                     (freshness_tag(frame, freshness))
@@ -105,14 +107,24 @@ pub(crate) fn page(
     frame.with_image(files.image).around(title, &head, &main)
 }
 
+/// Returns the publisher's name and its language, unless the publisher is the agency that signed the
+/// entry.
+pub(crate) fn other_publisher(
+    language: Language,
+    view: &DatasetView,
+) -> Option<(&str, Option<&str>)> {
+    let name = view.summary.publisher.first()?;
+    let mut agents = view.resource.publisher.iter();
+    let agent = agents.find(|agent| agent.name.iter().any(|one| one.text.trim() == name));
+    agent.and_then(|agent| language.choose_text(&agent.name)).or(Some((name, None)))
+}
+
 /// Names the publisher, and the agency that signed the record if they differ.
 fn sender(frame: &Frame, view: &DatasetView) -> Markup {
     let summary = &view.summary;
-    let names = vocabulary::publisher_beside(&view.resource, &summary.agency_name);
-    let publisher = names.and_then(|names| frame.language.choose_text(names));
     html! {
-        @if let Some((name, lang)) = publisher {
-            span lang=[lang] { (name) } ", " (frame.text(general::PASSED_ON_BY)) " "
+        @if let Some((name, lang)) = other_publisher(frame.language, view) {
+            span lang=[lang] { (name) } ", " (frame.via(&summary.agency, &summary.id)) " "
         }
         a href=(frame.path(&format!("/agency/{}", summary.agency))) { (summary.agency_name) }
     }
@@ -364,10 +376,15 @@ fn period(one: &Period) -> Markup {
 fn trust(frame: &Frame, view: &DatasetView) -> Markup {
     let provenance = &view.summary.provenance;
     let id = view.summary.id;
+    let (label, meaning) = if frame.is_listed(&view.summary.agency, &id) {
+        (listings::LISTER, listings::LISTED_LONG)
+    } else {
+        (general::VERIFIED, general::VERIFIED_LONG)
+    };
     html! {
         details.trust {
-            summary { strong { (frame.text(general::VERIFIED)) } ": " (view.summary.agency_name) }
-            p { (frame.text(general::VERIFIED_LONG)) }
+            summary { strong { (frame.text(label)) } ": " (view.summary.agency_name) }
+            p { (frame.text(meaning)) }
             dl {
                 (frame.fact(general::SIGNED_AT, date(&provenance.issued_at.to_string())))
                 @if let Some(at) = provenance.confirmed_at {

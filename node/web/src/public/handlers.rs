@@ -153,7 +153,9 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let tables = dataset::files::Tables::load(&loader, &view, table, &frame)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
-        let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) };
+        let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) (super::organisations::attachments(&frame, index, &view)?) };
+        // A score is advice to the agency, which cannot change a description that it only lists.
+        let quality = quality.filter(|_| !frame.is_listed(&view.summary.agency, &id));
         let parts = (offer.as_ref(), &same, &known);
         let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
         Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used, freshness))

@@ -51,13 +51,12 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     let mut licences = super::dataset::licences(language, resource).into_iter();
     set("license", json!(licences.find_map(|licence| licence.address)));
     let organisation = |name: &str| json!({ "@type": "Organization", "name": name });
-    let names = vocabulary::publisher_beside(resource, &view.summary.agency_name);
-    let publisher = names.and_then(|names| Text::in_languages(names, &preferred));
-    let publisher = organisation(publisher.unwrap_or(&view.summary.agency_name));
+    let other = super::dataset::other_publisher(language, view);
+    let publisher = organisation(other.map_or(&view.summary.agency_name, |(name, _)| name));
     set("creator", publisher.clone());
     set("publisher", publisher);
     // The signing agency, if it is not the publisher.
-    set("provider", names.map_or(Value::Null, |_| organisation(&view.summary.agency_name)));
+    set("provider", other.map_or(Value::Null, |_| organisation(&view.summary.agency_name)));
     let catalogue = json!({ "@type": "DataCatalog", "name": view.summary.agency_name });
     set("includedInDataCatalog", catalogue);
     let places = resource.spatial.iter().map(|place| vocabulary::written(place));

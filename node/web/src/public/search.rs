@@ -3,6 +3,7 @@
 mod leads;
 
 use core::ops::Range;
+use dela_search::LISTED_BY;
 
 use dela_catalogue::vocabulary;
 use dela_core::query::SearchRequest;
@@ -289,7 +290,8 @@ fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Markup {
         facet.map_or(0, |facet| facet.values.len())
     };
     // The publisher facet only repeats the agency facet if every agency publishes for itself.
-    let has_other_publishers = count(Term::Publisher) > count(Term::Agency);
+    let has_other_publishers = count(Term::Publisher) > count(Term::Agency)
+        || facets.iter().any(|facet| facet.name == "listed_by");
     let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
         .iter()
         .filter(|facet| has_other_publishers || facet.name != Term::Publisher.name())
@@ -369,7 +371,13 @@ fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
 fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Markup {
     let active: Vec<(Filter, &str)> = query.filters.selected().collect();
     let name_of = |filter: Filter, value: &str| match filter {
-        Filter::Term(Term::Agency) => agency_name(value, found).unwrap_or(value).to_owned(),
+        Filter::Term(Term::Agency) => match value.strip_prefix(LISTED_BY) {
+            Some(id) => {
+                let lister = agency_name(id, found).unwrap_or(id);
+                format!("{} {lister}", frame.text(crate::i18n::listings::LISTED_BY))
+            }
+            None => agency_name(value, found).unwrap_or(value).to_owned(),
+        },
         other => other.label(value, frame.language),
     };
     let without = |index: usize| -> Vec<(&'static str, &str)> {
@@ -423,7 +431,7 @@ fn show(
             }
             (leads.values(frame, hit))
             p.by {
-                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (frame.text(general::PASSED_ON_BY)) " " }
+                @if let Some(publisher) = hit.publisher.first() { (publisher) ", " (frame.via(&hit.agency, &hit.id)) " " }
                 a href=(frame.path(&format!("/agency/{}", hit.agency))) { (hit.agency_name) }
                 @if hit.kind != DatasetKind::Dataset { " · " (frame.language.kind(hit.kind)) }
                 @if !hit.modified.is_empty() { " · " (frame.text(general::UPDATED)) " " (date(&hit.modified)) }

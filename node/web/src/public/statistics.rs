@@ -27,6 +27,7 @@ use years::years;
 pub(crate) enum View {
     Overview,
     Members,
+    Listed,
     Quality,
     Uses,
     FailedSearches,
@@ -40,6 +41,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     let pages = [
         (View::Report, "/report", network::REPORT_SHORT),
         (View::Members, "/agencies", network::MEMBERS),
+        (View::Listed, super::organisations::PATH, crate::i18n::listings::NAME),
         (View::Council, "/federation/council", network::COUNCIL),
         (View::Status, "/federation", network::STATUS),
     ];
@@ -54,7 +56,9 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Markup {
     html! {
         nav.tabs aria-label=(frame.text(general::NETWORK)) {
             @for (of, path, name) in pages {
-                a href=(frame.path(path)) aria-current=[(of == page).then_some("true")] { (frame.text(name)) }
+                @if of != View::Listed || of == page || frame.has_listings() {
+                    a href=(frame.path(path)) aria-current=[(of == page).then_some("true")] { (frame.text(name)) }
+                }
             }
         }
         @if page == View::Report { nav.options aria-label=(frame.text(msg::VIEWS)) {

@@ -178,7 +178,7 @@ fn credit(
     let signer = if *agency == publishers {
         String::new()
     } else {
-        format!(", {} {}", frame.text(general::PASSED_ON_BY), cut(agency))
+        format!(", {} {}", frame.via(&view.summary.agency, &view.summary.id), cut(agency))
     };
     (
         format!(

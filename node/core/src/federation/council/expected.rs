@@ -49,9 +49,15 @@ static VOTING: Work = Work {
 /// The public reason of the motions. It has both languages, because it is signed once.
 const REASON: &str = "Väntad medlem, bekräftad domän / Expected member, verified domain"; // typos: svenska
 
-/// Returns a domain and an organisation number in their canonical forms.
+/// Returns a domain and an organisation number in their canonical forms. A list is often copied from
+/// web addresses, so a leading `www.` makes no difference.
 fn identity(domain: &str, number: &str) -> (Option<String>, String) {
-    (domain::host(domain).ok(), number.trim().replace('-', ""))
+    let host = domain::host(domain).ok();
+    let bare = host
+        .as_deref()
+        .and_then(|host| host.strip_prefix("www."))
+        .filter(|rest| rest.contains('.'));
+    (bare.map(str::to_owned).or(host), number.trim().replace('-', ""))
 }
 
 fn identity_of(card: &Card) -> (Option<String>, String) {

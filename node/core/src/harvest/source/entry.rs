@@ -6,16 +6,19 @@
 
 use core::time::Duration;
 use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 
 use dela_catalogue::fetch::Validators;
 use dela_protocol::api::{
-    DatasetFiles, Source, SourceError, SourceKind, SourceRun, SourceState, Waiting,
+    DatasetFiles, ListingSettings, Source, SourceError, SourceKind, SourcePublishers, SourceRun,
+    SourceState, Waiting,
 };
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::shrink_guard::GuardState;
+use crate::publish::{ShareKind, Shares};
 
 /// How many runs are kept in the history: five days at the default interval.
 const RUNS_MAX: usize = 20;
@@ -46,6 +49,12 @@ pub(super) struct SourceEntry {
     /// Whether the last successful harvest lacked some records, and so withdrew nothing.
     #[serde(default)]
     pub(super) incomplete: bool,
+    /// Whose catalogue it is, and which of its publishers are wanted.
+    #[serde(default)]
+    pub(super) listing: ListingSettings,
+    /// The publishers in its last harvest.
+    #[serde(default)]
+    pub(super) publishers: SourcePublishers,
     pub(super) paused: bool,
     /// Whether it was restored from a backup, and no person has resumed or paused it since.
     #[serde(skip)]
@@ -72,6 +81,31 @@ pub(super) struct SourceEntry {
 impl SourceEntry {
     pub(super) const fn is_scheduled(&self) -> bool {
         !self.paused && !self.is_restored
+    }
+
+    pub(super) fn is_listed(&self) -> bool {
+        self.listing.listed == Some(true)
+    }
+
+    /// Makes its entries and its kind known to the publisher.
+    pub(super) fn register(&self, shares: &Shares) {
+        let kind = if !self.is_listed() {
+            ShareKind::Own
+        } else if self.listing.copy_files == Some(false) {
+            ShareKind::Described
+        } else if self.is_restored {
+            ShareKind::Waiting
+        } else {
+            ShareKind::Copied
+        };
+        shares.set(&self.id, Arc::new(self.share.clone()));
+        shares.set_kind(&self.id, kind);
+    }
+
+    /// Makes it due for a full harvest, because an unchanged response would now have another result.
+    pub(super) fn repeat_harvest(&mut self, now: Timestamp) {
+        self.validators = None;
+        self.next_run_at = self.next_run_at.min(now);
     }
 
     pub(super) fn every(&self) -> Duration {

@@ -14,12 +14,14 @@ use dela_catalogue::import::Form;
 use dela_catalogue::reading::{Place, Reading, Unreadable};
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Extended, ImportFiles, ImportReport, Outcome, SourceError, SourceReport, SourceRun, Waiting,
+    Extended, ImportFiles, ImportReport, ListingSettings, Outcome, SourceError, SourcePublishers,
+    SourceReport, SourceRun, Waiting,
 };
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 use tokio_util::sync::CancellationToken;
 
+use super::listing::{Selection, Selector};
 use super::scheduler::SourceAccess;
 use super::shrink_guard::{GuardState, MissingEntry, Verdict};
 use super::{RunGuard, SourceFault, Sources, private, shrink_guard};
@@ -28,6 +30,7 @@ use crate::fetch::Outbound;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
 use crate::publish::descriptions::identity_numbers;
+use crate::publish::listing::MarkChanges;
 use crate::publish::{
     HINT_CLOCK, HINT_DISK, ImportScope, PublishError, PublishGuard, PublishedEntries, Publisher,
     UploadPolicy, Withdraw, is_marked, refuse_errors,
@@ -76,8 +79,10 @@ impl From<PublishError> for RunFailure {
                  --lenient`"
             }
             PublishError::Import { .. } => "correct the inventory at the source's URL",
+            PublishError::Dataset { hint, .. } => hint,
             _ => "see the node's log",
-        };
+        }
+        .to_owned();
         let reason = error.to_string();
         let is_stopping = matches!(error, PublishError::Stopped);
         let findings = match error {
@@ -89,7 +94,7 @@ impl From<PublishError> for RunFailure {
             is_transient: findings.is_empty(),
             retry_after: None,
             is_stopping,
-            error: SourceError { reason, hint: Some(hint.to_owned()), line: None, findings },
+            error: SourceError { reason, hint: Some(hint), line: None, findings },
         }
     }
 }
@@ -125,6 +130,10 @@ struct AppliedRun {
     memory: GuardState,
     waiting: Option<Waiting>,
     validators: Option<Validators>,
+    /// The settings that it was made under, and what they led to.
+    listing: Extended<ListingSettings, SourcePublishers>,
+    /// Set if its new entries were left out, because they do not fit the quota.
+    over_quota: Option<SourceError>,
 }
 
 /// A run in progress.
@@ -209,6 +218,7 @@ impl Attempt<'_> {
             None => Ok(AppliedRun {
                 outcome: Some(Outcome::NotModified),
                 share: entry.share.clone(),
+                listing: Extended { base: entry.listing.clone(), more: entry.publishers.clone() },
                 validators: entry.validators.as_ref().map(|(validators, _)| validators.clone()),
                 ..AppliedRun::default()
             }),
@@ -277,6 +287,53 @@ impl Attempt<'_> {
         locked.carry_out(planned).await.map(drop)
     }
 
+    /// Applies the source's choice of publishers to a reading. The settings are read under the
+    /// publishing lock, so that a publisher which was taken out during the run does not return.
+    async fn select(
+        &self,
+        reading: Arc<Reading>,
+        held: Arc<PublishedEntries>,
+    ) -> Result<(Arc<Reading>, Selection, ListingSettings), PublishError> {
+        let entry = self.begun.entry.clone();
+        let settings = self.begun.sources.listing(&entry.id).base;
+        self.publisher
+            .blocking(move |publisher| {
+                let mut reading = Arc::unwrap_or_clone(reading);
+                let selector = Selector {
+                    publisher,
+                    address: &entry.address,
+                    settings: &settings,
+                    share: &entry.share,
+                    held: &held,
+                };
+                let selection = selector.select(&mut reading.statements)?;
+                Ok((Arc::new(reading), selection, settings))
+            })
+            .await
+    }
+
+    /// Returns an error if the new listed entries do not fit the agency's quota of records.
+    fn check_quota(&self, marks: &MarkChanges, held: &PublishedEntries) -> Option<SourceError> {
+        let new = marks.listed.iter().filter(|(entry, _)| held.kind(entry).is_none());
+        let publishers: BTreeSet<_> =
+            new.clone().map(|(_, (publisher, _))| &publisher.origin).collect();
+        let needed = (new.count() + publishers.len().min(usize::from(u8::MAX))) as u64;
+        let (room, quota) = self.publisher.listing_quota();
+        (needed > room).then(|| SourceError {
+            reason: format!(
+                "the new entries were not listed: they need {needed} records, but the agency's \
+                 quota of {quota} has room for {room} more listed ones"
+            ),
+            hint: Some(
+                "list fewer publishers, with `dela sources set SOURCE --publisher NAME` or `--exclude \
+                 NAME`, or ask the council to raise the quota"
+                    .to_owned(),
+            ),
+            line: None,
+            findings: Vec::new(),
+        })
+    }
+
     async fn publish_reading(&self, reading: Reading) -> Result<AppliedRun, RunFailure> {
         let validators = reading.account.validators.clone();
         let locked = self.publisher.lock_for_publishing().await?;
@@ -284,37 +341,42 @@ impl Attempt<'_> {
         let held = Arc::new(locked.published_entries().await?);
         let options = CheckOptions::default();
         let reading = self.publisher.merge_inventory(Arc::new(reading), options).await?;
+        let (reading, selection, settings) = self.select(reading, Arc::clone(&held)).await?;
         if let Err(errors) = refuse_errors(reading.account.findings(), options.profile) {
             self.apply_marks(&locked, held, &reading).await?;
             return Err(errors.into());
         }
+
+        let Selection { dropped, mut marks, publishers } = selection;
         let entries = self.entries(&reading);
         let is_incomplete = reading.account.is_incomplete();
-        let mut verdict =
-            if is_incomplete { self.postpone(&entries) } else { self.judge(&held, &reading) };
-        let part = ImportScope {
-            left: self.publisher.shares().before(id),
-            withdraw: Withdraw::These(verdict.withdraw.clone()),
-            hold_new: verdict.hold_new,
-            uploads: UploadPolicy::from_flag(
-                self.withdraw_files || self.begun.entry.withdraw_files,
-            ),
+        let mut verdict = if is_incomplete {
+            self.postpone(&entries)
+        } else {
+            self.judge(&held, &reading, &dropped)
         };
-        let is_new = |entity: &EntityId| held.kind(entity).is_none();
+        let over_quota = self.check_quota(&marks, &held);
+        let hold_new = verdict.hold_new || over_quota.is_some();
+        let left = self.publisher.shares().before(id);
+
         let mut share: BTreeSet<EntityId> = entries.into_keys().collect();
-        if verdict.hold_new {
-            share.retain(|entity| !is_new(entity));
+        if hold_new {
+            share.retain(|entity| held.kind(entity).is_some());
         }
+        marks.listed.retain(|entity, _| share.contains(entity) && !left.contains(entity));
+        let uploads =
+            UploadPolicy::from_flag(self.withdraw_files || self.begun.entry.withdraw_files);
+        let withdraw = Withdraw::These(verdict.withdraw.clone());
+        let part = ImportScope { left, withdraw, hold_new, uploads };
         let mut planned =
             locked.plan(Arc::clone(&held), Arc::clone(&reading), part, self.dry_run).await?;
-        let warnings = move || identity_numbers::warnings(&reading.statements, options.language);
-        let private = self.publisher.blocking(move |_| Ok(warnings())).await?;
-        for warning in
-            private.iter().filter(|_| planned.report.created + planned.report.changed > 0)
-        {
-            tracing::warn!(source = id, entry = warning.subject, "{}", warning.message);
-        }
-        planned.report.warnings.splice(..0, private);
+        // A listing that stays published, as for its uploaded files, keeps its mark.
+        let withdrawn: BTreeSet<_> =
+            planned.statements.iter().map(|it| it.entity(&self.own)).collect();
+        marks.yielded.retain(|entity, _| held.kind(entity).is_none() || withdrawn.contains(entity));
+        planned.marks = marks;
+        self.warn_of_personal_data(reading, &mut planned.report).await?;
+
         for kept in &planned.files.kept_for_files {
             // Its grace period is over, so it stays due at every run without raising suspicion.
             let due = MissingEntry { since: self.begun.started_at, answers: 1, agreed: true };
@@ -328,20 +390,47 @@ impl Attempt<'_> {
         if !self.dry_run {
             self.write_ahead(&share).await?;
         }
+
         let Extended { base: report, more: files } = locked.carry_out(planned).await?;
         let waiting = verdict.waiting.map(|waiting| Waiting { held_back, ..waiting });
         Ok(AppliedRun {
-            outcome: Some(Outcome::TakenIn),
+            outcome: Some(if over_quota.is_some() { Outcome::Failed } else { Outcome::TakenIn }),
             report: Some(report),
             files,
             left,
             is_incomplete,
             share,
             // While entries are missing, the next request must be unconditional.
-            validators: Some(validators).filter(|_| waiting.is_none()),
+            validators: (waiting.is_none() && over_quota.is_none()).then_some(validators),
             memory: verdict.memory,
             waiting,
+            listing: Extended { base: settings, more: publishers },
+            over_quota,
         })
+    }
+
+    async fn warn_of_personal_data(
+        &self,
+        reading: Arc<Reading>,
+        report: &mut ImportReport,
+    ) -> Result<(), PublishError> {
+        let language = CheckOptions::default().language;
+        let warnings = self
+            .publisher
+            .blocking(move |_| Ok(identity_numbers::warnings(&reading.statements, language)))
+            .await?;
+        if report.created + report.changed > 0 {
+            for warning in &warnings {
+                tracing::warn!(
+                    source = self.begun.entry.id,
+                    entry = warning.subject,
+                    "{}",
+                    warning.message
+                );
+            }
+        }
+        report.warnings.splice(..0, warnings);
+        Ok(())
     }
 
     fn entries(&self, reading: &Reading) -> BTreeMap<EntityId, RecordKind> {
@@ -359,11 +448,18 @@ impl Attempt<'_> {
         Verdict { memory, waiting, ..Verdict::default() }
     }
 
-    /// Withdraws the entries that are marked as not public, and leaves the missing ones to the guard.
-    fn judge(&self, held: &PublishedEntries, reading: &Reading) -> Verdict {
+    /// Withdraws the entries that are marked as not public or are left out on purpose, and leaves the
+    /// missing ones to the guard.
+    fn judge(
+        &self,
+        held: &PublishedEntries,
+        reading: &Reading,
+        dropped: &BTreeSet<EntityId>,
+    ) -> Verdict {
         let (entry, entries) = (&self.begun.entry, &self.entries(reading));
-        let private = self.private(reading);
+        let mut private = self.private(reading);
         let beside = self.publisher.shares().beside(&entry.id);
+        private.extend(entry.share.intersection(dropped).filter(|entity| !beside.contains(entity)));
         let kept: BTreeMap<EntityId, RecordKind> = entry
             .share
             .iter()
@@ -419,7 +515,10 @@ impl Attempt<'_> {
             withdrawn: count(|report| report.withdrawn),
             unchanged: count(|report| report.unchanged),
             left: applied.left,
-            error: failure.as_ref().map(|failure| failure.error.clone()),
+            error: failure
+                .as_ref()
+                .map(|failure| failure.error.clone())
+                .or(applied.over_quota.clone()),
         };
         let (report, more) = (applied.report.clone(), applied.files.clone());
         let id = self.begun.entry.id.clone();
@@ -454,6 +553,7 @@ fn save_result(
     sources.update(id, move |entry| {
         entry.attempted_at = Some(run.started_at);
         entry.unended = 0;
+        let is_outdated = failure.is_none() && applied.listing.base != entry.listing;
         let ended = if let Some(failure) = failure {
             entry.failures = entry.failures.saturating_add(1);
             entry.error = Some(failure.error);
@@ -461,12 +561,15 @@ fn save_result(
             RunResult::Failure { failures: entry.failures, is_transient, retry_after }
         } else {
             entry.failures = 0;
-            entry.error = None;
+            entry.error.clone_from(&applied.over_quota);
             entry.succeeded_at = Some(now);
             apply_run(entry, applied, &run);
             RunResult::Success
         };
         entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
+        if is_outdated {
+            entry.repeat_harvest(now);
+        }
         entry.remember(run);
     })?;
     Ok(())
@@ -478,6 +581,7 @@ fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &S
         return;
     }
     entry.share = applied.share;
+    entry.publishers = applied.listing.more;
     entry.incomplete = applied.is_incomplete;
     let kept = applied.files.kept_for_files;
     for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {

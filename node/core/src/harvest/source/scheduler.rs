@@ -29,8 +29,8 @@ use crate::publish::{PublishError, Publisher, UploadPolicy};
 use crate::sandbox::{ReadError, Sandbox};
 use crate::tasks::{Backoff, Tasks, Work, blocking};
 
-/// The maximum number of concurrent harvests. Each may hold a catalogue of 64 MiB in memory, and a
-/// graph of ten times that size.
+/// The maximum number of concurrent harvests. Each may hold a document of 256 MiB in memory, and a
+/// graph of several times that size.
 const RUNS_MAX: usize = 2;
 
 /// How long a run may spend fetching: enough for 1,000 pages at one second each.
@@ -149,6 +149,10 @@ impl Scheduler {
         &self.sources
     }
 
+    pub(in crate::harvest) const fn publisher(&self) -> &Publisher {
+        &self.publisher
+    }
+
     /// Starts the task that harvests sources as they become due, until the node stops.
     pub fn start(&self) {
         self.start_in(&self.stop.clone().into());
@@ -157,6 +161,10 @@ impl Scheduler {
     /// Like [`Self::start`], with an owner that waits for the task and its harvests at shutdown.
     #[doc(hidden)]
     pub fn start_in(&self, tasks: &Tasks) {
+        tasks.spawn_cancellable("listed members", self.clone().follow_members());
+        // The link checker may have listed the links before it knew the sources.
+        self.publisher.index().links().refresh();
+
         let (scheduler, owner) = (self.clone(), tasks.clone());
         tasks.spawn("harvest scheduler", async move {
             while !scheduler.stop.is_cancelled() {

@@ -9,6 +9,7 @@ mod successor;
 use std::fs::File;
 use std::io::{self};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use dela_catalogue::fetch::{Answer, Document, FetchError, Request, Validators};
@@ -49,6 +50,8 @@ pub(crate) struct LinkRequest {
     pub(crate) entry: LinkEntry,
     pub(crate) links: Links,
     pub(crate) now: Timestamp,
+    /// Receives the number of bytes that were downloaded.
+    pub(crate) downloaded: Arc<AtomicU64>,
 }
 
 /// The content that a link returned.
@@ -88,7 +91,10 @@ impl LinkRequest {
         let mut client = PxWebClient::new(Arc::clone(&visit), readers);
         if visit.entry.wanted.leads_to == LeadsTo::Table {
             let content = client.table().await?;
-            successor::record_if_closed(&mut client, &content).await?;
+            // Only a dataset's publisher can replace its link.
+            if !visit.entry.is_listed() {
+                successor::record_if_closed(&mut client, &content).await?;
+            }
             return Ok(content);
         }
         let (address, name) = (&visit.address, &visit.entry.wanted.file_name);
@@ -101,7 +107,7 @@ impl LinkRequest {
             }
         }
         let request = Arc::clone(&visit);
-        let has_file = visit.entry.shared_at.is_some() || visit.entry.former.is_some();
+        let has_file = visit.entry.has_file();
         let (draft, document, links) = match on_detached_thread(move || request.download()).await? {
             Ok(Some(downloaded)) => downloaded,
             Ok(None) => return Ok(Ok(LinkContent::Same)),
@@ -142,7 +148,7 @@ impl LinkRequest {
         Ok(Ok(LinkContent::File(Box::new(file))))
     }
 
-    /// Fetches all parts of a table. All other links wait meanwhile, so the pauses are short.
+    /// Fetches all parts of a table. The host's other links wait meanwhile, so the pauses are short.
     async fn collect(
         self: &Arc<Self>,
         task: Task,
@@ -178,7 +184,9 @@ impl LinkRequest {
         let known = self.known.as_ref();
         let request = Request { address: &self.address, accept: "*/*", bytes_max, known };
         let draft = self.files.draft();
-        let answer = self.web.save_page(&request, None, &mut File::create(draft.path())?);
+        let mut file = File::create(draft.path())?;
+        let answer = self.web.save_page(&request, None, &mut file);
+        self.downloaded.fetch_add(file.metadata()?.len(), Ordering::Relaxed);
         Ok(answer.map(|(answer, links)| match answer {
             Answer::Found(document) => Some((draft, document, links)),
             Answer::NotModified => None,

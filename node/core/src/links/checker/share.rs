@@ -49,7 +49,8 @@ pub(super) async fn share(
     let FetchedFile { received, media_type, validators, joined } = fetched;
     let (DeclaredLink { dataset, file_name: name, address, .. }, file) =
         (entry.wanted.clone(), received.file);
-    let mut options = EditionOptions::new(Some(dataset), &name, Submitter::Link, Language::English);
+    let submitter = if entry.is_listed() { Submitter::ListedLink } else { Submitter::Link };
+    let mut options = EditionOptions::new(Some(dataset), &name, submitter, Language::English);
     (options.media_type, options.is_paged) = (media_type, joined.is_none() && is_paged(&address));
     options.declared = joined;
     options.is_public_link = is_public;
@@ -66,7 +67,8 @@ pub(super) async fn share(
         }
         return Ok(CheckOutcome::Unchanged(Some(validators)));
     }
-    if !entry.may_share(now) {
+    // The owner's correction of a listed file never waits.
+    if !entry.is_listed() && !entry.may_share(now) {
         return Ok(CheckOutcome::Early);
     }
     if let Some(former) = entry.former.as_ref().filter(|_| !was_shared) {
@@ -80,6 +82,20 @@ pub(super) async fn share(
         }
     }
     let plan = publisher.prepare(EditionSource::New(received), options).await?;
+    if entry.is_listed()
+        && let Some(finding) = plan.file.contents.findings.first()
+    {
+        let reason = format!("the file is not copied: {}", finding.message.english);
+        return Ok(CheckOutcome::Other(LinkState::Sensitive, Some(reason), validators));
+    }
+    let concerns = plan
+        .concerns()
+        .into_iter()
+        .map(|concern| concern.finding(&name, Language::English).message);
+    let warning = entry
+        .is_listed()
+        .then(|| concerns.collect::<Vec<_>>().join(" "))
+        .filter(|text| !text.is_empty());
     if plan.verdict()? == Verdict::Publish {
         let (links, id) = (links.clone(), entry.id.clone());
         let note = move || links.update(&id, |entry| entry.will_share(file));
@@ -87,14 +103,14 @@ pub(super) async fn share(
         own.editions.push(file);
     }
     // Half of the room is for earlier editions.
-    let has_room = links.room() > links.inner.bytes_max / 2;
+    let has_room = !entry.is_listed() && links.room() > links.inner.bytes_max / 2;
     let editions_max = if has_room { EDITIONS_PER_FILE_MAX } else { 1 };
     let is_new = publisher.commit_linked(plan, own, was_shared, editions_max).await?;
     if entry.former.is_some() {
         links.refresh();
     }
     let bytes = publisher.bytes_of(dataset, &name).await.unwrap_or_default();
-    Ok(CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators }))
+    Ok(CheckOutcome::Shared(SharedLinkFile { file, is_new, bytes, validators, warning }))
 }
 
 /// Returns the outcome for a fetched file that was not shared, or the error if it is this node's.
@@ -110,6 +126,10 @@ pub(super) fn not_shared(
         CommitError::Publish(PublishError::Sensitive { findings, .. }) => {
             let reason = findings.into_iter().next().map(|first| first.message.english);
             CheckOutcome::Other(LinkState::Refused, reason, validators)
+        }
+        CommitError::Refused { findings, .. } | CommitError::NotRedacted { findings, .. } => {
+            let reasons: Vec<&str> = findings.iter().map(|one| one.message.as_str()).collect();
+            CheckOutcome::Other(LinkState::Refused, Some(reasons.join(" ")), validators)
         }
         CommitError::Publish(PublishError::OtherFile) => {
             CheckOutcome::Other(LinkState::ByHand, None, validators)

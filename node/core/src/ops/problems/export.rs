@@ -7,7 +7,7 @@ use dela_catalogue::export::national::Export;
 use dela_catalogue::import::{self, ImportOptions};
 use dela_catalogue::rdf::Format;
 use dela_protocol::api::Severity;
-use dela_protocol::record::{Position, RecordKind};
+use dela_protocol::record::Position;
 use parking_lot::Mutex;
 
 use super::{Problem, quoted};
@@ -45,7 +45,7 @@ pub(crate) fn find(
 ) -> Result<Option<Problem>, IndexError> {
     index.ensure_recovered()?;
     if details.get(Field::Licence) == Some(national::NO_PORTAL)
-        || index.reader().records_of_kind(&index.own(), RecordKind::Dataset).next().is_none()
+        || index.own_datasets()?.next().is_none()
     {
         return Ok(None);
     }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use dela_os::data_folder;
 use dela_protocol::agency::Agency;
 
 use super::Problem;
@@ -27,7 +28,29 @@ pub(crate) fn is_replaced(folder: &Path, known: &Agency) -> bool {
 /// Returns the problems with the keys in a data folder.
 pub(crate) fn find(folder: &Path, known: Option<&Agency>, say: Localiser) -> Vec<Problem> {
     let replaced = known.filter(|known| is_replaced(folder, known)).map(|it| replaced(it, say));
-    [replaced, unusable(folder, say), unencrypted(folder, say)].into_iter().flatten().collect()
+    let others = [unusable(folder, say), unencrypted(folder, say), recovered(folder, say)];
+    replaced.into_iter().chain(others.into_iter().flatten()).collect()
+}
+
+/// Names what peers do not return after a recovery into an empty folder, until the first backup.
+fn recovered(folder: &Path, say: Localiser) -> Option<Problem> {
+    if !folder.join(data_folder::RECOVERED).exists() || folder.join(data_folder::BACKED_UP).exists()
+    {
+        return None;
+    }
+    let cause = say.of(
+        "Organisationen återställdes med nya nycklar i en tom datamapp. Andra webbplatser lämnar inte \
+         tillbaka era uppgifter, källor, schemalagda hämtningar, åtkomstnycklar eller länkkontrollen.",
+        "The agency was recovered with new keys in an empty data folder. Peers do not return its \
+         details, sources, jobs, tokens or link checking.",
+    );
+    let remedy = say.of(
+        "Lägg in dem igen. Om `dela links` sedan visar en länk som manuell: ta bort dess fil och kör \
+         `dela links on`. Gör till sist en säkerhetskopia, så försvinner det här meddelandet.",
+        "Set them up again. If `dela links` then shows a link as manual, remove its file and run \
+         `dela links on`. Finally make a backup, which ends this notice.",
+    );
+    Some(Problem::new(KIND, "recovered", cause, remedy))
 }
 
 fn replaced(known: &Agency, say: Localiser) -> Problem {
@@ -80,4 +103,23 @@ fn unencrypted(folder: &Path, say: Localiser) -> Option<Problem> {
         "Stop the node and run `delad keys encrypt`, or delete any copies that are not needed.",
     );
     Some(Problem::new(KIND, "unencrypted", cause, remedy))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_recovery_into_an_empty_folder_is_named_until_the_first_backup() {
+        let folder = tempfile::tempdir().unwrap();
+        let is_named = || {
+            recovered(folder.path(), Localiser(dela_catalogue::language::Language::English))
+                .is_some()
+        };
+        assert!(!is_named());
+        fs::write(folder.path().join(data_folder::RECOVERED), "").unwrap();
+        assert!(is_named());
+        fs::write(folder.path().join(data_folder::BACKED_UP), "").unwrap();
+        assert!(!is_named());
+    }
 }

@@ -3,8 +3,8 @@
 use dela_protocol::api::{Link, LinkState};
 
 use super::{Problem, quoted};
-use crate::links::Links;
 use crate::links::entry::DeclaredLink;
+use crate::links::{LINKS_MAX, Links};
 use crate::ops::health::Localiser;
 
 pub(crate) const KIND: &str = "link";
@@ -12,9 +12,9 @@ pub(crate) const KIND: &str = "link";
 /// Returns the broken links, and those whose files can no longer be shared. A link that has failed
 /// for less than two days is not reported, because most outages end by themselves.
 pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
-    let list = links.list();
+    let list = links.own_list();
     let checked = list.links.iter().filter(|_| list.is_on);
-    let marked = links.declared().into_iter().filter(|_| list.is_on).filter_map(|link| {
+    let marked = links.own_held().into_iter().filter(|_| list.is_on).filter_map(|link| {
         let cause = not_fetched((quoted(&link.address), quoted(&link.title)), say);
         let remedy = say.of(
             "Det är oklart om filen är offentlig. Ange dess åtkomst i datamängden eller källan.",
@@ -31,7 +31,17 @@ pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
         .chain(marked)
         .chain(stopped)
         .chain(waiting)
+        .chain((links.surplus() > 0).then(|| too_many(links.surplus(), say)))
         .collect()
+}
+
+fn too_many(surplus: usize, say: Localiser) -> Problem {
+    let cause = say.of(
+        format!("{surplus} länkar hämtas inte, eftersom gränsen är {LINKS_MAX} länkar."),
+        format!("{surplus} links are not fetched, because the limit is {LINKS_MAX} links."),
+    );
+    let remedy = say.of("Lista färre organisationer.", "List fewer organisations.");
+    Problem::new(KIND, "too-many", cause, remedy)
 }
 
 fn unknown_edition(link: &DeclaredLink, say: Localiser) -> Problem {

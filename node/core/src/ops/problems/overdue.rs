@@ -7,7 +7,7 @@ use std::sync::Arc;
 use dela_catalogue::vocabulary;
 use dela_protocol::dcat::{Resource, Text};
 use dela_protocol::id::{Digest, EntityId};
-use dela_protocol::record::RecordKind;
+
 use dela_protocol::time::Timestamp;
 
 use super::{Problem, day, quoted};
@@ -43,8 +43,8 @@ impl DeadlineCache {
 }
 
 fn read_deadlines(index: &Index) -> Result<Vec<ScheduledDataset>, IndexError> {
-    let (own, mut datasets) = (index.own(), Vec::new());
-    for record in index.reader().records_of_kind(&own, RecordKind::Dataset) {
+    let mut datasets = Vec::new();
+    for record in index.own_datasets()? {
         let record = record?;
         let Ok(Some(description)) = record.description() else { continue };
         let resource = Resource::of(&description);

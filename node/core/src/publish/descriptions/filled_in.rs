@@ -187,9 +187,7 @@ impl Publisher {
         let locked = self.lock_for_publishing().await?;
         let find = move |this: &Self| {
             let mut statements = Vec::new();
-            for record in
-                this.index.reader().records_of_kind(&this.index.own(), RecordKind::Dataset)
-            {
+            for record in this.index.own_datasets()? {
                 statements.extend(this.with_details(record?.entity(), &before, &after)?);
             }
             Ok(statements)

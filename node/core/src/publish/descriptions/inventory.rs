@@ -17,13 +17,16 @@ use crate::publish::{PublishError, Publisher, default_publisher, refused, title_
 use crate::query::{Index, IndexError, dataset_kind, description};
 use crate::sandbox::ReadError;
 
-/// Returns the agency's datasets, services, series and catalogues, hidden ones included.
+/// Returns the agency's own datasets, services, series and catalogues, hidden ones included.
 fn entries(index: &Index) -> Result<Vec<Entry>, IndexError> {
+    let marks = index.own_marks()?;
     let mut entries = Vec::new();
     for record in index.reader().records(&index.own()) {
         let record = record?;
         let kind = record.kind();
-        if dataset_kind(kind).is_some_and(|kind| kind != DatasetKind::Note) {
+        if dataset_kind(kind).is_some_and(|kind| kind != DatasetKind::Note)
+            && !marks.is_listed(&record.entity())
+        {
             entries.extend(description(&record)?.map(|description| Entry { kind, description }));
         }
     }

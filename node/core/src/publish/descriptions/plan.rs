@@ -19,6 +19,7 @@ use dela_protocol::record::{RecordKind, Statement};
 use super::losses::reduced_entry;
 use super::shares::SourceEntities;
 use super::shrink::is_suspicious;
+use crate::publish::listing::MarkChanges;
 use crate::publish::transaction::ends_files;
 use crate::publish::{LISTED_MAX, PublishError, Publisher, description_of, kind_of};
 use crate::query::{Index, IndexError, dataset_kind, description};
@@ -105,6 +106,8 @@ fn count(kinds: impl Iterator<Item = RecordKind>) -> u64 {
 #[derive(Debug, Default)]
 pub(crate) struct ImportPlan {
     pub(crate) statements: Vec<Statement>,
+    /// The changes to the marks of listed entries.
+    pub(crate) marks: MarkChanges,
     /// The report on the input and its changes.
     pub(crate) report: ImportReport,
     /// The effects on uploaded files.

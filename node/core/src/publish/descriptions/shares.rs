@@ -2,12 +2,14 @@
 //! manually.
 //!
 //! Invariants:
-//! - If two sources have the same entity, the older source provides its description.
+//! - If two sources have the same entity, the agency's own catalogue provides its description before
+//!   a listed one, and otherwise the older source.
 //! - An entry that a source manages is withdrawn only by that source, and only if no other source
 //!   has it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use dela_protocol::id::EntityId;
 use dela_protocol::record::Statement;
@@ -20,12 +22,29 @@ use crate::publish::{PublishError, Publisher};
 #[derive(Debug, Clone, Default)]
 pub struct Shares {
     of: Arc<RwLock<Vec<Share>>>,
+    /// Incremented whenever the kind of a source changes.
+    revision: Arc<AtomicU64>,
+}
+
+/// Whose entries a source has, and what happens to their linked files.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum ShareKind {
+    /// The agency's own.
+    #[default]
+    Own,
+    /// Listed, with their files.
+    Copied,
+    /// Listed. Their files stay, but are not fetched until a person resumes the restored source.
+    Waiting,
+    /// Listed, without their files.
+    Described,
 }
 
 #[derive(Debug, Clone)]
 struct Share {
     source: String,
     entities: Arc<BTreeSet<EntityId>>,
+    kind: ShareKind,
 }
 
 impl Shares {
@@ -34,8 +53,35 @@ impl Shares {
         let mut of = self.of.write();
         match of.iter_mut().find(|share| share.source == source) {
             Some(share) => share.entities = entities,
-            None => of.push(Share { source: source.to_owned(), entities }),
+            None => of.push(Share { source: source.to_owned(), entities, kind: ShareKind::Own }),
         }
+    }
+
+    /// Sets the kind of a known source.
+    pub(crate) fn set_kind(&self, source: &str, kind: ShareKind) {
+        let mut of = self.of.write();
+        if let Some(share) =
+            of.iter_mut().find(|share| share.source == source && share.kind != kind)
+        {
+            share.kind = kind;
+            self.revision.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    pub(crate) fn revision(&self) -> u64 {
+        self.revision.load(Ordering::Relaxed)
+    }
+
+    /// Returns the sources, each before those that it takes precedence over.
+    fn in_order(&self) -> Vec<Share> {
+        let mut shares = self.of.read().clone();
+        shares.sort_by_key(|share| share.kind != ShareKind::Own);
+        shares
+    }
+
+    /// Returns the entries of the sources of these kinds.
+    pub(crate) fn of_kind(&self, is_wanted: impl Fn(ShareKind) -> bool) -> SourceEntities {
+        SourceEntities(self.matching(|share| is_wanted(share.kind)))
     }
 
     /// Removes a source. Its entries then count as published manually.
@@ -44,10 +90,11 @@ impl Shares {
         of.retain(|share| share.source != source);
     }
 
-    /// Returns the source that provides an entity's description: the oldest one that owns it.
+    /// Returns the source that provides an entity's description.
     pub fn keeper(&self, entity: &EntityId) -> Option<String> {
         let of = self.of.read();
-        let share = of.iter().find(|share| share.entities.contains(entity))?;
+        let owners = of.iter().filter(|share| share.entities.contains(entity));
+        let share = owners.min_by_key(|share| share.kind != ShareKind::Own)?;
         Some(share.source.clone())
     }
 
@@ -56,7 +103,7 @@ impl Shares {
         SourceEntities(self.matching(|_| true))
     }
 
-    /// Returns the entries of the sources that were added before this one.
+    /// Returns the entries of the sources that take precedence over this one.
     pub(crate) fn before(&self, source: &str) -> SourceEntities {
         let mut is_older = true;
         SourceEntities(self.matching(|share| {
@@ -71,8 +118,11 @@ impl Shares {
     }
 
     fn matching(&self, mut wanted: impl FnMut(&Share) -> bool) -> Vec<Arc<BTreeSet<EntityId>>> {
-        let of = self.of.read();
-        of.iter().filter(|share| wanted(share)).map(|share| Arc::clone(&share.entities)).collect()
+        self.in_order()
+            .into_iter()
+            .filter(|share| wanted(share))
+            .map(|share| share.entities)
+            .collect()
     }
 }
 
@@ -104,6 +154,11 @@ impl Publisher {
 pub(crate) struct SourceEntities(Vec<Arc<BTreeSet<EntityId>>>);
 
 impl SourceEntities {
+    /// Adds further entries.
+    pub(crate) fn and(mut self, entities: BTreeSet<EntityId>) -> Self {
+        self.0.push(Arc::new(entities));
+        self
+    }
     /// Returns whether any of the sources owns an entity.
     pub(crate) fn contains(&self, entity: &EntityId) -> bool {
         self.0.iter().any(|entities| entities.contains(entity))

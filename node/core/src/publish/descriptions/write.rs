@@ -230,6 +230,7 @@ impl Publisher {
             let files = self.blocking(move |this| Ok(this.own_files.signed(&id)?)).await?;
             fields.is_other_table = plan.replaces_other_table(&files);
         }
+        self.blocking(move |this| this.refuse_listed(&id)).await?;
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
         let resolved = self.blocking(move |this| Ok(this.resolve(change, published)));

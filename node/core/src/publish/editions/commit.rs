@@ -105,7 +105,7 @@ impl Publisher {
         let name = plan.file.replaces.as_ref().unwrap_or(&plan.file.name);
         locked.require(&plan.options.precondition, &DatasetName::Id(dataset), Some(name)).await?;
         let entry = locked.joined(dataset, plan.joining.iris.clone()).await?;
-        let has_joined = entry.is_some() && !plan.options.dry_run;
+        let has_joined = !plan.joining.iris.is_empty() && !plan.options.dry_run;
         let (report, _) = Box::pin(locked.commit(entry, dataset, plan)).await?;
         drop(locked);
         if has_joined {
@@ -146,11 +146,16 @@ impl PublishGuard {
     ) -> Result<(UploadReport, Option<Position>), CommitError> {
         self.refuse_restricted(entry.as_ref(), dataset).await?;
         let plan = self.blocking(move |this| {
+            // The dataset may have been marked since the plan was made.
+            let is_link = plan.options.submitter.is_link();
+            if !is_link && (plan.is_submitted || plan.options.redaction.is_some()) {
+                this.refuse_listed(&dataset)?;
+            }
             plan.check(&this.review, Some(dataset))?;
             this.redactor.check_rules(dataset, &plan)?;
-            Ok(plan)
+            Ok((this.attachment_after(dataset, &plan)?, plan))
         });
-        let plan = plan.await?;
+        let (attachment, plan) = plan.await?;
         let verdict = plan.verdict()?;
         let placed = self.place(dataset, &plan).await?;
 
@@ -164,7 +169,7 @@ impl PublishGuard {
         if plan.options.dry_run {
             return Ok((report, self.position().await?));
         }
-        let others = entry.into_iter().chain(placed.statement).collect();
+        let others = entry.into_iter().chain(attachment).chain(placed.statement).collect();
         let position = Box::pin(self.publish(others, dataset, plan, superseded)).await?;
         Ok((report, position))
     }
@@ -200,7 +205,7 @@ impl PublishGuard {
 
         // The link checker records its own files.
         let hash = plan.file.edition.file;
-        let is_accepted_link = plan.is_linked && plan.options.submitter != Submitter::Link;
+        let is_accepted_link = plan.is_linked && !plan.options.submitter.is_link();
         let links = self.publisher.index.links().clone();
         let name = published.name.clone();
         if is_accepted_link {

@@ -1,7 +1,8 @@
 //! Sharing and retiring the files that were fetched from links.
 //!
 //! Invariants: a manually uploaded file is never replaced or removed automatically. A fetched file
-//! whose link is gone moves to the trash, because it may be the only copy.
+//! whose link is gone moves to the trash, because it may be the only copy. A listed file is
+//! deleted, because its owner has the last word.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +34,8 @@ pub(crate) enum Supplier {
 impl Publisher {
     /// Returns the origin of the newest edition under a link's file name.
     pub(crate) async fn supplier(&self, linked: LinkedFile) -> Result<Supplier, PublishError> {
-        self.blocking(move |Self { own_files, .. }| {
+        self.blocking(move |this| {
+            let own_files = &this.own_files;
             let file = own_files
                 .signed(&linked.dataset)?
                 .into_iter()
@@ -43,7 +45,8 @@ impl Publisher {
             };
             // Staff may have made an edition current that the link no longer remembers.
             let is_linked = linked.editions.contains(&newest.file)
-                || own_files.is_linked(&linked.dataset, &newest.file)?;
+                || own_files.is_linked(&linked.dataset, &newest.file)?
+                || this.is_listed(&linked.dataset)?;
             Ok(if is_linked { Supplier::Link } else { Supplier::Upload })
         })
         .await
@@ -110,7 +113,9 @@ impl Publisher {
                 editions.files.extract_if(.., |file| names.contains(&file.name)).collect();
             intent.released.extend(hashes(&retired));
             let retire = move |this: &Self| {
-                this.own_files.trash_unlinked(&dataset, retired.clone())?;
+                if !this.is_listed(&dataset)? {
+                    this.own_files.trash_unlinked(&dataset, retired.clone())?;
+                }
                 this.storage.retract_files(dataset, &retired)
             };
             self.blocking(retire).await?;

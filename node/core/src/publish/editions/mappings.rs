@@ -15,6 +15,7 @@ use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
 
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
+use crate::publish::listing::with_columns;
 use crate::publish::{PublishError, Publisher, ReadFile};
 
 impl Publisher {
@@ -36,6 +37,15 @@ impl Publisher {
         let Some(main) = tables.first().filter(is_open).cloned() else { return Ok(None) };
 
         self.blocking(move |this| {
+            let with_others = |mapped| {
+                [mapped].into_iter().chain(tables.iter().skip(1).map(stated_part)).collect()
+            };
+            if let Some(mapped) =
+                with_columns(&main, &this.index.attachment(&this.index.own(), dataset)?)
+            {
+                return Ok(Some(with_others(mapped)));
+            }
+
             let named = DatasetRef { agency: this.index.own(), dataset };
             let mut files = this.own_files.signed(&dataset)?;
             files.retain(|file| previous.as_ref().is_none_or(|name| *name == file.name));
@@ -47,10 +57,9 @@ impl Publisher {
                     continue;
                 };
                 if (previous.is_some() || headers(&old).is_subset(&headers(&main)))
-                    && let Some(mapped) = with_mapping(&main, &old)
+                    && let Some(mapped) = with_mapping(&main, &mapping_of(&old))
                 {
-                    let others = tables.iter().skip(1).map(stated_part);
-                    return Ok(Some([mapped].into_iter().chain(others).collect()));
+                    return Ok(Some(with_others(mapped)));
                 }
             }
             Ok(None)
@@ -60,7 +69,7 @@ impl Publisher {
 }
 
 /// Returns the name that a column has in its file.
-fn header(column: &ColumnSchema) -> &str {
+pub(in crate::publish) fn header(column: &ColumnSchema) -> &str {
     column.header.as_deref().unwrap_or(&column.name)
 }
 
@@ -68,17 +77,26 @@ fn headers(table: &TableSchema) -> BTreeSet<&str> {
     table.columns.iter().map(header).collect()
 }
 
-/// Returns an inferred schema with the mapping of `old`, or `None` if that maps none of its columns.
-fn with_mapping(new: &TableSchema, old: &TableSchema) -> Option<TableSchema> {
-    let mapped =
-        old.columns.iter().filter_map(|column| Some((header(column), column.maps_to.as_ref()?)));
-    let mapped: BTreeMap<&str, &String> = mapped.collect();
+/// Returns the publisher's choices in a table, by heading.
+fn mapping_of(table: &TableSchema) -> BTreeMap<&str, &String> {
+    table
+        .columns
+        .iter()
+        .filter_map(|column| Some((header(column), column.maps_to.as_ref()?)))
+        .collect()
+}
+
+/// Returns a schema with a mapping, or `None` if that maps none of its columns.
+pub(in crate::publish) fn with_mapping(
+    new: &TableSchema,
+    mapped: &BTreeMap<&str, &String>,
+) -> Option<TableSchema> {
     let mut table = new.clone();
     for column in &mut table.columns {
         column.maps_to = mapped.get(header(column)).map(|term| (*term).clone());
     }
     // Stating the dialect would hide the warnings about guessing it.
-    if !new.warnings.iter().any(is_notice) {
+    if new.status != Status::Confirmed && !new.warnings.iter().any(is_notice) {
         table.dialect = Dialect::default();
     }
     table.columns.iter().any(|column| column.maps_to.is_some()).then_some(table)

@@ -52,11 +52,17 @@ pub enum Submitter {
     Link,
     /// A job. Every finding holds its file, which is otherwise treated as an upload.
     Job,
+    /// The link checker, for another organisation's dataset. Nobody reviews its file.
+    ListedLink,
 }
 
 impl Submitter {
     pub(crate) const fn is_unattended(self) -> bool {
-        matches!(self, Self::Link | Self::Job)
+        matches!(self, Self::Link | Self::ListedLink | Self::Job)
+    }
+
+    pub(crate) const fn is_link(self) -> bool {
+        matches!(self, Self::Link | Self::ListedLink)
     }
 }
 
@@ -303,7 +309,7 @@ impl Publisher {
         self.blocking(move |this| {
             let content = ContentKind::from_file(file.submitted().draft.path())?;
             let hash = file.edition.file;
-            let mut is_linked = options.submitter == Submitter::Link;
+            let mut is_linked = options.submitter.is_link();
             if is_submitted && this.is_removed_as_personal_data(&hash) {
                 file.contents.findings.insert(0, concerns::removed_before());
                 // Holding such bytes would store them again.
@@ -342,7 +348,7 @@ impl Publisher {
             }
             file.mark_redacted(&signed);
             // A redacted file no longer has its link's bytes, so a person publishes it as an upload.
-            is_linked &= file.redacted.is_none() || options.submitter == Submitter::Link;
+            is_linked &= file.redacted.is_none() || options.submitter.is_link();
             file.is_uploaded &= !is_linked;
             let dataset = options.dataset;
             let mut plan = EditionPlan {

@@ -12,6 +12,10 @@ use crate::publish::{ConcernKind, EditionPlan, Submitter};
 impl EditionPlan {
     /// Returns the file's last good edition, if this one is published despite a concern.
     pub(crate) fn next_doubtful(&self) -> Option<DoubtfulFile> {
+        // The owner's corrections are final, so no earlier edition of a listed file is kept.
+        if self.options.submitter == Submitter::ListedLink {
+            return None;
+        }
         let public = self.history.public.as_ref()?;
         if !self.is_submitted || self.history.is_same_as(&self.file.edition) {
             return public.doubtful.clone();

@@ -64,23 +64,23 @@ pub(crate) enum Action {
 
 /// The effect of each kind of finding for each kind of submitter.
 #[rustfmt::skip]
-const VERDICTS: [(Doubt, [Action; 6]); 15] = [
-    //                        Person  Reviewer Script Guarded Job   Link
-    (Doubt::Misfit,          [Refuse, Refuse,  Hold,  Hold,   Hold, Hold]),
-    (Doubt::IdleRule,        [Ask,    Ask,     Hold,  Hold,   Hold, Hold]),
-    (Doubt::MissedRows,      [Ask,    Ask,     Hold,  Hold,   Hold, Hold]),
-    (Doubt::MovedCells,      [Ask,    Warn,    Hold,  Hold,   Hold, Hold]),
-    (Doubt::Privacy,         [Ask,    Ask,     Ask,   Ask,    Hold, Hold]),
-    (Doubt::AcceptedPrivacy, [Ask,    Ask,     Ask,   Ask,    Pass, Pass]),
-    (Doubt::FailedExport,    [Ask,    Ask,     Ask,   Ask,    Hold, Hold]),
-    (Doubt::NoPersons,       [Ask,    Warn,    Warn,  Warn,   Hold, Hold]),
-    (Doubt::Partial,         [Ask,    Warn,    Warn,  Warn,   Hold, Hold]),
-    (Doubt::Change,          [Ask,    Warn,    Warn,  Hold,   Hold, Hold]),
-    (Doubt::UnlikeSeries,    [Ask,    Warn,    Warn,  Hold,   Hold, Warn]),
-    (Doubt::SharedPeriod,    [Ask,    Warn,    Warn,  Warn,   Pass, Pass]),
-    (Doubt::Restated,        [Pass,   Warn,    Warn,  Hold,   Hold, Hold]),
-    (Doubt::Unverified,      [Pass,   Pass,    Pass,  Pass,   Hold, Hold]),
-    (Doubt::OneLine,         [Pass,   Pass,    Pass,  Pass,   Hold, Pass]),
+const VERDICTS: [(Doubt, [Action; 7]); 15] = [
+    //                        Person  Reviewer Script Guarded Job   Link  Listed
+    (Doubt::Misfit,          [Refuse, Refuse,  Hold,  Hold,   Hold, Hold, Refuse]),
+    (Doubt::IdleRule,        [Ask,    Ask,     Hold,  Hold,   Hold, Hold, Refuse]),
+    (Doubt::MissedRows,      [Ask,    Ask,     Hold,  Hold,   Hold, Hold, Refuse]),
+    (Doubt::MovedCells,      [Ask,    Warn,    Hold,  Hold,   Hold, Hold, Refuse]),
+    (Doubt::Privacy,         [Ask,    Ask,     Ask,   Ask,    Hold, Hold, Refuse]),
+    (Doubt::AcceptedPrivacy, [Ask,    Ask,     Ask,   Ask,    Pass, Pass, Refuse]),
+    (Doubt::FailedExport,    [Ask,    Ask,     Ask,   Ask,    Hold, Hold, Refuse]),
+    (Doubt::NoPersons,       [Ask,    Warn,    Warn,  Warn,   Hold, Hold, Warn]),
+    (Doubt::Partial,         [Ask,    Warn,    Warn,  Warn,   Hold, Hold, Refuse]),
+    (Doubt::Change,          [Ask,    Warn,    Warn,  Hold,   Hold, Hold, Warn]),
+    (Doubt::UnlikeSeries,    [Ask,    Warn,    Warn,  Hold,   Hold, Warn, Warn]),
+    (Doubt::SharedPeriod,    [Ask,    Warn,    Warn,  Warn,   Pass, Pass, Pass]),
+    (Doubt::Restated,        [Pass,   Warn,    Warn,  Hold,   Hold, Hold, Warn]),
+    (Doubt::Unverified,      [Pass,   Pass,    Pass,  Pass,   Hold, Hold, Refuse]),
+    (Doubt::OneLine,         [Pass,   Pass,    Pass,  Pass,   Hold, Pass, Pass]),
 ];
 
 /// The outcome for a plan that is not refused.
@@ -112,6 +112,7 @@ impl EditionPlan {
             Submitter::Program { .. } => 2,
             Submitter::Job => 4,
             Submitter::Link => 5,
+            Submitter::ListedLink => 6,
         };
         let row = VERDICTS.iter().find(|(listed, _)| *listed == doubt);
         row.expect("the table has every kind of finding").1[column]

@@ -12,7 +12,10 @@ use dela_catalogue::language::words;
 use dela_os::clock::{TimeBounds, now};
 use dela_protocol::counts::Counts;
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::SUMMARY_SPECIFICATIONS_MAX;
+use dela_protocol::limits::{LISTING_BYTES_MAX, SUMMARY_SPECIFICATIONS_MAX};
+use dela_protocol::listing::{
+    Attachment, CountedOrganisation, ListingBody as _, MarkBatch, MonthlyOrganisations,
+};
 use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::summary::MonthlySummary;
 use dela_protocol::time::Timestamp;
@@ -99,12 +102,14 @@ impl Publisher {
                 }
             }
             let recorded = month_ends::unsigned(this, &history, previous)?;
-            statements.extend(recorded.values().map(MonthlySummary::statement));
+            for count in recorded.values() {
+                statements.extend(count.statements(&this.index)?);
+            }
             if done != Some(previous)
                 && !recorded.contains_key(&previous)
                 && is_due(&this.index, &history, previous, time)?
             {
-                statements.push(summary(&this.index, previous)?.statement());
+                statements.extend(count_month(&this.index, previous)?.statements(&this.index)?);
             }
             Ok(statements)
         });
@@ -181,7 +186,11 @@ impl OwnHistory {
 /// Returns whether a record can change the figures of a summary.
 fn is_counted(record: &Record) -> bool {
     match record.kind() {
-        RecordKind::Dataset | RecordKind::Editions | RecordKind::Note => true,
+        RecordKind::Dataset
+        | RecordKind::Editions
+        | RecordKind::Note
+        | MarkBatch::KIND
+        | Attachment::KIND => true,
         // The node withdraws usage counts and summaries by itself.
         RecordKind::Withdrawal => !matches!(
             record.iri(),
@@ -217,7 +226,31 @@ fn is_month_confirmed(index: &Index, now: Timestamp) -> bool {
     heads.any(|head| Month::of(head.commitment().issued_at) == Month::of(now))
 }
 
-fn summary(index: &Index, month: Month) -> Result<MonthlySummary, IndexError> {
+/// What an agency signs for a month.
+#[derive(Debug)]
+struct MonthCount {
+    summary: MonthlySummary,
+    organisations: Vec<CountedOrganisation>,
+}
+
+impl MonthCount {
+    fn statements(&self, index: &Index) -> Result<Vec<Statement>, IndexError> {
+        let mut body =
+            MonthlyOrganisations::new(self.summary.month.clone(), self.organisations.clone());
+        while body.statement().body.len() > LISTING_BYTES_MAX {
+            body.organisations.pop();
+        }
+
+        // A premature count is replaced even by an empty one.
+        let organisations = body.statement();
+        let is_signed =
+            index.reader().newest_of(&index.own(), &organisations.entity(&index.own()))?.is_some();
+        let organisations = (is_signed || !body.organisations.is_empty()).then_some(organisations);
+        Ok(organisations.into_iter().chain([self.summary.statement()]).collect())
+    }
+}
+
+fn count_month(index: &Index, month: Month) -> Result<MonthCount, IndexError> {
     // A count in an index that lags would be signed for good.
     index.demand_ready()?;
     if !index.await_search()? {
@@ -231,5 +264,5 @@ fn summary(index: &Index, month: Month) -> Result<MonthlySummary, IndexError> {
     summary.specifications.sort_by_key(|(_, count)| Reverse(*count));
     summary.specifications.truncate(SUMMARY_SPECIFICATIONS_MAX);
     summary.specifications.sort();
-    Ok(summary)
+    Ok(MonthCount { summary, organisations: index.own_organisations()? })
 }

@@ -127,6 +127,9 @@ impl Publisher {
     /// Lists the paused links.
     #[doc(hidden)]
     pub fn paused_links(&self) -> PausedLinkList {
+        if self.own_files.own_removals().is_none() {
+            return PausedLinkList::default();
+        }
         let links = self.index.links().declared().into_iter();
         let paused = links.filter(|link| self.is_link_paused(link.dataset, &link.file_name));
         let mut list = PausedLinkList::default();

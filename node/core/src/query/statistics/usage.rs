@@ -76,6 +76,8 @@ pub(crate) struct CachedTotals {
 struct MonthTotals {
     /// The totals of each dataset, grouped by its publishing agency.
     datasets: BTreeMap<AgencyId, BTreeMap<EntityId, UsageTotals>>,
+    /// The datasets that their agencies only list. Their uses count for no agency.
+    listed: BTreeSet<EntityId>,
     /// The number of datasets in `datasets`.
     count: usize,
     /// All uses, including those that were not attributed to a dataset.
@@ -93,8 +95,9 @@ impl MonthTotals {
             Some(dataset) => own.and_then(|own| own.get(dataset)).copied().unwrap_or_default(),
             None => own
                 .into_iter()
-                .flat_map(BTreeMap::values)
-                .copied()
+                .flatten()
+                .filter(|(dataset, _)| !self.listed.contains(dataset))
+                .map(|(_, used)| *used)
                 .fold(UsageTotals::default(), UsageTotals::and),
         }
     }
@@ -132,7 +135,10 @@ impl Index {
                 .datasets
                 .iter()
                 .filter(|(publisher, _)| agency.is_none_or(|one| one == *publisher));
-            for (dataset, used) in own.flat_map(|(_, datasets)| datasets) {
+            let own = own.flat_map(|(_, datasets)| datasets);
+            for (dataset, used) in
+                own.filter(|(id, _)| agency.is_none() || !month.listed.contains(id))
+            {
                 let sum = by_dataset.entry(*dataset).or_default();
                 *sum = sum.and(*used);
             }
@@ -240,7 +246,10 @@ impl Index {
             dataset,
             title: Resource::of(&description).title,
             agency,
-            agency_name: self.profile(&agency)?.name,
+            agency_name: match self.marks(&agency)?.publisher(&dataset) {
+                Some(listed) => listed.name.clone(),
+                None => self.profile(&agency)?.name,
+            },
             counted_by: used.counted_by,
             uses: used.uses,
         }))
@@ -315,6 +324,9 @@ impl Index {
                     Some(used) => used.add(one.uses),
                     None if month.count < DATASETS_MAX => {
                         month.count += 1;
+                        if self.marks(&agency)?.is_listed(&one.dataset) {
+                            month.listed.insert(one.dataset);
+                        }
                         own.insert(one.dataset, UsageTotals { uses: one.uses, counted_by: 1 });
                     }
                     None => {}

@@ -1,12 +1,12 @@
 //! The sentences that open the report.
 
 use dela_catalogue::calendar::Day;
-use dela_protocol::api::{CampaignSummary, NetworkReport};
+use dela_protocol::api::NetworkReport;
 
 use super::Comparison;
 use crate::ops::health::Localiser;
 use crate::ops::problems::quoted;
-use crate::query::specifications::SpecificationError;
+
 use crate::query::{Index, IndexError};
 
 /// The most members that a sentence names, and the most campaigns that get one.
@@ -77,33 +77,63 @@ pub(super) fn events(
             format!("{waiting} {wait} waiting for an answer."),
         ));
     }
-    if comparison.agency.is_none() && comparison.after.overview.basis == "current" {
-        let today = Day::of(comparison.period.today).to_string();
-        let running = index.campaigns()?.into_iter().filter(|campaign| campaign.deadline >= today);
-        for campaign in running.take(CAMPAIGNS_MAX) {
-            sentences.extend(progress(index, campaign, say)?);
-        }
+    if let Some((organisations, datasets)) =
+        value("listed_organisations").zip(value("listed_datasets"))
+    {
+        let those = if organisations == 1 {
+            "organisation that is not a member"
+        } else {
+            "organisations that are not members"
+        };
+        sentences.push(say.of(
+            format!("Därtill är {datasets} datamängder listade. Antalet organisationer bakom dem som inte är medlemmar är {organisations}."),
+            format!("Another {datasets} are listed, from {organisations} {those}."),
+        ));
     }
+    sentences.extend(campaigns(index, comparison)?);
     Ok(sentences)
 }
 
-fn progress(
-    index: &Index,
-    campaign: CampaignSummary,
-    say: Localiser,
-) -> Result<Option<String>, IndexError> {
-    let title = quoted(&campaign.title);
-    let joined = match index.campaign_progress(campaign) {
-        Ok(progress) => progress.joined.len(),
-        Err(SpecificationError::Index(error)) => return Err(error),
-        // Its specification was withdrawn a moment ago.
-        Err(_) => return Ok(None),
+/// States the progress of the campaigns that were running: today, or in a period that has ended.
+fn campaigns(index: &Index, comparison: &Comparison<'_>) -> Result<Vec<String>, IndexError> {
+    let Comparison { organisations, period, agency, after, language, .. } = comparison;
+    let Some(organisations) = organisations.as_ref().filter(|_| agency.is_none()) else {
+        return Ok(Vec::new());
     };
-    let participants = if joined == 1 { "participant" } else { "participants" };
-    Ok(Some(say.of(
-        format!("Kampanjen ”{title}” har {joined} deltagare."),
-        format!("The campaign “{title}” has {joined} {participants}."),
-    )))
+    let is_current = after.overview.basis == "current";
+    let first_day =
+        if is_current { Day::of(period.today) } else { Day::of(period.first.before(1).end()) };
+    let say = Localiser(*language);
+
+    let mut sentences = Vec::new();
+    for campaign in
+        index.campaigns()?.into_iter().filter(|one| one.deadline >= first_day.to_string())
+    {
+        let (Ok(id), Ok(specification)) = (campaign.id.parse(), campaign.specification.parse())
+        else {
+            continue;
+        };
+        let signed_at = index.reader().newest(&id)?.map(|record| record.issued_at());
+        if sentences.len() == CAMPAIGNS_MAX || !is_current && signed_at >= Some(period.last.end()) {
+            continue;
+        }
+
+        let title = quoted(&campaign.title);
+        let (joined, listed) = organisations.with_rows(&specification, campaign.municipalities);
+        let participants = if joined == 1 { "participant" } else { "participants" };
+        let mut sentence = say.of(
+            format!("Kampanjen ”{title}” har {joined} deltagare"),
+            format!("The campaign “{title}” has {joined} {participants}"),
+        );
+        if listed > 0 {
+            sentence += &say.of(
+                format!(", och listade rader från {listed} till"),
+                format!(", and listed rows from {listed} more"),
+            );
+        }
+        sentences.push(sentence + ".");
+    }
+    Ok(sentences)
 }
 
 /// Names the members whose figures are from an earlier month, and those that have none.

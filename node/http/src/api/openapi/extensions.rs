@@ -8,6 +8,9 @@ use dela_protocol::api::{
     NoteWarnings, PeerList, PublishReport, Resignation, SearchPage, Source, SourceFiles,
     SourceReport, UploadNotices, Voted,
 };
+use dela_protocol::api::{
+    DatasetSummary, EntryListing, ListingSettings, NewSource, SourceChange, SourcePublishers,
+};
 use dela_protocol::edition::DataFile;
 use utoipa::ToSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
@@ -52,6 +55,11 @@ pub(super) fn apply(components: &mut Components) {
     extend::<LinkList, LinkAdvice>(components);
     extend::<Source, SourceFiles>(components);
     extend::<Source, SourceCompleteness>(components);
+    extend::<Source, ListingSettings>(components);
+    extend::<Source, SourcePublishers>(components);
+    extend::<NewSource, ListingSettings>(components);
+    extend::<SourceChange, ListingSettings>(components);
+    extend::<DatasetSummary, EntryListing>(components);
     extend::<SourceReport, ImportFiles>(components);
     if let Some(sort) = components.schemas.get_mut("Sort").and_then(own_fields) {
         sort.enum_values.get_or_insert_default().push("id".into());

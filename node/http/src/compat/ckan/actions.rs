@@ -267,12 +267,14 @@ impl Context<'_> {
     pub(super) fn package(&self, entry: &Entry) -> Package {
         // If the files cannot be read, the package is returned without them.
         let files = self.files(entry).unwrap_or_default();
+        // The entry was just read with the same marks, which are cached.
+        let owner = self.index.owner_of(entry).unwrap_or_else(|_| entry.agency.clone());
         if files.is_empty() {
-            return Package::new(entry, self.address);
+            return Package::new(entry, &owner, self.address);
         }
         let url_of = |file: &DataFile| distributions::address(self.address, &entry.id, file);
         let resource = with_files_at(&entry.resource, &files, url_of).into_owned();
-        let mut package = Package::new(&Entry { resource, ..entry.clone() }, self.address);
+        let mut package = Package::new(&Entry { resource, ..entry.clone() }, &owner, self.address);
         package.metadata_modified = moment(changed_at(entry.signed_at, &entry.resource, &files));
         let by_url = self.files_by_url(entry, &files);
         for resource in &mut package.resources {
@@ -441,18 +443,22 @@ impl Context<'_> {
         to_json(&page.map(|one| one.brief.name).collect::<Vec<_>>())
     }
 
-    /// Returns all agencies, each with its number of datasets.
+    /// Returns all agencies and listed publishers, each with its number of datasets.
     fn organizations(&self) -> Result<Vec<Organization>, Failure> {
         let counts = self.index.values(packages(), Term::Agency)?;
         let counts: std::collections::BTreeMap<_, _> = counts.into_iter().collect();
         let count = |agency: &Agency| counts.get(&agency.id.to_string()).copied().unwrap_or(0);
         let agencies = self.index.agency_entries()?;
-        Ok(agencies.iter().map(|agency| Organization::new(agency, count(agency))).collect())
+        let members = agencies.iter().map(|agency| Organization::new(agency, count(agency)));
+        let listed = self.index.listed_owners(packages())?;
+        Ok(members
+            .chain(listed.iter().map(|(one, count)| Organization::new(one, *count)))
+            .collect())
     }
 
     fn organization_show(&self, arguments: &Arguments) -> ActionResult {
         let agency = self.index.agency_entry(&arguments.required("id")?)?;
-        let own = Condition::Is(Term::Agency, agency.id.to_string());
+        let own = agency.condition();
         let count = self.count(own.clone())?;
         let organization = trimmed(&Organization::new(&agency, count), arguments)?;
         self.with_packages(arguments, to_json(&organization)?, own)
@@ -511,7 +517,7 @@ impl Context<'_> {
         let id = arguments.required("id")?;
         let condition = match theme_of(&id) {
             Some(theme) => Condition::Is(Term::Theme, theme.code.to_owned()),
-            None => Condition::Is(Term::Agency, self.index.agency_entry(&id)?.id.to_string()),
+            None => self.index.agency_entry(&id)?.condition(),
         };
         let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
         self.newest(Condition::All(vec![packages(), condition]), 0, limit)

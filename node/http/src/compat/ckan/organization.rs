@@ -1,4 +1,4 @@
-//! CKAN organisations (agencies), groups (themes) and licences.
+//! CKAN organisations (agencies and listed publishers), groups (themes) and licences.
 
 use dela_catalogue::vocabulary::ckan::{self, LICENCES, ListedLicence};
 use dela_catalogue::vocabulary::{self, Concept, THEMES};
@@ -78,7 +78,7 @@ impl Organization {
             value.map(|value| OrganizationExtra { key, value, state: "active" })
         };
         let extras = [
-            extra("dela_agency", Some(agency.id.to_string())),
+            extra("dela_agency", (!agency.is_listed()).then(|| agency.id.to_string())),
             extra("homepage", agency.profile.homepage.clone()),
             extra("publisher_type", agency.profile.agent_type.clone()),
         ];

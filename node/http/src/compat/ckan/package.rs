@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 
 use dela_catalogue::vocabulary;
 use dela_catalogue::vocabulary::ckan::{self, LANGUAGES};
+use dela_core::query::Agency;
 use dela_core::query::Entry;
 use dela_protocol::dcat::{Contact, Distribution, Resource, Text};
 use dela_protocol::id::EntityId;
@@ -145,10 +146,10 @@ impl Package {
         num_tags tags groups resources extras relationships_as_subject relationships_as_object";
 
     /// Converts an entry to a package.
-    pub(super) fn new(entry: &Entry, address: &PublicAddress) -> Self {
+    pub(super) fn new(entry: &Entry, owner: &Agency, address: &PublicAddress) -> Self {
         let resource = &entry.resource;
         let licence = ckan::licence_of(resource);
-        let organization = OrganizationBrief::new(&entry.agency);
+        let organization = OrganizationBrief::new(owner);
         let created = created_at(resource, entry.signed_at);
         let contact = resource.contact_point.first();
         let tags: Vec<Tag> = ckan::tags_of(resource).into_iter().map(Tag::new).collect();
@@ -179,7 +180,7 @@ impl Package {
             tags,
             groups: groups.map(Group::new).collect(),
             resources,
-            extras: extras(entry, address),
+            extras: extras(entry, owner, address),
             ..Self::default()
         }
     }
@@ -309,7 +310,7 @@ fn size(raw: &str) -> Option<u64> {
 
 /// Returns the properties for which CKAN has no field, under ckanext-dcat's names, and the entry's
 /// provenance.
-fn extras(entry: &Entry, address: &PublicAddress) -> Vec<Extra> {
+fn extras(entry: &Entry, owner: &Agency, address: &PublicAddress) -> Vec<Extra> {
     let resource = &entry.resource;
     let mut extras = Vec::new();
     let mut one = |key, value: Option<&String>| {
@@ -339,6 +340,7 @@ fn extras(entry: &Entry, address: &PublicAddress) -> Vec<Extra> {
     one("temporal_end", period.and_then(|period| period.end.as_ref()));
     one("dcat_kind", Some(&kind_name(entry.kind).to_owned()));
     one("dela_agency", Some(&entry.agency.id.to_string()));
+    one("dela_listed_by", owner.is_listed().then_some(&entry.agency.profile.name));
     one("dela_record", Some(&entry.record.to_string()));
     one("dela_signed_at", Some(&entry.signed_at.to_string()));
     one("dela_page", Some(&address.of(&format!("/dataset/{}", entry.id))));

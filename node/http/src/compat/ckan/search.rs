@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use dela_catalogue::vocabulary::{self, ckan};
+use dela_core::query::{Agency, Index};
 use dela_os::clock::now;
 use dela_protocol::api::DatasetKind;
+use dela_search::LISTED_BY;
 use dela_search::{LIMIT_MAX, Refinement, Selection, Term};
 use serde_json::{Map, Value, json};
 
@@ -64,7 +66,13 @@ impl Context<'_> {
                 list.push(&select_fields(&package, &wanted))
             }
         })?;
-        let counted = facets.shown(self, found.counts)?;
+        let mut counts = found.counts;
+        for (term, counts) in selection.counted.iter().zip(&mut counts) {
+            if *term == Term::Agency {
+                self.count_listed_publishers(&selection, &refinement, counts)?;
+            }
+        }
+        let counted = facets.shown(self, counts)?;
         let mut answer = format!("{{\"count\":{},\"results\":", found.total).into_bytes();
         answer.extend(list.finish());
         let rest = json!({
@@ -164,7 +172,8 @@ impl Facets {
                 // Solr then also lists the values that no hit has.
                 let found: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
                 let all = context.index.values(fields::packages(), term)?.into_iter();
-                let others = all.filter(|(value, _)| !found.contains(value));
+                let others = all
+                    .filter(|(value, _)| !found.contains(value) && !value.starts_with(LISTED_BY));
                 counts.extend(others.map(|(value, _)| (value, 0)));
             }
             let mut by_name = Map::new();
@@ -183,6 +192,26 @@ impl Facets {
 }
 
 impl Context<'_> {
+    /// Replaces the listers among the counts of organisations with the publishers that they list. Those
+    /// get their names, with the prefix [`LISTED_BY`].
+    fn count_listed_publishers(
+        &self,
+        selection: &Selection,
+        refinement: &Refinement,
+        counts: &mut Vec<(String, u64)>,
+    ) -> Result<(), Failure> {
+        if counts.extract_if(.., |(value, _)| value.starts_with(LISTED_BY)).count() == 0 {
+            return Ok(());
+        }
+        let mut listed = fields::select(Index::listed_among(selection.condition.clone()), 0, 0);
+        listed.counted = vec![Term::Publisher];
+        let found = self.index.visit_refined(&listed, refinement, |_| Ok::<_, Failure>(()))?;
+        let publishers = found.counts.into_iter().flatten();
+        counts.extend(publishers.map(|(name, count)| (format!("{LISTED_BY}{name}"), count)));
+        counts.sort_by_key(|(_, count)| core::cmp::Reverse(*count));
+        Ok(())
+    }
+
     /// Returns the CKAN name and the display name of a facet value.
     fn facet_names(
         &self,
@@ -192,9 +221,13 @@ impl Context<'_> {
     ) -> Result<(String, String), Failure> {
         Ok(match term {
             Term::Agency => {
-                let Ok(id) = value.parse() else { return Ok((value.to_owned(), value.to_owned())) };
-                let agency = self.index.agency_of(&id)?;
-                let name = if by_id { ckan::uuid(id.as_bytes()) } else { agency.package_name() };
+                let agency = match (value.strip_prefix(LISTED_BY), value.parse()) {
+                    (Some(name), _) => Agency::listed(name),
+                    (None, Ok(id)) => self.index.agency_of(&id)?,
+                    (None, Err(_)) => return Ok((value.to_owned(), value.to_owned())),
+                };
+                let name =
+                    if by_id { ckan::uuid(agency.id.as_bytes()) } else { agency.package_name() };
                 (name, agency.profile.name)
             }
             Term::Theme => {

@@ -40,7 +40,7 @@ fn subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
     Ok(Subject {
         title,
         page: format!("/dataset/{}", it.id),
-        datasets: vec![(it.agency, it.id, it.agency_name)],
+        datasets: vec![(it.agency, it.id, it.publisher_name().to_owned())],
     })
 }
 

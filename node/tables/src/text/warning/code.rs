@@ -68,6 +68,8 @@ warning_codes! {
     LabelsFilled = "labels-filled",
     LabelsMissing = "labels-missing",
     LinkedOnly = "linked-only",
+    ListedAndPublished = "listed-and-published",
+    ListingsDiffer = "listings-differ",
     MandatoryNote = "mandatory-note",
     MayCountTwice = "may-count-twice",
     MemberUnreadable = "member-unreadable",

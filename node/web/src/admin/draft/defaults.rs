@@ -4,13 +4,13 @@
 //! that is not known stays empty, except the first licence.
 
 use dela_catalogue::compose::draft::{Draft, Issuer, LICENCES_OFFERED, PublisherFields};
+use dela_catalogue::organisation::Organisation;
 use dela_catalogue::vocabulary::{PUBLISHER_TYPES, publisher_type_iri};
 use dela_core::query::{Index, IndexError, SearchRequest};
 use dela_core::site::profile;
 use dela_http::error::ApiError;
 use dela_protocol::agency::profile_iri;
 use dela_protocol::api::Sort;
-use dela_protocol::record::RecordKind;
 use dela_search::{Filters, Term};
 
 /// How many of the agency's records are searched for its publisher. Agencies that describe their
@@ -26,10 +26,7 @@ pub(super) fn fill(index: &Index, draft: &mut Draft) -> Result<(), ApiError> {
     let agency = Agency::of(index)?;
     let usual = usual_publisher(index, &agency)?;
     usual.fill(draft);
-    // The agency's number and type are not those of an organisation that it publishes for.
-    if !usual.name.is_empty() && !agency.is(&usual) {
-        return Ok(());
-    }
+
     if !agency.name.is_empty() {
         draft.publisher_name = agency.name;
     }
@@ -44,57 +41,50 @@ pub(super) fn fill(index: &Index, draft: &mut Draft) -> Result<(), ApiError> {
     Ok(())
 }
 
-fn is_same(one: &str, other: &str) -> bool {
-    one.to_lowercase() == other.to_lowercase()
-}
-
 /// The details by which the agency is recognised among publishers, also after it is renamed.
 struct Agency {
     /// Empty if it has none.
     name: String,
     number: Option<String>,
     iri: String,
+    identity: Organisation,
 }
 
 impl Agency {
     fn of(index: &Index) -> Result<Self, IndexError> {
         let own = index.own();
-        let name = profile::chosen_name(index.reader(), &own)?.unwrap_or_default();
-        Ok(Self { name, number: profile::organisation_number(index)?, iri: profile_iri(&own) })
+        Ok(Self {
+            name: profile::chosen_name(index.reader(), &own)?.unwrap_or_default(),
+            number: profile::organisation_number(index)?,
+            iri: profile_iri(&own),
+            identity: index.organisation(&own)?,
+        })
     }
 
     fn is(&self, publisher: &PublisherFields) -> bool {
-        is_same(&publisher.name, &self.name)
-            || self.number.as_ref() == Some(&publisher.number)
+        Organisation::identify(&publisher.name, Some(&publisher.number), None)
+            .is_same_body(&self.identity)
             || publisher.reusable().is_some_and(|(iri, _)| iri == self.iri)
     }
 }
 
-/// Returns the publisher of the agency's datasets: the fullest description of the agency itself, or
-/// else one that has a type.
+/// Returns the fullest description of the agency itself among the publishers of its datasets.
 fn usual_publisher(index: &Index, agency: &Agency) -> Result<PublisherFields, ApiError> {
-    let own = index.own();
-    let mut best = ([false; 3], PublisherFields::default());
-    for record in index.reader().records(&own).take(RECORDS_SEARCHED_MAX) {
+    let mut best = (None, PublisherFields::default());
+    for record in index.own_datasets()?.take(RECORDS_SEARCHED_MAX) {
         let record = record.map_err(IndexError::from)?;
-        if record.kind() != RecordKind::Dataset {
-            continue;
-        }
         // An unreadable record is reported on its own page.
         let Ok(Some(description)) = record.description() else { continue };
         let found = PublisherFields::of(&description);
         let Some(found) = found.filter(|it| !it.name.is_empty() && it.reusable().is_some()) else {
             continue;
         };
-        // An unnamed agency's own datasets are those that were described on this node.
-        let is_own = agency.is(&found)
-            || (agency.name.is_empty() && description.iri().starts_with("urn:dela:"));
-        let has_type = !found.kind.is_empty();
-        let rank = [is_own, !found.number.is_empty(), has_type];
-        if (is_own || has_type) && rank > best.0 {
+        // An agency without a name cannot be told from the publishers of its own datasets.
+        let rank = Some([!found.number.is_empty(), !found.kind.is_empty()]);
+        if (agency.name.is_empty() || agency.is(&found)) && rank > best.0 {
             best = (rank, found);
         }
-        if best.0 == [true; 3] {
+        if best.0 == Some([true; 2]) {
             break;
         }
     }
@@ -106,7 +96,9 @@ pub(super) fn issuer(index: &Index, draft: &Draft) -> Result<Issuer, ApiError> {
     let usual = usual_publisher(index, &Agency::of(index)?)?;
     let typed = draft.publisher_name.trim();
     let (iri, triples) = match usual.reusable() {
-        Some((iri, triples)) if typed.is_empty() || is_same(typed, &usual.name) => {
+        Some((iri, triples))
+            if typed.is_empty() || typed.to_lowercase() == usual.name.to_lowercase() =>
+        {
             (iri.to_owned(), triples.to_vec())
         }
         _ => (profile_iri(&index.own()), Vec::new()),

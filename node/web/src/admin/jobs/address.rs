@@ -26,10 +26,8 @@ const MORE: Words =
 const IS_CATALOGUE: Words = words("Adressen leder till en katalog", "The URL leads to a catalogue");
 const COUNT: Words = words("Antal datamängder:", "Number of datasets:");
 const EFFECT: Words = words(
-    "Om du lägger till katalogen publiceras alla dess datamängder i ert namn, och hålls \
-     aktuella. Gör det bara med er egen katalog.",
-    "If you add the catalogue, all its datasets are published in your name and kept up to \
-     date. Do this only with your own catalogue.",
+    "Om du lägger till katalogen publiceras alla dess datamängder här, och hålls aktuella.",
+    "If you add the catalogue, all its datasets are published here and kept up to date.",
 );
 const AS_FILE: Words =
     words("Det är ingen katalog, hämta som en fil", "It is no catalogue, fetch it as a file");
@@ -60,6 +58,8 @@ pub(in crate::admin) async fn identify(
             Fields::from_query(&url::query(others.chain([("source", ""), ("from", &address)])));
         return Box::pin(connect::begin(app, Submitted { signed, fields })).await;
     };
+    let others = catalogue.other_publishers.clone();
+    let typed = RejectedInput { address: address.clone(), others, ..RejectedInput::default() };
     let shown = signed.show(app, move |_, ui| {
         let main = html! {
             h1 { (ui.text(IS_CATALOGUE)) }
@@ -69,7 +69,7 @@ pub(in crate::admin) async fn identify(
                 @if catalogue.datasets > catalogue.titles.len() as u64 { li { "…" } }
             }
             p { (ui.text(EFFECT)) }
-            (sources::form(ui, &RejectedInput { address: address.clone(), ..RejectedInput::default() }, ""))
+            (sources::form(ui, &typed, ""))
             (ui.form(connect::PATH, &[("source", &""), ("from", &address)], &html! {
                 button.plain type="submit" { (ui.text(AS_FILE)) }
             }))

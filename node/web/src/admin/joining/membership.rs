@@ -107,7 +107,9 @@ impl Membership {
         } else {
             Candidates::find(index, &first, &followed)?
         };
-        let may_be_imported = !view.summary.iri.starts_with("urn:dela:");
+        // The attachment of a listed dataset outlasts every harvest.
+        let may_be_imported = !view.summary.iri.starts_with("urn:dela:")
+            && !index.own_marks()?.is_listed(&named.dataset);
         Ok(Self {
             dataset: named.dataset,
             tables,

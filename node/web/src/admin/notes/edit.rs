@@ -55,21 +55,10 @@ fn edited(mut note: Note, fields: &Fields, language: Language) -> NewNote {
             *page = address_meant(typed);
         }
     }
-    NewNote {
-        kind: note.kind,
-        iri: Some(note.iri),
-        title: note.title,
-        text: note.text,
-        about: note.about,
-        creator: fields.sent("creator").map(str::to_owned).or(note.creator),
-        page: note.page,
-        benefit: note.benefit,
-        cost: fields.sent("cost").map(str::to_owned).or(note.cost),
-        state: fields.sent("state").map_or(note.state, |_| state_of(fields)),
-        dataset: note.dataset,
-        code_repository: note.code_repository,
-        licence: note.license,
-    }
+    note.creator = fields.sent("creator").map(str::to_owned).or(note.creator);
+    note.cost = fields.sent("cost").map(str::to_owned).or(note.cost);
+    note.state = fields.sent("state").map_or(note.state, |_| state_of(fields));
+    note.into()
 }
 
 pub(in crate::admin) async fn form(app: App, signed: SignedIn) -> PageResult {

@@ -158,7 +158,7 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
     let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty());
     let homepages = publisher.iter().flat_map(|one| &one.homepage);
     // The contact belongs to the describing agency, which may not be the publisher.
-    let is_passed_on = vocabulary::publisher_beside(resource, &view.summary.agency_name).is_some();
+    let is_passed_on = !view.summary.publisher.is_empty();
     let contacts = resource.contact_point.iter().filter(|_| !is_passed_on);
     let emails = contacts.flat_map(|one| &one.email).filter_map(|email| email.split_once('@'));
     let is_own = homepages.map(|page| self::host(page)).any(is_here)

@@ -147,6 +147,17 @@ fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Markup {
     }
 }
 
+/// Names the agency that signed a dataset if that is not its publisher, and says who attached it.
+pub(super) fn signer(frame: &Frame, participant: &Participant) -> Markup {
+    let named = participant.named;
+    html! {
+        @if !participant.is_agency {
+            ", " (frame.via(&named.agency, &named.dataset)) " " (cut(&participant.agency_name))
+        }
+        @if participant.is_attached { ". " (frame.text(crate::i18n::listings::ATTACHED)) }
+    }
+}
+
 /// Shows the files of one dataset in a line.
 fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Markup {
     let Some(IncludedFile { participant, .. }) = files.first() else { return html! {} };
@@ -157,9 +168,7 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Mar
             (participant_link(frame, source, participant))
             small {
                 @if let Some((title, lang)) = title { span lang=[lang] { (cut(title)) } }
-                @if participant.agency_name != participant.publisher {
-                    ", " (frame.text(general::PASSED_ON_BY)) " " (cut(&participant.agency_name))
-                }
+                (signer(frame, participant))
             }
         }
         div { (extent(frame, files)) }

@@ -8,6 +8,7 @@ use dela_tables::locate::Summary;
 use dela_tables::specification::{Definition, Deviation, MatchedBy, columns};
 use maud::{Markup, html};
 
+use super::coverage::signer;
 use super::coverage::{extent, licence, skipped};
 use super::{Layout, Tab, and_more, deviating_filter, lead, listed, rows_link};
 use crate::components::layout::Frame;
@@ -79,9 +80,7 @@ fn heading(frame: &Frame, participant: &Participant) -> Markup {
         h2 { (cut(&participant.publisher)) }
         p {
             a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[lang] { (cut(title)) } }
-            @if participant.agency_name != participant.publisher {
-                ", " (frame.text(general::PASSED_ON_BY)) " " (cut(&participant.agency_name))
-            }
+            (signer(frame, participant))
             @for key in participant.licences.iter().take(EXAMPLES_MAX) { " · " (licence(frame, key)) }
         }
     }

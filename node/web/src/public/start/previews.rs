@@ -238,7 +238,7 @@ impl Candidate<'_> {
             h3 { a href=(frame.path(&page)) lang=[lang] { (cut(title)) } }
             p.by {
                 @if let Some(publisher) = dataset.publisher.first() {
-                    (cut(publisher)) ", " (frame.text(general::PASSED_ON_BY)) " "
+                    (cut(publisher)) ", " (frame.via(&dataset.agency, &dataset.id)) " "
                 }
                 (cut(&dataset.agency_name)) " · "
                 time datetime=(day) { (in_words(frame.language, day, today)) }

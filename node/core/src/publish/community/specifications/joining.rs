@@ -17,8 +17,9 @@ use dela_tables::specification::iri_key;
 
 use super::{absolute_iri, refused};
 use crate::publish::descriptions::messages::{finding, localised};
+use crate::publish::listing::attachments::checked;
 use crate::publish::{PublishError, PublishGuard, Publisher, refused_form};
-use crate::query::specifications::{Specification, SpecificationError, conforms_to};
+use crate::query::specifications::{Specification, SpecificationError};
 use crate::query::{DatasetName, Index};
 
 /// The most specifications that one request joins. A dataset has one or two.
@@ -57,7 +58,8 @@ impl Publisher {
             let index = &this.index;
             let held = dataset.map(|id| index.described(&DatasetName::Id(id))).transpose()?;
             let held = held.map(|described| described.description);
-            let stated = held.as_ref().map(conforms_to).unwrap_or_default();
+            let stated = held.as_ref().map(|it| index.followed_iris(&index.own(), it));
+            let stated = stated.transpose()?.unwrap_or_default();
             let mut known: BTreeSet<String> = stated.iter().map(|iri| iri_key(iri)).collect();
             let mut joining = Joining::default();
             for name in &names {
@@ -73,6 +75,7 @@ impl Publisher {
             joining.follow(index.specifications_claiming(&stated)?);
             if !joining.iris.is_empty()
                 && let Some((id, held)) = dataset.zip(held)
+                && !this.is_listed(&id)?
             {
                 this.refuse_harvested(&id)?;
                 if !held.iri().starts_with("urn:dela:") {
@@ -90,7 +93,14 @@ impl Publisher {
             return Ok(());
         }
         let locked = self.lock_for_publishing().await?;
-        locked.send(Vec::from_iter(locked.joined(dataset, iris).await?)).await?;
+        let attached = iris.clone();
+        let attachment = self.blocking(move |this| {
+            this.is_listed(&dataset)?
+                .then(|| checked(&this.attached_to(dataset, &attached)?))
+                .transpose()
+        });
+        let statement = attachment.await?.or(locked.joined(dataset, iris).await?);
+        locked.send(Vec::from_iter(statement)).await?;
         drop(locked);
         self.wait_for_participants().await
     }
@@ -119,7 +129,8 @@ impl PublishGuard {
         iris: Vec<String>,
     ) -> Result<Option<Statement>, PublishError> {
         let name = DatasetName::Id(self.publisher.own_dataset(DatasetName::Id(dataset)).await?);
-        if iris.is_empty() {
+        // A listed dataset gets an attachment instead.
+        if iris.is_empty() || self.blocking(move |this| this.is_listed(&dataset)).await? {
             return Ok(None);
         }
         self.publisher.refuse_harvested(&dataset)?;

@@ -21,6 +21,9 @@ impl Publisher {
         dataset: EntityId,
         specification: Arc<Specification>,
     ) -> Result<(), PublishError> {
+        if self.blocking(move |this| this.is_listed(&dataset)).await? {
+            return self.detach(dataset.to_string(), specification).await.map(drop);
+        }
         let locked = self.lock_for_publishing().await?;
         let name = DatasetName::Id(self.own_dataset(DatasetName::Id(dataset)).await?);
         self.refuse_harvested(&dataset)?;

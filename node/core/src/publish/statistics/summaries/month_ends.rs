@@ -10,12 +10,13 @@ use dela_os::atomic_file;
 use dela_os::clock::now;
 use dela_os::state_file::StateFile;
 use dela_protocol::id::EntityId;
+use dela_protocol::listing::CountedOrganisation;
 use dela_protocol::record::Position;
 use dela_protocol::summary::MonthlySummary;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{OwnHistory, SummaryStanding, summary};
+use super::{MonthCount, OwnHistory, SummaryStanding, count_month};
 use crate::publish::{PublishError, Publisher};
 use crate::query::statistics::months::Month;
 
@@ -32,6 +33,8 @@ struct MonthEnd {
     position: Option<Position>,
     figures: Vec<u32>,
     specifications: Vec<(EntityId, u32)>,
+    #[serde(default)]
+    organisations: Vec<CountedOrganisation>,
 }
 
 fn path(publisher: &Publisher) -> PathBuf {
@@ -76,13 +79,14 @@ pub(super) fn record(publisher: &Publisher, now: Timestamp) -> Result<(), Publis
             .filter(|record| record.is_counted && !time.is_future(record.issued_at));
         let changed_at = changes.map(|record| record.issued_at).max();
         for month in wanted.into_iter().filter(|month| changed_at < Some(month.end())) {
-            let MonthlySummary { figures, specifications, .. } = summary(index, month)?;
+            let MonthCount { summary, organisations } = count_month(index, month)?;
             counts.retain(|count| count.month != month.0);
             counts.push(MonthEnd {
                 month: month.0,
                 position: index.own_position()?,
-                figures,
-                specifications,
+                figures: summary.figures,
+                specifications: summary.specifications,
+                organisations,
             });
         }
     }
@@ -98,7 +102,7 @@ pub(super) fn unsigned(
     publisher: &Publisher,
     history: &OwnHistory,
     last: Month,
-) -> Result<BTreeMap<Month, MonthlySummary>, PublishError> {
+) -> Result<BTreeMap<Month, MonthCount>, PublishError> {
     let mut summaries = BTreeMap::new();
     for count in FILE.read(&path(publisher))?.present().unwrap_or_default() {
         let month = Month(count.month);
@@ -108,7 +112,7 @@ pub(super) fn unsigned(
         {
             let mut summary = MonthlySummary::new(month.to_string(), count.figures);
             summary.specifications = count.specifications;
-            summaries.insert(month, summary);
+            summaries.insert(month, MonthCount { summary, organisations: count.organisations });
         }
     }
     Ok(summaries)

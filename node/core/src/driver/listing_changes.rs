@@ -1,0 +1,77 @@
+//! Finds the entries that change owner when an agency's marks change, although their records stay.
+//! The search index and the clients that follow the change log must then read them again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_store::StoreError;
+
+use super::Driver;
+use crate::query::dataset_kind;
+use crate::query::listings::{Listings, Marks};
+
+/// The driver's view of all agencies' marks.
+#[derive(Debug, Default)]
+pub(super) struct ListedState {
+    pub(super) cache: Listings,
+    /// The marks as they were when each agency was last checked.
+    pub(super) announced: BTreeMap<AgencyId, Arc<Marks>>,
+}
+
+impl Driver {
+    /// Shares the cache of marks with the search indexer, which learns from it who has left.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_listings(mut self, listings: Listings) -> Self {
+        self.listed.cache = listings;
+        self
+    }
+
+    /// Returns the published entries whose marks differ. One that was signed after its first mark has
+    /// never been shown without it.
+    pub(super) fn marked_anew(
+        &self,
+        agency: AgencyId,
+        before: &Marks,
+        after: &Marks,
+    ) -> Result<Vec<(AgencyId, EntityId)>, StoreError> {
+        let mut changed = Vec::new();
+        for (mark, publisher) in after.entries() {
+            let is_changed = match before.publisher(&mark.entry) {
+                Some(former) => former.name != publisher.name || former.origin != publisher.origin,
+                None => self
+                    .reader
+                    .newest_position(&agency, &mark.entry)
+                    .is_some_and(|at| Some(at) < after.marked_at(&mark.entry)),
+            };
+            changed.extend(is_changed.then_some((agency, mark.entry)));
+        }
+
+        for (mark, _) in before.entries().filter(|(mark, _)| !after.is_listed(&mark.entry)) {
+            let record = self.reader.newest_of(&agency, &mark.entry)?;
+            if record.is_some_and(|record| dataset_kind(record.kind()).is_some()) {
+                changed.push((agency, mark.entry));
+            }
+        }
+        Ok(changed)
+    }
+
+    /// Announces the remaining listings if a lister's records have been deleted, because they may have
+    /// been its duplicates.
+    pub(super) fn check_dropped_listers(&mut self) -> Result<(), StoreError> {
+        let listers = self.listed.announced.iter().filter(|(_, marks)| marks.has_entries());
+        let (present, dropped): (Vec<_>, Vec<_>) =
+            listers.partition(|(agency, _)| self.reader.catalogue(agency).is_some());
+        if dropped.is_empty() {
+            return Ok(());
+        }
+
+        let entries = present
+            .iter()
+            .flat_map(|(agency, marks)| marks.entries().map(|(mark, _)| (**agency, mark.entry)));
+        let entries: Vec<_> = entries.collect();
+        self.listed.announced.retain(|agency, _| self.reader.catalogue(agency).is_some());
+        self.announce(&entries)
+    }
+}

@@ -1,0 +1,111 @@
+//! Problems with listed datasets. Others' broken links are not among them: the Organisations page
+//! counts those.
+
+use dela_os::clock::now;
+use dela_protocol::api::MemberClaim;
+
+use super::{Problem, quoted};
+use crate::ops::health::Localiser;
+use crate::publish::{Publisher, ShareKind};
+use crate::query::{Index, IndexError};
+
+pub(crate) const KIND: &str = "listing";
+
+/// The most claims that get a problem each. A member that has harvested a whole portal has hundreds.
+const CLAIMS_MAX: usize = 10;
+
+pub(crate) fn find(
+    index: &Index,
+    publisher: &Publisher,
+    say: Localiser,
+) -> Result<Vec<Problem>, IndexError> {
+    let mut claims = index.claims_on_own()?;
+    claims.sort_by_key(|claim| !claim.is_likely);
+    let mut found: Vec<_> =
+        claims.iter().take(CLAIMS_MAX).map(|claim| unanswered(claim, say)).collect();
+
+    for (lister, marks) in index.listers()?.iter().filter(|(lister, _)| !index.has_left(lister)) {
+        let claims = index.open_claims((lister, marks), &index.own())?;
+        let datasets: u64 = claims.iter().map(|(_, count)| count).sum();
+        if let Some((listed, _)) = claims.iter().max_by_key(|(_, count)| *count) {
+            let names = (quoted(&index.profile(lister)?.name), quoted(listed.top().0));
+            found.push(also_listed(&lister.to_string(), names, datasets, say));
+        }
+    }
+
+    let marks = index.own_marks()?;
+    let managed = publisher.shares().of_kind(|kind| kind != ShareKind::Own);
+    let orphans = marks
+        .entries()
+        .filter(|(mark, _)| mark.is_dataset && !managed.contains(&mark.entry))
+        .count();
+    found.extend((orphans > 0).then(|| without_source(orphans, say)));
+
+    let no_room = index.links().listed_files(now()).no_room;
+    found.extend((no_room > 0).then(|| full(no_room, say)));
+    Ok(found)
+}
+
+fn unanswered(claim: &MemberClaim, say: Localiser) -> Problem {
+    let member = quoted(&claim.member_name);
+    let organisation = quoted(&claim.organisation);
+    let count = claim.datasets;
+    let id = &claim.member[..8];
+    let cause = say.of(
+        format!("Medlemmen {member} publicerar datamängder ({count}) som ni listar för {organisation}. De räknas två gånger tills ni har svarat."),
+        format!("The member {member} publishes datasets ({count}) that you list for {organisation}. They are counted twice until you answer."),
+    );
+    let remedy = say.of(
+        format!("Svara på sidan Listade organisationer om medlemmen är den organisationen. Kommandot är `dela organisations confirm {id}`."),
+        format!("Say on the page Listed organisations whether the member is that organisation. The command is `dela organisations confirm {id}`."),
+    );
+    let subject = format!("claim {} {}", claim.member, claim.organisation);
+    Problem::new(KIND, &subject, cause, remedy).urgent()
+}
+
+fn also_listed(
+    subject: &str,
+    (lister, organisation): (String, String),
+    count: u64,
+    say: Localiser,
+) -> Problem {
+    let cause = say.of(
+        format!("{lister} listar datamängder ({count}) som ni också publicerar, under namnet {organisation}. De räknas två gånger."),
+        format!("{lister} lists datasets ({count}) that you publish too, under the name {organisation}. They are counted twice."),
+    );
+    let remedy = say.of(
+        format!("Om de är era: slå på kontrollen av länkar, så att raderna finns kvar, och be {lister} bekräfta er. Ange annars att er källa är någon annans katalog."),
+        format!("If they are yours, turn on link checking so that their rows stay, and ask {lister} to confirm you. Otherwise, mark your source as another organisation's catalogue."),
+    );
+    Problem::new(KIND, &format!("listed-by {subject}"), cause, remedy)
+}
+
+fn without_source(count: usize, say: Localiser) -> Problem {
+    let cause = say.of(
+        format!(
+            "Listade datamängder ({count}) saknar källa, så varken de eller deras filer uppdateras."
+        ),
+        format!(
+            "Listed datasets ({count}) have no source, so neither they nor their files are updated."
+        ),
+    );
+    let remedy = say.of(
+        "Lägg till källan igen som någon annans katalog, eller ta bort organisationen på sidan Listade organisationer. Kommandot är `dela sources add URL --listed`.",
+        "Add the source again as another organisation's catalogue, or take the organisation out on the page Listed organisations. The command is `dela sources add URL --listed`.",
+    );
+    Problem::new(KIND, "without-source", cause, remedy).urgent()
+}
+
+fn full(count: u64, say: Localiser) -> Problem {
+    let cause = say.of(
+        format!(
+            "Filer i listade datamängder ({count}) får inte plats, och går därför inte att söka i."
+        ),
+        format!("Files of listed datasets ({count}) do not fit, and so cannot be searched."),
+    );
+    let remedy = say.of(
+        "Lista färre organisationer, eller be om mer utrymme. `dela links --json` visar om det är `listing.disk_bytes` i inställningarna eller er kvot som är slut.",
+        "List fewer organisations, or ask for more room. `dela links --json` shows whether the setting `listing.disk_bytes` or your quota is used up.",
+    );
+    Problem::new(KIND, "no-room", cause, remedy)
+}

@@ -1,0 +1,336 @@
+//! Attaches listed datasets to specifications. The choice is a record of its own, so a harvest cannot
+//! undo it.
+//!
+//! Invariant: an attachment has the lister's mapping of columns, so the mapping also outlasts a file
+//! that is taken down and returns.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_catalogue::language::Language;
+use dela_catalogue::vocabulary::names::fold;
+use dela_protocol::api::{AttachmentCandidate, AttachmentReport, CandidateList, NewAttachment};
+use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::id::EntityId;
+use dela_protocol::limits::{ATTACHED_SPECIFICATIONS_MAX, LISTING_BYTES_MAX};
+use dela_protocol::listing::{Attachment, ListingBody as _};
+use dela_protocol::record::{RecordKind, Statement};
+use dela_tables::schema::{ColumnSchema, TableSchema};
+
+use crate::publish::editions::mappings::{header, with_mapping};
+use crate::publish::{
+    EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, Submitter, refused,
+};
+use crate::query::listings::twins::twin_id;
+use crate::query::specifications::Specification;
+use crate::query::{DatasetName, IndexError, printable};
+
+/// The most candidates that are returned. Staff work through the closest ones first.
+const CANDIDATES_MAX: usize = 200;
+
+/// Returns a table with an attachment's mapping, or `None` if that maps none of its columns.
+pub(crate) fn with_columns(table: &TableSchema, attachment: &Attachment) -> Option<TableSchema> {
+    let columns = attachment.columns.iter().map(|(heading, term)| (heading.as_str(), term));
+    with_mapping(table, &columns.collect())
+}
+
+/// Returns a table with only the column names in a file's outline.
+fn outlined_table(file: &DataFile) -> Option<TableSchema> {
+    let mut table = TableSchema::default();
+    for outlined in &file.newest()?.tables.first()?.columns {
+        let mut column = ColumnSchema::default();
+        column.name.clone_from(&outlined.name);
+        table.columns.push(column);
+    }
+    Some(table)
+}
+
+impl Publisher {
+    /// Returns the listed datasets that follow no specification, but whose columns resemble one.
+    #[doc(hidden)]
+    pub fn attachment_candidates(&self) -> Result<CandidateList, IndexError> {
+        let index = &self.index;
+        let marks = index.own_marks()?;
+        let specifications = index.specifications()?;
+        let mut list = CandidateList::default();
+        if !marks.has_entries() || specifications.is_empty() {
+            return Ok(list);
+        }
+
+        for record in index.reader().records_of_kind(&index.own(), RecordKind::Editions) {
+            let Ok(Editions { dataset, files }) = Editions::decode(record?.body()) else {
+                continue;
+            };
+            let Some(publisher) = marks.publisher(&dataset) else { continue };
+            let Some(table) = files.iter().find_map(outlined_table) else { continue };
+            let likely = specifications.iter().filter_map(|one| {
+                let mapping = one.definition.mapping(&table);
+                mapping.is_likely(&one.definition).then_some((mapping.matched.len(), one))
+            });
+            let Some((matched, specification)) = likely.max_by_key(|(matched, _)| *matched) else {
+                continue;
+            };
+            if index.hidden().hides(&dataset)
+                || !index.specifications_of(&index.own(), &dataset)?.is_empty()
+            {
+                continue;
+            }
+
+            let mut candidate = AttachmentCandidate::default();
+            candidate.dataset = dataset.to_string();
+            candidate.title = self.dataset_title(dataset);
+            candidate.publisher.clone_from(&publisher.name);
+            candidate.specification = specification.id.to_string();
+            candidate.specification_title.clone_from(&specification.title);
+            candidate.matched = matched as u64;
+            candidate.columns = specification.definition.columns.len() as u64;
+            list.candidates.push(candidate);
+        }
+        list.candidates.sort_by_cached_key(|one| {
+            (
+                Reverse(one.matched * 100 / one.columns.max(1)),
+                one.publisher.clone(),
+                one.dataset.clone(),
+            )
+        });
+        list.candidates.truncate(CANDIDATES_MAX);
+        Ok(list)
+    }
+
+    /// Resolves a name to the agency's listing of that dataset. A search may show another member's.
+    fn own_listing(&self, name: &str) -> Result<EntityId, PublishError> {
+        let index = &self.index;
+        let described = index.described(&index.own_first(name.parse::<DatasetName>()?)?)?;
+        let listing =
+            twin_id(described.description.iri(), &described.record.agency(), &index.own());
+        if described.record.kind() == RecordKind::Dataset && self.is_listed(&listing)? {
+            return Ok(listing);
+        }
+        Err(refused(
+            "your agency does not list that dataset",
+            "a dataset of your own joins a specification with `dela edit DATASET --conforms-to`",
+        ))
+    }
+
+    /// Attaches a listed dataset to a specification, and maps the columns of its files.
+    #[doc(hidden)]
+    pub async fn attach(
+        &self,
+        new: NewAttachment,
+        specification: Arc<Specification>,
+    ) -> Result<AttachmentReport, PublishError> {
+        let locked = self.lock_for_publishing().await?;
+        let chosen = Arc::clone(&specification);
+        let attachment = self.blocking(move |this| {
+            let dataset = this.own_listing(&new.dataset)?;
+            let mut attachment = this.attached_to(dataset, &[chosen.iri().to_owned()])?;
+            for (heading, term) in this.checked_columns(dataset, &new.columns, &chosen)? {
+                // A column of the specification is served by one column of each file.
+                let tables = this.main_tables(dataset)?;
+                let is_beside = |other: &str| {
+                    tables
+                        .iter()
+                        .any(|(_, table)| has_column(table, other) && has_column(table, &heading))
+                };
+                attachment.columns.retain(|(other, served)| {
+                    *other != heading && !(*served == term && is_beside(other))
+                });
+                attachment.columns.push((heading, term));
+            }
+            attachment.columns.sort();
+            Ok(attachment)
+        });
+        let attachment = attachment.await?;
+        locked.send(vec![checked(&attachment)?]).await?;
+        drop(locked);
+
+        self.map_files(&attachment).await?;
+        self.wait_for_participants().await?;
+        self.blocking(move |this| this.attachment_report(attachment.dataset, &specification)).await
+    }
+
+    /// Takes back the attachment of a listed dataset to a specification.
+    #[doc(hidden)]
+    pub async fn detach(
+        &self,
+        dataset: String,
+        specification: Arc<Specification>,
+    ) -> Result<AttachmentReport, PublishError> {
+        let locked = self.lock_for_publishing().await?;
+        let chosen = Arc::clone(&specification);
+        let attachment = self.blocking(move |this| {
+            let mut attachment = this.index.attachment(&this.index.own(), this.own_listing(&dataset)?)?;
+            if attachment.specifications.extract_if(.., |iri| chosen.claims(iri)).count() == 0 {
+                return Err(refused(
+                    "your agency has not attached the dataset to that specification",
+                    "if its own description names the specification, only its publisher can change that",
+                ));
+            }
+            Ok(attachment)
+        });
+        let attachment = attachment.await?;
+        locked.send(vec![attachment.statement()]).await?;
+        drop(locked);
+
+        self.wait_for_participants().await?;
+        self.blocking(move |this| this.attachment_report(attachment.dataset, &specification)).await
+    }
+
+    /// Returns a dataset's attachment, with these specifications too.
+    pub(in crate::publish) fn attached_to(
+        &self,
+        dataset: EntityId,
+        iris: &[String],
+    ) -> Result<Attachment, PublishError> {
+        let mut attachment = self.index.attachment(&self.index.own(), dataset)?;
+        attachment.specifications.extend_from_slice(iris);
+        attachment.specifications.sort();
+        attachment.specifications.dedup();
+        Ok(attachment)
+    }
+
+    /// Returns the attachment that a person's new reading of a listed file leads to, if it changes.
+    pub(in crate::publish) fn attachment_after(
+        &self,
+        dataset: EntityId,
+        plan: &EditionPlan,
+    ) -> Result<Option<Statement>, PublishError> {
+        if plan.options.submitter.is_unattended() || !self.is_listed(&dataset)? {
+            return Ok(None);
+        }
+        let mut attachment = self.attached_to(dataset, &plan.joining.iris)?;
+        if let Some(table) = plan.file.schemas().first() {
+            attachment.columns.retain(|(heading, _)| !has_column(table, heading));
+            let mapped = table
+                .columns
+                .iter()
+                .filter_map(|column| Some((header(column).to_owned(), column.maps_to.clone()?)));
+            attachment.columns.extend(mapped);
+            attachment.columns.sort();
+        }
+        let is_changed = attachment != self.index.attachment(&self.index.own(), dataset)?;
+        is_changed.then(|| checked(&attachment)).transpose()
+    }
+
+    /// Returns the main table of each of a dataset's files, by the file's name.
+    fn main_tables(&self, dataset: EntityId) -> Result<Vec<(String, TableSchema)>, PublishError> {
+        let mut tables = Vec::new();
+        for file in self.own_files.signed(&dataset)? {
+            let Some(newest) = file.newest() else { continue };
+            let signed = self.own_files.signed_schemas(dataset, &file.name, &newest.file)?;
+            let main = signed.into_iter().next().or_else(|| outlined_table(&file));
+            tables.extend(main.map(|table| (file.name.clone(), table)));
+        }
+        Ok(tables)
+    }
+
+    /// Returns a typed mapping with the headings and the names as the files and the specification
+    /// spell them. Without files, any heading is accepted.
+    fn checked_columns(
+        &self,
+        dataset: EntityId,
+        typed: &BTreeMap<String, String>,
+        specification: &Specification,
+    ) -> Result<Vec<(String, String)>, PublishError> {
+        let tables = self.main_tables(dataset)?;
+        let columns = || tables.iter().flat_map(|(_, table)| &table.columns);
+        let terms = || specification.definition.columns.iter().map(|term| term.name.as_str());
+        let missing = |owner: &str, name: &str, known: BTreeSet<&str>| {
+            let known = printable(&Vec::from_iter(known).join(", "), 1_000);
+            refused(
+                format!("{owner} has no column \"{}\"", printable(name, 100)),
+                format!("its columns are {known}"),
+            )
+        };
+
+        let mut checked = Vec::new();
+        for (heading, name) in typed {
+            let term = terms().find(|term| fold(term) == fold(name));
+            let term = term.ok_or_else(|| missing("the specification", name, terms().collect()))?;
+            let column = columns().find(|column| {
+                [header(column), &column.name].iter().any(|it| fold(it) == fold(heading))
+            });
+            let heading = match column {
+                Some(column) => header(column),
+                None if tables.is_empty() => heading,
+                None => {
+                    return Err(missing("the dataset", heading, columns().map(header).collect()));
+                }
+            };
+            checked.push((heading.to_owned(), term.to_owned()));
+        }
+        Ok(checked)
+    }
+
+    /// Reads again those of a dataset's files whose schemas lack the attachment's mapping.
+    async fn map_files(&self, attachment: &Attachment) -> Result<(), PublishError> {
+        let dataset = attachment.dataset;
+        for file in self.blocking(move |this| Ok(this.own_files.signed(&dataset)?)).await? {
+            let Some(hash) = file.newest().map(|edition| edition.file) else { continue };
+            let name = file.name.clone();
+            let mut schemas = self
+                .blocking(move |this| Ok(this.own_files.signed_schemas(dataset, &name, &hash)?))
+                .await?;
+            let Some(main) = schemas.first_mut() else { continue };
+            let Some(mapped) =
+                with_columns(main, attachment).filter(|mapped| mapped.columns != main.columns)
+            else {
+                continue;
+            };
+            *main = mapped;
+
+            let mut options = EditionOptions::new(
+                Some(dataset),
+                &file.name,
+                Submitter::Reviewer,
+                Language::English,
+            );
+            options.file.schemas = Some(schemas);
+            let plan = Box::pin(self.prepare(EditionSource::Current, options)).await?;
+            Box::pin(self.commit(plan)).await?;
+        }
+        Ok(())
+    }
+
+    fn attachment_report(
+        &self,
+        dataset: EntityId,
+        specification: &Specification,
+    ) -> Result<AttachmentReport, PublishError> {
+        let definition = &specification.definition;
+        let tables = self.main_tables(dataset)?;
+        let mappings: Vec<_> = tables.iter().map(|(_, table)| definition.mapping(table)).collect();
+
+        let mut report = AttachmentReport::default();
+        report.dataset = dataset.to_string();
+        report.attached_to = self.index.attachment(&self.index.own(), dataset)?.specifications;
+        report.fitting_files =
+            mappings.iter().filter(|mapping| mapping.is_usable(definition)).count() as u64;
+        if let Some((first, others)) = mappings.split_first() {
+            report.missing_columns.clone_from(&first.absent);
+            report
+                .missing_columns
+                .retain(|term| others.iter().all(|other| other.absent.contains(term)));
+        }
+        Ok(report)
+    }
+}
+
+fn has_column(table: &TableSchema, heading: &str) -> bool {
+    table.columns.iter().any(|column| header(column) == heading)
+}
+
+/// Returns the statement of an attachment, unless other nodes would ignore it.
+pub(in crate::publish) fn checked(attachment: &Attachment) -> Result<Statement, PublishError> {
+    let statement = attachment.statement();
+    if attachment.is_valid() && statement.body.len() <= LISTING_BYTES_MAX {
+        return Ok(statement);
+    }
+    Err(refused(
+        format!(
+            "the dataset would have more than {ATTACHED_SPECIFICATIONS_MAX} specifications, or too many columns"
+        ),
+        "detach it from one with `dela spec detach`",
+    ))
+}

@@ -1,0 +1,181 @@
+//! Finds the entries that several agencies have signed for one dataset, and the one that counts.
+//!
+//! Invariant: an equal IRI alone makes no entry give way to a member's own.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::record::{Record, RecordKind};
+use dela_protocol::time::Timestamp;
+
+use super::Listers;
+use crate::query::datasets::public_editions;
+use crate::query::{Index, IndexError, VisibleReader, dataset_kind};
+
+/// Returns the part of an IRI that was generated from the entry's content, if `agency` generated it.
+pub(crate) fn generated_part<'a>(iri: &'a str, agency: &AgencyId) -> Option<&'a str> {
+    let (signer, rest) = iri.strip_prefix("urn:dela:")?.split_once(':')?;
+    (signer.parse() == Ok(*agency)).then_some(rest)
+}
+
+/// Returns the id that the agency `to` gives the entry that has this IRI at the agency `from`.
+pub(crate) fn twin_id(iri: &str, from: &AgencyId, to: &AgencyId) -> EntityId {
+    let iri = generated_part(iri, from)
+        .map_or(Cow::Borrowed(iri), |rest| format!("urn:dela:{to}:{rest}").into());
+    EntityId::of(to, &iri)
+}
+
+/// The order of the listings of one dataset. The least counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::query) struct Rank {
+    has_left: bool,
+    lacks_files: bool,
+    listed_at: Timestamp,
+    agency: AgencyId,
+}
+
+impl VisibleReader {
+    /// Returns the rank of an entry, if it is a visible listing.
+    pub(in crate::query) fn rank(
+        &self,
+        agency: &AgencyId,
+        entry: &EntityId,
+        has_left: bool,
+    ) -> Result<Option<Rank>, IndexError> {
+        let Some(mark) = self.marks(agency)?.mark(entry) else { return Ok(None) };
+        if self.newest(entry)?.is_none_or(|record| dataset_kind(record.kind()).is_none()) {
+            return Ok(None);
+        }
+        let lacks_files = public_editions(self, agency, entry)?.is_none();
+        Ok(Some(Rank { has_left, lacks_files, listed_at: mark.listed_at, agency: *agency }))
+    }
+
+    /// Returns whether a search shows another entry in place of this one: an earlier listing, or the
+    /// listing that has followed a member which has left.
+    pub(in crate::query) fn is_duplicate(
+        &self,
+        agency: &AgencyId,
+        iri: &str,
+    ) -> Result<bool, IndexError> {
+        let listings = self.listings();
+        let entry = EntityId::of(agency, iri);
+        let marks = self.marks(agency)?;
+        let own = marks.publisher(&entry);
+        if own.is_none() && !listings.has_departed(agency) {
+            return Ok(false);
+        }
+
+        for (other, theirs) in listings.listers(self)?.iter().filter(|(other, _)| other != agency) {
+            let twin = twin_id(iri, agency, other);
+            let Some(publisher) = theirs.publisher(&twin) else { continue };
+            let Some(rank) = self.rank(other, &twin, listings.has_departed(other))? else {
+                continue;
+            };
+            let counts = match own {
+                None => !rank.has_left && publisher.decision(agency) == Some(true),
+                // Two catalogues may give unnamed datasets the same title.
+                Some(own)
+                    if generated_part(iri, agency).is_some()
+                        && !own.organisation.is(&publisher.organisation) =>
+                {
+                    false
+                }
+                Some(_) => Some(rank) < self.rank(agency, &entry, listings.has_departed(agency))?,
+            };
+            if counts {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the entries that may become duplicates, or stop being so, when a listing changes.
+    pub(in crate::query) fn twins_of(listers: &Listers, record: &Record) -> Vec<EntityId> {
+        let agency = record.agency();
+        let is_entry =
+            dataset_kind(record.kind()).is_some() || record.kind() == RecordKind::Withdrawal;
+        let Some(iri) = record.iri().ok().flatten().filter(|_| is_entry) else { return Vec::new() };
+
+        let mut twins = BTreeSet::new();
+        for (lister, marks) in listers {
+            if *lister == agency {
+                let members = marks.decisions.members.iter().filter(|decision| decision.is_same);
+                twins.extend(members.map(|decision| twin_id(&iri, &agency, &decision.member)));
+            } else {
+                twins.extend(
+                    Some(twin_id(&iri, &agency, lister)).filter(|twin| marks.is_listed(twin)),
+                );
+            }
+        }
+        twins.into_iter().collect()
+    }
+}
+
+impl Index {
+    /// Returns the member's entry that counts in place of a listing that has given way.
+    pub(in crate::query) fn in_place_of_listing(
+        &self,
+        listing: &EntityId,
+    ) -> Result<Option<EntityId>, IndexError> {
+        if self.hidden().hides(listing) {
+            return Ok(None);
+        }
+        for (lister, marks) in self.listers()? {
+            let Some(entry) = marks.successor(listing) else { continue };
+            let Some(record) = self.parts.reader.newest(&entry)? else { continue };
+            // A lister can redirect only its own id, which the IRI proves.
+            let iri = record.iri().ok().flatten().unwrap_or_default();
+            if twin_id(&iri, &record.agency(), &lister) == *listing {
+                return Ok(Some(entry));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Leaves out the records of one IRI that a search would not show.
+    pub(in crate::query) fn without_duplicates(
+        &self,
+        records: Vec<Record>,
+    ) -> Result<Vec<Record>, IndexError> {
+        let mut kept = Vec::new();
+        for record in records {
+            let iri = record.iri().ok().flatten().unwrap_or_default();
+            if !self.parts.reader.is_duplicate(&record.agency(), &iri)? {
+                kept.push(record);
+            }
+        }
+        Ok(kept)
+    }
+
+    /// Returns a confirmed member's entry for a listed dataset, even if the member has withdrawn it.
+    pub(crate) fn confirmed_entry(
+        &self,
+        lister: &AgencyId,
+        publisher: &super::ListedPublisher,
+        iri: &str,
+    ) -> Result<Option<EntityId>, IndexError> {
+        for member in publisher.confirmed().filter(|member| self.is_present(member)) {
+            let entry = twin_id(iri, lister, member);
+            if self.has_own_record(member, &entry)? {
+                return Ok(Some(entry));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns whether a member publishes an entry as its own, or has withdrawn it.
+    pub(crate) fn has_own_record(
+        &self,
+        member: &AgencyId,
+        entry: &EntityId,
+    ) -> Result<bool, IndexError> {
+        Ok(self.reader().newest_position(member, entry).is_some()
+            && !self.marks(member)?.is_listed(entry))
+    }
+
+    /// Returns whether an agency is a member whose records this node shows.
+    pub(crate) fn is_present(&self, agency: &AgencyId) -> bool {
+        self.shown_catalogue(agency).is_some() && !self.has_left(agency)
+    }
+}

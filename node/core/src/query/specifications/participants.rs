@@ -1,0 +1,173 @@
+//! Chooses the datasets that take part in a specification, and names their publishers.
+//!
+//! Invariants:
+//! - Each dataset takes part once, or else its entries are marked as rivals.
+//! - One organisation has one name, and two organisations never have the same.
+//! - No agency can rename the publisher of another's own dataset.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use dela_catalogue::organisation::Organisation;
+use dela_protocol::id::FileId;
+
+use super::candidate::Candidate;
+use super::{DatasetKey, Participant, Specification};
+use crate::query::listings::twins::generated_part;
+use crate::query::{Index, IndexError};
+
+/// A participant, with the record that it was read from.
+struct Entrant {
+    participant: Participant,
+    candidate: Arc<Candidate>,
+}
+
+impl Index {
+    /// Returns the datasets that have joined a specification, with or without files. They are
+    /// ordered by publisher, agency id and dataset id.
+    pub fn participants(
+        &self,
+        specification: &Specification,
+    ) -> Result<Vec<Participant>, IndexError> {
+        let mut by_iri: BTreeMap<String, Vec<Entrant>> = BTreeMap::new();
+        for (agency, dataset) in self.conforming(&specification.keys)? {
+            // The search index may be behind the store.
+            let Some(candidate) = self.candidate(DatasetKey { agency, dataset })? else { continue };
+            let is_named = specification.is_among(&candidate.keys);
+            if !is_named && !specification.is_among(&candidate.attached)
+                || self.has_given_way(&candidate)?
+            {
+                continue;
+            }
+
+            let participant =
+                Participant { is_attached: !is_named, ..candidate.participant.clone() };
+            // Two catalogues may give unnamed datasets the same title.
+            let key = generated_part(&candidate.iri, &agency).map_or_else(
+                || candidate.iri.clone(),
+                |part| format!("{part} {}", participant.organisation.key),
+            );
+            by_iri.entry(key).or_default().push(Entrant { participant, candidate });
+        }
+
+        let mut entrants = Vec::new();
+        for twins in by_iri.into_values() {
+            entrants.extend(self.settle_twins(twins)?);
+        }
+        let mut participants = self.name_publishers(entrants)?;
+        participants.sort_by(|a, b| (&a.publisher, a.named).cmp(&(&b.publisher, b.named)));
+        Ok(participants)
+    }
+
+    /// Returns whether another entry has taken a dataset's place, by a handover or because its lister
+    /// has confirmed the member that publishes it.
+    fn has_given_way(&self, candidate: &Candidate) -> Result<bool, IndexError> {
+        let agency = &candidate.participant.named.agency;
+        match &candidate.listed {
+            Some(listed) => Ok(self.confirmed_entry(agency, listed, &candidate.iri)?.is_some()),
+            None => self.is_secondary(agency, &candidate.iri),
+        }
+    }
+
+    /// Keeps one listing among the entries of a dataset, and marks any member's entry as its rival.
+    fn settle_twins(&self, twins: Vec<Entrant>) -> Result<Vec<Entrant>, IndexError> {
+        if twins.len() < 2 {
+            return Ok(twins);
+        }
+        let (listings, mut owned): (Vec<_>, Vec<_>) =
+            twins.into_iter().partition(|one| one.participant.is_listed);
+        let mut ranked = Vec::new();
+        for listing in listings {
+            let DatasetKey { agency, dataset } = listing.participant.named;
+            let rank = self.parts.reader.rank(&agency, &dataset, self.has_left(&agency))?;
+            ranked.extend(rank.map(|rank| (rank, listing)));
+        }
+        ranked.sort_by_key(|(rank, _)| *rank);
+
+        let mut listings = ranked.into_iter().map(|(_, listing)| listing);
+        let Some(mut first) = listings.next() else { return Ok(owned) };
+        let files = self.newest_editions(first.participant.named)?;
+        for later in listings.filter(|one| !self.has_left(&one.participant.named.agency)) {
+            let others = self.newest_editions(later.participant.named)?;
+            first.participant.has_other_copy |= !others.is_subset(&files);
+        }
+
+        let decision = |one: &Entrant| {
+            first.candidate.listed.as_ref()?.decision(&one.participant.named.agency)
+        };
+        // The listing has returned after that member left.
+        owned.retain(|one| decision(one) != Some(true));
+        let mut rivals = owned.iter_mut().filter(|one| decision(one).is_none()).peekable();
+        let rival = rivals.peek().map(|one| one.participant.named.dataset);
+        for one in rivals {
+            one.participant.rival = Some(first.participant.named.dataset);
+        }
+        first.participant.rival = rival;
+
+        owned.push(first);
+        Ok(owned)
+    }
+
+    fn newest_editions(&self, named: DatasetKey) -> Result<BTreeSet<FileId>, IndexError> {
+        let files = self.public_files(&named.agency, &named.dataset)?;
+        Ok(files.iter().filter_map(|file| Some(file.newest()?.file)).collect())
+    }
+
+    /// Gives each organisation one name and one identity. A department keeps its name.
+    fn name_publishers(&self, mut entrants: Vec<Entrant>) -> Result<Vec<Participant>, IndexError> {
+        for Entrant { participant, candidate } in &mut entrants {
+            let mut confirmed = candidate.listed.iter().flat_map(|listed| listed.confirmed());
+            if let Some(member) = confirmed.find(|member| self.is_present(member))
+                && candidate.listed.as_ref().is_some_and(|it| it.top().0 == it.name)
+                && !participant.organisation.is_department
+            {
+                participant.publisher = self.profile(member)?.name;
+                participant.organisation = self.organisation(member)?;
+            }
+        }
+        entrants.sort_by_cached_key(|Entrant { participant: one, .. }| {
+            (
+                one.organisation.is_department,
+                one.is_listed,
+                one.publisher != one.agency_name,
+                one.publisher.clone(),
+                one.named,
+            )
+        });
+        let identities: Vec<&Organisation> =
+            entrants.iter().map(|one| &one.participant.organisation).collect();
+        let groups = Organisation::group(&identities);
+
+        let mut firsts: BTreeMap<usize, Participant> = BTreeMap::new();
+        let mut names = BTreeMap::new();
+        let mut namesakes: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
+        for (Entrant { participant: one, .. }, group) in entrants.iter_mut().zip(&groups) {
+            let first = firsts.entry(*group).or_insert_with(|| one.clone());
+            if !one.organisation.is_department {
+                let by_agency = names
+                    .entry((*group, one.named.agency))
+                    .or_insert_with(|| one.publisher.clone());
+                one.publisher.clone_from(if one.is_listed { &first.publisher } else { by_agency });
+                one.organisation.clone_from(&first.organisation);
+            }
+            namesakes.entry(one.publisher.clone()).or_default().insert(*group);
+        }
+
+        let mut qualifiers = BTreeMap::new();
+        let mut participants = Vec::new();
+        for (Entrant { mut participant, candidate }, group) in entrants.into_iter().zip(groups) {
+            let qualifier = qualifiers.entry(group).or_insert_with(|| match &candidate.listed {
+                _ if participant.is_agency => None,
+                Some(listed) => Some(listed.qualifier()),
+                None => Some(participant.agency_name.clone()),
+            });
+            let is_ambiguous =
+                namesakes.get(&participant.publisher).is_some_and(|groups| groups.len() > 1);
+            if is_ambiguous && let Some(qualifier) = qualifier {
+                participant.publisher = format!("{} ({qualifier})", participant.publisher);
+            }
+            participants.push(participant);
+        }
+        Ok(participants)
+    }
+}

@@ -1,0 +1,101 @@
+//! The organisations behind the members' datasets: now, and at the end of a past month.
+//!
+//! Invariant: an organisation has the same key at every member that counts it, so it is counted once.
+
+use std::collections::BTreeMap;
+
+use dela_catalogue::organisation::Organisation;
+use dela_protocol::id::{AgencyId, EntityId};
+use dela_protocol::listing::{CountedOrganisation, ListingBody as _, MonthlyOrganisations};
+
+use super::months::Month;
+use crate::query::{Index, IndexError};
+
+/// The most organisations that a member counts in a month, which fit in one record.
+const COUNTED_MAX: usize = 1_000;
+
+/// The organisations of each agency, by whether they are listed and by their keys.
+pub(crate) type Counts = BTreeMap<AgencyId, BTreeMap<(bool, String), CountedOrganisation>>;
+
+fn counted<'a>(
+    counts: &'a mut Counts,
+    agency: AgencyId,
+    (name, identity): (&str, &Organisation),
+    is_listed: bool,
+) -> &'a mut CountedOrganisation {
+    counts.entry(agency).or_default().entry((is_listed, identity.key.clone())).or_insert_with(
+        || {
+            let mut one = CountedOrganisation::default();
+            one.key.clone_from(&identity.key);
+            name.clone_into(&mut one.name);
+            one.is_municipality = identity.is_municipality();
+            one
+        },
+    )
+}
+
+impl Index {
+    /// Counts the organisations that each agency lists, or has rows for, now.
+    pub(crate) fn count_organisations(&self) -> Result<Counts, IndexError> {
+        let mut counts = Counts::new();
+        let mut keys = BTreeMap::new();
+        for listed in self.listed_publishers()?.iter() {
+            let (name, identity) = listed.publisher.top();
+            let identity =
+                listed.member.map_or(Ok(identity.clone()), |id| self.organisation(&id))?;
+            for (lister, datasets) in &listed.datasets {
+                let one = counted(&mut counts, *lister, (name, &identity), true);
+                one.listed_datasets += u32::try_from(*datasets).unwrap_or(0);
+            }
+            keys.insert(identity.key.clone(), identity);
+        }
+
+        for specification in self.specifications()? {
+            for (agency, name, identity, is_listed) in
+                self.organisations_with_rows(&specification)?
+            {
+                // Two listers may know an organisation by different identifiers.
+                let known = keys
+                    .get(&identity.key)
+                    .or_else(|| keys.values().find(|known| known.is(&identity)));
+                let identity = known.filter(|_| is_listed).unwrap_or(&identity);
+                let one = counted(&mut counts, agency, (&name, identity), is_listed);
+                one.listed_datasets = one.listed_datasets.max(u32::from(is_listed));
+                if !one.specifications.contains(&specification.id) {
+                    one.specifications.push(specification.id);
+                }
+            }
+        }
+        Ok(counts)
+    }
+
+    /// Returns what this agency signs beside a monthly summary. It is empty if the agency has rows only
+    /// for itself, which its summary already shows.
+    pub(crate) fn own_organisations(&self) -> Result<Vec<CountedOrganisation>, IndexError> {
+        let own_key = self.organisation(&self.own())?.key;
+        let mut own: Vec<_> = self
+            .count_organisations()?
+            .remove(&self.own())
+            .unwrap_or_default()
+            .into_values()
+            .collect();
+        if own.iter().all(|one| one.listed_datasets == 0 && one.key == own_key) {
+            return Ok(Vec::new());
+        }
+        own.sort_by_key(|one| (one.specifications.is_empty(), u32::MAX - one.listed_datasets));
+        own.truncate(COUNTED_MAX);
+        Ok(own)
+    }
+
+    /// Returns the organisations that an agency has signed for a month, if there are any.
+    pub(crate) fn signed_organisations(
+        &self,
+        agency: &AgencyId,
+        month: Month,
+    ) -> Result<Option<Vec<CountedOrganisation>>, IndexError> {
+        let iri = MonthlyOrganisations::new(month.to_string(), Vec::new()).iri();
+        let record = self.reader().newest_of(agency, &EntityId::of(agency, &iri))?;
+        let signed = record.as_ref().and_then(MonthlyOrganisations::of);
+        Ok(signed.map(|body| body.organisations).filter(|all| !all.is_empty()))
+    }
+}

@@ -1,0 +1,130 @@
+//! The files of listed datasets, and their attachments to specifications.
+
+use serde_json::{Value, json};
+
+use super::{CC0, FOLLOWS, LEDGER, Lister, SPECIFICATION, catalogue, each};
+
+impl Lister {
+    fn fail(&self, key: &str, status: u16) {
+        let response =
+            format!("HTTP/1.1 {status} No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
+        self.site.raw(&format!("/{key}.csv"), response, false);
+    }
+
+    /// Returns the number of editions of a dataset's file.
+    async fn editions(&self, key: &str) -> usize {
+        let dataset = self.read(&format!("datasets/{}", self.id(key))).await;
+        dataset["files"][0]["editions"].as_array().map_or(0, Vec::len)
+    }
+}
+
+#[tokio::test]
+async fn the_owners_server_has_the_last_word_on_its_file() {
+    let (mut lister, _) = Lister::with_ledger().await;
+    for (status, editions) in [(503, 1), (500, 1), (401, 0), (403, 0), (404, 0), (410, 0)] {
+        lister.fail("grannby", status);
+        lister.change("POST", "links/fetch", json!({})).await;
+        lister.check_links().await;
+        assert_eq!(lister.editions("grannby").await, editions, "{status}");
+
+        lister.file("grannby", &LEDGER.replace(";10", &format!(";{status}")), CC0);
+        lister.change("POST", "links/fetch", json!({})).await;
+        lister.check_links().await;
+        assert_eq!(lister.editions("grannby").await, 1, "only the newest is kept, after {status}");
+        assert_eq!(lister.sums().await.0, [format!("Grannby kommun {}", status + 4)]);
+    }
+    assert_eq!(lister.node.publisher.trash().unwrap().files, []);
+}
+
+#[tokio::test]
+async fn closed_private_and_broken_files_are_only_counted() {
+    let mut lister = Lister::new().await;
+    let private = "namn;personnummer\nTolvan Tolvansson;19121212-1212\n";
+    let files = [
+        ("open", LEDGER, CC0),
+        ("closed", LEDGER, "https://closed.example/villkor"),
+        ("private", private, CC0),
+        ("broken", LEDGER, CC0),
+    ];
+    let all = files
+        .map(|(key, content, licence)| catalogue(key, key, &lister.file(key, content, licence)));
+    lister.fail("broken", 404);
+    lister.list(&all).await;
+    for _ in 0..4 {
+        lister.check_links().await;
+    }
+
+    let files = lister.read("links").await["listed_files"].take();
+    let counts =
+        ["links", "copied", "not_open", "not_copied", "broken"].map(|name| files[name].as_u64());
+    assert_eq!(counts, [4, 1, 1, 1, 1].map(Some), "{files}");
+    assert_eq!(lister.site.asked("/closed.csv"), 0);
+    assert_eq!(lister.read("held").await["editions"], json!([]));
+    assert_eq!(lister.problems("link").await, [Value::Null; 0]);
+    assert_eq!(lister.read("links?listed=false").await["links"], json!([]));
+}
+
+#[tokio::test]
+async fn a_source_can_be_listed_without_its_files() {
+    let (mut lister, source) = Lister::with_ledger().await;
+    lister.change("PATCH", &source, json!({"copy_files": false})).await;
+    lister.harvest(&source).await;
+    lister.check_links().await;
+    assert_eq!((lister.editions("grannby").await, lister.site.asked("/grannby.csv")), (0, 1));
+}
+
+#[tokio::test]
+async fn a_file_that_follows_a_specification_gets_the_room_first() {
+    let mut lister = Lister::new().await;
+    let mut budget = dela_node::FullConfig::default().listing;
+    budget.disk_bytes = 100;
+    drop(lister.node.link_reader.links().clone().with_listing_budget(budget));
+    let all = [("aby", ""), ("beby", FOLLOWS), ("ceby", "")]
+        .map(|(key, more)| catalogue(key, key, &(lister.file(key, LEDGER, CC0) + more)));
+    lister.list(&all).await;
+    lister.check_links().await;
+
+    let files = lister.read("links").await["listed_files"].take();
+    assert_eq!((lister.editions("beby").await, &files["no_room"]), (1, &json!(2)), "{files}");
+    assert_eq!(lister.problems("listing").await.len(), 1);
+}
+
+#[tokio::test]
+async fn an_attachment_and_its_mapping_outlast_a_harvest_and_a_new_file() {
+    let mut lister = Lister::new().await;
+    let content = LEDGER.replace("belopp", "Utbetalt");
+    let file = lister.file("grannby", &content, CC0);
+    let source = lister.list(&[catalogue("grannby", "Grannby kommun", &file)]).await;
+    lister.check_links().await;
+    let id = lister.id("grannby").to_string();
+    assert_eq!(each(&lister.read("attachment-candidates").await["candidates"], "dataset"), [&*id]);
+
+    let mut new =
+        json!({"dataset": id, "specification": SPECIFICATION, "columns": {"Summa": "belopp"}});
+    let refused = lister.send("POST", "attachments", new.clone()).await;
+    assert!(refused.text().contains("its columns are"), "{}", refused.text());
+    new["columns"] = json!({"utbetalt": "belopp"});
+    assert_eq!(lister.change("POST", "attachments", new).await["fitting_files"], 1);
+    assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
+
+    lister.serve(&[catalogue(
+        "grannby",
+        "Grannby kommun",
+        &format!("{file} ; dct:description \"Ny\""),
+    )]);
+    lister.harvest(&source).await;
+    lister.fail("grannby", 404);
+    lister.check_links().await;
+    lister.file("grannby", &content.replace(";10", ";20"), CC0);
+    lister.change("POST", "links/fetch", json!({})).await;
+    lister.check_links().await;
+    assert_eq!(lister.sums().await.0, ["Grannby kommun 24"]);
+    assert_eq!(lister.read(&format!("datasets/{id}")).await["attached_to"], json!([SPECIFICATION]));
+    let coverage = format!("/specification/{}/coverage?lang=en", lister.specification);
+    let page = super::get(&lister.node, &coverage).await.text();
+    assert!(page.contains("by its lister, not by its publisher"), "{page}");
+
+    let detach = format!("attachments/{id}?specification={}", lister.specification);
+    lister.change("DELETE", &detach, Value::Null).await;
+    assert_eq!(lister.sums().await.0, [""; 0]);
+}

@@ -1,0 +1,108 @@
+//! Listed datasets that another member lists too, or publishes itself.
+
+use dela_protocol::edition::Editions;
+use dela_protocol::id::EntityId;
+use dela_protocol::listing::{ListingBody as _, Mark, MarkBatch, MarkGroup, Party};
+use dela_protocol::time::Timestamp;
+use serde_json::json;
+
+use super::{FOLLOWS, Lister, PREFIXES, catalogue, each, get, iri};
+use crate::http::specifications::other_signs;
+
+impl Lister {
+    /// Lets the other agency publish Grannby's dataset, with the lister's file if there is one.
+    /// `edit` changes that file.
+    fn other_publishes(&self, edit: impl Fn(&mut Editions)) -> EntityId {
+        let node = &self.node;
+        let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", FOLLOWS);
+        node.world.lock().unwrap().other_publishes(&turtle);
+        let dataset = EntityId::of(&node.other, &iri("grannby"));
+        if let Some(editions) = node.index.editions(&node.own, &self.id("grannby")).unwrap() {
+            let mut editions = Editions { dataset, ..editions };
+            edit(&mut editions);
+            other_signs(node, &[editions.statement()]);
+        }
+        dataset
+    }
+
+    /// Lets the other agency mark Grannby's dataset as listed, later than this one did.
+    fn other_marks(&self) {
+        let mut group = MarkGroup::default();
+        group.origin.publisher = Party::named("Grannby kommun");
+        group.origin.owner = Party::named("Grannby kommun");
+        let later = Timestamp::parse_rfc3339("2099-01-01T00:00:00Z").unwrap();
+        group.entries.push(Mark::new(EntityId::of(&self.node.other, &iri("grannby")), later, true));
+        let mut batch = MarkBatch::default();
+        batch.groups.push(group);
+        other_signs(&self.node, &[batch.statement()]);
+    }
+}
+
+#[tokio::test]
+async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
+    let (lister, source) = Lister::with_ledger().await;
+    let (listing, own) = (lister.id("grannby"), lister.other_publishes(|_| {}));
+    let member = lister.node.other.to_string();
+    assert_eq!(lister.hits("q=reskontra").await.len(), 2);
+    assert!(lister.sums().await.1.contains(&"listed-and-published".to_owned()));
+    assert_eq!(lister.problems("listing").await.len(), 1);
+    assert_eq!(lister.read("organisations").await["claims"][0]["is_likely"], false);
+
+    lister
+        .change("POST", "organisations/confirmations", json!({"member": member, "deny": true}))
+        .await;
+    assert_eq!(
+        (lister.problems("listing").await.len(), lister.hits("q=reskontra").await.len()),
+        (0, 2)
+    );
+
+    let report =
+        lister.change("POST", "organisations/confirmations", json!({"member": member})).await;
+    assert_eq!((&report["withdrawn"], &report["without_rows"]), (&json!(1), &json!(0)));
+    for _ in 0..2 {
+        assert_eq!(each(&json!(lister.hits("q=reskontra").await), "id"), [own.to_string()]);
+        assert_eq!(lister.sums().await.0.len(), 1);
+        assert!(lister.sums().await.0[0].ends_with(" 14"));
+        for path in ["", "/embed"] {
+            let moved = get(&lister.node, &format!("/dataset/{listing}{path}")).await;
+            assert!(moved.header("location").contains(&format!("/dataset/{own}{path}")), "{path}");
+        }
+        lister.serve(&[catalogue("grannby", "Grannby kommun", "; dct:description \"Ny\"")]);
+        lister.harvest(&source).await;
+    }
+}
+
+#[tokio::test]
+async fn a_members_own_dataset_in_a_portal_is_not_listed_again() {
+    let lister = Lister::new().await;
+    let published = catalogue("alv", "Myndigheten för älvar", "");
+    lister.node.world.lock().unwrap().other_publishes(&format!("{PREFIXES}{published}"));
+    // The member has not brought this one to the network.
+    let other = catalogue("flod", "Myndigheten för älvar", "");
+    lister.list(&[published, other]).await;
+    let listed = lister.hits(&format!("listed_by={}", lister.node.own)).await;
+    assert_eq!(each(&json!(listed), "iri"), [iri("flod")]);
+}
+
+#[tokio::test]
+async fn two_listings_of_one_dataset_count_once_and_say_if_their_files_differ() {
+    let (lister, _) = Lister::with_ledger().await;
+    lister.other_marks();
+    lister.other_publishes(|_| {});
+    assert_eq!(
+        each(&json!(lister.hits("q=reskontra").await), "id"),
+        [lister.id("grannby").to_string()]
+    );
+    let everything = each(&json!(lister.hits("sort=id&limit=100").await), "iri");
+    assert_eq!(everything.iter().filter(|one| **one == iri("grannby")).count(), 2);
+    let differs = "listings-differ".to_owned();
+    let (sums, warnings) = lister.sums().await;
+    assert_eq!((sums, warnings.contains(&differs)), (vec!["Grannby kommun 14".to_owned()], false));
+    assert_eq!(lister.read("organisations").await["organisations"][0]["datasets"], 1);
+
+    lister.other_publishes(|it| {
+        it.files[0].editions[0].file = dela_protocol::id::FileId::from_bytes([7; 32]);
+    });
+    let (sums, warnings) = lister.sums().await;
+    assert_eq!((sums, warnings.contains(&differs)), (vec!["Grannby kommun 14".to_owned()], true));
+}

@@ -1,0 +1,113 @@
+//! Listed datasets in the web UI.
+
+use dela_protocol::id::EntityId;
+
+use super::{CC0, LEDGER, Lister, PREFIXES, catalogue, get, iri};
+use crate::http::share::Browser;
+
+#[track_caller]
+fn has(page: &str, texts: &[&str]) {
+    for text in texts {
+        assert!(page.contains(text), "{text} is missing from {page}");
+    }
+}
+
+#[tokio::test]
+async fn pages_name_the_publisher_first_and_give_no_badge() {
+    let (lister, _) = Lister::with_ledger().await;
+    let id = lister.id("grannby");
+    let page = async |path: &str| get(&lister.node, &format!("{path}lang=en")).await.text();
+
+    let dataset = page(&format!("/dataset/{id}?")).await;
+    has(&dataset, &["Grannby kommun</span>, listed by ", "mailto:data@grannby.example"]);
+    assert!(!dataset.contains("Verified source") && !dataset.contains("of 405"), "{dataset}");
+    has(&page("/search?q=reskontra&").await, &["Grannby kommun, listed by "]);
+    has(
+        &page(&format!("/search?listed_by={}&", lister.node.own)).await,
+        &["listed by Sjöviks kommun"],
+    );
+    has(
+        &page(&format!("/dataset/{id}/embed?")).await,
+        &["Grannby kommun, listed by Sjöviks kommun"],
+    );
+    has(&page("/organisations?").await, &["Grannby kommun", "data@grannby.example"]);
+}
+
+#[tokio::test]
+async fn a_question_about_others_data_leads_to_their_publisher() {
+    let (lister, _) = Lister::with_ledger().await;
+    let node = &lister.node;
+    let turtle = PREFIXES.to_owned() + &catalogue("alv", "Myndigheten för älvar", "");
+    node.world.lock().unwrap().other_publishes(&turtle);
+    let form = async |id: &str| get(node, &format!("/ask?lang=en&about={id}")).await.text();
+
+    let listed = form(&lister.id("grannby").to_string()).await;
+    has(
+        &listed,
+        &["belongs to <strong>Grannby kommun", "mailto:data@grannby.example", "is not forwarded"],
+    );
+    let others = form(&EntityId::of(&node.other, &iri("alv")).to_string()).await;
+    has(&others, &["belongs to <strong>Myndigheten för älvar"]);
+    let own = lister.hits(&format!("agency={}", node.own)).await.remove(0);
+    assert!(!form(own["id"].as_str().unwrap()).await.contains("belongs to"));
+}
+
+#[tokio::test]
+async fn the_page_asks_whose_catalogue_it_is_and_then_manages_it() {
+    let mut lister = Lister::new().await;
+    let file = lister.file("grannby", LEDGER, CC0);
+    let address = lister.serve(&[catalogue("grannby", "Grannby kommun", &file)]);
+    let mut fields = vec![("address", &*address), ("every", "360"), ("grace", "72")];
+    let browser = Browser::sign_in(&lister.node).await;
+    let asked = browser.follow(&browser.post("/share/sources?lang=en", &fields).await).await.text();
+    has(&asked, &["Choose whose catalogue it is", "Grannby kommun (1)", &address]);
+    assert_eq!(lister.read("sources").await["sources"].as_array().unwrap().len(), 0);
+
+    fields.extend([
+        ("whose", "listed"),
+        ("publishers", ""),
+        ("excluded", ""),
+        ("copy_files", "yes"),
+    ]);
+    browser.post("/share/sources", &fields).await;
+    let source = lister.read("sources").await["sources"][0]["id"].take();
+    lister.harvest(&format!("sources/{}", source.as_str().unwrap())).await;
+    lister.check_links().await;
+
+    let browser = Browser::sign_in(&lister.node).await;
+    let id = lister.id("grannby").to_string();
+    has(&browser.get("/share/sources?lang=en").await.text(), &["Listed datasets"]);
+    has(
+        &browser.get("/share/organisations?lang=en").await.text(),
+        &["Similar to a specification", "Copied", &id],
+    );
+    let attach = [("dataset", &*id), ("specification", &*lister.specification)];
+    browser.follow(&browser.post("/share/organisations/attach", &attach).await).await;
+    assert_eq!(lister.sums().await.0, ["Grannby kommun 14"]);
+    has(
+        &browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text(),
+        &["You only list", "Supplier ledger"],
+    );
+
+    let refused = browser.post("/share/organisations/exclude", &[("organisation", "Granby")]).await;
+    assert_eq!(refused.status, 422);
+    has(&refused.text(), &["value=\"Granby\""]);
+    browser
+        .follow(
+            &browser
+                .post("/share/organisations/exclude", &[("organisation", "Grannby kommun")])
+                .await,
+        )
+        .await;
+    assert_eq!(lister.hits("q=reskontra").await.len(), 0);
+}
+
+#[tokio::test]
+async fn a_new_dataset_never_starts_with_a_listed_publisher() {
+    let lister = Lister::new().await;
+    let publisher = "; dct:publisher <https://grannby.example/org> . <https://grannby.example/org> \
+                     dct:type <http://purl.org/adms/publishertype/LocalAuthority>";
+    lister.list(&[catalogue("grannby", "Grannby kommun", publisher)]).await;
+    let form = Browser::sign_in(&lister.node).await.get("/share/dataset").await.text();
+    assert!(form.contains("value=\"Sjöviks kommun\"") && !form.contains("Grannby"), "{form}");
+}

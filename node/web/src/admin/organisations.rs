@@ -1,0 +1,293 @@
+//! The page on which staff manage listed organisations: members that take over their datasets, the
+//! copies of their files, attachments to specifications, and names.
+
+use axum::Router;
+use axum::http::StatusCode;
+use axum::routing::{get, post};
+use dela_core::query::Index;
+use dela_http::App;
+use dela_http::error::{ApiError, ApiResult};
+use dela_http::request::run_to_completion;
+use dela_protocol::api::{
+    AttachmentCandidate, DatasetView, ListedFiles, MemberClaim, MemberConfirmation, NewAttachment,
+    OrganisationAlias,
+};
+use maud::{Markup, html};
+
+use super::auth::{Fields, SignedIn, Submitted};
+use super::field::{Fields as Form, Line};
+use super::findings::technical;
+use super::joining::membership::Membership;
+use super::layout::redirect;
+use super::{AdminUi, files};
+use crate::i18n::language::Localised as _;
+use crate::i18n::{admin, general, joining, listings as msg};
+use crate::page::{PageResult, with_status};
+use crate::public::dataset::size;
+use crate::public::organisations as public;
+use crate::public::table::cut;
+
+pub(super) const PATH: &str = "/share/organisations";
+const ALIAS_PATH: &str = "/share/organisations/alias";
+const CONFIRM_PATH: &str = "/share/organisations/confirm";
+const EXCLUDE_PATH: &str = "/share/organisations/exclude";
+const ATTACH_PATH: &str = "/share/organisations/attach";
+
+/// The most claims, and the most candidates, on the page. The next ones appear as these are handled.
+const SHOWN_MAX: usize = 30;
+
+pub(super) fn routes() -> Router<App> {
+    Router::new()
+        .route(PATH, get(show))
+        .route(ALIAS_PATH, post(set_alias))
+        .route(CONFIRM_PATH, post(confirm))
+        .route(EXCLUDE_PATH, post(exclude))
+        .route(ATTACH_PATH, post(attach))
+}
+
+/// What the page says above its forms, and the values that they start with.
+#[derive(Default)]
+struct Outcome {
+    done: String,
+    error: Option<ApiError>,
+    typed: Fields,
+}
+
+async fn show(app: App, signed: SignedIn) -> PageResult {
+    let outcome = Outcome { done: signed.param("done"), ..Outcome::default() };
+    Ok(respond(app, signed, outcome).await)
+}
+
+async fn respond(app: App, signed: SignedIn, outcome: Outcome) -> axum::response::Response {
+    let publisher = app.publisher.clone();
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
+        page(index, ui, &publisher.attachment_candidates()?.candidates, &outcome)
+    };
+    signed.show(app, make).await
+}
+
+/// Returns to the page after a change, or shows it with the reason why the change was refused.
+async fn finish(
+    app: App,
+    Submitted { signed, fields }: Submitted,
+    result: ApiResult<&str>,
+) -> PageResult {
+    match result {
+        Ok(done) => redirect(signed.language(), PATH, [("done", done)], ""),
+        Err(error) if error.status().is_client_error() => {
+            signed.about.changed_nothing();
+            let outcome = Outcome { error: Some(error), typed: fields, ..Outcome::default() };
+            Ok(with_status(respond(app, signed, outcome).await, StatusCode::UNPROCESSABLE_ENTITY))
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn set_alias(app: App, submitted: Submitted) -> PageResult {
+    let mut alias = OrganisationAlias::default();
+    submitted.fields.one("name").clone_into(&mut alias.name);
+    alias.same_as = submitted.fields.sent("same_as").map(str::to_owned);
+    let publisher = app.publisher.clone();
+    let result = run_to_completion(async move { publisher.set_alias(alias).await }).await;
+    finish(app, submitted, result.map(|()| "saved")).await
+}
+
+async fn confirm(app: App, submitted: Submitted) -> PageResult {
+    let mut answer = MemberConfirmation::default();
+    submitted.fields.one("member").clone_into(&mut answer.member);
+    answer.organisation = Some(submitted.fields.one("listed").to_owned());
+    answer.deny = submitted.fields.one("answer") != "same";
+    let publisher = app.publisher.clone();
+    let result = run_to_completion(async move { publisher.confirm_member(answer).await }).await;
+    let done = result.map(|report| if report.without_rows > 0 { "without-rows" } else { "saved" });
+    finish(app, submitted, done).await
+}
+
+async fn exclude(app: App, submitted: Submitted) -> PageResult {
+    let (scheduler, name) =
+        (app.scheduler()?.clone(), submitted.fields.one("organisation").to_owned());
+    let result = run_to_completion(async move { scheduler.exclude::<ApiError>(&name).await }).await;
+    finish(app, submitted, result.map(|_| "saved")).await
+}
+
+async fn attach(app: App, submitted: Submitted) -> PageResult {
+    let specification = app.specification(submitted.fields.one("specification")).await?;
+    let mut new = NewAttachment::default();
+    submitted.fields.one("dataset").clone_into(&mut new.dataset);
+    let publisher = app.publisher.clone();
+    let attach = async move { publisher.attach(new, specification).await };
+    let result = run_to_completion(Box::pin(attach)).await;
+    finish(app, submitted, result.map(|_| "saved")).await
+}
+
+fn page(
+    index: &Index,
+    ui: &AdminUi<'_>,
+    candidates: &[AttachmentCandidate],
+    Outcome { done, error, typed }: &Outcome,
+) -> ApiResult<Markup> {
+    let list = index.organisations()?;
+    let files = index.listed_files()?;
+    let form = Form { language: ui.language(), faults: &[], kept: &[] };
+    let main = html! {
+        h1 { (ui.text(msg::NAME)) }
+        @if !done.is_empty() { (ui.success(msg::SAVED)) }
+        @if done == "without-rows" { p.warning { (ui.text(msg::WITHOUT_ROWS)) } }
+        @if let Some(error) = error {
+            div.errors role="alert" {
+                p { (ui.text(msg::NOT_DONE)) ": " span lang="en" { (error.problem.detail) } }
+                (technical::english(ui.language(), error.problem.hint.as_deref()))
+            }
+        }
+        p { (ui.text(msg::STAFF_LEAD)) }
+        p.actions {
+            a.button.second href=(ui.path("/share/sources")) { (ui.text(admin::SOURCES)) }
+            @if !list.organisations.is_empty() {
+                a.button.second href=(ui.path(public::PATH)) { (ui.text(msg::SEE_ALL)) }
+            }
+        }
+        (claims(ui, &list.claims))
+        @if files.links > 0 { (progress(ui, &files)) }
+        (suggestions(ui, candidates))
+        section {
+            h2 { (ui.text(msg::MERGE)) }
+            (aliases(ui, &list.aliases))
+            (ui.form(ALIAS_PATH, &[], &html! {
+                (form.line(Line::new("name", msg::OTHER_NAME, typed.one("name")).required()))
+                (form.line(Line::new("same_as", msg::MAIN_NAME, typed.one("same_as")).required()))
+                p { (ui.button(msg::DO_MERGE, &"")) }
+            }))
+        }
+        @if index.own_marks()?.has_entries() {
+            section {
+                h2 { (ui.text(msg::EXCLUDE)) }
+                (ui.form(EXCLUDE_PATH, &[], &html! {
+                    (form.line(Line::new("organisation", msg::ORGANISATION, typed.one("organisation")).hint(msg::EXCLUDE_HINT).required()))
+                    p { (ui.button(msg::DO_EXCLUDE, &"")) }
+                }))
+            }
+        }
+    };
+    Ok(ui.around(ui.text(msg::NAME), PATH, &main))
+}
+
+fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Markup {
+    html! {
+        @if !claims.is_empty() {
+            section #claims {
+                h2 { (ui.text(msg::CLAIMS)) }
+                p { (ui.text(msg::CLAIMS_TEXT)) }
+                ul.own { @for claim in claims.iter().take(SHOWN_MAX) { li {
+                    div {
+                        (ui.text(msg::MEMBER)) " "
+                        a href=(ui.path(&format!("/agency/{}", claim.member))) { (cut(&claim.member_name)) }
+                        " " (ui.text(msg::PUBLISHES)) " " strong { (cut(&claim.organisation)) }
+                        div.quiet {
+                            (ui.text(general::DATASETS)) ": " (ui.language().number(claim.datasets)) ". "
+                            @if !claim.is_likely { (ui.text(msg::UNLIKELY)) }
+                        }
+                    }
+                    @for (answer, label) in [("same", msg::IS_SAME), ("other", msg::IS_OTHER)] {
+                        (ui.form(
+                            CONFIRM_PATH,
+                            &[("member", &claim.member), ("listed", &claim.organisation), ("answer", &answer)],
+                            &ui.button(label, &claim.member_name),
+                        ))
+                    }
+                } } }
+            }
+        }
+    }
+}
+
+fn progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Markup {
+    let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
+    let counts = [
+        (msg::COPIED, files.copied),
+        (msg::SEARCHABLE, files.searchable),
+        (msg::WAITING, files.waiting),
+        (msg::BROKEN, files.broken),
+        (msg::NOT_OPEN, files.not_open),
+        (msg::NOT_COPIED, files.not_copied),
+        (msg::NO_ROOM, files.no_room),
+    ];
+    let budgets = [
+        (msg::DISK, files.bytes, files.bytes_max),
+        (msg::TRAFFIC, files.daily_bytes, files.daily_bytes_max),
+    ];
+    html! {
+        section #files {
+            h2 { (ui.text(msg::FILES)) }
+            dl.counts {
+                @for (label, count) in counts {
+                    div { dt { (ui.text(label)) } dd { (ui.language().number(count)) } }
+                }
+                @for (label, used, most) in budgets {
+                    div { dt { (ui.text(label)) } dd { (bytes(used)) " " (ui.text(general::OF)) " " (bytes(most)) } }
+                }
+            }
+        }
+    }
+}
+
+fn suggestions(ui: &AdminUi<'_>, candidates: &[AttachmentCandidate]) -> Markup {
+    html! {
+        @if !candidates.is_empty() {
+            section #candidates {
+                h2 { (ui.text(msg::CANDIDATES)) }
+                p { (ui.text(msg::CANDIDATES_TEXT)) }
+                ul.own { @for one in candidates.iter().take(SHOWN_MAX) { li {
+                    @let subject = format!("{}, {}", cut(&one.title), cut(&one.publisher));
+                    div {
+                        a href=(ui.path(&format!("/dataset/{}", one.dataset))) { (subject) }
+                        div.quiet {
+                            (cut(&one.specification_title)) ": " (one.matched) " " (ui.text(general::OF)) " "
+                            (one.columns) " " (ui.text(msg::COLUMNS))
+                        }
+                    }
+                    (ui.form(
+                        ATTACH_PATH,
+                        &[("dataset", &one.dataset), ("specification", &one.specification)],
+                        &ui.button(msg::ATTACH, &subject),
+                    ))
+                    (ui.link_button(&ui.path_with(files::PATH, [("dataset", one.dataset.as_str())]), msg::MAP, &subject))
+                } } }
+            }
+        }
+    }
+}
+
+fn aliases(ui: &AdminUi<'_>, aliases: &[OrganisationAlias]) -> Markup {
+    html! {
+        @if !aliases.is_empty() {
+            ul.own { @for alias in aliases { li {
+                div { (alias.name) " " (ui.text(msg::COUNTS_AS)) " " (alias.same_as.as_deref().unwrap_or_default()) }
+                (ui.form(ALIAS_PATH, &[("name", &alias.name)], &ui.button(msg::SPLIT, &alias.name)))
+            } } }
+        }
+    }
+}
+
+/// Returns the page for staff about a dataset that the agency only lists.
+pub(super) fn dataset_page(
+    index: &Index,
+    ui: &AdminUi<'_>,
+    view: &DatasetView,
+    done: &str,
+) -> ApiResult<Markup> {
+    let (title, lang) = ui.frame.title(&view.summary.title);
+    let id = view.summary.id.to_string();
+    let main = html! {
+        h1 lang=[lang] { (title) }
+        @match done {
+            "" => {},
+            "left" => (ui.success(joining::HAS_LEFT)),
+            _ => (ui.success(msg::SAVED)),
+        }
+        p { (ui.text(msg::BELONGS_TO)) " " strong { (view.summary.publisher_name()) } ". " (ui.text(msg::ONLY_LISTED)) }
+        p.actions { a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(admin::VIEW)) } }
+        (Membership::load(index, view, false)?.section(ui))
+        (files::list(ui, view))
+    };
+    Ok(ui.around(title, PATH, &main))
+}
