@@ -17,6 +17,7 @@ mod gaps;
 mod held;
 mod jobs;
 mod links;
+mod listings;
 mod multi_file;
 mod network;
 mod notes;

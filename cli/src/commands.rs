@@ -27,6 +27,7 @@ mod links;
 mod man;
 mod multi_file;
 mod note;
+mod organisations;
 mod peers;
 mod publish;
 mod put;
@@ -104,6 +105,8 @@ pub(crate) enum Command {
     Export(export::ExportArgs),
     Agencies(agencies::AgenciesArgs),
     Agency(agency::AgencyArgs),
+    #[command(aliases = ["organisation", "organizations"])]
+    Organisations(organisations::OrganisationsArgs),
     #[command(alias = "peer")]
     Peers(peers::PeersArgs),
     Federation(federation::FederationArgs),
@@ -145,6 +148,7 @@ pub(crate) fn run(cli: Cli, output: &mut Output) -> Result<(), Error> {
         Command::Edit(args) => args.run(global, output),
         Command::Handover(args) => args.run(global, output),
         Command::Agency(args) => args.run(global, output),
+        Command::Organisations(args) => args.run(global, output),
         Command::Suggestions(args) => args.run(global, output),
         Command::Schema(args) => args.run(global, output),
         Command::Spec(args) => args.run(global, output),

@@ -210,7 +210,7 @@ fn ambiguous(fact: &str, datasets: &[DatasetSummary]) -> Error {
 fn with_candidates(error: Error, datasets: &[DatasetSummary]) -> Error {
     error.hints(datasets.iter().take(CANDIDATES_SHOWN_MAX).map(|dataset| {
         let title = title(&dataset.title, &[], &dataset.iri);
-        format!("{} is \"{title}\" from {}", dataset.id, dataset.agency_name)
+        format!("{} is \"{title}\" from {}", dataset.id, dataset.publisher_name())
     }))
 }
 

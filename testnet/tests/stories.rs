@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use dela_demo::web_server::{Page, WebServer};
 use dela_testnet::cluster::Cluster;
 use dela_testnet::sample;
 use regex::{Captures, Regex};
@@ -20,12 +21,28 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 struct Terminal {
     cluster: Cluster,
+    /// A portal with three publishers, whose URL is in `$PORTAL`.
+    portal: WebServer,
     /// The working folder, which jobs know as `folder:export`.
     folder: PathBuf,
     /// The longest form in which each id has been printed.
     ids: Vec<String>,
     id: Regex,
     time: Regex,
+}
+
+fn portal() -> WebServer {
+    let dataset = |(key, owner)| {
+        format!(
+            "<https://{key}.example/lekplatser> a <http://www.w3.org/ns/dcat#Dataset> ; \
+             <http://purl.org/dc/terms/title> \"Lekplatser i {key}\" ; \
+             <http://purl.org/dc/terms/publisher> [ <http://xmlns.com/foaf/0.1/name> \"{owner}\" ] .\n"
+        )
+    };
+    let datasets = [("Aby", "Aby kommun"), ("Beby", "Beby kommun"), ("Hamnen", "Bebyhamnen")];
+    let server = WebServer::start(0).unwrap();
+    server.serve("/all.ttl", Page::new("text/turtle", datasets.map(dataset).concat()));
+    server
 }
 
 fn alias(number: usize, length: usize) -> String {
@@ -43,12 +60,13 @@ impl Terminal {
             // No story may reach the time limit because its machine is slow.
             "DELA_SQL={seconds=120}".to_owned(),
         ];
+        cluster.members[0].other_settings = vec![r#"source_networks = ["127.0.0.1"]"#.to_owned()];
         cluster.start_all().unwrap();
         cluster.wait_for_agreement(0).unwrap();
         let id = Regex::new(r"\b[0-9a-f]{8,}\b").unwrap();
         // The data in the stories are from 2025, and their deadlines are in 2099.
         let time = Regex::new(r"\b20(2[6-9]|[3-8]\d)-\d\d(-\d\d)?(T[\d:.]+Z)?").unwrap();
-        Self { cluster, folder, ids: Vec::new(), id, time }
+        Self { cluster, portal: portal(), folder, ids: Vec::new(), id, time }
     }
 
     /// Runs a command in a shell, and returns its output and any exit code other than 0.
@@ -72,10 +90,11 @@ impl Terminal {
             .env("PATH", env::var_os("PATH").unwrap())
             .envs([("DELA", PROGRAM), ("DELA_NODE", &member.http), ("LC_ALL", "C")])
             .env("DELA_DATA", &member.data)
+            .env("PORTAL", self.portal.url("/all.ttl"))
             .output()
             .unwrap();
         let text = String::from_utf8(output.stdout).unwrap().replace(&member.http, "[NODE]");
-        let mut text = self.mask(&text);
+        let mut text = self.mask(&text.replace(&self.portal.url("/all.ttl"), "[PORTAL]"));
         if !output.status.success() {
             writeln!(text, "? {}", output.status.code().unwrap()).unwrap();
         }
@@ -175,4 +194,14 @@ fn agency() {
 #[test]
 fn table() {
     play("table");
+}
+
+#[test]
+fn organisations() {
+    play("organisations");
+}
+
+#[test]
+fn note() {
+    play("note");
 }

@@ -58,6 +58,7 @@ const GROUPS: [(&str, &[(&str, &str)]); 5] = [
         "Network",
         &[
             ("agencies", "List the agencies"),
+            ("organisations", "Manage the organisations whose data you list"),
             ("spec", "Publish and follow shared table specifications"),
             ("note", "Read and write requests, questions and lessons"),
             ("campaign", "Ask members to follow a specification"),
@@ -112,7 +113,7 @@ pub(super) fn with_overview(root: Command) -> Command {
     ];
     for (subject, commands) in GROUPS {
         lines.push(format!("\n{HEADING}{subject} commands:{HEADING:#}"));
-        lines.extend(commands.iter().map(|(name, summary)| format!("  {name:<12} {summary}")));
+        lines.extend(commands.iter().map(|(name, summary)| format!("  {name:<13} {summary}")));
     }
     lines.push(format!("\n{HEADING}Examples:{HEADING:#}\n{FIRST_STEPS}{{after-help}}"));
     root.help_template(lines.join("\n"))

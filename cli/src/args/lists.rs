@@ -23,6 +23,8 @@ fn list_fields(path: &str) -> Option<&'static [&'static str]> {
         "replicas copies" => &["copies"],
         "replicas removals" => &["removals"],
         "hide" => &["hidden"],
+        "organisations" | "organisations list" => &["organisations"],
+        "spec candidates" => &["candidates"],
         "sources" | "sources list" => &["sources"],
         "links" | "links paused" => &["links"],
         "note" | "note list" => &["notes"],

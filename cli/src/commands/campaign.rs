@@ -108,6 +108,10 @@ fn show(progress: &CampaignProgress, output: &mut Output) -> Result<(), Error> {
         table.row([&party.name, since, via].map(str::to_owned));
     }
     output.table(&table)?;
+    for party in &progress.listed {
+        let lister = party.via.as_deref().unwrap_or_default();
+        output.line(&clean(&format!("Not a member, but listed by {lister}: {}", party.name)))?;
+    }
     for party in &progress.describing {
         output.line(&format!("Described, but sharing no rows yet: {}", clean(&party.name)))?;
     }

@@ -1,13 +1,15 @@
 //! `dela links`: link checking, and sharing of the files that the agency's datasets link to.
 
 use clap::{Args, Subcommand};
+use dela_protocol::api::ListedFiles;
 use dela_protocol::api::{Link, LinkList, LinkSelection, LinkState};
 use serde::Deserialize;
 
 use super::removal::{PausedArgs, ResumeArgs};
 use crate::args::{Global, TokenArgs};
+use crate::client::{Answer, Client};
 use crate::error::Error;
-use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, quota};
+use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, number, quota};
 
 /// Check the links in your agency's datasets and report broken ones
 ///
@@ -22,6 +24,10 @@ pub(crate) struct LinksArgs {
     /// List only broken links: those that have failed for at least two days
     #[arg(long, alias = "gone")]
     broken: bool,
+
+    /// List only the links of the datasets that your agency lists for other organisations
+    #[arg(long)]
+    listed: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -61,8 +67,10 @@ struct FetchArgs {
 
 /// The fields that newer nodes add to the list of links.
 #[derive(Debug, Default, Deserialize)]
+#[serde(default)]
 struct LinkAdvice {
     closed_pxweb_links: Vec<ClosedLink>,
+    listed_files: Option<ListedFiles>,
 }
 
 /// A link to version 1 of a PxWeb API that does not work.
@@ -76,7 +84,7 @@ struct ClosedLink {
 impl LinksArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = match &self.subcommand {
-            None => global.writing_client(&self.token, output).links(self.broken)?,
+            None => return self.list(&global.writing_client(&self.token, output), output),
             Some(LinksSubcommand::Paused(args)) => return args.run(global, output),
             Some(LinksSubcommand::Resume(args)) => return args.run(global, output),
             Some(LinksSubcommand::Fetch(args)) => {
@@ -95,10 +103,6 @@ impl LinksArgs {
             return Ok(output.json(&answer.json)?);
         }
         match &self.subcommand {
-            None => {
-                show(&answer.value, self.broken, output)?;
-                show_closed(&answer.extension::<LinkAdvice>().closed_pxweb_links, output);
-            }
             Some(LinksSubcommand::Fetch(_)) => {
                 output.done(&format!(
                     "Fetching {}",
@@ -114,24 +118,73 @@ impl LinksArgs {
                 output.done("Link checking is off")?;
                 output.suggest("the files that it shared will move to the trash within a minute");
             }
-            Some(LinksSubcommand::Paused(_) | LinksSubcommand::Resume(_)) => {}
+            None | Some(LinksSubcommand::Paused(_) | LinksSubcommand::Resume(_)) => {}
+        }
+        Ok(())
+    }
+
+    fn list(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let answer = if self.listed {
+            client.links_of(true, self.broken)?
+        } else {
+            client.links(self.broken)?
+        };
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+
+        let LinkAdvice { closed_pxweb_links, listed_files } = answer.extension();
+        if let Some(files) = listed_files {
+            self.show_with_listed(client, &answer, &files, output)?;
+        } else {
+            show(&answer.value, self.broken, output)?;
+        }
+        show_closed(&closed_pxweb_links, output);
+        Ok(())
+    }
+
+    /// Prints the links of an agency that lists others' datasets. Their faults are only counted.
+    fn show_with_listed(
+        &self,
+        client: &Client,
+        all: &Answer<LinkList>,
+        files: &ListedFiles,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let own = client.links_of(false, self.broken)?.value;
+        let is_complete =
+            self.listed || all.value.links.len() <= own.links.len() + LISTED_SHOWN_MAX;
+        show_table(if is_complete { &all.value.links } else { &own.links }, output)?;
+        if !self.listed && !own.is_on {
+            output.say("link checking is off for your agency's own datasets");
+        } else if !self.listed && !own.links.is_empty() {
+            show_own(&own, self.broken, output);
+        }
+        show_listed_files(files, output);
+        if !is_complete {
+            output.suggest("`dela links --listed` shows the links of listed datasets");
         }
         Ok(())
     }
 }
 
+/// The most links of listed datasets that are shown among the agency's own.
+const LISTED_SHOWN_MAX: usize = 200;
+
 fn show(list: &LinkList, broken: bool, output: &mut Output) -> Result<(), Error> {
-    if !list.is_on {
-        output.say("link checking is off");
-        output.suggest("`dela links on` makes the node check the links and share the linked files");
-        return Ok(());
+    if list.is_on {
+        show_table(&list.links, output)?;
     }
-    if list.links.is_empty() {
-        output.say(if broken { "there are no broken links" } else { "no links are known yet" });
+    show_own(list, broken, output);
+    Ok(())
+}
+
+fn show_table(links: &[Link], output: &mut Output) -> Result<(), Error> {
+    if links.is_empty() {
         return Ok(());
     }
     let mut table = Table::new([Left("STATUS"), Left("SINCE"), Left("DATASET"), Cut("URL")]);
-    for link in &list.links {
+    for link in links {
         let since = link.failing_since.or(link.shared_at);
         table.row([
             output.label(link, "state", state(link.state)),
@@ -140,15 +193,52 @@ fn show(list: &LinkList, broken: bool, output: &mut Output) -> Result<(), Error>
             link.address.clone(),
         ]);
     }
-    output.table(&table)?;
-    if !broken {
-        let shared = list.links.iter().filter(|link| link.file_name.is_some()).count();
-        let shared = count(shared as u64, "file is", "files are");
-        let (used, room) = (bytes(list.bytes), quota(list.bytes_max));
-        output.say(&format!("{shared} shared, using {used} of {room}"));
+    Ok(output.table(&table)?)
+}
+
+/// Sums up the links of the agency's own datasets.
+fn show_own(list: &LinkList, broken: bool, output: &mut Output) {
+    if !list.is_on {
+        output.say("link checking is off");
+        output.suggest("`dela links on` makes the node check the links and share the linked files");
+    } else if list.links.is_empty() {
+        output.say(if broken { "there are no broken links" } else { "no links are known yet" });
+    } else {
+        if !broken {
+            let shared = list.links.iter().filter(|link| link.file_name.is_some()).count();
+            let shared = count(shared as u64, "file is", "files are");
+            let (used, room) = (bytes(list.bytes), quota(list.bytes_max));
+            output.say(&format!("{shared} shared, using {used} of {room}"));
+        }
+        warn(&list.links, output);
     }
-    warn(&list.links, output);
-    Ok(())
+}
+
+fn show_listed_files(files: &ListedFiles, output: &mut Output) {
+    let counts = [
+        (files.waiting, "waiting"),
+        (files.broken, "broken"),
+        (files.not_open, "without an open licence"),
+        (files.no_room, "without room"),
+        (files.not_copied, "not copied (web pages, or files that are too large or may be private)"),
+    ];
+    let counts = counts.iter().filter(|(links, _)| *links > 0);
+    let others: String = counts
+        .flat_map(|(links, label)| [", ".to_owned(), number(*links), format!(" {label}")])
+        .collect();
+    let links = count(files.links, "link", "links");
+    output.say(&format!("listed datasets have {links}: {} copied{others}", number(files.copied)));
+    output.say(&format!(
+        "{} searchable; the copies use {} of {}, and {} of today's {} of traffic",
+        count(files.searchable, "file is", "files are"),
+        bytes(files.bytes),
+        quota(files.bytes_max),
+        bytes(files.daily_bytes),
+        quota(files.daily_bytes_max)
+    ));
+    if files.no_room > 0 {
+        output.suggest("increase `disk_bytes` under [listing] in delad.toml to copy more files");
+    }
 }
 
 /// Reports PxWeb version 1 links that do not work, with their version 2 URLs in full. They go to

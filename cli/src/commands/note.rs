@@ -28,6 +28,7 @@ enum NoteSubcommand {
     List(ListArgs),
     Show(ShowArgs),
     Write(Box<WriteArgs>),
+    Edit(EditArgs),
     Answer(AnswerArgs),
     Withdraw(WithdrawArgs),
 }
@@ -152,6 +153,37 @@ struct WriteArgs {
     token: TokenArgs,
 }
 
+/// Change one of your agency's notes; whatever you do not name stays
+#[derive(Debug, Args)]
+struct EditArgs {
+    /// The note: its id or id prefix
+    #[arg(value_name = "NOTE")]
+    note: String,
+
+    /// Replace the title (can be repeated, once per language)
+    #[arg(long, value_name = "TITLE[@LANG]", value_parser = parse_text)]
+    title: Vec<Text>,
+
+    /// Replace the text (can be repeated, once per language)
+    #[arg(long, value_name = "TEXT[@LANG]", value_parser = parse_text)]
+    text: Vec<Text>,
+
+    /// Replace the links to further information (can be repeated)
+    #[arg(long, value_name = "URL")]
+    page: Vec<String>,
+
+    /// Replace the cost of the work
+    #[arg(long, value_name = "TEXT")]
+    cost: Option<String>,
+
+    /// Replace the state that an answer gives its request
+    #[arg(long)]
+    state: Option<RequestStateArg>,
+
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
 /// Answer a request or a question
 #[derive(Debug, Args)]
 struct AnswerArgs {
@@ -204,6 +236,7 @@ impl NoteArgs {
                 output.json_or(&global.client().note(&args.note)?, show)
             }
             Some(NoteSubcommand::Write(args)) => args.run(global, output),
+            Some(NoteSubcommand::Edit(args)) => args.run(global, output),
             Some(NoteSubcommand::Answer(args)) => args.run(global, output),
             Some(NoteSubcommand::Withdraw(args)) => args.run(global, output),
         }
@@ -335,6 +368,42 @@ impl WriteArgs {
             ..NewNote::new(self.kind.to_api())
         };
         send(&note, self.dry_run, &self.token, global, output)
+    }
+}
+
+/// Replaces the translations in the languages of `new`. A text without a language replaces the first.
+fn replace_texts(old: &mut Vec<Text>, new: Vec<Text>) {
+    for text in new {
+        let is_meant = |one: &&mut Text| text.language.is_none() || one.language == text.language;
+        match old.iter_mut().find(is_meant) {
+            Some(one) => one.text = text.text,
+            None => old.push(text),
+        }
+    }
+}
+
+impl EditArgs {
+    fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.client();
+        let found = client.note(&self.note)?.value.summary;
+        if found.agency != client.status()?.value.agency {
+            return Err(Error::refused(clean(&format!("{} signed that note", found.agency_name)))
+                .hint("only that agency can change it; `dela note answer` replies to it"));
+        }
+
+        let mut note = NewNote::from(found.note);
+        let before = note.clone();
+        replace_texts(&mut note.title, self.title);
+        replace_texts(&mut note.text, self.text);
+        if !self.page.is_empty() {
+            note.page = self.page;
+        }
+        note.cost = self.cost.or(note.cost);
+        note.state = self.state.map(RequestStateArg::to_api).or(note.state);
+        if note == before {
+            output.suggest("--title, --text, --page, --cost and --state change a note");
+        }
+        send(&note, false, &self.token, global, output)
     }
 }
 

@@ -1,7 +1,7 @@
 //! `dela search`: full-text search with filters and facets.
 
 use clap::{Args, ValueEnum};
-use dela_protocol::api::{Facet, SearchPage};
+use dela_protocol::api::{EntryListing, Facet, SearchPage};
 use dela_protocol::id::EntityId;
 use serde::Deserialize;
 
@@ -31,6 +31,10 @@ pub(crate) struct SearchArgs {
     /// Filter by agency: its name, organisation number, id or id prefix (can be repeated)
     #[arg(long, value_name = "AGENCY")]
     agency: Vec<String>,
+    /// Filter by the agency that lists other organisations' datasets (can be repeated)
+    #[arg(long, value_name = "AGENCY")]
+    listed_by: Vec<String>,
+
     /// Show only the datasets of this node's own agency
     #[arg(long)]
     mine: bool,
@@ -188,6 +192,12 @@ struct UnmatchedFilter {
     suggestions: Vec<String>,
 }
 
+/// Who lists each result.
+#[derive(Debug, Default, Deserialize)]
+struct Listings {
+    datasets: Vec<EntryListing>,
+}
+
 /// The cell values by which the results were found.
 #[derive(Debug, Default, Deserialize)]
 struct MatchingValues {
@@ -244,7 +254,7 @@ impl SearchArgs {
         } else if page.total > 0 && self.facets {
             show_facets(&page.facets, output)?;
         } else if !page.datasets.is_empty() {
-            show_hits(&page, output)?;
+            show_hits(&page, &serde_json::from_str(&json).unwrap_or_default(), output)?;
             show_values(&serde_json::from_str(&json).unwrap_or_default(), output)?;
         }
         // A node of an earlier release sends no notices.
@@ -270,6 +280,9 @@ impl SearchArgs {
         }
         for agency in &self.agency {
             filters.push(("agency", lookup::agency(client, agency)?.to_string()));
+        }
+        for agency in &self.listed_by {
+            filters.push(("listed_by", lookup::agency(client, agency)?.to_string()));
         }
         for (name, values) in self.named() {
             filters.extend(values.iter().map(|value| (name, value.clone())));
@@ -307,6 +320,7 @@ impl SearchArgs {
         let words = self.words.join(" ");
         let is_narrowed = self.named().iter().any(|(_, values)| !values.is_empty())
             || !self.agency.is_empty()
+            || !self.listed_by.is_empty()
             || !self.quality.is_empty()
             || !self.kind.is_empty()
             || self.api
@@ -416,24 +430,27 @@ fn show_values(found: &MatchingValues, output: &mut Output) -> Result<(), Error>
     Ok(())
 }
 
-fn show_hits(page: &SearchPage, output: &mut Output) -> Result<(), Error> {
-    let mut columns = vec![
-        Left("ID"),
-        Cut("TITLE"),
-        Cut("AGENCY"),
-        Cut("FORMATS"),
-        Cut("LICENCE"),
-        Left("CHANGED"),
-    ];
+fn show_hits(page: &SearchPage, listings: &Listings, output: &mut Output) -> Result<(), Error> {
+    let has_publishers = page.datasets.iter().any(|hit| !hit.publisher.is_empty());
+    let owner = Cut(if has_publishers { "PUBLISHER" } else { "AGENCY" });
+    let mut columns =
+        vec![Left("ID"), Cut("TITLE"), owner, Cut("FORMATS"), Cut("LICENCE"), Left("CHANGED")];
     // An empty column would only take room from the titles.
     let has_tables = page.datasets.iter().any(|hit| !hit.columns.is_empty());
     columns.extend(has_tables.then_some(Left("TABLE")));
+
     let mut table = Table::new(columns);
-    for hit in &page.datasets {
+    for (index, hit) in page.datasets.iter().enumerate() {
+        let lister = listings.datasets.get(index).and_then(|it| it.listed_by.as_ref());
+        let publisher = match (hit.publisher.first(), lister) {
+            (Some(publisher), Some(lister)) => format!("{publisher}, listed by {lister}"),
+            (Some(publisher), None) => format!("{publisher}, via {}", hit.agency_name),
+            (None, _) => hit.agency_name.clone(),
+        };
         let cells = [
             hit.id.short(),
             title(&hit.title, output.languages(), &hit.iri),
-            hit.agency_name.clone(),
+            publisher,
             hit.formats.join(", "),
             hit.licences.join(", "),
             hit.modified.chars().take("2026-01-01".len()).collect(),
@@ -448,7 +465,7 @@ fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
     let mut table = Table::new([Left("FILTER"), Right("RESULTS"), Cut("VALUE"), Cut("LABEL")]);
     for facet in facets {
         for value in &facet.values {
-            let shown = if facet.name == "agency" {
+            let shown = if ["agency", "listed_by"].contains(&facet.name.as_str()) {
                 value.value.chars().take(8).collect()
             } else {
                 value.value.clone()

@@ -9,6 +9,7 @@ use dela_protocol::api::{
     DatasetKind, DatasetSpecifications, DatasetView, EarlierVersion, Proof, Provenance, Related,
     Relation,
 };
+use dela_protocol::api::{EntryListing, Extended};
 use dela_protocol::dcat::{Contact, Distribution, Resource, Text};
 
 use super::tables;
@@ -65,7 +66,7 @@ impl ShowArgs {
 fn show(
     view: &DatasetView,
     listed: &[ListedFile],
-    joined: &DatasetSpecifications,
+    Extended { base: joined, more: listing }: &Extended<DatasetSpecifications, EntryListing>,
     output: &mut Output,
 ) -> Result<(), Error> {
     let DatasetView { summary, resource, triples, related, files, earlier } = view;
@@ -83,6 +84,10 @@ fn show(
         DatasetKind::Note => "note",
     };
     output.field("kind", &output.label(summary, "kind", kind))?;
+    if let Some(lister) = &listing.listed_by {
+        output.field("belongs to", summary.publisher_name())?;
+        output.field("listed by", lister)?;
+    }
     output.field("id", &summary.id.to_string())?;
     output.field("iri", &summary.iri)?;
     output.field("changed", &summary.modified)?;
@@ -105,6 +110,12 @@ fn show(
     for one in &joined.specifications {
         let (id, author) = (one.id.short(), &one.agency_name);
         output.field("specification", &format!("{id} {} ({author})", one.title))?;
+    }
+    for iri in &listing.attached_to {
+        output.field(
+            "attached to",
+            &format!("{iri}, by {} and not by its publisher", summary.agency_name),
+        )?;
     }
     show_related(related, &languages, output)?;
     output.line("")?;

@@ -1,5 +1,6 @@
 //! `dela sources`: manages harvest sources, the remote catalogues that the node polls.
 
+mod listing;
 mod show;
 
 use std::thread::sleep;
@@ -8,17 +9,19 @@ use std::time::{Duration, Instant};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
 use dela_catalogue::import::{is_unfiltered_geodata, with_owner};
+use dela_protocol::api::ListingSettings;
 use dela_protocol::api::{
     Extended, ImportFiles, NewSource, Outcome, Source, SourceChange, SourceFiles, SourceKind,
     SourceReport,
 };
 
+use self::listing::{Listing, ListingArgs};
 use crate::args::{Global, TokenArgs};
-use crate::client::Client;
+use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::output::Output;
 
-/// Harvest remote catalogues into your agency's catalogue
+/// Harvest your own catalogues, or list those of other organisations
 ///
 /// A source is a URL that the node harvests on a schedule. New and changed entries are published
 /// immediately. Entries that vanish from the source are withdrawn after a grace period. If so many
@@ -53,6 +56,9 @@ struct ListArgs {
 }
 
 /// Add a source and harvest it immediately
+///
+/// If the catalogue has other publishers than your agency, the command asks at a terminal whose it
+/// is. In a script, pass --listed or --own; without either, its datasets count as your own.
 #[derive(Debug, Args)]
 struct AddArgs {
     /// The URL of a catalogue in any format that `dela import` accepts
@@ -76,6 +82,9 @@ struct AddArgs {
     /// Also withdraw vanished datasets that have uploaded files; the files move to the trash
     #[arg(long)]
     withdraw_files: bool,
+    #[command(flatten)]
+    listing: ListingArgs,
+
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -154,6 +163,17 @@ struct SetArgs {
     #[arg(long, conflicts_with = "withdraw_files")]
     keep_files: bool,
     #[command(flatten)]
+    listing: ListingArgs,
+
+    /// List an excluded publisher again (can be repeated)
+    #[arg(long, value_name = "NAME")]
+    include: Vec<String>,
+
+    /// Take all publishers that are not excluded (undoes --publisher)
+    #[arg(long, conflicts_with = "publisher")]
+    all_publishers: bool,
+
+    #[command(flatten)]
     token: TokenArgs,
 }
 
@@ -167,12 +187,16 @@ struct CancelArgs {
     token: TokenArgs,
 }
 
-/// Remove a source; the entries harvested from it stay published
+/// Remove a source; your own entries stay published, and listed ones are withdrawn
 #[derive(Debug, Args)]
 struct RemoveArgs {
     /// The source: its id or URL
     #[arg(value_name = "SOURCE")]
     source: String,
+    /// Also withdraw your agency's own entries; their files move to the trash
+    #[arg(long)]
+    withdraw: bool,
+
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -241,6 +265,7 @@ impl SourcesArgs {
                     return Ok(output.json(&answer.json)?);
                 }
                 show::source(&answer.value, output)?;
+                listing::show(&answer.value.id, &answer.extension(), output)?;
                 answer.extension::<Completeness>().warn(&answer.value.id, output);
                 Ok(show::files(&answer.value.id, &answer.extension(), output)?)
             }
@@ -276,15 +301,25 @@ impl SourcesArgs {
                 Ok(output.json_or_done(&answer.json, &message)?)
             }
             Some(SourcesSubcommand::Remove(args)) => {
-                let client = global.writing_client(&args.token, output);
-                let answer = client.remove_source(&args.source)?;
-                output.json_or_done(&answer.json, &format!("Removed {}", answer.value.address))?;
-                output.suggest(
-                    "its entries stay published; change them with `dela withdraw` or `dela import`",
-                );
-                Ok(())
+                args.run(&global.writing_client(&args.token, output), output)
             }
         }
+    }
+}
+
+impl RemoveArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let answer = client.remove_source_with(&self.source, self.withdraw)?;
+        let removed = format!("Removed {}", answer.value.address);
+        if self.withdraw || answer.extension::<ListingSettings>().listed == Some(true) {
+            return Ok(output
+                .json_or_done(&answer.json, &format!("{removed}, and withdrew its entries"))?);
+        }
+        output.json_or_done(&answer.json, &removed)?;
+        output.suggest(
+            "its entries stay published; change them with `dela withdraw` or `dela import`",
+        );
+        Ok(())
     }
 }
 
@@ -302,7 +337,8 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
     let listed = answer.extension::<Listed>().sources;
     for (source, fields) in answer.value.sources.iter().zip(listed) {
         show::kept(&source.id, &fields.base.kept_for_files, output)?;
-        fields.more.warn(&source.id, output);
+        fields.more.base.warn(&source.id, output);
+        listing::warn(&source.id, &fields.more.more, output);
     }
     Ok(())
 }
@@ -310,7 +346,7 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
 /// The fields that were added to a list of sources after its release.
 #[derive(Debug, Default, serde::Deserialize)]
 struct Listed {
-    sources: Vec<Extended<SourceFiles, Completeness>>,
+    sources: Vec<Extended<SourceFiles, Extended<Completeness, Listing>>>,
 }
 
 /// Whether a source's last harvest lacked some records.
@@ -338,7 +374,11 @@ impl AddArgs {
             grace_hours: self.grace,
             strict: self.strict.then_some(true),
         };
-        let mut answer = client.add_source(&new)?;
+        let mut settings = self.listing.settings(&ListingSettings::default());
+        if settings.listed.is_none() {
+            settings.listed = listing::ask(client, &new.address, output)?;
+        }
+        let mut answer = client.add_source_with(&new, &settings)?;
         if self.withdraw_files {
             answer = client.set_source_withdraws_files(&answer.value.id, true)?;
         }
@@ -352,7 +392,7 @@ impl AddArgs {
             &format!("now, then every {}", show::minutes(source.every_minutes)),
         )?;
         output.field("grace period", &show::hours(source.grace_hours))?;
-        if is_unfiltered_geodata(&source.address) {
+        if is_unfiltered_geodata(&source.address) && settings.listed != Some(true) {
             output
                 .warning("all records of this geodata catalogue are published, whoever owns them");
             output.suggest(&format!(
@@ -362,7 +402,8 @@ impl AddArgs {
             ));
         }
         if let Some(read) = first_harvest(client, &source.id)? {
-            return Ok(show::first_harvest(&read, output)?);
+            show::first_harvest(&read.value, output)?;
+            return Ok(listing::show(&source.id, &read.extension(), output)?);
         }
         output.suggest(&format!("`dela sources show {}` shows the result", source.id));
         Ok(())
@@ -377,12 +418,12 @@ const FIRST_HARVEST_TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_HARVEST_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Waits for a source's first harvest and returns the source, or `None` on timeout.
-fn first_harvest(client: &Client, id: &str) -> Result<Option<Source>, Error> {
+fn first_harvest(client: &Client, id: &str) -> Result<Option<Answer<Source>>, Error> {
     let begun = Instant::now();
     loop {
-        let source = client.source(id)?.value;
-        if source.attempted_at.is_some() && source.running_since.is_none() {
-            return Ok(Some(source));
+        let answer = client.source(id)?;
+        if answer.value.attempted_at.is_some() && answer.value.running_since.is_none() {
+            return Ok(Some(answer));
         }
         if begun.elapsed() > FIRST_HARVEST_TIMEOUT {
             return Ok(None);
@@ -404,13 +445,15 @@ impl SetArgs {
         };
         let withdraws =
             if self.withdraw_files { Some(true) } else { self.keep_files.then_some(false) };
-        if change == SourceChange::default() && withdraws.is_none() {
+        let settings = self.settings(client)?;
+        let is_listing_changed = settings != ListingSettings::default();
+        if change == SourceChange::default() && withdraws.is_none() && !is_listing_changed {
             return Err(Error::usage("no setting to change was given").hint(
                 "pass at least one of --kind, --every, --grace, --strict, --lenient, --pause, \
-                 --resume, --withdraw-files or --keep-files",
+                 --resume, --withdraw-files, --keep-files, --listed or --own",
             ));
         }
-        let mut answer = client.change_source(&self.source, &change)?;
+        let mut answer = client.change_source_with(&self.source, &change, &settings)?;
         if let Some(is_set) = withdraws {
             answer = client.set_source_withdraws_files(&self.source, is_set)?;
         }
@@ -418,16 +461,39 @@ impl SetArgs {
             return Ok(output.json(&answer.json)?);
         }
         show::source(&answer.value, output)?;
+        let mut listing: Listing = answer.extension();
+        if is_listing_changed {
+            // The counts are those of the last harvest.
+            listing.more.listing = None;
+            output.suggest(&format!(
+                "the change applies with the next harvest; `dela sources run {}` waits for it",
+                answer.value.id
+            ));
+        }
+        listing::show(&answer.value.id, &listing, output)?;
         Ok(show::files(&answer.value.id, &answer.extension(), output)?)
+    }
+
+    /// Returns the change to the settings about publishers, which may build on the present ones.
+    fn settings(&self, client: &Client) -> Result<ListingSettings, Error> {
+        let mut change = self.listing.settings(&ListingSettings::default());
+        if change.publishers.is_some()
+            || change.excluded_publishers.is_some()
+            || !self.include.is_empty()
+        {
+            let old = client.source(&self.source)?.extension();
+            change = self.listing.settings(&old);
+            listing::include(&self.include, &old, &mut change)?;
+        }
+        if self.all_publishers {
+            change.publishers = Some(Vec::new());
+        }
+        Ok(change)
     }
 }
 
 /// Prints the report of a harvest, and returns an error if the harvest failed.
-fn report(
-    answer: &crate::client::Answer<SourceReport>,
-    dry_run: bool,
-    output: &mut Output,
-) -> Result<(), Error> {
+fn report(answer: &Answer<SourceReport>, dry_run: bool, output: &mut Output) -> Result<(), Error> {
     let report = &answer.value;
     if output.is_json() {
         output.json(&answer.json)?;

@@ -1,6 +1,7 @@
 //! `dela spec`: publishes, lists and withdraws specifications.
 
 mod add;
+mod attach;
 pub(super) mod joining;
 mod show;
 
@@ -32,6 +33,9 @@ enum SpecSubcommand {
     Show(show::ShowArgs),
     Template(TemplateArgs),
     Withdraw(WithdrawArgs),
+    Candidates(attach::CandidatesArgs),
+    Attach(attach::AttachArgs),
+    Detach(attach::DetachArgs),
 }
 
 impl SpecArgs {
@@ -42,6 +46,9 @@ impl SpecArgs {
             Some(SpecSubcommand::Show(args)) => args.run(global, output),
             Some(SpecSubcommand::Template(args)) => args.run(global, output),
             Some(SpecSubcommand::Withdraw(args)) => args.run(global, output),
+            Some(SpecSubcommand::Candidates(args)) => args.run(global, output),
+            Some(SpecSubcommand::Attach(args)) => args.run(global, output),
+            Some(SpecSubcommand::Detach(args)) => args.run(global, output),
             None => ListArgs::default().run(global, output),
         }
     }

@@ -1,5 +1,7 @@
 //! `dela spec show`: prints a specification's columns, and the datasets that take part.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use dela_protocol::api::SpecificationView;
 
@@ -114,7 +116,19 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
             ]);
         }
         output.table(&table)?;
+        let origins = coverage.editions.iter().map(|one| &one.edition.origin);
+        let attached: BTreeMap<_, _> = origins
+            .filter(|origin| origin.attached)
+            .map(|origin| (origin.dataset, origin))
+            .collect();
+        for (dataset, origin) in attached {
+            let (id, lister) = (dataset.short(), &origin.agency_name);
+            output.line(&crate::output::clean(&format!(
+                "{id} was attached by {lister}, not by its publisher"
+            )))?;
+        }
     }
+
     if !coverage.missing.is_empty() {
         output.line("")?;
         output.heading("Missing")?;

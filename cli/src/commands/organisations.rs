@@ -1,0 +1,202 @@
+//! `dela organisations`: the organisations whose datasets members list.
+
+use clap::{Args, Subcommand};
+use dela_protocol::api::{
+    MemberClaim, MemberConfirmation, OrganisationAlias, OrganisationExclusion, OrganisationList,
+    OrganisationReport,
+};
+
+use crate::args::{Global, TokenArgs};
+use crate::client::ClientError;
+use crate::error::Error;
+use crate::output::{Cut, Output, Right, Table, clean, count, number};
+
+/// Show and manage the organisations whose data are listed
+///
+/// `dela sources add URL --listed` lists another organisation's catalogue, or a whole portal. Without
+/// a subcommand, shows the listed organisations, and which of them are members.
+#[derive(Debug, Args)]
+pub(crate) struct OrganisationsArgs {
+    #[command(subcommand)]
+    subcommand: Option<OrganisationsSubcommand>,
+}
+
+#[derive(Debug, Subcommand)]
+enum OrganisationsSubcommand {
+    /// Show the listed organisations, the largest first
+    List,
+
+    /// State that two names in your agency's entries are one organisation
+    Merge {
+        /// The name to replace
+        name: String,
+
+        /// The name to show instead
+        same_as: String,
+
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+
+    /// Take back a merge
+    Split {
+        /// The name that was replaced
+        name: String,
+
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+
+    /// Confirm that a member is an organisation that you list
+    ///
+    /// Your listings of the datasets that it publishes are withdrawn, and their URLs lead to its own
+    /// entries. They return if it leaves. Members choose their own names, so check with the
+    /// organisation first if you do not know the member.
+    Confirm {
+        /// The member: its name, id or id prefix
+        member: String,
+
+        /// Name the listed organisation, if the member publishes datasets of several, or of none yet
+        #[arg(long = "as", value_name = "ORGANISATION")]
+        organisation: Option<String>,
+
+        /// Answer that it is not that organisation, and keep the listings
+        #[arg(long)]
+        deny: bool,
+
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+
+    /// Stop listing an organisation, and withdraw its entries and files
+    Exclude {
+        /// Its name, organisation number or IRI
+        organisation: String,
+
+        #[command(flatten)]
+        token: TokenArgs,
+    },
+}
+
+fn explain(error: ClientError) -> Error {
+    Error::or_too_old(error, "list other organisations' data")
+}
+
+impl OrganisationsArgs {
+    pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        match self.subcommand.as_ref().unwrap_or(&OrganisationsSubcommand::List) {
+            OrganisationsSubcommand::List => {
+                output.json_or(&global.client().organisations().map_err(explain)?, list)
+            }
+            OrganisationsSubcommand::Merge { name, same_as, token } => {
+                set_alias(name, Some(same_as), (global, token), output)
+            }
+            OrganisationsSubcommand::Split { name, token } => {
+                set_alias(name, None, (global, token), output)
+            }
+            OrganisationsSubcommand::Confirm { member, organisation, deny, token } => {
+                let mut answer = MemberConfirmation::default();
+                answer.member.clone_from(member);
+                answer.organisation.clone_from(organisation);
+                answer.deny = *deny;
+                let report = global.writing_client(token, output).confirm_member(&answer);
+                output.json_or(&report.map_err(explain)?, |report, output| {
+                    show_confirmation(report, *deny, output)
+                })
+            }
+            OrganisationsSubcommand::Exclude { organisation, token } => {
+                let mut request = OrganisationExclusion::default();
+                request.organisation.clone_from(organisation);
+                let client = global.writing_client(token, output);
+                let answer = client.exclude_organisation(&request).map_err(explain)?;
+                let OrganisationReport { organisation, withdrawn, .. } = &answer.value;
+                let withdrawn = count(*withdrawn, "dataset", "datasets");
+                let message = format!("Stopped listing {organisation}, and withdrew {withdrawn}");
+                output.json_or_done(&answer.json, &clean(&message))?;
+                output.suggest("`dela sources set SOURCE --include NAME` lists it again");
+                Ok(())
+            }
+        }
+    }
+}
+
+fn set_alias(
+    name: &str,
+    same_as: Option<&String>,
+    (global, token): (&Global, &TokenArgs),
+    output: &mut Output,
+) -> Result<(), Error> {
+    let mut alias = OrganisationAlias::default();
+    name.clone_into(&mut alias.name);
+    alias.same_as = same_as.cloned();
+    let answer = global.writing_client(token, output).set_alias(&alias).map_err(explain)?;
+    let message = match same_as {
+        Some(main) => format!("\"{name}\" now counts as \"{main}\""),
+        None => format!("\"{name}\" is an organisation of its own again"),
+    };
+    Ok(output.json_or_done(&answer.json, &clean(&message))?)
+}
+
+fn show_confirmation(
+    report: &OrganisationReport,
+    is_denied: bool,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let name = clean(&report.organisation);
+    if is_denied {
+        return Ok(output.done(&format!("The member is not {name}, whose listings stay"))?);
+    }
+    output.done(&format!("The member is {name}"))?;
+    let withdrawn = count(report.withdrawn, "listed dataset now leads", "listed datasets now lead");
+    output.line(&format!("{withdrawn} to its own"))?;
+    if report.without_rows > 0 {
+        output.warning(&format!(
+            "for {} of them, the member shares no files or follows fewer specifications, so sums lack \
+             those rows",
+            number(report.without_rows)
+        ));
+        output
+            .suggest("ask the member to run `dela links on`, and to join the same specifications");
+    }
+    Ok(())
+}
+
+fn list(list: &OrganisationList, output: &mut Output) -> Result<(), Error> {
+    if list.organisations.is_empty() {
+        output.say("no other organisation's data are listed");
+        output.suggest("`dela sources add URL --listed` lists a catalogue or a portal");
+    } else {
+        let mut table = Table::new([
+            Cut("ORGANISATION"),
+            Right("DATASETS"),
+            Cut("MEMBER"),
+            Cut("LISTED BY"),
+            Cut("CONTACT"),
+        ]);
+        for one in &list.organisations {
+            table.row([
+                one.name.clone(),
+                number(one.datasets),
+                one.member.clone().unwrap_or_default(),
+                one.listed_by.join(", "),
+                one.email.clone().or_else(|| one.homepage.clone()).unwrap_or_default(),
+            ]);
+        }
+        output.table(&table)?;
+    }
+
+    for OrganisationAlias { name, same_as, .. } in &list.aliases {
+        let main = same_as.as_deref().unwrap_or_default();
+        output.say(&clean(&format!("\"{name}\" counts as \"{main}\"")));
+    }
+    for MemberClaim { member, member_name, organisation, datasets, .. } in &list.claims {
+        let datasets = count(*datasets, "dataset", "datasets");
+        output.warning(&clean(&format!(
+            "the member {member_name} publishes {datasets} that you list under {organisation}"
+        )));
+        output.suggest(&format!(
+            "if it is that organisation, run `dela organisations confirm {member:.8}`; if not, add --deny"
+        ));
+    }
+    Ok(())
+}

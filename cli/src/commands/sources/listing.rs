@@ -1,0 +1,169 @@
+//! The options, the question and the output about whose catalogue a source is.
+
+use std::io;
+
+use clap::Args;
+use dela_protocol::api::{Extended, ListingSettings, PublisherCount, SourcePublishers};
+
+use crate::client::Client;
+use crate::error::Error;
+use crate::output::{Output, Terminal, clean, count, number};
+
+/// A source's settings and the publishers in its last harvest.
+pub(super) type Listing = Extended<ListingSettings, SourcePublishers>;
+
+/// How many publishers a question or a warning names.
+const NAMED_MAX: usize = 3;
+
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
+#[derive(Debug, Args)]
+pub(super) struct ListingArgs {
+    /// List its datasets under their own publishers: it is another organisation's catalogue, or a
+    /// portal
+    #[arg(long, conflicts_with = "own")]
+    listed: bool,
+
+    /// Publish its datasets as your agency's own
+    #[arg(long)]
+    own: bool,
+
+    /// Take only this publisher: its name, organisation number or IRI (can be repeated)
+    #[arg(long, value_name = "NAME")]
+    publisher: Vec<String>,
+
+    /// Leave out this publisher (can be repeated)
+    #[arg(long, value_name = "NAME")]
+    exclude: Vec<String>,
+
+    /// Do not copy the files of listed datasets
+    #[arg(long, conflicts_with = "copy_files")]
+    no_files: bool,
+
+    /// Copy the files of listed datasets, so that they can be searched and summed (the default)
+    #[arg(long)]
+    copy_files: bool,
+}
+
+impl ListingArgs {
+    /// Returns the settings that the options give. Publishers are added to those in `old`.
+    pub(super) fn settings(&self, old: &ListingSettings) -> ListingSettings {
+        let joined = |old: &Option<Vec<String>>, new: &[String]| {
+            (!new.is_empty()).then(|| old.iter().flatten().chain(new).cloned().collect())
+        };
+        let mut settings = ListingSettings::default();
+        settings.listed = if self.listed { Some(true) } else { self.own.then_some(false) };
+        settings.copy_files =
+            if self.no_files { Some(false) } else { self.copy_files.then_some(true) };
+        settings.publishers = joined(&old.publishers, &self.publisher);
+        settings.excluded_publishers = joined(&old.excluded_publishers, &self.exclude);
+        settings
+    }
+}
+
+/// Changes the settings so that these publishers are listed again.
+pub(super) fn include(
+    names: &[String],
+    old: &ListingSettings,
+    change: &mut ListingSettings,
+) -> Result<(), Error> {
+    for name in names {
+        let excluded = change
+            .excluded_publishers
+            .get_or_insert_with(|| old.excluded_publishers.clone().unwrap_or_default());
+        let is_meant = |one: &mut String| one.to_lowercase() == name.trim().to_lowercase();
+        if excluded.extract_if(.., is_meant).count() == 0 {
+            return Err(Error::refused(format!("\"{}\" is not excluded", clean(name)))
+                .hint("`dela sources show SOURCE` names the excluded publishers"));
+        }
+    }
+    Ok(())
+}
+
+fn named(publishers: &[PublisherCount]) -> String {
+    let first = publishers.iter().take(NAMED_MAX);
+    let names: Vec<_> =
+        first.map(|one| format!("{} ({})", one.name, number(one.datasets))).collect();
+    let more = if publishers.len() > NAMED_MAX { " and others" } else { "" };
+    clean(&format!("{}{more}", names.join(", "))).into_owned()
+}
+
+/// Asks at a terminal whether a catalogue that has other publishers is to be listed. Returns `None`
+/// if there is no terminal or nothing to ask.
+pub(super) fn ask(
+    client: &Client,
+    address: &str,
+    output: &mut Output,
+) -> Result<Option<bool>, Error> {
+    // A script that runs from a terminal must not wait for an answer.
+    if output.is_json() || !output.is_terminal() || Terminal::open().is_none() {
+        return Ok(None);
+    }
+    // The first harvest reports why a catalogue cannot be read, and an older node has no preview.
+    let preview = output.with_spinner("Reading the catalogue", || client.preview_source(address));
+    let others = preview.map(|answer| answer.value.other_publishers).unwrap_or_default();
+    let Some(terminal) = Terminal::open().filter(|_| !others.is_empty()) else { return Ok(None) };
+
+    output.finish()?;
+    let details = [
+        format!("This catalogue has datasets from {}.", named(&others)),
+        "l  list them under their own publishers: it is another organisation's catalogue"
+            .to_owned(),
+        "o  publish them as your agency's own, for example for a department".to_owned(),
+    ];
+    match terminal.ask(&details, "list or own? [l/o]")?.trim().to_lowercase().as_str() {
+        "l" | "list" | "listed" => Ok(Some(true)),
+        "o" | "own" => Ok(Some(false)),
+        _ => Err(Error::refused("cancelled; nothing was added").hint("pass --listed or --own")),
+    }
+}
+
+/// Prints whose catalogue a source is, and what became of its datasets.
+pub(super) fn show(id: &str, listing: &Listing, output: &mut Output) -> io::Result<()> {
+    let Extended { base: settings, more: found } = listing;
+    let is_listed = settings.listed == Some(true);
+    let names = |list: &Option<Vec<String>>| list.as_deref().unwrap_or_default().join("; ");
+    let datasets = |number: u64, rest: &str| match number {
+        0 => String::new(),
+        _ => format!("{} {rest}", count(number, "dataset", "datasets")),
+    };
+
+    if let Some(counts) = found.listing.as_ref().filter(|_| is_listed) {
+        let organisations = count(counts.organisations, "organisation", "organisations");
+        let listed = count(counts.datasets, "dataset", "datasets");
+        output.field("lists", &format!("{listed} of {organisations}"))?;
+        output
+            .field("left out", &datasets(counts.of_members, "that members publish themselves"))?;
+        output
+            .field("left out", &datasets(counts.excluded, "of publishers that are not wanted"))?;
+        output.field("unnamed", &datasets(counts.unnamed, "with a host name for a publisher"))?;
+    } else if is_listed {
+        output.field("lists", "other organisations' datasets")?;
+    }
+    output.field("only", &names(&settings.publishers))?;
+    output.field("excluded", &names(&settings.excluded_publishers))?;
+    if is_listed {
+        let copied = "copied in the background; `dela links` shows the progress";
+        output.field(
+            "files",
+            if settings.copy_files == Some(false) { "not copied" } else { copied },
+        )?;
+    }
+    warn(id, listing, output);
+    Ok(())
+}
+
+/// Warns of others' datasets that count as the agency's own, and of names that match no publisher.
+pub(super) fn warn(id: &str, listing: &Listing, output: &mut Output) {
+    let found = &listing.more;
+    for name in found.listing.iter().flat_map(|counts| &counts.unmatched) {
+        output.warning(&format!("{id} has no publisher \"{}\"", clean(name)));
+    }
+    if !found.other_publishers.is_empty() {
+        let others = named(&found.other_publishers);
+        output
+            .warning(&format!("{id} has datasets from {others}, which count as your agency's own"));
+        output.suggest(&format!(
+            "`dela sources set {id} --listed` lists them under their publishers; --own keeps them"
+        ));
+    }
+}
