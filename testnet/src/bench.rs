@@ -24,6 +24,7 @@ mod memory;
 mod newcomer;
 mod pages;
 mod population;
+mod portal;
 mod processor;
 mod propagation;
 mod replicas;
@@ -157,6 +158,8 @@ enum Measurement {
     Search,
     /// Time to import a catalogue file
     Import,
+    /// Time and memory to list a portal of national size, and to replicate it
+    Portal,
     /// Response time and size of the web pages of a node with many datasets
     Pages,
     /// Response time and size of the network's report and a campaign, with every figure checked
@@ -227,6 +230,7 @@ impl Measurement {
             Self::Memory => memory::measure(settings),
             Self::Search => search::measure(settings),
             Self::Import => import::measure(settings),
+            Self::Portal => portal::measure(settings),
             Self::Pages => pages::measure(settings),
             Self::Report => report::measure(settings),
             Self::Tables => tables::measure(settings),
@@ -263,6 +267,7 @@ impl Measurement {
             Self::Memory => memory::NAME,
             Self::Search => search::NAME,
             Self::Import => import::NAME,
+            Self::Portal => portal::NAME,
             Self::Pages => pages::NAME,
             Self::Report => report::NAME,
             Self::Tables => tables::NAME,

@@ -1,7 +1,7 @@
 //! `dela-testnet model`: runs random sequences of operations against real nodes, and compares the
 //! nodes with a small model.
 //!
-//! `state`, `preconditions` and `effects` are the model. `system` drives the nodes, and `checks`
+//! `state`, `preconditions`, `effects` and `listing` are the model. `system` drives the nodes, and `checks`
 //! compares the two.
 //!
 //! Invariant: a seed gives the sequence, though not the timing. An operation that this machine
@@ -11,6 +11,7 @@ mod checks;
 pub mod edition;
 mod effects;
 pub mod generate;
+pub mod listing;
 pub mod mirror;
 pub mod operation;
 mod preconditions;

@@ -49,6 +49,7 @@ fn a_quick_bench_prints_a_row_for_every_target() {
         ("disk", 1),
         ("search", 2),
         ("import", 1),
+        ("portal", if cfg!(target_os = "linux") { 3 } else { 2 }),
         ("pages", 51),
         ("report", 12),
         ("tables", 0),

@@ -22,8 +22,9 @@ use crate::tidy::root;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_dela-testnet");
 
 /// The operations that the fixed seeds leave out because they are slow or need mounts. The
-/// handover and the renaming have sequences of their own.
-const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,split";
+/// handover, the renaming and the listings have sequences of their own.
+const UNSUITED: &str = "wrong-month,expire,low-disk,full-disk,free-disk,separate-store,hand-over,rename-agency,join,split,\
+                        list,unlist,owner-joins,owner-removes,confirm,claim";
 
 /// Parses a sequence whose lines are separated by commas.
 fn sequence(text: &str) -> Sequence {
@@ -217,6 +218,14 @@ fn data_outlive_an_agency_that_hands_them_over_and_closes() {
 fn a_removed_or_restricted_part_leaves_its_table_at_every_node() {
     let file = root().join("testnet/model/multi-file-table.txt");
     let output = model_command(&["--replay", file.to_str().unwrap()]).output().unwrap();
+    assert!(output.status.success(), "{}", messages(&output));
+}
+
+#[test]
+fn listed_rows_count_once_when_their_owner_joins_and_a_false_claim_displaces_nothing() {
+    let names = ["listed-owner-joins-and-leaves.txt", "listed-iri-is-claimed.txt"];
+    let files = names.map(|name| root().join("testnet/model").join(name));
+    let output = model_command(&["--replay"]).args(files).output().unwrap();
     assert!(output.status.success(), "{}", messages(&output));
 }
 

@@ -70,7 +70,8 @@ fn a_restarted_federation_keeps_an_imported_catalogue() {
         u64::try_from(catalogue.matches("a dcat:Dataset ").count()).unwrap()
     };
     let neighbours = u64::try_from(sample::joined::neighbour_datasets().len()).unwrap();
-    let datasets = format!("({} datasets)", imported + of(1) + of(2) + neighbours);
+    let listed = 1;
+    let datasets = format!("({} datasets)", imported + of(1) + of(2) + neighbours + listed);
     let printed = String::from_utf8(output.stdout).unwrap();
     assert!(printed.contains(&datasets), "{printed}");
 }

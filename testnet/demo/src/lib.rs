@@ -16,6 +16,8 @@ pub mod cluster;
 pub mod node;
 pub mod sample;
 pub mod up;
+#[doc(hidden)]
+pub mod web_server;
 
 /// Start a local federation of sample agencies, with one process per agency
 #[derive(Debug, Parser)]

@@ -15,6 +15,7 @@ use crate::sample::{self, SampleFile};
 
 mod addresses;
 mod charts;
+mod listed;
 mod specifications;
 
 pub use charts::confirm_schemas;
@@ -80,6 +81,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         // In an open federation such as this one, a node holds no replicas by default.
         member.replica_settings = vec!["everyone = true".to_owned()];
     }
+    let site = listed::start_site(&mut cluster)?;
     cluster.start_connected()?;
     crate::say(&format!(
         "all nodes are up after {:.1} s; publishing the sample catalogues ...",
@@ -93,6 +95,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     cluster.wait_for_agreement(datasets)?;
     let converged = publishing.elapsed();
     let datasets = datasets + publish_specifications(&cluster, &new)?;
+    let datasets = datasets + listed::list(&mut cluster, &site, &new)?;
     confirm_schemas(&cluster, &new)?;
     write_notes(&cluster, &new)?;
     let statuses = cluster.wait_for_agreement(datasets)?;

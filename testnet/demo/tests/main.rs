@@ -125,7 +125,11 @@ mod showcase {
     }
 
     fn check_compliance(node: &str) {
-        let total = fetch_json(&format!("{node}/api/v1/status"))["datasets"].take();
+        let listed = fetch_json(&format!("{node}/api/v1/organisations"))["organisations"].take();
+        assert_eq!(listed[0]["name"], "Skarvö kommun", "{listed}");
+        // The report counts the one listed dataset apart.
+        let all = fetch_json(&format!("{node}/api/v1/status"))["datasets"].as_u64();
+        let total = all.expect("the status counts the datasets") - 1;
         let report = fetch(&format!("{node}/api/v1/report"));
         let expected = format!(r#""With all that DCAT-AP requires","value":{total},"of":{total},"#);
         assert!(report.contains(&expected), "{report}");

@@ -5,6 +5,7 @@
 
 mod answers;
 mod availability;
+mod listings;
 mod privacy;
 mod problems;
 
@@ -34,6 +35,7 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
         Check::redirects,
         Check::combined_table,
         Check::multi_file_tables,
+        Check::listings,
         Check::figures,
         Check::summary,
         Check::routes,

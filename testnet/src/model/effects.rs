@@ -22,6 +22,7 @@ impl Model {
         self.apply_to_job(operation);
         self.apply_to_node(operation);
         self.apply_to_federation(operation);
+        self.apply_to_listing(operation);
         for (index, before) in before.iter().enumerate() {
             self.note_changes(index, before, operation.kind);
         }
@@ -272,8 +273,11 @@ impl Model {
             }
             Kind::NextMonth => {
                 self.has_changed_month = true;
-                for catalogue in self.nodes.iter_mut().map(|node| &mut node.catalogue) {
-                    let own = catalogue.datasets.iter().filter(|data| data.is_listed()).count();
+                for index in 0..self.nodes.len() {
+                    let claimed = self.claimed_datasets(index);
+                    let catalogue = &mut self.nodes[index].catalogue;
+                    let own =
+                        claimed + catalogue.datasets.iter().filter(|data| data.is_listed()).count();
                     catalogue.last_month = match catalogue.harvested {
                         Harvested::Never | Harvested::Dropped => Some(own),
                         Harvested::Listed(_) => Some(own + 1),

@@ -78,6 +78,10 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::DamageJob => &[Kind::Run, Kind::BackUp],
         Kind::Accept | Kind::Discard | Kind::DamageHeld => &[Kind::Run, Kind::RunShort],
         Kind::DropSource | Kind::DamageSource => &[Kind::Harvest],
+        Kind::List | Kind::Unlist | Kind::Claim => &[Kind::List, Kind::OwnerRemoves],
+        Kind::OwnerJoins | Kind::OwnerRemoves | Kind::Confirm => {
+            &[Kind::List, Kind::OwnerJoins, Kind::Confirm, Kind::OwnerRemoves, Kind::Revoke]
+        }
         Kind::BackUp | Kind::Restore => &[Kind::BackUp, Kind::Restore],
         Kind::BackUpDuringRun => &[Kind::Run, Kind::Restore, Kind::NextHour],
         Kind::Start => &[Kind::Stop],

@@ -91,6 +91,18 @@ pub enum Kind {
     Harvest,
     /// Remove the source, and withdraw its dataset
     DropSource,
+    /// List the last agency's catalogue
+    List,
+    /// Remove that source, and with it the listings
+    Unlist,
+    /// Let the last agency publish its catalogue itself
+    OwnerJoins,
+    /// Remove one of the catalogue's files from its owner's server and node
+    OwnerRemoves,
+    /// Confirm that the last agency is the listed organisation
+    Confirm,
+    /// Publish the IRI of a listed dataset without being its owner
+    Claim,
     /// Submit a question through the public form
     Ask,
     /// Make a backup
@@ -156,7 +168,7 @@ impl Kind {
     /// Returns how many of the node, the dataset and the file an operation names.
     pub const fn arguments(self) -> usize {
         match self {
-            Self::Settle | Self::NextHour | Self::NextMonth => 0,
+            Self::Settle | Self::NextHour | Self::NextMonth | Self::OwnerRemoves => 0,
             Self::Publish
             | Self::Edit
             | Self::Patch
@@ -185,7 +197,15 @@ impl Kind {
         self.shifts_clock()
             || matches!(
                 self,
-                Self::Restore | Self::HandOver | Self::Suspend | Self::Revoke | Self::Move
+                Self::Restore
+                    | Self::HandOver
+                    | Self::Suspend
+                    | Self::Revoke
+                    | Self::Move
+                    | Self::OwnerJoins
+                    | Self::OwnerRemoves
+                    | Self::Confirm
+                    | Self::Claim
             )
     }
 

@@ -16,6 +16,9 @@ impl Model {
     /// Returns whether an operation can be applied.
     pub fn allows(&self, operation: Operation) -> bool {
         let Some(node) = self.nodes.get(operation.node) else { return false };
+        if let Some(is_allowed) = self.allows_listing(operation) {
+            return is_allowed;
+        }
         let is_usable = node.is_running() && node.standing != Standing::Revoked;
         let is_ample = node.disk == Disk::Ample;
         let is_idle = is_usable && is_ample;

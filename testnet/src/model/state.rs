@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::edition::{Edition, EditionId};
+use super::listing::Listing;
 use super::operation::{DATASETS, FILES, NODES, Topology};
 
 /// The index of the hub, which has the council's only seat and publishes the specification.
@@ -25,6 +26,7 @@ pub struct Model {
     pub has_changed_month: bool,
     /// Whether a restored node may still be fetching editions that its backup lacks.
     pub is_fetching_back: bool,
+    pub listing: Listing,
 }
 
 /// An agency and its node.
@@ -244,6 +246,7 @@ impl Model {
             serial: 0,
             has_changed_month: false,
             is_fetching_back: false,
+            listing: Listing::default(),
         }
     }
 

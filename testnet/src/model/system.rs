@@ -9,6 +9,7 @@ mod catalogues;
 mod clock;
 mod council;
 mod jobs;
+mod listings;
 pub mod machine;
 mod publishing;
 mod storage;
@@ -22,10 +23,11 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
+use dela_demo::web_server::WebServer;
 
 pub use self::api::{Api, Response, items, text};
-use self::catalogues::CatalogueServer;
 pub use self::catalogues::{TITLE_WORD, title};
+pub use self::listings::{LISTED_FILES, is_portal};
 use self::machine::Volume;
 use super::edition::EditionId;
 use super::operation::{Kind, NODES, Operation};
@@ -71,13 +73,18 @@ pub struct System {
     store_volumes: BTreeMap<usize, Volume>,
     _disks: Vec<Volume>,
     folder: tempfile::TempDir,
-    catalogues: CatalogueServer,
+    /// The server of the catalogues and the listed files.
+    site: WebServer,
     settings: Settings,
     /// How far ahead of the machine's clock the right time is.
     elapsed: Duration,
     pub apis: Vec<Api>,
     pub agencies: Vec<String>,
     pub specification: String,
+    /// The specification that the listed datasets follow, once there is one.
+    pub listed_specification: String,
+    /// The ids of the listed datasets, by their node and their index.
+    pub listings: BTreeMap<(usize, usize), String>,
     /// The id of each dataset, by its node and its index.
     pub datasets: BTreeMap<(usize, usize), String>,
     /// The path of each submission's page, by its serial number.
@@ -110,6 +117,7 @@ impl System {
             member.log_file = Some(folder.path().join(format!("{node}.log")));
             member.other_settings = vec![
                 "source_networks = [\"127.0.0.1\"]".to_owned(),
+                "link_networks = [\"127.0.0.1\"]".to_owned(),
                 "jobs.settle_seconds = 0".to_owned(),
                 // The second node treats every combined table as a large one.
                 format!("combined.batch_rows = {}", if node == NODES[1] { 0 } else { 50_000 }),
@@ -123,11 +131,13 @@ impl System {
             store_volumes: BTreeMap::new(),
             _disks: disks,
             folder,
-            catalogues: CatalogueServer::start()?,
+            site: WebServer::start(0)?,
             settings: settings.clone(),
             elapsed: Duration::ZERO,
             agencies: Vec::new(),
             specification: String::new(),
+            listed_specification: String::new(),
+            listings: BTreeMap::new(),
             datasets: BTreeMap::new(),
             submissions: BTreeMap::new(),
             last_month: String::new(),
@@ -167,6 +177,12 @@ impl System {
             Kind::Harvest => self.harvest(step)?,
             Kind::DropSource => self.drop_source(node)?,
             Kind::Ask => self.ask(step)?,
+            Kind::List
+            | Kind::Unlist
+            | Kind::OwnerJoins
+            | Kind::OwnerRemoves
+            | Kind::Confirm
+            | Kind::Claim => self.change_listing(step)?,
             Kind::BackUp => self.back_up(step)?,
             Kind::BackUpDuringRun => self.back_up_during_run(step)?,
             Kind::Restore => self.restore(step)?,

@@ -124,6 +124,7 @@ impl Site {
             "/search?q=finnsinte".to_owned(),
             format!("/dataset/{dataset}"),
             "/agencies".to_owned(),
+            "/organisations".to_owned(),
             format!("/agency/{agency}"),
             "/federation".to_owned(),
             "/federation/council".to_owned(),
@@ -149,7 +150,7 @@ impl Site {
 }
 
 /// The paths of the signed-in pages.
-const TASKS: [&str; 21] = [
+const TASKS: [&str; 22] = [
     "/share",
     "/share/jobs",
     "/share/campaigns",
@@ -161,6 +162,7 @@ const TASKS: [&str; 21] = [
     "/share/datasets",
     "/share/federation",
     "/share/links",
+    "/share/organisations",
     "/share/health",
     "/share/trash",
     "/share/suggestions",

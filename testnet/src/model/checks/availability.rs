@@ -4,7 +4,7 @@ use super::Check;
 use crate::model::edition::{Edition, EditionId, markers};
 use crate::model::operation::NODES;
 use crate::model::state::{Access, File, Held, Job, Source};
-use crate::model::system::items;
+use crate::model::system::{is_portal, items};
 use crate::model::violation::Invariant;
 
 impl Check<'_> {
@@ -121,7 +121,7 @@ impl Check<'_> {
     fn has_one(self, name: &str) -> anyhow::Result<()> {
         self.system.wait(|| {
             let list = self.system.apis[self.node].read(&format!("/api/v1/{name}"))?;
-            let count = items(&list[name]).len();
+            let count = items(&list[name]).iter().filter(|one| !is_portal(one)).count();
             Invariant::NothingLost
                 .require(count == 1, || format!("{} has {count} {name}", NODES[self.node]))
         })

@@ -35,6 +35,11 @@ impl Check<'_> {
             (agency.is_damaged(), "a state file is damaged", ""),
             (!self.has_space(), "its disk is nearly full", "health-disk"),
             (is_excluded, "it is suspended or revoked", "membership"),
+            (
+                self.model.is_calm() && self.model.has_claim(self.node),
+                "a member publishes its listings",
+                "listing",
+            ),
         ];
         needs.into_iter().filter_map(|(applies, need, id)| applies.then_some((need, id))).collect()
     }

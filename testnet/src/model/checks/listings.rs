@@ -1,0 +1,78 @@
+//! Checks that listed rows count once, stay at their URLs, and go when their owner removes them.
+
+use super::Check;
+use crate::model::operation::NODES;
+use crate::model::state::Standing;
+use crate::model::system::{LISTED_FILES, items};
+use crate::model::violation::Invariant;
+
+impl Check<'_> {
+    pub(super) fn listings(self) -> anyhow::Result<()> {
+        let model = self.model;
+        let is_member = model.nodes[self.node].standing == Standing::Member;
+        if model.listing.involved.is_empty() || !model.is_calm() || !is_member {
+            return Ok(());
+        }
+
+        self.system.wait(|| self.listed_sum())?;
+        for lister in &model.listing.listers {
+            let path = format!("/api/v1/datasets/{}/rows", self.system.listings[&(*lister, 0)]);
+            self.system.wait(|| {
+                let response = self.system.apis[self.node].get(&path)?;
+                let has_rows = String::from_utf8_lossy(&response.body).contains(LISTED_FILES[0].0);
+                Invariant::NothingLost.require(has_rows, || response.to_string())
+            })?;
+        }
+        if model.listing.is_file_removed { self.removed_listed_file() } else { Ok(()) }
+    }
+
+    fn listed_sum(self) -> anyhow::Result<()> {
+        let model = self.model;
+        let is_listed = !model.active_listers().is_empty();
+        let files = match (is_listed || model.owner_publishes(), model.listing.is_file_removed) {
+            (false, _) => 0,
+            (true, true) => 1,
+            (true, false) => LISTED_FILES.len(),
+        };
+        let expected: u64 = LISTED_FILES[..files].iter().map(|(_, sum)| sum).sum();
+
+        let path = format!(
+            "/api/v1/specifications/{}/rows?granted__sum",
+            self.system.listed_specification
+        );
+        let answer = self.system.apis[self.node].get(&path)?.json()?;
+        let sum = answer["rows"][0]["granted__sum"].as_u64().unwrap_or(0);
+        // Until the lister answers, both count, and the sum says so.
+        let warns =
+            items(&answer["warnings"]).iter().any(|it| it["code"] == "listed-and-published");
+        let is_right = if is_listed && model.owner_publishes() {
+            sum == 2 * expected && warns
+        } else {
+            sum == expected
+        };
+        Invariant::OneAnswer.require(is_right, || {
+            format!(
+                "{path} at {} gives {sum} for files with {expected}: {answer}",
+                NODES[self.node]
+            )
+        })
+    }
+
+    fn removed_listed_file(self) -> anyhow::Result<()> {
+        let (word, _) = LISTED_FILES[1];
+        let ids = self.system.listings.iter().filter(|((_, dataset), _)| *dataset == 1);
+        let mut paths: Vec<String> = ids
+            .flat_map(|(_, id)| [format!("/api/v1/datasets/{id}/rows"), format!("/dataset/{id}")])
+            .collect();
+        paths.push(format!("/api/v1/specifications/{}/rows", self.system.listed_specification));
+        paths.push(format!("/api/v1/datasets?q={word}"));
+        paths.iter().try_for_each(|path| {
+            self.system.wait(|| {
+                let response = self.system.apis[self.node].get(path)?;
+                let is_served =
+                    String::from_utf8_lossy(&response.body).contains(&format!("{word} AB"));
+                Invariant::NothingPrivate.require(!is_served, || response.to_string())
+            })
+        })
+    }
+}

@@ -1,0 +1,110 @@
+//! The model of listed data: one catalogue, which members list and which its owner may publish itself.
+
+use std::collections::BTreeSet;
+
+use super::operation::{Kind, Operation};
+use super::state::{Model, Standing};
+
+/// The index of the node whose agency owns the catalogue. A run with one node only lists it.
+pub const OWNER: usize = 2;
+
+/// Who lists and publishes the catalogue.
+#[derive(Debug, Clone, Default)]
+pub struct Listing {
+    /// The nodes that list it.
+    pub listers: BTreeSet<usize>,
+    /// Those that have confirmed its owner.
+    pub confirmed: BTreeSet<usize>,
+    /// The nodes that have ever listed or published it, or one of its IRIs.
+    pub involved: BTreeSet<usize>,
+    /// The member that publishes one of its IRIs without being its owner.
+    pub claimant: Option<usize>,
+    /// Whether the owner has removed the second file.
+    pub is_file_removed: bool,
+}
+
+impl Model {
+    /// Returns whether the owner is a member that publishes the catalogue.
+    pub fn owner_publishes(&self) -> bool {
+        self.listing.involved.contains(&OWNER) && self.nodes[OWNER].standing == Standing::Member
+    }
+
+    /// Returns the listers whose listings have not given way to the owner.
+    pub fn active_listers(&self) -> Vec<usize> {
+        let is_active =
+            |node: &usize| !self.owner_publishes() || !self.listing.confirmed.contains(node);
+        self.listing.listers.iter().copied().filter(is_active).collect()
+    }
+
+    /// Returns whether a lister must answer whether a member is the owner.
+    pub fn has_claim(&self, node: usize) -> bool {
+        let is_claimed = self.owner_publishes() || self.listing.claimant.is_some();
+        is_claimed && self.active_listers().contains(&node)
+    }
+
+    /// Returns the number of the catalogue's datasets that count as a node's own.
+    pub fn claimed_datasets(&self, node: usize) -> usize {
+        let owned = if node == OWNER && self.listing.involved.contains(&OWNER) { 2 } else { 0 };
+        owned + usize::from(self.listing.claimant == Some(node))
+    }
+
+    /// Decides on the operations on the catalogue, and on those whose effects on it are not modelled.
+    /// Returns `None` for any other.
+    pub(super) fn allows_listing(&self, Operation { kind, node, .. }: Operation) -> Option<bool> {
+        let Listing { listers, confirmed, involved, claimant, is_file_removed } = &self.listing;
+        let is_whole = self.nodes.iter().all(|node| node.standing == Standing::Member);
+        let is_sound = self.nodes.iter().all(|node| !node.is_damaged());
+        let is_ready = self.is_calm() && is_whole && is_sound;
+        let has_begun = !involved.is_empty();
+        let is_new = !involved.contains(&node);
+        Some(match kind {
+            Kind::List => {
+                is_ready && node != OWNER && is_new && !self.owner_publishes() && !is_file_removed
+            }
+            Kind::Unlist => is_ready && listers.contains(&node),
+            Kind::OwnerJoins => {
+                is_ready && node == OWNER && is_new && has_begun && !is_file_removed
+            }
+            Kind::OwnerRemoves => is_ready && has_begun && !is_file_removed,
+            Kind::Confirm => {
+                is_ready
+                    && self.owner_publishes()
+                    && listers.contains(&node)
+                    && !confirmed.contains(&node)
+            }
+            Kind::Claim => is_ready && node != OWNER && is_new && has_begun && claimant.is_none(),
+            Kind::Suspend | Kind::Move if has_begun => false,
+            Kind::Revoke if has_begun && node != OWNER => false,
+            // A restored source waits for a person, so its listings would not return.
+            Kind::Restore if has_begun && (self.is_alone(node) || confirmed.contains(&node)) => {
+                false
+            }
+            Kind::DamageSource if !is_new => false,
+            _ => return None,
+        })
+    }
+
+    pub(super) fn apply_to_listing(&mut self, Operation { kind, node, .. }: Operation) {
+        let listing = &mut self.listing;
+        match kind {
+            Kind::List => listing.listers.extend([node]),
+            Kind::Unlist => listing.listers.retain(|lister| *lister != node),
+            Kind::Confirm => listing.confirmed.extend([node]),
+            Kind::Claim => listing.claimant = Some(node),
+            Kind::OwnerJoins => {}
+            Kind::OwnerRemoves => {
+                listing.is_file_removed = true;
+                listing.involved.iter().for_each(|node| self.nodes[*node].backup = None);
+                return;
+            }
+            Kind::Restore => {
+                self.nodes[node].may_need_person |= listing.involved.contains(&node);
+                return;
+            }
+            _ => return,
+        }
+        listing.involved.insert(node);
+        // An earlier backup would have other sources.
+        self.nodes[node].backup = None;
+    }
+}

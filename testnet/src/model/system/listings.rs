@@ -1,0 +1,152 @@
+//! The catalogue of the last agency, which the others list before that agency publishes it itself.
+
+use anyhow::{Context as _, ensure};
+use dela_demo::web_server::Page;
+use serde_json::{Value, json};
+
+use super::{AGENCIES, Step, System, items, text};
+use crate::model::listing::OWNER;
+use crate::model::operation::Kind;
+use crate::model::state::HUB;
+
+const SPECIFICATION: &str = "https://specifications.example/listed-grants";
+const CATALOGUE_PATH: &str = "/portal.ttl";
+
+/// For each listed dataset, a word that only its file has, and the sum of its amounts.
+pub const LISTED_FILES: [(&str, u64); 2] = [("Kvarstaende", 1_000), ("Borttagen", 20)];
+
+/// Returns whether a source is the catalogue that is listed.
+pub fn is_portal(source: &Value) -> bool {
+    text(&source["address"]).ends_with(CATALOGUE_PATH)
+}
+
+fn iri(dataset: usize) -> String {
+    format!("https://owner.example/listed-{dataset}")
+}
+
+fn file_path(dataset: usize) -> String {
+    format!("/listed-{dataset}.csv")
+}
+
+impl System {
+    pub(super) fn change_listing(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+        let node = step.operation.node;
+        self.wait_until_ready(node)?;
+        match step.operation.kind {
+            Kind::List => self.add_portal(node, true),
+            Kind::Unlist => {
+                self.apis[node].change("DELETE", &self.portal_path(node)?, &Value::Null).map(drop)
+            }
+            Kind::OwnerJoins => {
+                self.apis[node].change("PUT", "/api/v1/links", &json!({"is_on": true}))?;
+                self.add_portal(node, false)
+            }
+            Kind::OwnerRemoves => self.remove_listed_file(step),
+            Kind::Confirm => {
+                self.harvest_portal(node)?;
+                let answer =
+                    json!({"member": self.agencies[OWNER], "organisation": AGENCIES[OWNER]});
+                self.apis[node]
+                    .change("POST", "/api/v1/organisations/confirmations", &answer)
+                    .map(drop)
+            }
+            _ => {
+                let claim = format!(
+                    "<{}> a <http://www.w3.org/ns/dcat#Dataset> ; <http://purl.org/dc/terms/title> \"Anspråk\" ; \
+                     <http://purl.org/dc/terms/conformsTo> <{SPECIFICATION}> .",
+                    iri(0)
+                );
+                let api = &self.apis[node];
+                api.send_patiently("POST", "/api/v1/datasets", "text/turtle", claim.as_bytes())?
+                    .json()
+                    .map(drop)
+            }
+        }
+    }
+
+    /// Publishes the specification, and starts to serve the catalogue and its files.
+    fn open_portal(&mut self) -> anyhow::Result<()> {
+        let fields = json!([
+            {"name": "recipient", "type": "string"},
+            {"name": "granted", "type": "integer", "dela:summing": "always"},
+        ]);
+        let new = json!({"title": "Stöd", "iris": [SPECIFICATION], "schema": {"fields": fields}});
+        self.wait_until_ready(HUB)?;
+        let published = self.apis[HUB].change("POST", "/api/v1/specifications", &new)?;
+        text(&published["id"]).clone_into(&mut self.listed_specification);
+
+        let datasets = LISTED_FILES.iter().enumerate().map(|(dataset, (word, sum))| {
+            let rows = format!("recipient,granted\n{word} AB,{}\n{word} HB,1\n", sum - 1);
+            let url = self.site.serve(&file_path(dataset), Page::new("text/csv", rows));
+            format!(
+                "<{}> a dcat:Dataset ; dct:title \"Stöd {dataset}\"@sv ; dct:conformsTo <{SPECIFICATION}> ;\n\
+                 dct:publisher [ <http://xmlns.com/foaf/0.1/name> \"{}\" ] ;\n\
+                 dcat:distribution [ dcat:downloadURL <{url}> ;\n\
+                 dct:license <http://creativecommons.org/publicdomain/zero/1.0/> ] .\n",
+                iri(dataset),
+                AGENCIES[OWNER]
+            )
+        });
+        let prefixes = "@prefix dct: <http://purl.org/dc/terms/> .\n\
+                        @prefix dcat: <http://www.w3.org/ns/dcat#> .\n";
+        let catalogue = prefixes.to_owned() + &datasets.collect::<String>();
+        self.site.serve(CATALOGUE_PATH, Page::new("text/turtle", catalogue));
+        Ok(())
+    }
+
+    fn add_portal(&mut self, node: usize, is_listed: bool) -> anyhow::Result<()> {
+        if self.listed_specification.is_empty() {
+            self.open_portal()?;
+        }
+        let new = json!({"address": self.site.url(CATALOGUE_PATH), "listed": is_listed});
+        self.apis[node].change("POST", "/api/v1/sources", &new)?;
+        self.harvest_portal(node)?;
+
+        for dataset in 0..LISTED_FILES.len() {
+            let found = self.apis[node].read(&format!("/api/v1/datasets?iri={}", iri(dataset)))?;
+            let own =
+                items(&found["datasets"]).iter().find(|one| one["agency"] == self.agencies[node]);
+            let own = own.context("the harvest has not published a dataset")?;
+            self.listings.insert((node, dataset), text(&own["id"]).to_owned());
+        }
+        Ok(())
+    }
+
+    /// Harvests the catalogue, also if the source has been restored from a backup.
+    fn harvest_portal(&self, node: usize) -> anyhow::Result<()> {
+        let (api, source) = (&self.apis[node], self.portal_path(node)?);
+        api.change("PATCH", &source, &json!({"paused": false}))?;
+        // A request is refused while a scheduled harvest runs.
+        self.wait(|| {
+            let report = api.change("POST", &format!("{source}/run"), &Value::Null)?;
+            ensure!(report["source"]["state"] == "in_step", "the harvest failed: {report}");
+            Ok(())
+        })
+    }
+
+    /// Removes the second file from the owner's server and node, and lets the listers check their links.
+    fn remove_listed_file(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let url = self.site.serve(&file_path(1), Page::failure(404));
+        if step.before.owner_publishes() {
+            let path = format!("/api/v1/datasets/{}", self.listings[&(OWNER, 1)]);
+            let name = text(&self.apis[OWNER].read(&path)?["files"][0]["name"]).to_owned();
+            self.apis[OWNER].change(
+                "DELETE",
+                &format!("{path}/files?name={name}"),
+                &Value::Null,
+            )?;
+        }
+        for lister in step.before.active_listers() {
+            self.harvest_portal(lister)?;
+            let link = json!({"link": url});
+            self.wait(|| self.apis[lister].change("POST", "/api/v1/links/fetch", &link))?;
+        }
+        Ok(())
+    }
+
+    fn portal_path(&self, node: usize) -> anyhow::Result<String> {
+        let list = self.apis[node].read("/api/v1/sources")?;
+        let source = items(&list["sources"]).iter().find(|source| is_portal(source));
+        Ok(format!("/api/v1/sources/{}", text(&source.context("the source is gone")?["id"])))
+    }
+}
