@@ -437,7 +437,7 @@ fn the_page_about_settings_has_every_key_with_its_default() {
     let mut settings = config.as_object().unwrap().clone();
     // The settings of a table are named with it.
     let tables = "site webhook mail jobs outbound hub replicas search combined sql population map \
-                  oidc accessibility";
+                  oidc accessibility listing";
     for name in tables.split(' ') {
         if let Some(serde_json::Value::Object(table)) = settings.remove(name) {
             settings.extend(table.into_iter().map(|(key, value)| (format!("{name}.{key}"), value)));

@@ -99,8 +99,8 @@ fn check(model: &Model, report: &NetworkReport, first: usize, last: usize) -> an
     let [sections @ .., improved, participants] = &*report.sections else {
         bail!("sections are missing")
     };
-    let today = (last == NOW).then(|| count("follows", 1).0);
-    ensure!(participants.figures.iter().map(|it| it.value).eq(today), "{participants:?}");
+    let with_rows = [count("follows", 1).0];
+    ensure!(participants.figures.iter().map(|it| it.value).eq(with_rows), "{participants:?}");
     let figures: Vec<_> = sections.iter().flat_map(|it| &it.figures).collect();
     ensure!(figures.len() == 29 && report.new_members.len() == new, "{report:?}");
     for figure in figures {
