@@ -23,6 +23,10 @@ use crate::limits::{
 use crate::record::{LaterKind, Record, RecordKind, Statement};
 use crate::time::Timestamp;
 
+/// The reason in the withdrawal of every listed entry. Its mark goes with it, so only this tells it from
+/// an owner's withdrawal of its own dataset.
+pub const NO_LONGER_LISTED: &str = "no longer listed";
+
 /// Encodes a struct as an array of its fields.
 macro_rules! encode_as_array {
     ($name:ident { $($field:ident),+ }) => {

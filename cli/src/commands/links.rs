@@ -154,14 +154,20 @@ impl LinksArgs {
         let own = client.links_of(false, self.broken)?.value;
         let is_complete =
             self.listed || all.value.links.len() <= own.links.len() + LISTED_SHOWN_MAX;
-        show_table(if is_complete { &all.value.links } else { &own.links }, output)?;
+        if self.listed {
+            show_reasons(&all.value.links, output)?;
+        } else {
+            show_table(if is_complete { &all.value.links } else { &own.links }, output)?;
+        }
         if !self.listed && !own.is_on {
             output.say("link checking is off for your agency's own datasets");
         } else if !self.listed && !own.links.is_empty() {
             show_own(&own, self.broken, output);
         }
         show_listed_files(files, output);
-        if !is_complete {
+        if !self.listed && files.copied < files.links {
+            output.suggest("`dela links --listed` shows why a listed file is not copied");
+        } else if !is_complete {
             output.suggest("`dela links --listed` shows the links of listed datasets");
         }
         Ok(())
@@ -191,6 +197,27 @@ fn show_table(links: &[Link], output: &mut Output) -> Result<(), Error> {
             since.map_or_else(String::new, moment),
             link.dataset.short(),
             link.address.clone(),
+        ]);
+    }
+    Ok(output.table(&table)?)
+}
+
+/// Prints the links of listed datasets, each with the reason if its file is not copied.
+fn show_reasons(links: &[Link], output: &mut Output) -> Result<(), Error> {
+    let mut table = Table::new([Left("STATUS"), Left("DATASET"), Cut("URL"), Cut("REASON")]);
+    for link in links {
+        let status = match link.state {
+            LinkState::Shared => "copied",
+            LinkState::Failing => "broken",
+            LinkState::Refused | LinkState::Sensitive => "not copied",
+            other => state(other),
+        };
+        let reason = link.reason.clone().unwrap_or_default();
+        table.row([
+            output.label(link, "state", status),
+            link.dataset.short(),
+            link.address.clone(),
+            reason,
         ]);
     }
     Ok(output.table(&table)?)

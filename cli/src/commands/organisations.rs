@@ -109,10 +109,16 @@ impl OrganisationsArgs {
                 request.organisation.clone_from(organisation);
                 let client = global.writing_client(token, output);
                 let answer = client.exclude_organisation(&request).map_err(explain)?;
-                let OrganisationReport { organisation, withdrawn, .. } = &answer.value;
+                let OrganisationReport { organisation, withdrawn, also_listed_by, .. } =
+                    &answer.value;
                 let withdrawn = count(*withdrawn, "dataset", "datasets");
                 let message = format!("Stopped listing {organisation}, and withdrew {withdrawn}");
                 output.json_or_done(&answer.json, &clean(&message))?;
+                for lister in also_listed_by {
+                    output.warning(&clean(&format!(
+                        "{lister} still lists it, and decides that itself"
+                    )));
+                }
                 output.suggest("`dela sources set SOURCE --include NAME` lists it again");
                 Ok(())
             }
@@ -149,14 +155,29 @@ fn show_confirmation(
     output.done(&format!("The member is {name}"))?;
     let withdrawn = count(report.withdrawn, "listed dataset now leads", "listed datasets now lead");
     output.line(&format!("{withdrawn} to its own"))?;
+    if report.waiting > 0 {
+        output.line(&format!(
+            "{} until the member's own have files and follow the same specifications",
+            count(report.waiting, "listing stays", "listings stay")
+        ))?;
+    }
     if report.without_rows > 0 {
+        let datasets = count(report.without_rows, "dataset has", "datasets have");
         output.warning(&format!(
-            "for {} of them, the member shares no files or follows fewer specifications, so sums lack \
-             those rows",
-            number(report.without_rows)
+            "{datasets} no files at the member, so their rows cannot be searched"
         ));
-        output
-            .suggest("ask the member to run `dela links on`, and to join the same specifications");
+    }
+    if report.waiting + report.without_rows > 0 {
+        output.suggest("ask the member to run `dela doctor` and `dela links on`");
+    }
+    if report.unmatched > 0 {
+        output.warning(&format!(
+            "{}, because the member has no dataset with the same IRI, identifier or download URL",
+            count(report.unmatched, "other listing stays", "other listings stay")
+        ));
+        output.suggest(
+            "if it publishes those in another form, `dela organisations exclude` withdraws them",
+        );
     }
     Ok(())
 }

@@ -334,6 +334,8 @@ impl SearchArgs {
                     .hint(filter_hint)
             }
             (true, true) => Error::refused("no results with these filters").hint(filter_hint),
+            (true, false) if self.mine => Error::refused("your agency has no datasets of its own")
+                .hint("publish with `dela put FILE --new` or `dela import FILE`"),
             (true, false) => Error::refused("this node has no datasets").hint(
                 "publish with `dela import FILE`, or check the node's connections with \
                  `dela status`",

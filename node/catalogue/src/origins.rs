@@ -102,8 +102,8 @@ fn origin(
 
     let is_unnamed = publisher.party.name.is_empty();
     if is_unnamed {
-        let host = host(publisher.party.iri.as_deref().unwrap_or(address));
-        publisher.party.name = publisher.party.number.clone().unwrap_or(host);
+        let stand_in = stand_in(publisher.party.iri.as_deref().unwrap_or(address));
+        publisher.party.name = publisher.party.number.clone().unwrap_or(stand_in);
     }
 
     let mut origin = Origin::default();
@@ -122,6 +122,13 @@ fn origin(
         }
     }
     (origin, is_unnamed)
+}
+
+/// Returns a name for an unnamed publisher. Many organisations can share a host, so it also has a
+/// short hash of the URL, whose other parts may be secret.
+fn stand_in(address: &str) -> String {
+    let hash = blake3::hash(address.as_bytes()).to_hex();
+    format!("{} ({:.4})", prefix(&host(address), LISTING_TEXT_BYTES_MAX / 2), hash.as_str())
 }
 
 /// Returns the host of a URL, or else the start of the text.
@@ -236,13 +243,16 @@ mod tests {
                 "Aby kommun|Aby kommun|data@aby.example",
                 "Miljökontoret|Aby kommun|data@aby.example",
                 "Skogsverket|Portalverket|",
-                "okand.example|Portalverket|",
+                &format!("{}|Portalverket|", stand_in("https://okand.example/org")),
             ]
         );
     }
 
     #[test]
     fn the_host_stands_in_if_nobody_is_named_and_no_credentials_are_signed() {
-        assert_eq!(origins_of(":d1 a dcat:Dataset."), ["portal.example|portal.example|"]);
+        let found = origins_of(":d1 a dcat:Dataset.").remove(0);
+        let (publisher, rest) = found.split_at("portal.example (1234)".len());
+        assert!(publisher.starts_with("portal.example (") && rest == "|portal.example|", "{found}");
+        assert_ne!(stand_in("https://portal.example/aby"), stand_in("https://portal.example/beby"));
     }
 }

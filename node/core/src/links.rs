@@ -254,8 +254,9 @@ impl Links {
             .collect()
     }
 
-    /// Makes the checker list the links again at once, because a dataset with files has changed.
-    pub(crate) fn refresh(&self) {
+    /// Makes the checker list the links again at once, because a dataset or a source has changed.
+    #[doc(hidden)]
+    pub fn refresh(&self) {
         self.state().revision += 1;
         self.inner.changed.notify_one();
     }

@@ -53,7 +53,7 @@ pub struct ListingCounts {
     pub of_members: u64,
     /// The datasets that the choice of publishers leaves out.
     pub excluded: u64,
-    /// The listed datasets whose publisher has no name. A host name stands in for it.
+    /// The listed datasets whose publisher has no name. Its number or a host name stands in for it.
     pub unnamed: u64,
     /// The selected or excluded publishers that the source does not have.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
@@ -197,8 +197,15 @@ pub struct OrganisationReport {
     pub organisation: String,
     /// The number of listed datasets that were withdrawn.
     pub withdrawn: u64,
-    /// Those of them that lead to a member's dataset which lacks their rows or specifications.
+    /// Those of them that had files, and that lead to a member's dataset which has none.
     pub without_rows: u64,
+    /// The listings that stay until the member's datasets have files and follow the same specifications.
+    pub waiting: u64,
+    /// The other listings that stay, because the member has no dataset with their IRI, identifier or
+    /// download URL.
+    pub unmatched: u64,
+    /// After an exclusion, the names of the other members that still list the organisation.
+    pub also_listed_by: Vec<String>,
 }
 
 /// The progress of copying the files of the datasets that the agency lists.

@@ -135,7 +135,13 @@ pub(super) fn show(id: &str, listing: &Listing, output: &mut Output) -> io::Resu
             .field("left out", &datasets(counts.of_members, "that members publish themselves"))?;
         output
             .field("left out", &datasets(counts.excluded, "of publishers that are not wanted"))?;
-        output.field("unnamed", &datasets(counts.unnamed, "with a host name for a publisher"))?;
+        output.field(
+            "unnamed",
+            &datasets(
+                counts.unnamed,
+                "whose publisher has no name; `dela organisations merge` gives it one",
+            ),
+        )?;
     } else if is_listed {
         output.field("lists", "other organisations' datasets")?;
     }

@@ -130,7 +130,8 @@ pub(crate) async fn dataset(
 ) -> ApiResult<Response> {
     let name = id.parse()?;
     let (body, dataset) = blocking(move || -> ApiResult<_> {
-        let dataset = TaggedDataset::read(&app.index, &name)?;
+        let dataset = TaggedDataset::read(&app.index, &name)
+            .or_else(|error| Err(with_successor(&app.index, &name, error)?))?;
         Ok((dataset.with_urls(&app.index, &here)?, dataset))
     })
     .await?;
@@ -142,6 +143,16 @@ pub(crate) async fn dataset(
     } else {
         (validators, Json(body)).into_response()
     })
+}
+
+/// Names the dataset that has taken the place of a withdrawn one, in the hint of its error.
+fn with_successor(index: &Index, name: &DatasetName, mut error: ApiError) -> ApiResult<ApiError> {
+    if error.status() == StatusCode::GONE
+        && let Some(id) = index.moved_to(name)?
+    {
+        error.problem.hint = Some(format!("it has moved to the dataset {id}"));
+    }
+    Ok(error)
 }
 
 /// A further field of a dataset.

@@ -162,10 +162,9 @@ pub(crate) async fn change(
         with_listing::<SourceChange>(sent(parameters, &headers, stream).await?)?;
     let sources = app.sources()?;
     blocking(move || {
-        sources.change(&id, &change, now())?;
-        let changed = sources.set_listing(&id, &listing, now())?;
+        let changed = app.change_source(&id, &change, &listing)??;
         let set = |is_set| sources.set_withdraw_files(&id, is_set);
-        withdraw_files.map_or(Ok(changed), set).map(|source| full(&sources, source))
+        Ok::<_, ApiError>(full(&sources, withdraw_files.map_or(Ok(changed), set)?))
     })
     .await
     .map(Json)

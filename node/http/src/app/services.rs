@@ -1,7 +1,9 @@
 //! Access to the optional services, which fails with an error response if one is missing.
 
 use core::time::Duration;
+use dela_core::harvest::source::SourceFault;
 use dela_protocol::api::Source;
+use dela_protocol::api::{ListingSettings, SourceChange};
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -39,6 +41,22 @@ impl App {
 
     pub fn sources(&self) -> ApiResult<Sources> {
         Ok(self.scheduler()?.sources().clone())
+    }
+
+    /// Changes a source's settings, and lets the link checker follow them. It writes to the disk.
+    #[doc(hidden)]
+    pub fn change_source(
+        &self,
+        name: &str,
+        change: &SourceChange,
+        listing: &ListingSettings,
+    ) -> ApiResult<Result<Source, SourceFault>> {
+        let sources = self.sources()?;
+        let changed = sources
+            .change(name, change, now())
+            .and_then(|_| sources.set_listing(name, listing, now()));
+        self.links.iter().for_each(Links::refresh);
+        Ok(changed)
     }
 
     /// Removes a source. Its entries are withdrawn too if they are listed, or if `withdraw` is set.

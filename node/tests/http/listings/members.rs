@@ -2,11 +2,14 @@
 
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
-use dela_protocol::listing::{ListingBody as _, Mark, MarkBatch, MarkGroup, Party};
+use dela_protocol::listing::{
+    ListingBody as _, Mark, MarkBatch, MarkGroup, NO_LONGER_LISTED, Party,
+};
+use dela_protocol::record::Statement;
 use dela_protocol::time::Timestamp;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::{FOLLOWS, Lister, PREFIXES, catalogue, each, get, iri};
+use super::{CC0, FOLLOWS, LEDGER, Lister, PREFIXES, catalogue, each, get, iri};
 use crate::http::specifications::other_signs;
 
 impl Lister {
@@ -23,6 +26,12 @@ impl Lister {
             other_signs(node, &[editions.statement()]);
         }
         dataset
+    }
+
+    async fn confirm(&self) -> Value {
+        let answer =
+            json!({"member": self.node.other.to_string(), "organisation": "Grannby kommun"});
+        self.change("POST", "organisations/confirmations", answer).await
     }
 
     /// Lets the other agency mark Grannby's dataset as listed, later than this one did.
@@ -67,6 +76,8 @@ async fn a_claim_displaces_nothing_until_the_lister_confirms_it() {
             let moved = get(&lister.node, &format!("/dataset/{listing}{path}")).await;
             assert!(moved.header("location").contains(&format!("/dataset/{own}{path}")), "{path}");
         }
+        let gone = get(&lister.node, &format!("/api/v1/datasets/{listing}")).await;
+        assert!(gone.status == 410 && gone.text().contains(&own.to_string()), "{}", gone.text());
         lister.serve(&[catalogue("grannby", "Grannby kommun", "; dct:description \"Ny\"")]);
         lister.harvest(&source).await;
     }
@@ -105,4 +116,55 @@ async fn two_listings_of_one_dataset_count_once_and_say_if_their_files_differ() 
     });
     let (sums, warnings) = lister.sums().await;
     assert_eq!((sums, warnings.contains(&differs)), (vec!["Grannby kommun 14".to_owned()], true));
+}
+
+#[tokio::test]
+async fn a_listing_stays_until_the_members_dataset_has_its_rows() {
+    let (lister, source) = Lister::with_ledger().await;
+    for more in ["", FOLLOWS] {
+        let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", more);
+        lister.node.world.lock().unwrap().other_publishes(&turtle);
+        let report = lister.confirm().await;
+        assert_eq!((&report["withdrawn"], &report["waiting"]), (&json!(0), &json!(1)), "{more}");
+        lister.harvest(&source).await;
+        let (sums, _) = lister.sums().await;
+        assert!(sums.len() == 1 && sums[0].ends_with(" 14"), "{sums:?}");
+    }
+
+    lister.other_publishes(|_| {});
+    assert_eq!(lister.confirm().await["withdrawn"], 1);
+}
+
+#[tokio::test]
+async fn a_confirmed_member_takes_over_a_listing_with_the_same_file_under_another_iri() {
+    let lister = Lister::new().await;
+    let file = lister.file("grannby", LEDGER, CC0);
+    lister
+        .list(&[
+            catalogue("grannby", "Grannby kommun", &file),
+            catalogue("kvar", "Grannby kommun", ""),
+        ])
+        .await;
+    let turtle = PREFIXES.to_owned() + &catalogue("nytt-system", "Grannby kommun", &file);
+    lister.node.world.lock().unwrap().other_publishes(&turtle);
+    assert_eq!(
+        lister.read("organisations").await["claims"],
+        json!([]),
+        "anybody can link to a file"
+    );
+
+    let report = lister.confirm().await;
+    assert_eq!((&report["withdrawn"], &report["unmatched"]), (&json!(1), &json!(1)), "{report}");
+    let moved = get(&lister.node, &format!("/dataset/{}", lister.id("grannby"))).await;
+    let own = EntityId::of(&lister.node.other, &iri("nytt-system"));
+    assert_eq!(moved.header("location"), format!("/dataset/{own}"));
+}
+
+#[tokio::test]
+async fn a_members_own_withdrawal_ends_a_listing_but_that_of_its_former_listing_does_not() {
+    let (lister, _) = Lister::with_ledger().await;
+    for (reason, withdrawn) in [(NO_LONGER_LISTED, 0), ("Fel i filen", 1)] {
+        other_signs(&lister.node, &[Statement::withdraw(&iri("grannby"), reason)]);
+        assert_eq!(lister.confirm().await["withdrawn"], withdrawn, "{reason}");
+    }
 }

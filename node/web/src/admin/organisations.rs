@@ -99,7 +99,13 @@ async fn confirm(app: App, submitted: Submitted) -> PageResult {
     answer.deny = submitted.fields.one("answer") != "same";
     let publisher = app.publisher.clone();
     let result = run_to_completion(async move { publisher.confirm_member(answer).await }).await;
-    let done = result.map(|report| if report.without_rows > 0 { "without-rows" } else { "saved" });
+    let done =
+        result.map(|report| match (report.waiting + report.without_rows, report.unmatched) {
+            (0, 0) => "saved",
+            (_, 0) => "without-rows",
+            (0, _) => "unmatched",
+            _ => "without-rows unmatched",
+        });
     finish(app, submitted, done).await
 }
 
@@ -116,8 +122,13 @@ async fn attach(app: App, submitted: Submitted) -> PageResult {
     submitted.fields.one("dataset").clone_into(&mut new.dataset);
     let publisher = app.publisher.clone();
     let attach = async move { publisher.attach(new, specification).await };
-    let result = run_to_completion(Box::pin(attach)).await;
-    finish(app, submitted, result.map(|_| "saved")).await
+    match run_to_completion(Box::pin(attach)).await {
+        Ok(report) if !report.missing_columns.is_empty() => {
+            let pairs = [("dataset", &*report.dataset), ("done", "missing-columns")];
+            redirect(submitted.signed.language(), files::PATH, pairs, "")
+        }
+        result => finish(app, submitted, result.map(|_| "saved")).await,
+    }
 }
 
 fn page(
@@ -132,7 +143,8 @@ fn page(
     let main = html! {
         h1 { (ui.text(msg::NAME)) }
         @if !done.is_empty() { (ui.success(msg::SAVED)) }
-        @if done == "without-rows" { p.warning { (ui.text(msg::WITHOUT_ROWS)) } }
+        @if done.contains("without-rows") { p.warning { (ui.text(msg::WITHOUT_ROWS)) } }
+        @if done.contains("unmatched") { p.warning { (ui.text(msg::SOME_STAY)) } }
         @if let Some(error) = error {
             div.errors role="alert" {
                 p { (ui.text(msg::NOT_DONE)) ": " span lang="en" { (error.problem.detail) } }
@@ -282,6 +294,7 @@ pub(super) fn dataset_page(
         @match done {
             "" => {},
             "left" => (ui.success(joining::HAS_LEFT)),
+            "missing-columns" => p.warning role="status" { (ui.text(msg::MISSING_COLUMNS)) },
             _ => (ui.success(msg::SAVED)),
         }
         p { (ui.text(msg::BELONGS_TO)) " " strong { (view.summary.publisher_name()) } ". " (ui.text(msg::ONLY_LISTED)) }

@@ -340,12 +340,7 @@ pub(super) async fn change(app: App, Submitted { signed, fields }: Submitted) ->
     };
     let id = fields.one("id").to_owned();
     let listing = listing::read(&fields);
-    let changed = run_blocking(move || {
-        let sources = app.sources()?;
-        Ok(sources
-            .change(&id, &change, now())
-            .and_then(|_| sources.set_listing(&id, &listing, now())))
-    });
+    let changed = run_blocking(move || app.change_source(&id, &change, &listing));
     redirect_to_list(&signed, changed.await?, "saved")
 }
 

@@ -132,10 +132,22 @@ pub(crate) const UNLIKELY: Words = words(
 pub(crate) const IS_SAME: Words = words("Det är samma organisation", "It is the same organisation");
 pub(crate) const IS_OTHER: Words = words("Det är en annan", "It is another");
 pub(crate) const WITHOUT_ROWS: Words = words(
-    "Medlemmen delar inte alla filer, eller följer färre specifikationer, så vissa rader saknas nu i \
-     summorna. Be den slå på länkkontrollen och ansluta sina datamängder.",
-    "The member does not share all the files, or follows fewer specifications, so sums now lack some \
-     rows. Ask it to turn on link checking and to join the specifications.",
+    "Några av medlemmens datamängder saknar filer eller specifikationer. Listningar som ingår i \
+     gemensamma tabeller ligger kvar tills det är åtgärdat. Be medlemmen slå på länkkontrollen.",
+    "Some of the member's datasets lack files or specifications. Listings that are part of combined \
+     tables stay until that is put right. Ask the member to turn on link checking.",
+);
+pub(crate) const SOME_STAY: Words = words(
+    "Några listningar ligger kvar, eftersom medlemmen inte har någon datamängd med samma identifierare \
+     eller fil. Sluta lista organisationen om den publicerar dem i annan form.",
+    "Some listings stay, because the member has no dataset with the same identifier or file. Stop \
+     listing the organisation if it publishes them in another form.",
+);
+pub(crate) const MISSING_COLUMNS: Words = words(
+    "Datamängden är ansluten, men några av specifikationens kolumner saknas och blir tomma. Koppla dem \
+     nedan, om de har andra rubriker i filen.",
+    "The dataset is attached, but some of the specification's columns are missing and will be empty. Map \
+     them below, if the file has them under other headings.",
 );
 pub(crate) const FILES: Words = words("Listade filer", "Listed files");
 pub(crate) const COPIED: Words = words("Kopierade", "Copied");

@@ -31,6 +31,15 @@ pub(crate) fn find(
             let names = (quoted(&index.profile(lister)?.name), quoted(listed.top().0));
             found.push(also_listed(&lister.to_string(), names, datasets, say));
         }
+        let waiting = index.waiting_claims((lister, marks), &index.own())?;
+        if waiting > 0 {
+            found.push(still_listed(
+                &lister.to_string(),
+                &quoted(&index.profile(lister)?.name),
+                waiting,
+                say,
+            ));
+        }
     }
 
     let marks = index.own_marks()?;
@@ -78,6 +87,18 @@ fn also_listed(
         format!("If they are yours, turn on link checking so that their rows stay, and ask {lister} to confirm you. Otherwise, mark your source as another organisation's catalogue."),
     );
     Problem::new(KIND, &format!("listed-by {subject}"), cause, remedy)
+}
+
+fn still_listed(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
+    let cause = say.of(
+        format!("{lister} listar fortfarande datamängder ({count}) som ni publicerar, eftersom deras rader annars skulle försvinna ur gemensamma tabeller."),
+        format!("{lister} still lists datasets ({count}) that you publish, because their rows would otherwise leave combined tables."),
+    );
+    let remedy = say.of(
+        "Slå på kontrollen av länkar, och ange samma specifikationer i era datamängder som listningarna följer. Era tar då över av sig själva. Kommandot är `dela links on`.",
+        "Turn on link checking, and let your datasets name the specifications that the listings follow. Yours then take over by themselves. The command is `dela links on`.",
+    );
+    Problem::new(KIND, &format!("still-listed-by {subject}"), cause, remedy)
 }
 
 fn without_source(count: usize, say: Localiser) -> Problem {

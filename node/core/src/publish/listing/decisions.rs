@@ -10,7 +10,9 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::limits::{
     LISTING_BYTES_MAX, LISTING_TEXT_BYTES_MAX, ORGANISATION_DECISIONS_MAX,
 };
-use dela_protocol::listing::{ListingBody as _, MemberDecision, OrganisationDecisions};
+use dela_protocol::listing::{
+    ListingBody as _, Mark, MemberDecision, NO_LONGER_LISTED, OrganisationDecisions,
+};
 use dela_protocol::record::{RecordKind, Statement};
 use dela_search::{Condition, LISTED_BY, Term};
 
@@ -173,14 +175,14 @@ impl Publisher {
                     })
             });
             decisions.members.push(MemberDecision::new(origin, member, !request.deny));
-            Ok((publisher, decisions))
+            Ok((member, publisher, decisions))
         };
-        let (publisher, decisions) = self.blocking(decide).await?;
+        let (member, publisher, decisions) = self.blocking(decide).await?;
         locked.sign_decisions(&decisions).await?;
 
         let mut report = locked.give_way().await?;
         publisher.top().0.clone_into(&mut report.organisation);
-        Ok(report)
+        self.blocking(move |this| this.count_remaining(&member, &mut report).map(|()| report)).await
     }
 
     /// Returns the organisation that a confirmation is about.
@@ -229,6 +231,9 @@ impl Publisher {
             for claim in self.index.claims((&self.index.own(), &marks), member)?.iter() {
                 if claim.publisher.decision(member) == Some(true)
                     && !self.guards_links(&claim.listing)?
+                    && !self
+                        .index
+                        .keeps_rows((&self.index.own(), &claim.listing), (member, &claim.entry))?
                 {
                     changes
                         .yielded
@@ -252,32 +257,41 @@ impl Publisher {
     fn withdrawals<'a>(
         &self,
         entries: impl Iterator<Item = &'a EntityId>,
-        reason: &str,
         report: &mut OrganisationReport,
     ) -> Result<Vec<Statement>, PublishError> {
         let mut statements = Vec::new();
         for entry in entries {
             if let Some((kind, description)) = self.published_entry(entry)? {
                 report.withdrawn += u64::from(kind == RecordKind::Dataset);
-                statements.push(Statement::withdraw(description.iri(), reason));
+                statements.push(Statement::withdraw(description.iri(), NO_LONGER_LISTED));
             }
         }
         Ok(statements)
     }
 
-    /// Returns whether a member's entry lacks the files or the specifications of its listing.
+    /// Returns whether a member's published entry lacks the files of its listing.
     fn loses_rows(&self, listing: &EntityId, entry: &EntityId) -> Result<bool, PublishError> {
         let index = &self.index;
         let Some(member) = index.reader().agency_of(entry) else { return Ok(false) };
-        if index.public_files(&index.own(), listing)?.is_empty()
-            || index.visible_dataset(&member, entry)?.is_none()
-        {
-            return Ok(false);
-        }
-        let followed = index.specifications_of(&member, entry)?;
-        let mut listed = index.specifications_of(&index.own(), listing)?.into_iter();
-        Ok(index.public_files(&member, entry)?.is_empty()
-            || listed.any(|one| followed.iter().all(|own| own.id != one.id)))
+        Ok(!index.public_files(&index.own(), listing)?.is_empty()
+            && index.visible_dataset(&member, entry)?.is_some()
+            && index.public_files(&member, entry)?.is_empty())
+    }
+
+    /// Counts the listings of an organisation that stay after a member has been confirmed.
+    fn count_remaining(
+        &self,
+        member: &AgencyId,
+        report: &mut OrganisationReport,
+    ) -> Result<(), PublishError> {
+        let marks = self.index.own_marks()?;
+        let is_its = |(mark, publisher): &(Mark, &Arc<ListedPublisher>)| {
+            mark.is_dataset && publisher.decision(member) == Some(true)
+        };
+        let remaining = marks.entries().filter(is_its).count() as u64;
+        report.waiting = self.index.waiting_claims((&self.index.own(), &marks), member)?;
+        report.unmatched = remaining.saturating_sub(report.waiting);
+        Ok(())
     }
 
     /// Withdraws the listed entries of the organisation with this name, and returns its report.
@@ -292,7 +306,13 @@ impl Publisher {
                 entries.extend((!this.guards_links(&entry)?).then_some(entry));
             }
             let mut report = OrganisationReport::default();
-            let statements = this.withdrawals(entries.iter(), "no longer listed", &mut report)?;
+            let statements = this.withdrawals(entries.iter(), &mut report)?;
+            for (lister, marks) in this.index.listers()? {
+                let is_other = lister != this.index.own() && !this.index.has_left(&lister);
+                if is_other && marks.entries().any(|(_, one)| one.top().0 == name) {
+                    report.also_listed_by.push(this.index.profile(&lister)?.name);
+                }
+            }
             report.organisation = name;
             Ok((statements, report))
         };
@@ -332,8 +352,8 @@ impl PublishGuard {
             for (listing, (_, entry)) in &changes.yielded {
                 report.without_rows += u64::from(this.loses_rows(listing, entry)?);
             }
-            let reason = "its organisation now publishes it";
-            Ok((this.withdrawals(changes.yielded.keys(), reason, &mut report)?, changes, report))
+
+            Ok((this.withdrawals(changes.yielded.keys(), &mut report)?, changes, report))
         };
         let (statements, changes, report) = self.blocking(find).await?;
         self.send_if_any(statements, changes).await?;

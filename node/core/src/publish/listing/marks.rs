@@ -9,7 +9,9 @@ use std::sync::Arc;
 use dela_os::clock::now;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::{LISTED_ENTRIES_MAX, LISTED_PUBLISHERS_MAX, LISTING_BYTES_MAX};
-use dela_protocol::listing::{ListingBody as _, Mark, MarkBatch, MarkGroup, Origin};
+use dela_protocol::listing::{
+    ListingBody as _, Mark, MarkBatch, MarkGroup, NO_LONGER_LISTED, Origin,
+};
 use dela_protocol::record::{RecordKind, Statement};
 
 use crate::publish::{PublishError, Publisher, refused};
@@ -103,18 +105,18 @@ impl Publisher {
     /// the disk, and the caller holds the publishing lock.
     pub(in crate::publish) fn with_marks(
         &self,
-        statements: Vec<Statement>,
+        mut statements: Vec<Statement>,
         mut changes: MarkChanges,
     ) -> Result<Vec<Statement>, PublishError> {
         let own = self.index.own();
         let current = self.index.own_marks()?;
-        let withdrawn =
-            statements.iter().filter(|statement| statement.kind == RecordKind::Withdrawal);
-        changes.cleared.extend(
-            withdrawn
-                .map(|statement| statement.entity(&own))
-                .filter(|entry| current.is_listed(entry)),
-        );
+        for statement in statements.iter_mut().filter(|it| it.kind == RecordKind::Withdrawal) {
+            let entry = statement.entity(&own);
+            if current.is_listed(&entry) {
+                changes.cleared.insert(entry);
+                *statement = Statement::withdraw(&statement.iri, NO_LONGER_LISTED);
+            }
+        }
         if changes.cleared.is_empty() && changes.listed.is_empty() && changes.yielded.is_empty() {
             return Ok(statements);
         }

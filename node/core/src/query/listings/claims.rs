@@ -2,18 +2,22 @@
 //!
 //! Invariant: a claim changes nothing by itself. Any member can publish any IRI.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dela_protocol::api::MemberClaim;
+use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::RecordKind;
 use parking_lot::Mutex;
 
-use super::twins::{generated_part, twin_id};
+use super::twins::{ends_listing, generated_part, twin_id};
 use super::{ListedPublisher, Marks};
 use crate::query::agencies::{CatalogueVersion, version_of};
 use crate::query::{Index, IndexError, dataset_kind};
+
+/// The length from which an identifier is taken to be unique, as a UUID or a URL is.
+const IDENTIFIER_BYTES_MIN: usize = 16;
 
 /// The claims of a member on a lister, for a version of the marks and of the member's catalogue. One of
 /// the two is always this node's agency.
@@ -63,16 +67,20 @@ impl Index {
         let identity = self.organisation(member)?;
 
         let mut claims = Vec::new();
+        let mut others = Vec::new();
         for record in self.reader().records(member) {
             let record = record?;
             let kind = record.kind();
             let is_entry = dataset_kind(kind).is_some() || kind == RecordKind::Withdrawal;
-            if !is_entry || of_member.is_listed(&record.entity()) {
+            if !is_entry || of_member.is_listed(&record.entity()) || ends_listing(&record) {
                 continue;
             }
             let Some(iri) = record.iri().ok().flatten() else { continue };
             let listing = twin_id(&iri, member, lister);
-            let Some(publisher) = marks.publisher(&listing) else { continue };
+            let Some(publisher) = marks.publisher(&listing) else {
+                others.extend((kind == RecordKind::Dataset).then(|| record.entity()));
+                continue;
+            };
 
             // Two catalogues may give unnamed datasets the same title.
             let is_chance = generated_part(&iri, member).is_some()
@@ -87,7 +95,84 @@ impl Index {
                 });
             }
         }
+        let claimed: BTreeSet<EntityId> = claims.iter().map(|claim| claim.listing).collect();
+        let is_its = |publisher: &ListedPublisher| {
+            publisher.decision(member).unwrap_or_else(|| publisher.top().1.is(&identity))
+        };
+        let its: BTreeSet<_> =
+            marks.publishers.iter().filter(|one| is_its(one)).map(|one| &one.origin).collect();
+        let listings = marks.entries().filter(|(mark, publisher)| {
+            !its.is_empty()
+                && mark.is_dataset
+                && its.contains(&publisher.origin)
+                && !claimed.contains(&mark.entry)
+        });
+        let listings: Vec<EntityId> = listings.map(|(mark, _)| mark.entry).collect();
+        for (listing, entry) in self.pair_by_keys((lister, &listings), (member, &others))? {
+            let publisher = marks.publisher(&listing).cloned();
+            claims.extend(publisher.map(|publisher| Claim {
+                listing,
+                entry,
+                publisher,
+                kind: RecordKind::Dataset,
+            }));
+        }
         Ok(claims)
+    }
+
+    /// Pairs an organisation's listings with its own datasets that have other IRIs, as after a change of
+    /// catalogue system. A pair shares an identifier or a download URL that no other dataset has.
+    fn pair_by_keys(
+        &self,
+        listings: (&AgencyId, &[EntityId]),
+        entries: (&AgencyId, &[EntityId]),
+    ) -> Result<BTreeMap<EntityId, EntityId>, IndexError> {
+        if listings.1.is_empty() || entries.1.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let entries = self.by_unique_keys(entries)?;
+        let listings = self.by_unique_keys(listings)?.into_iter();
+        Ok(listings.filter_map(|(key, listing)| Some((listing?, (*entries.get(&key)?)?))).collect())
+    }
+
+    /// Returns the dataset with each identifier and download URL, or `None` if several have it.
+    fn by_unique_keys(
+        &self,
+        (agency, datasets): (&AgencyId, &[EntityId]),
+    ) -> Result<BTreeMap<String, Option<EntityId>>, IndexError> {
+        let mut found = BTreeMap::new();
+        for dataset in datasets {
+            let Some(description) = self.visible_dataset(agency, dataset)? else { continue };
+            let Resource { identifier, distribution, .. } = Resource::of(&description);
+            // A short identifier, such as a serial number, may mean another dataset in another system.
+            let identifiers = identifier.into_iter().filter(|it| it.len() >= IDENTIFIER_BYTES_MIN);
+            let urls = distribution
+                .into_iter()
+                .flat_map(|form| form.download_url)
+                .filter(|url| url.contains("://"));
+            for key in identifiers.chain(urls) {
+                let known = found.entry(key).or_insert(Some(*dataset));
+                *known = known.filter(|other| other == dataset);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Counts the listings that stay although their lister has confirmed the member that publishes them.
+    pub(crate) fn waiting_claims(
+        &self,
+        lister: (&AgencyId, &Marks),
+        member: &AgencyId,
+    ) -> Result<u64, IndexError> {
+        let mut count = 0;
+        for claim in self.claims(lister, member)?.iter() {
+            let is_confirmed = claim.publisher.decision(member) == Some(true);
+            count += u64::from(
+                is_confirmed
+                    && self.keeps_rows((lister.0, &claim.listing), (member, &claim.entry))?,
+            );
+        }
+        Ok(count)
     }
 
     /// Returns the organisations whose listed datasets a member publishes, if the lister has not

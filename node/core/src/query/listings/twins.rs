@@ -5,8 +5,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use dela_catalogue::vocabulary;
+use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, EntityId};
-use dela_protocol::record::{Record, RecordKind};
+use dela_protocol::listing::NO_LONGER_LISTED;
+use dela_protocol::record::{Record, RecordKind, Withdrawal};
 use dela_protocol::time::Timestamp;
 
 use super::Listers;
@@ -24,6 +27,12 @@ pub(crate) fn twin_id(iri: &str, from: &AgencyId, to: &AgencyId) -> EntityId {
     let iri = generated_part(iri, from)
         .map_or(Cow::Borrowed(iri), |rest| format!("urn:dela:{to}:{rest}").into());
     EntityId::of(to, &iri)
+}
+
+/// Returns whether a record is the withdrawal of an entry that its agency only listed.
+pub(super) fn ends_listing(record: &Record) -> bool {
+    record.kind() == RecordKind::Withdrawal
+        && Withdrawal::decode(record.body()).is_ok_and(|it| it.reason == NO_LONGER_LISTED)
 }
 
 /// The order of the listings of one dataset. The least counts.
@@ -124,9 +133,11 @@ impl Index {
         for (lister, marks) in self.listers()? {
             let Some(entry) = marks.successor(listing) else { continue };
             let Some(record) = self.parts.reader.newest(&entry)? else { continue };
-            // A lister can redirect only its own id, which the IRI proves.
+            // A lister can redirect only its own id, which its withdrawal or the IRI proves.
             let iri = record.iri().ok().flatten().unwrap_or_default();
-            if twin_id(&iri, &record.agency(), &lister) == *listing {
+            if self.reader().newest_position(&lister, listing).is_some()
+                || twin_id(&iri, &record.agency(), &lister) == *listing
+            {
                 return Ok(Some(entry));
             }
         }
@@ -148,7 +159,8 @@ impl Index {
         Ok(kept)
     }
 
-    /// Returns a confirmed member's entry for a listed dataset, even if the member has withdrawn it.
+    /// Returns the confirmed member's entry that takes a listed dataset's place, even if the member has
+    /// withdrawn it.
     pub(crate) fn confirmed_entry(
         &self,
         lister: &AgencyId,
@@ -157,7 +169,10 @@ impl Index {
     ) -> Result<Option<EntityId>, IndexError> {
         for member in publisher.confirmed().filter(|member| self.is_present(member)) {
             let entry = twin_id(iri, lister, member);
-            if self.has_own_record(member, &entry)? {
+            let listing = EntityId::of(lister, iri);
+            if self.has_own_record(member, &entry)?
+                && !self.keeps_rows((lister, &listing), (member, &entry))?
+            {
                 return Ok(Some(entry));
             }
         }
@@ -170,8 +185,31 @@ impl Index {
         member: &AgencyId,
         entry: &EntityId,
     ) -> Result<bool, IndexError> {
-        Ok(self.reader().newest_position(member, entry).is_some()
+        let record = self.reader().newest_of(member, entry)?;
+        Ok(record.is_some_and(|record| !ends_listing(&record))
             && !self.marks(member)?.is_listed(entry))
+    }
+
+    /// Returns whether a listing stays because its rows would otherwise leave a combined table. It never
+    /// stays against its owner's will: if the member has closed the dataset or removed its files.
+    pub(crate) fn keeps_rows(
+        &self,
+        (lister, listing): (&AgencyId, &EntityId),
+        (member, entry): (&AgencyId, &EntityId),
+    ) -> Result<bool, IndexError> {
+        let listed = self.specifications_of(lister, listing)?;
+        if listed.is_empty()
+            || self.public_files(lister, listing)?.is_empty()
+            || self.visible_dataset(member, entry)?.is_none_or(|it| vocabulary::is_restricted(&it))
+        {
+            return Ok(false);
+        }
+        if self.public_files(member, entry)?.is_empty() {
+            let editions = EntityId::of(member, &Editions::iri(entry));
+            return Ok(self.reader().newest_position(member, &editions).is_none());
+        }
+        let followed = self.specifications_of(member, entry)?;
+        Ok(listed.iter().any(|one| followed.iter().all(|own| own.id != one.id)))
     }
 
     /// Returns whether an agency is a member whose records this node shows.
