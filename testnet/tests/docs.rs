@@ -275,8 +275,8 @@ const WITHDRAWN: Expected = (1, &["was withdrawn", "Ersatt av en bättre mätnin
 /// Returns the expected result of a command in the tutorial.
 fn expected(command: &str) -> Option<Expected> {
     let expected: [(&str, i32, &'static [&'static str]); 19] = [
-        ("ONE status", 0, &["is ready", "107 datasets of 3 agencies"]),
-        ("TWO status", 0, &["is ready", "107 datasets of 3 agencies"]),
+        ("ONE status", 0, &["is ready", "108 datasets of 3 agencies"]),
+        ("TWO status", 0, &["is ready", "108 datasets of 3 agencies"]),
         ("THREE status", 0, &["is ready", "of 3 agencies"]),
         ("ONE agencies", 0, &["Havsviks kommun (this node)", "Tallmarkstrafiken"]),
         ("ONE peers", 0, &["dela/"]),
