@@ -1,4 +1,4 @@
-//! Checks whether a query's joins repeat or lose the rows that it adds up.
+//! Checks whether a query's joins repeat the rows that it adds up, or lose rows.
 //!
 //! Each check runs a small query of its own on a part of the plan.
 

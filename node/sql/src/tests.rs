@@ -103,6 +103,30 @@ fn arithmetic_gives_the_results_that_people_expect() {
 }
 
 #[test]
+fn any_computed_column_can_be_sorted_by_its_position() {
+    let grouped = "FROM ledger GROUP BY kommun ORDER BY 2 DESC";
+    check(
+        rows,
+        &[
+            (&format!("SELECT kommun, round(avg(antal)) {grouped}"), "Ceby|7 Beby|4 Aby|2"),
+            (&format!("SELECT kommun, sum(antal) / count(*) {grouped}"), "Ceby|7 Beby|4 Aby|1.5"),
+            (&format!("SELECT DISTINCT kommun, sum(antal) + 1 {grouped} LIMIT 1"), "Ceby|8"),
+            (&format!("SELECT count(*), lower(kommun) || '!' {grouped} LIMIT 1"), "1|ceby!"),
+            (&format!("SELECT kommun, avg(antal) {grouped} LIMIT 1"), "Ceby|7"),
+            (
+                &format!(
+                    "SELECT round FROM (SELECT kommun, round(avg(antal)) {grouped} LIMIT 1) t"
+                ),
+                "7",
+            ),
+            (&format!("SELECT * FROM (SELECT kommun, -sum(antal) {grouped} LIMIT 1) t"), "Aby|-3"),
+        ],
+    );
+    let (table, _) = query(&format!("SELECT kommun, round(avg(antal)) {grouped}"));
+    assert_eq!(table.columns()[1].key(), "round(avg(Antal))");
+}
+
+#[test]
 fn a_sum_of_large_integers_does_not_wrap_around() {
     let text = format!("Namn;Belopp\n{}", "A;900000000000000\nB;1\n".repeat(11_000));
     let tables = [("t".to_owned(), stored(&text, Summing::Always))];
@@ -269,8 +293,13 @@ fn a_sum_over_a_join_that_repeats_rows_has_a_warning() {
             ),
             ("SELECT sum(a.antal) FROM ledger a JOIN ledger b USING (datum)", ""),
             ("SELECT sum(antal) FROM ledger FULL JOIN visits ON kommun = bad", ""),
+            // The engine turns this join into a selection with IN.
             ("SELECT max(antal) FROM ledger JOIN population USING (kommun)", ""),
-            ("SELECT antal FROM ledger JOIN population USING (kommun)", ""),
+            (
+                "SELECT max(antal / folkmängd) FROM ledger JOIN population USING (kommun)",
+                "join-loses-rows",
+            ),
+            ("SELECT antal FROM ledger JOIN population USING (kommun)", "join-loses-rows"),
         ],
     );
 }
@@ -412,6 +441,33 @@ fn a_join_is_checked_for_each_term_and_for_rows_without_a_match() {
             expected,
             "{sql}"
         );
+    }
+}
+
+#[test]
+fn an_inner_join_without_an_aggregate_reports_the_rows_of_its_first_table_that_it_loses() {
+    let files = [
+        "Kommun;Meter\nAby;915\nÖvre-Beby;1920\nCeby;667\n",
+        "Kommun;Folk\nAby;318\nÖvre Beby;47\nCeby;202\nDeby;68\n",
+    ];
+    for (sql, expected) in [
+        (
+            "SELECT meter / folk FROM t JOIN u USING (kommun)",
+            Some("1 of the rows, such as “Övre-Beby”"),
+        ),
+        ("SELECT meter / folk FROM t, u WHERE t.kommun = u.kommun", Some("1 of the rows")),
+        ("SELECT meter / folk FROM u JOIN t USING (kommun)", Some("2 of the rows, such as “Deby”")),
+        ("SELECT meter / folk FROM t JOIN u USING (kommun) WHERE meter < 1000", None),
+        ("SELECT meter / folk FROM t LEFT JOIN u USING (kommun)", None),
+        ("SELECT meter FROM t WHERE kommun IN (SELECT kommun FROM u)", None),
+        ("SELECT meter, folk FROM t CROSS JOIN u", None),
+        ("SELECT a.kommun FROM t a JOIN t b ON a.meter > b.meter", None),
+    ] {
+        let (_, report) = on_files(sql, &files);
+        let messages: Vec<_> =
+            report.warnings.iter().map(|(_, one)| &one.message.english).collect();
+        assert_eq!(messages.len(), usize::from(expected.is_some()), "{sql}: {messages:?}");
+        assert!(expected.is_none_or(|text| messages[0].contains(text)), "{sql}: {messages:?}");
     }
 }
 

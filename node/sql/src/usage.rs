@@ -42,7 +42,7 @@ pub(crate) struct Usage {
     pub(crate) headings: Vec<Option<String>>,
     /// The keys of joins whose columns write the same codes differently.
     pub(crate) misspelt_keys: Vec<JoinKey>,
-    /// The joins that may lack a match for some of the rows that are added.
+    /// The joins that may lack a match for some of the rows that matter.
     pub(crate) lookups: Vec<Lookup>,
 }
 
@@ -244,7 +244,8 @@ impl Walk<'_> {
 
     /// Returns the joins whose keys do not plainly all have a match.
     fn lookups(&self) -> Result<Vec<Lookup>> {
-        // The rows that matter are those that are summed, or else the many that are counted.
+        // The rows that matter are those that are summed, or else the many that are counted, or else
+        // those of the first table.
         let weight = |key: &Source| {
             let scan = &self.scans[key.scan];
             let has = |function| {
@@ -264,7 +265,7 @@ impl Walk<'_> {
             let side = usize::from(weights[1] > weights[0]);
             let keeps_all = join.join_type == [JoinType::Left, JoinType::Right][side]
                 && keys[1 - side].iter().all(|key| !self.computed.contains(&key.scan));
-            if keeps_all || weights[side].is_none() {
+            if keeps_all || (weights[side].is_none() && !self.is_inner_lookup(join, keys)) {
                 continue;
             }
             let known: HashSet<String> = self.codes(&keys[1 - side])?.into_iter().collect();
@@ -282,6 +283,14 @@ impl Walk<'_> {
             }
         }
         Ok(lookups)
+    }
+
+    /// Returns whether an inner join looks up one table's rows in another. A join of a table with itself
+    /// is a selection, such as the largest row of each group.
+    fn is_inner_lookup(&self, join: &Join, [left, right]: &[Sources; 2]) -> bool {
+        let table = |key: &Source| self.scans[key.scan].stored.index;
+        let is_in_left = |key: &Source| left.iter().any(|own| table(own) == table(key));
+        join.join_type == JoinType::Inner && !left.is_empty() && !right.iter().all(is_in_left)
     }
 
     fn codes(&self, sources: &Sources) -> Result<Vec<String>> {

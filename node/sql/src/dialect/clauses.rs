@@ -5,9 +5,9 @@ use std::collections::HashSet;
 
 use datafusion::common::{DataFusionError, Result};
 use datafusion::sql::sqlparser::ast::{
-    self, Expr, Fetch, Ident, JoinConstraint, JoinOperator, LimitClause, OrderByExpr, Query,
-    Select, SelectFlavor, SelectItem, TableFactor, VisitMut as _, VisitorMut,
-    WildcardAdditionalOptions,
+    self, Expr, Fetch, Ident, JoinConstraint, JoinOperator, LimitClause, OrderBy, OrderByExpr,
+    OrderByKind, Query, Select, SelectFlavor, SelectItem, SetExpr, TableFactor, VisitMut as _,
+    VisitorMut, WildcardAdditionalOptions,
 };
 
 use super::expressions;
@@ -114,6 +114,34 @@ fn merges_outer_keys(select: &Select) -> bool {
     })
 }
 
+/// Names the computed columns that `ORDER BY` refers to by position. In a query with groups, the engine
+/// finds such a column only if it has a name or is a plain aggregate.
+fn name_sorted_columns(query: &mut Query) {
+    let (Some(OrderBy { kind: OrderByKind::Expressions(keys), .. }), SetExpr::Select(select)) =
+        (&query.order_by, &mut *query.body)
+    else {
+        return;
+    };
+    for position in keys.iter().filter_map(|key| key.expr.to_string().parse::<usize>().ok()) {
+        let item = position.checked_sub(1).and_then(|index| select.projection.get_mut(index));
+        if let Some(item) = item
+            && let SelectItem::UnnamedExpr(expression) = item
+            && column_name(expression).is_none()
+            && !is_plain_aggregate(expression)
+        {
+            let name = implicit_name(expression).unwrap_or_else(|| "column".to_owned());
+            let alias = Ident::new(format!("{name}_{position}"));
+            *item = SelectItem::ExprWithAlias { expr: expression.clone(), alias };
+        }
+    }
+}
+
+fn is_plain_aggregate(expression: &Expr) -> bool {
+    let Expr::Function(call) = expression else { return false };
+    let name = call.name.to_string().to_lowercase();
+    call.over.is_none() && ["count", "sum", "avg", "min", "max"].contains(&&*name)
+}
+
 /// Turns `FETCH FIRST` into `LIMIT`.
 fn limit_by_fetch(query: &mut Query) -> Result<()> {
     let Some(Fetch { with_ties, percent, quantity }) = query.fetch.take() else { return Ok(()) };
@@ -142,7 +170,8 @@ impl VisitorMut for Rewriter {
         flow(limit_by_fetch(query))
     }
 
-    fn post_visit_query(&mut self, _: &mut Query) -> Flow {
+    fn post_visit_query(&mut self, query: &mut Query) -> Flow {
+        name_sorted_columns(query);
         self.depth -= 1;
         Flow::Continue(())
     }

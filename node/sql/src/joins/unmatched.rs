@@ -19,7 +19,7 @@ use crate::usage::warning;
 /// The most rows of each table in a register that is itself a join.
 const JOINED_ROWS_MAX: usize = 20_000;
 
-/// A join that looks up the rows that a query adds.
+/// A join that looks up the rows that a query adds or lists.
 pub(crate) struct Lookup {
     pub(crate) join: Join,
     /// The side with those rows: 0 for the left, and 1 for the right.
