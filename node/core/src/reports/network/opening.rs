@@ -85,9 +85,10 @@ pub(super) fn events(
         } else {
             "organisations that are not members"
         };
+        let are = if datasets == 1 { "dataset is" } else { "datasets are" };
         sentences.push(say.of(
             format!("Därtill är {datasets} datamängder listade. Antalet organisationer bakom dem som inte är medlemmar är {organisations}."),
-            format!("Another {datasets} are listed, from {organisations} {those}."),
+            format!("In addition, {datasets} {are} listed, from {organisations} {those}."),
         ));
     }
     sentences.extend(campaigns(index, comparison)?);

@@ -71,8 +71,8 @@ impl Organisations {
             let mut itself = CountedOrganisation::default();
             itself.is_municipality = identity.is_municipality();
             itself.key = identity.key;
-            itself.specifications =
-                totals.specifications.iter().flat_map(BTreeMap::keys).copied().collect();
+            let followed = totals.specifications.iter().flatten().filter(|(_, count)| **count > 0);
+            itself.specifications = followed.map(|(specification, _)| *specification).collect();
             found.add(itself);
         }
 
