@@ -466,7 +466,7 @@ impl SetArgs {
             // The counts are those of the last harvest.
             listing.more.listing = None;
             output.suggest(&format!(
-                "the change applies with the next harvest; `dela sources run {}` waits for it",
+                "the change applies with the next harvest, which is due now; `dela sources show {}` shows its result",
                 answer.value.id
             ));
         }

@@ -279,6 +279,26 @@ async fn a_portals_publishers_are_selected_excluded_and_taken_out() {
 }
 
 #[tokio::test]
+async fn an_excluded_organisation_does_not_return_through_another_source() {
+    let lister = Lister::new().await;
+    lister.list(&[catalogue("aby", "Aby kommun", "")]).await;
+    let serve = |catalogues: &[String]| {
+        lister.site.serve("/other.ttl", "text/turtle", PREFIXES.to_owned() + &catalogues.concat());
+    };
+    serve(&[catalogue("beby", "Beby kommun", "")]);
+    let other =
+        lister.add(json!({"address": lister.site.address("/other.ttl"), "listed": true})).await;
+    lister.change("POST", "organisations/exclusions", json!({"organisation": "Aby kommun"})).await;
+    lister.harvest(&other).await;
+    let counts = lister.read(&other).await["listing"].clone();
+    assert!(counts["datasets"] == 1 && !counts.to_string().contains("Aby"), "{counts}");
+
+    serve(&[catalogue("beby", "Beby kommun", ""), catalogue("ny", "Aby kommun", "")]);
+    lister.harvest(&other).await;
+    assert_eq!(each(&lister.read("organisations").await["organisations"], "name"), ["Beby kommun"]);
+}
+
+#[tokio::test]
 async fn two_names_can_be_merged_and_departments_of_two_municipalities_stay_apart() {
     let mut lister = Lister::new().await;
     let department = "; dct:publisher [ foaf:name \"Ekonomikontoret\" ]";

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use dela_files::{EditionSchema, Files, Instructions, StoredTable};
 use dela_os::panics::OnPanic;
 use dela_protocol::edition::{DataFile, Edition};
-use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::id::FileId;
 use dela_protocol::table_schema::FileSchemas;
 use dela_tables::redaction::is_redacted;
 use tokio::sync::{Mutex, oneshot};
@@ -26,8 +26,7 @@ pub fn file_schemas(
     named: DatasetRef,
     name: &str,
 ) -> Result<Option<FileSchemas>, IndexError> {
-    let entity = EntityId::of(&named.agency, &FileSchemas::iri(&named.dataset, name));
-    Ok(index.reader().newest_of(&named.agency, &entity)?.and_then(|record| record.file_schemas()))
+    index.file_schemas((&named.agency, &named.dataset), name)
 }
 
 /// Returns the title of each table of an edition, and its number of rows if that is signed.

@@ -25,6 +25,7 @@ use super::specifications::conforms_to;
 use super::{Index, IndexError, VisibleReader};
 
 pub(crate) mod claims;
+pub(crate) mod columns;
 mod directory;
 mod marks;
 mod owners;

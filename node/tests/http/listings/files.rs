@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{CC0, FOLLOWS, LEDGER, Lister, SPECIFICATION, catalogue, each};
 
 impl Lister {
-    fn fail(&self, key: &str, status: u16) {
+    pub(super) fn fail(&self, key: &str, status: u16) {
         let response =
             format!("HTTP/1.1 {status} No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
         self.site.raw(&format!("/{key}.csv"), response, false);

@@ -9,7 +9,7 @@ use dela_protocol::record::Statement;
 use dela_protocol::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::{CC0, FOLLOWS, LEDGER, Lister, PREFIXES, catalogue, each, get, iri};
+use super::{CC0, FOLLOWS, LEDGER, Lister, PREFIXES, SPECIFICATION, catalogue, each, get, iri};
 use crate::http::specifications::other_signs;
 
 impl Lister {
@@ -167,4 +167,54 @@ async fn a_members_own_withdrawal_ends_a_listing_but_that_of_its_former_listing_
         other_signs(&lister.node, &[Statement::withdraw(&iri("grannby"), reason)]);
         assert_eq!(lister.confirm().await["withdrawn"], withdrawn, "{reason}");
     }
+}
+
+/// Lists a ledger that is attached with a mapping. Returns the lister and its source.
+async fn attached_ledger() -> (Lister, String) {
+    let mut lister = Lister::new().await;
+    let file = lister.file("grannby", &LEDGER.replace("belopp", "Utbetalt"), CC0);
+    let source = lister.list(&[catalogue("grannby", "Grannby kommun", &file)]).await;
+    lister.check_links().await;
+    let dataset = lister.id("grannby").to_string();
+    let columns = json!({"Utbetalt": "belopp"});
+    let new = json!({"dataset": dataset, "specification": SPECIFICATION, "columns": columns});
+    lister.change("POST", "attachments", new).await;
+    (lister, source)
+}
+
+#[tokio::test]
+async fn a_listing_stays_until_the_members_file_serves_the_mapped_columns() {
+    let (lister, _) = attached_ledger().await;
+    lister.other_publishes(|_| {});
+    let report = lister.confirm().await;
+    assert_eq!((&report["withdrawn"], &report["waiting"]), (&json!(0), &json!(1)), "{report}");
+    let (sums, _) = lister.sums().await;
+    assert!(sums.len() == 1 && sums[0].ends_with(" 14"), "{sums:?}");
+
+    lister.other_publishes(|it| {
+        "belopp".clone_into(&mut it.files[0].editions[0].tables[0].columns[3].name);
+    });
+    assert_eq!(lister.confirm().await["withdrawn"], 1);
+}
+
+#[tokio::test]
+async fn a_waiting_listing_outlasts_a_file_that_is_down_and_a_narrower_source() {
+    let (mut lister, source) = attached_ledger().await;
+    let turtle = PREFIXES.to_owned() + &catalogue("grannby", "Grannby kommun", "");
+    lister.node.world.lock().unwrap().other_publishes(&turtle);
+    assert_eq!(lister.confirm().await["waiting"], 1);
+
+    lister.fail("grannby", 404);
+    lister.check_links().await;
+    assert_eq!(lister.confirm().await["waiting"], 1);
+
+    lister.file("grannby", &LEDGER.replace("belopp", "Utbetalt"), CC0);
+    for publishers in [json!(["Aby kommun"]), json!([])] {
+        lister.change("PATCH", &source, json!({"publishers": publishers})).await;
+        lister.harvest(&source).await;
+    }
+    lister.change("POST", "links/fetch", json!({})).await;
+    lister.check_links().await;
+    let (sums, _) = lister.sums().await;
+    assert!(sums.len() == 1 && sums[0].ends_with(" 14"), "{sums:?}");
 }

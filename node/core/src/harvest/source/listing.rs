@@ -294,7 +294,11 @@ impl Selector<'_> {
         let is_exported =
             facts.members.iter().any(|(member, _)| Some(*member) == generator && *member != own);
         let has_it = match facts.member_of[of] {
-            Some(member) => index.has_own_record(&member, &twin_id(&entry.iri, &own, &member))?,
+            Some(member) => {
+                let twin = twin_id(&entry.iri, &own, &member);
+                index.has_own_record(&member, &twin)?
+                    && !index.keeps_rows((&own, id), (&member, &twin))?
+            }
             None => false,
         };
         Ok(if is_exported || has_it { Fate::OfMember } else { Fate::Listed })

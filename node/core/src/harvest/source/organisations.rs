@@ -27,18 +27,25 @@ static FOLLOWING: Work = Work {
 };
 
 impl Sources {
-    /// Returns the ids of the listed sources, or only of those that have any of these entries.
-    fn listed_sources(&self, entries: Option<&BTreeSet<EntityId>>) -> Vec<String> {
+    fn listed_sources(&self) -> Vec<String> {
         let state = self.state();
-        let listed = state.entries.values().filter(|source| {
-            source.is_listed() && entries.is_none_or(|entries| !source.share.is_disjoint(entries))
-        });
+        let listed = state.entries.values().filter(|source| source.is_listed());
         listed.map(|source| source.id.clone()).collect()
+    }
+
+    /// Returns the names that the other sources exclude. Such a name is no slip in a source that lacks it.
+    pub(super) fn excluded_elsewhere(&self, id: &str) -> BTreeSet<String> {
+        let state = self.state();
+        let others = state.entries.values().filter(|source| source.id != id);
+        others
+            .flat_map(|source| source.listing.excluded_publishers.iter().flatten())
+            .cloned()
+            .collect()
     }
 
     /// Makes every listed source due for a full harvest.
     fn repeat_listed(&self) -> Result<(), SourceFault> {
-        for id in self.listed_sources(None) {
+        for id in self.listed_sources() {
             self.update(&id, |entry| entry.repeat_harvest(now()))?;
         }
         Ok(())
@@ -56,24 +63,21 @@ fn due_to_return(publisher: &Publisher) -> Result<BTreeSet<EntityId>, PublishErr
 }
 
 impl Scheduler {
-    /// Stops listing an organisation: withdraws its entries, and excludes it from their sources.
+    /// Stops listing an organisation: withdraws its entries, and excludes it from every listed source.
     #[doc(hidden)]
     pub async fn exclude<E>(&self, typed: &str) -> Result<OrganisationReport, E>
     where
         E: From<SourceFault> + From<PublishError>,
     {
         let typed = typed.to_owned();
-        let find = move |publisher: &Publisher| {
-            let (name, _) = publisher.listed_publisher(&typed)?;
-            Ok((publisher.entries_named(&name)?, name))
-        };
-        let (entries, name) = self.publisher().blocking(find).await?;
+        let (name, _) =
+            self.publisher().blocking(move |this| this.listed_publisher(&typed)).await?;
 
         // The sources come first, so that no harvest publishes the entries again.
         let sources = self.sources().clone();
         let excluded = name.clone();
         let exclude = move || {
-            for id in sources.listed_sources(Some(&entries)) {
+            for id in sources.listed_sources() {
                 let mut change = ListingSettings::default();
                 change.excluded_publishers = sources.listing(&id).base.excluded_publishers;
                 change.excluded_publishers.get_or_insert_default().push(excluded.clone());

@@ -296,6 +296,7 @@ impl Attempt<'_> {
     ) -> Result<(Arc<Reading>, Selection, ListingSettings), PublishError> {
         let entry = self.begun.entry.clone();
         let settings = self.begun.sources.listing(&entry.id).base;
+        let excluded_elsewhere = self.begun.sources.excluded_elsewhere(&entry.id);
         self.publisher
             .blocking(move |publisher| {
                 let mut reading = Arc::unwrap_or_clone(reading);
@@ -306,7 +307,14 @@ impl Attempt<'_> {
                     share: &entry.share,
                     held: &held,
                 };
-                let selection = selector.select(&mut reading.statements)?;
+                let mut selection = selector.select(&mut reading.statements)?;
+                if let Some(counts) = &mut selection.publishers.listing {
+                    let is_selected =
+                        |name: &String| settings.publishers.iter().flatten().any(|one| one == name);
+                    counts
+                        .unmatched
+                        .retain(|name| is_selected(name) || !excluded_elsewhere.contains(name));
+                }
                 Ok((Arc::new(reading), selection, settings))
             })
             .await

@@ -95,8 +95,8 @@ fn still_listed(subject: &str, lister: &str, count: u64, say: Localiser) -> Prob
         format!("{lister} still lists datasets ({count}) that you publish, because their rows would otherwise leave combined tables."),
     );
     let remedy = say.of(
-        "Slå på kontrollen av länkar, och ange samma specifikationer i era datamängder som listningarna följer. Era tar då över av sig själva. Kommandot är `dela links on`.",
-        "Turn on link checking, and let your datasets name the specifications that the listings follow. Yours then take over by themselves. The command is `dela links on`.",
+        "Slå på kontrollen av länkar, och ange samma specifikationer i era datamängder som listningarna följer. Koppla också de kolumner som har andra namn än i specifikationen. Era tar då över av sig själva. Kommandot är `dela links on`.",
+        "Turn on link checking, and let your datasets name the specifications that the listings follow. Also map the columns that have other names than in the specification. Yours then take over by themselves. The command is `dela links on`.",
     );
     Problem::new(KIND, &format!("still-listed-by {subject}"), cause, remedy)
 }

@@ -11,12 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use dela_protocol::id::EntityId;
 use dela_tables::WarningCode;
 use dela_tables::redaction::is_notice;
-use dela_tables::schema::{ColumnSchema, Dialect, Status, TableSchema};
+use dela_tables::schema::{Dialect, Status, TableSchema};
 
 use crate::files::cache::DatasetRef;
 use crate::files::tables::edition_schema;
 use crate::publish::listing::with_columns;
 use crate::publish::{PublishError, Publisher, ReadFile};
+use crate::query::listings::columns::header;
 
 impl Publisher {
     /// Returns the schemas that give a file its inherited mapping, or `None` if it inherits none.
@@ -66,11 +67,6 @@ impl Publisher {
         })
         .await
     }
-}
-
-/// Returns the name that a column has in its file.
-pub(in crate::publish) fn header(column: &ColumnSchema) -> &str {
-    column.header.as_deref().unwrap_or(&column.name)
 }
 
 fn headers(table: &TableSchema) -> BTreeSet<&str> {

@@ -11,17 +11,18 @@ use std::sync::Arc;
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::names::fold;
 use dela_protocol::api::{AttachmentCandidate, AttachmentReport, CandidateList, NewAttachment};
-use dela_protocol::edition::{DataFile, Editions};
+use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::{ATTACHED_SPECIFICATIONS_MAX, LISTING_BYTES_MAX};
 use dela_protocol::listing::{Attachment, ListingBody as _};
 use dela_protocol::record::{RecordKind, Statement};
-use dela_tables::schema::{ColumnSchema, TableSchema};
+use dela_tables::schema::TableSchema;
 
-use crate::publish::editions::mappings::{header, with_mapping};
+use crate::publish::editions::mappings::with_mapping;
 use crate::publish::{
     EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, Submitter, refused,
 };
+use crate::query::listings::columns::{has_column, header, outlined_table};
 use crate::query::listings::twins::twin_id;
 use crate::query::specifications::Specification;
 use crate::query::{DatasetName, IndexError, printable};
@@ -33,17 +34,6 @@ const CANDIDATES_MAX: usize = 200;
 pub(crate) fn with_columns(table: &TableSchema, attachment: &Attachment) -> Option<TableSchema> {
     let columns = attachment.columns.iter().map(|(heading, term)| (heading.as_str(), term));
     with_mapping(table, &columns.collect())
-}
-
-/// Returns a table with only the column names in a file's outline.
-fn outlined_table(file: &DataFile) -> Option<TableSchema> {
-    let mut table = TableSchema::default();
-    for outlined in &file.newest()?.tables.first()?.columns {
-        let mut column = ColumnSchema::default();
-        column.name.clone_from(&outlined.name);
-        table.columns.push(column);
-    }
-    Some(table)
 }
 
 impl Publisher {
@@ -66,7 +56,9 @@ impl Publisher {
             let Some(table) = files.iter().find_map(outlined_table) else { continue };
             let likely = specifications.iter().filter_map(|one| {
                 let mapping = one.definition.mapping(&table);
-                mapping.is_likely(&one.definition).then_some((mapping.matched.len(), one))
+                let lacks_only_one = mapping.absent.len() == 1 && mapping.matched.len() > 1;
+                (lacks_only_one || mapping.is_likely(&one.definition))
+                    .then_some((mapping.matched.len(), one))
             });
             let Some((matched, specification)) = likely.max_by_key(|(matched, _)| *matched) else {
                 continue;
@@ -217,9 +209,7 @@ impl Publisher {
     fn main_tables(&self, dataset: EntityId) -> Result<Vec<(String, TableSchema)>, PublishError> {
         let mut tables = Vec::new();
         for file in self.own_files.signed(&dataset)? {
-            let Some(newest) = file.newest() else { continue };
-            let signed = self.own_files.signed_schemas(dataset, &file.name, &newest.file)?;
-            let main = signed.into_iter().next().or_else(|| outlined_table(&file));
+            let main = self.index.main_table((&self.index.own(), &dataset), &file)?;
             tables.extend(main.map(|table| (file.name.clone(), table)));
         }
         Ok(tables)
@@ -315,10 +305,6 @@ impl Publisher {
         }
         Ok(report)
     }
-}
-
-fn has_column(table: &TableSchema, heading: &str) -> bool {
-    table.columns.iter().any(|column| header(column) == heading)
 }
 
 /// Returns the statement of an attachment, unless other nodes would ignore it.

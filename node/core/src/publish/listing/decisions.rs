@@ -322,7 +322,7 @@ impl Publisher {
     }
 
     /// Returns the listed entries of the organisation with this name.
-    pub(crate) fn entries_named(&self, name: &str) -> Result<BTreeSet<EntityId>, PublishError> {
+    fn entries_named(&self, name: &str) -> Result<BTreeSet<EntityId>, PublishError> {
         let marks = self.index.own_marks()?;
         let named = marks.publishers.iter().filter(|one| one.is_named(name));
         let named: BTreeSet<_> = named.map(|one| &one.origin).collect();

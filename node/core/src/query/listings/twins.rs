@@ -197,9 +197,13 @@ impl Index {
         (lister, listing): (&AgencyId, &EntityId),
         (member, entry): (&AgencyId, &EntityId),
     ) -> Result<bool, IndexError> {
-        let listed = self.specifications_of(lister, listing)?;
+        // An attachment outlasts a file that is down, and a listing that is left out for a time.
+        let attachment = self.attachment(lister, *listing)?;
+        let mut listed = self.specifications_claiming(&attachment.specifications)?;
+        if !self.public_files(lister, listing)?.is_empty() {
+            listed.extend(self.specifications_of(lister, listing)?);
+        }
         if listed.is_empty()
-            || self.public_files(lister, listing)?.is_empty()
             || self.visible_dataset(member, entry)?.is_none_or(|it| vocabulary::is_restricted(&it))
         {
             return Ok(false);
@@ -209,7 +213,14 @@ impl Index {
             return Ok(self.reader().newest_position(member, &editions).is_none());
         }
         let followed = self.specifications_of(member, entry)?;
-        Ok(listed.iter().any(|one| followed.iter().all(|own| own.id != one.id)))
+        for one in &listed {
+            if followed.iter().all(|own| own.id != one.id)
+                || self.lacks_mapping((member, entry), &attachment, one)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns whether an agency is a member whose records this node shows.
