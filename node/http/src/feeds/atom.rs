@@ -139,13 +139,18 @@ async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
     let name = without_extension(&name)?.to_owned();
     feed(request, move |index, _| {
         let agency = index.agency_entry(&name)?;
-        let id = agency.id.to_string();
+        let id = agency.id;
+        let page = if agency.is_listed() {
+            with_query("/search", [("publisher", agency.profile.name.as_str())])
+        } else {
+            format!("/agency/{id}")
+        };
 
         Ok(Topic {
+            condition: Condition::All(vec![packages(), agency.condition()]),
             title: agency.profile.name,
-            condition: Condition::All(vec![packages(), Condition::Is(Term::Agency, id.clone())]),
             key: format!("organization {id}"),
-            page: format!("/agency/{id}"),
+            page,
         })
     })
     .await
