@@ -120,6 +120,15 @@ impl VisibleReader {
         if !self.marks(agency)?.is_listed(&dataset) {
             return Ok(Attachment::new(dataset));
         }
+        self.signed_attachment(agency, dataset)
+    }
+
+    /// Returns the attachment of a dataset, also while it is not listed.
+    fn signed_attachment(
+        &self,
+        agency: &AgencyId,
+        dataset: EntityId,
+    ) -> Result<Attachment, StoreError> {
         let record = self.newest_of(agency, &Attachment::entity(agency, dataset))?;
         Ok(record.as_ref().and_then(Attachment::of).unwrap_or(Attachment::new(dataset)))
     }

@@ -198,7 +198,7 @@ impl Index {
         (member, entry): (&AgencyId, &EntityId),
     ) -> Result<bool, IndexError> {
         // An attachment outlasts a file that is down, and a listing that is left out for a time.
-        let attachment = self.attachment(lister, *listing)?;
+        let attachment = self.parts.reader.signed_attachment(lister, *listing)?;
         let mut listed = self.specifications_claiming(&attachment.specifications)?;
         if !self.public_files(lister, listing)?.is_empty() {
             listed.extend(self.specifications_of(lister, listing)?);
