@@ -281,7 +281,7 @@ fn expected(command: &str) -> Option<Expected> {
         ("ONE agencies", 0, &["Havsviks kommun (this node)", "Tallmarkstrafiken"]),
         ("ONE peers", 0, &["dela/"]),
         ("TWO search badvattenanalyser", 0, &["ID"]),
-        ("TWO search badvatten", 0, &["Havsviks kommun", "7 found"]),
+        ("TWO search badvatten", 0, &["Havsviks kommun", "8 found"]),
         ("THREE spec list", 0, &["Badplatser", "Leverantörsreskontra"]),
         ("THREE campaign list", 0, &["Alla kommuner delar"]),
         ("THREE report", 0, &["for 3 of 3 members", "103 of 107", "101 of 107"]),
