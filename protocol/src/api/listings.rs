@@ -40,7 +40,7 @@ pub struct SourcePublishers {
     pub other_publishers: Vec<PublisherCount>,
 }
 
-/// What became of the datasets in a listed source.
+/// The numbers of datasets in a listed source that were listed and left out.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
