@@ -219,7 +219,7 @@ impl MemberDecision {
     }
 }
 
-/// What an agency's operator has stated about the publishers of its entries.
+/// The operator's statements about the publishers of the agency's entries.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OrganisationDecisions {

@@ -234,7 +234,8 @@ fn show_own(list: &LinkList, broken: bool, output: &mut Output) {
         if !broken {
             let shared = list.links.iter().filter(|link| link.file_name.is_some()).count();
             let shared = count(shared as u64, "file is", "files are");
-            let (used, room) = (bytes(list.bytes), quota(list.bytes_max));
+            let used = bytes(list.bytes);
+            let room = quota(list.bytes_max);
             output.say(&format!("{shared} shared, using {used} of {room}"));
         }
         warn(&list.links, output);

@@ -192,7 +192,7 @@ struct UnmatchedFilter {
     suggestions: Vec<String>,
 }
 
-/// Who lists each result.
+/// The lister of each result.
 #[derive(Debug, Default, Deserialize)]
 struct Listings {
     datasets: Vec<EntryListing>,

@@ -216,10 +216,11 @@ impl Organisation {
             return self;
         }
 
-        self.scope = if self.is(owner) {
+        let is_known_by_iri = owner.has_only_name() && owner.iri.is_some();
+        self.scope = if self.is(owner) || is_known_by_iri {
             owner.iri.clone()
         } else {
-            Some(owner.iri.clone().filter(|_| owner.has_only_name()).unwrap_or(owner.key.clone()))
+            Some(owner.key.clone())
         };
         if let Some(scope) = &self.scope {
             self.key = format!("{} in {scope}", self.key);

@@ -37,7 +37,7 @@ struct StatedPublisher {
     homepage: Option<String>,
 }
 
-/// What an entry says about its origin.
+/// An entry's statements about its origin.
 #[derive(Debug, Default)]
 struct EntryFacts {
     publisher: Option<StatedPublisher>,

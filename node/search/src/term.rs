@@ -17,7 +17,7 @@ pub(crate) const YES: &str = "true";
 /// and cannot gain a variant, so [`Filter::HasTable`] is indexed in that term's field.
 pub(crate) const TABLE: &str = "table";
 
-/// What precedes the id in the [`Term::Agency`] of an entry that the agency only lists. Counts and
+/// The prefix of the id in the [`Term::Agency`] of an entry that the agency only lists. Counts and
 /// filters for an agency therefore cover only its own entries.
 pub const LISTED_BY: &str = "listed:";
 

@@ -8,7 +8,7 @@ use super::state::{Model, Standing};
 /// The index of the node whose agency owns the catalogue. A run with one node only lists it.
 pub const OWNER: usize = 2;
 
-/// Who lists and publishes the catalogue.
+/// The members that list and publish the catalogue.
 #[derive(Debug, Clone, Default)]
 pub struct Listing {
     /// The nodes that list it.

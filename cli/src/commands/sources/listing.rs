@@ -101,7 +101,10 @@ pub(super) fn ask(
     // The first harvest reports why a catalogue cannot be read, and an older node has no preview.
     let preview = output.with_spinner("Reading the catalogue", || client.preview_source(address));
     let others = preview.map(|answer| answer.value.other_publishers).unwrap_or_default();
-    let Some(terminal) = Terminal::open().filter(|_| !others.is_empty()) else { return Ok(None) };
+    if others.is_empty() {
+        return Ok(None);
+    }
+    let Some(terminal) = Terminal::open() else { return Ok(None) };
 
     output.finish()?;
     let details = [
@@ -127,7 +130,7 @@ pub(super) fn show(id: &str, listing: &Listing, output: &mut Output) -> io::Resu
         _ => format!("{} {rest}", count(number, "dataset", "datasets")),
     };
 
-    if let Some(counts) = found.listing.as_ref().filter(|_| is_listed) {
+    if is_listed && let Some(counts) = &found.listing {
         let organisations = count(counts.organisations, "organisation", "organisations");
         let listed = count(counts.datasets, "dataset", "datasets");
         output.field("lists", &format!("{listed} of {organisations}"))?;

@@ -122,7 +122,8 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
             .map(|origin| (origin.dataset, origin))
             .collect();
         for (dataset, origin) in attached {
-            let (id, lister) = (dataset.short(), &origin.agency_name);
+            let id = dataset.short();
+            let lister = &origin.agency_name;
             output.line(&crate::output::clean(&format!(
                 "{id} was attached by {lister}, not by its publisher"
             )))?;

@@ -67,7 +67,7 @@ pub(crate) struct ListedLink {
 pub(crate) struct Allowance {
     /// The room on the disk.
     pub(crate) disk_bytes: u64,
-    /// What is left of today's traffic.
+    /// The bytes that may still be fetched today.
     pub(crate) traffic_bytes: u64,
     /// The size above which the file is never copied.
     pub(crate) file_bytes: u64,

@@ -45,7 +45,7 @@ pub(super) fn routes() -> Router<App> {
         .route(ATTACH_PATH, post(attach))
 }
 
-/// What the page says above its forms, and the values that they start with.
+/// The messages above the page's forms, and the forms' initial values.
 #[derive(Default)]
 struct Outcome {
     done: String,

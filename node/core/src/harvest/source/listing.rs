@@ -148,7 +148,7 @@ impl CataloguePublishers {
     }
 }
 
-/// What becomes of one entry.
+/// The decision about one entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fate {
     Own,

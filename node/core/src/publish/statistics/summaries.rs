@@ -226,7 +226,7 @@ fn is_month_confirmed(index: &Index, now: Timestamp) -> bool {
     heads.any(|head| Month::of(head.commitment().issued_at) == Month::of(now))
 }
 
-/// What an agency signs for a month.
+/// The figures that an agency signs for a month.
 #[derive(Debug)]
 struct MonthCount {
     summary: MonthlySummary,

@@ -13,7 +13,7 @@ use dela_store::{Reader, StoreError};
 
 use super::publishers::{Aliases, ListedPublisher};
 
-/// What an agency has stated about other organisations.
+/// An agency's signed statements about other organisations.
 #[derive(Debug, Default)]
 pub struct Marks {
     /// One for each origin.

@@ -36,7 +36,7 @@ impl Aliases {
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct ListedPublisher {
-    /// What its catalogue says about it.
+    /// Its description in the catalogue.
     pub origin: Origin,
     /// The name to show, which no other organisation at the same lister has.
     pub name: String,
