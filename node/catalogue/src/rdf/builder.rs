@@ -22,8 +22,11 @@ use super::{
 };
 use crate::language::words;
 
-/// The timeout for parsing one file: thirty times the time for 64 MiB on an old machine.
+/// The timeout for parsing a small file.
 const PARSE_TIME_MAX: Duration = Duration::from_secs(60);
+
+/// The time that is added for each MiB. A portal is parsed while the node also copies its files.
+const PARSE_TIME_PER_MIB: Duration = Duration::from_secs(3);
 
 /// The number of triples between checks of the deadline and the size limits.
 const TRIPLES_PER_CHECK: usize = 256;
@@ -95,6 +98,8 @@ pub(crate) struct Builder {
     media_types: BTreeMap<TermId, String>,
     base: Option<Iri<String>>,
     deadline: Option<Instant>,
+    /// The time from the start to the deadline.
+    time_max: Duration,
     /// How many times the input exceeds the size of a file.
     extra_files: u32,
 }
@@ -110,12 +115,17 @@ impl Builder {
         self.base.as_ref().unwrap_or(&iri::FALLBACK)
     }
 
-    /// Creates a builder for the output of a parser that reads `bytes` bytes. Its deadline is
-    /// [`PARSE_TIME_MAX`] for each [`FILE_BYTES_MAX`] that has begun.
+    /// Creates a builder for the output of a parser that reads `bytes` bytes.
     pub(super) fn of_file(base: Option<&str>, bytes: usize) -> Result<Self, ParseError> {
         let extra_files = u32::try_from(bytes.saturating_sub(1) / FILE_BYTES_MAX).unwrap_or(0);
-        let deadline = Some(Instant::now() + PARSE_TIME_MAX * (extra_files + 1));
-        Ok(Self { deadline, extra_files, ..Self::new(base)? })
+        let time_max =
+            PARSE_TIME_MAX + PARSE_TIME_PER_MIB * u32::try_from(bytes >> 20).unwrap_or(0);
+        Ok(Self {
+            deadline: Some(Instant::now() + time_max),
+            time_max,
+            extra_files,
+            ..Self::new(base)?
+        })
     }
 
     /// Returns the limit on the text, which grows with a document that is larger than a file.
@@ -215,7 +225,7 @@ impl Builder {
             return Err(ParseError::new(None, message, split));
         }
         if self.deadline.is_some_and(|deadline| Instant::now() > deadline) {
-            let seconds = (PARSE_TIME_MAX * (self.extra_files + 1)).as_secs();
+            let seconds = self.time_max.as_secs();
             let message = format!("reading took longer than {seconds} seconds");
             return Err(ParseError::new(None, message, split));
         }
