@@ -29,6 +29,7 @@ mod face;
 mod feed;
 mod feeds;
 mod figure_cache;
+mod figures;
 mod file_distributions;
 mod files;
 mod filters;

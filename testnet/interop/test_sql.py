@@ -284,6 +284,7 @@ def test_the_page_has_a_chart_and_its_author(node, totals):
         "datum__groupby=quarter&belopp__median&leverantor__distinct&_search=VÅRD+provby",
         "datum__groupby=month&__count&__count__gt=28&datum__less=2024&avtal__notin=KS-1,KS-2,o'n",
         "kopare__groupby&belopp__sum&leverantor__contains=A+1&avtal__isnull&_sort_desc=belopp__sum",
+        "kopare__groupby&belopp__per=belopp&belopp__gt=0&_sort=belopp__per&_then_sort_desc=kopare",
     ],
 )
 def test_edit_as_sql_gives_the_same_rows(node, query):
@@ -317,14 +318,13 @@ def test_publishers_are_compared(node, subtests):
 
 
 def test_sums_warn_of_total_rows_and_odd_cells(node):
-    always = ("total-row", "odd-cells", "sum-unconfirmed")
     node.warns(
         "SELECT sum(n) FROM (SELECT antal * 2 AS n FROM samples)",
-        *always,
         "includes-totals",
         "cells-left-out",
     )
-    node.warns("SELECT sum(antal) FROM samples WHERE plats LIKE 'Å%'", *always)
+    node.warns("SELECT sum(antal) FROM samples WHERE plats LIKE 'Å%'")
+    node.warns("SELECT plats FROM samples", "total-row")
 
 
 def test_a_join_that_repeats_rows_gets_a_warning(node):
@@ -341,7 +341,7 @@ def test_unequal_periods_and_shared_rows_get_warnings(trial):
     node.warns(f"{sql} GROUP BY 1", "unequal-periods")
     node.warns(f"{sql} WHERE datum < '2024-07-01' GROUP BY 1")
     node.join("Dubby", ledger("Provby", 9901))
-    node.warns("SELECT sum(belopp) FROM ledger", "shared-rows", "may-count-twice")
+    node.warns("SELECT sum(belopp) FROM ledger", "shared-rows")
     node.refuses_sql("SELECT sum(belopp) FROM ledger", "doubtful", "_strict=true")
 
 

@@ -5,12 +5,14 @@ mod grouping;
 mod sources;
 
 use core::str::FromStr;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
 use dela_protocol::api::{CombinedSources, PublisherBasis};
 use dela_protocol::id::FileId;
-use dela_tables::{WarningCode, is_grouping_parameter};
+use dela_tables::{Remedy, Warning, WarningCode, is_grouping_parameter};
+use serde_json::value::RawValue;
 
 pub(super) use self::download::Format;
 use self::grouping::Grouping;
@@ -53,6 +55,9 @@ pub(crate) struct RowsArgs {
     /// Sort by this column; prefix it with - for descending order
     #[arg(long, short, value_name = "COLUMN", allow_hyphen_values = true)]
     sort: Option<String>,
+    /// Sort the rows that are tied by this column, with - for descending order (can be repeated)
+    #[arg(long, value_name = "COLUMN", allow_hyphen_values = true, requires = "sort")]
+    then_sort: Vec<String>,
     /// Show only these columns (comma-separated; put a name that has a comma in double quotes)
     #[arg(long, short, value_name = "COLUMNS")]
     columns: Option<String>,
@@ -98,7 +103,7 @@ struct CombinedArgs {
     /// Wait for all files of a combined table, and fail if it is still partial
     #[arg(long, conflicts_with_all = ["file", "table"])]
     complete: bool,
-    /// Fail if the result has a warning, other than about licences; implies --complete
+    /// Fail if the result has a warning or a note, other than about licences; implies --complete
     #[arg(long)]
     strict: bool,
     /// Fail unless a combined table, or the table of --edition, has this version
@@ -110,7 +115,10 @@ struct CombinedArgs {
 #[derive(Debug, Default, serde::Deserialize)]
 #[serde(default)]
 struct Caveats {
-    warnings: Vec<dela_tables::Warning>,
+    warnings: Vec<Warning>,
+    notes: Vec<Warning>,
+    /// The sums, ratios and counts of all groups together.
+    totals: BTreeMap<String, Box<RawValue>>,
     basis: Vec<PublisherBasis>,
     /// The rows that a comparison skipped.
     left_out: u64,
@@ -128,6 +136,20 @@ struct Caveats {
     sources: Option<CombinedSources>,
 }
 
+/// Returns a remedy as an argument of `--where`, in the quotes of a shell.
+fn as_condition(remedy: &Remedy) -> Option<String> {
+    let (column, word, value) = match remedy.parameter.rsplit_once("__")? {
+        (column, "isnotnull") => (column, "differs", ""),
+        (column, word) => (column, word, &*remedy.value),
+    };
+    let signs = OPERATORS.iter().rev().chain(&LIST_OPERATORS);
+    let (sign, _) = signs.into_iter().find(|(_, known)| *known == word)?;
+    let condition = format!("\"{column}\"{sign}{value}");
+    // A control character can be neither shown nor pasted.
+    (!condition.contains(char::is_control))
+        .then(|| format!("'{}'", condition.replace('\'', r"'\''")))
+}
+
 impl Caveats {
     fn of(answer: &Answer<RowPage>, table: TableName<'_>) -> Self {
         let sources = matches!(table, TableName::Combined(_)).then(|| answer.extension());
@@ -142,6 +164,12 @@ impl Caveats {
     fn print(&self, table: TableName<'_>, output: &mut Output) {
         for warning in &self.warnings {
             output.warning(&localised(&warning.message, output.language()));
+            for remedy in &warning.remedies {
+                let Some(condition) = as_condition(remedy) else { continue };
+                let selects = remedy.parameter.ends_with("__exact");
+                let others = if selects { " as the only filter on that column" } else { "" };
+                output.suggest(&format!("use --where {condition}{others}"));
+            }
         }
         if self.warnings.iter().any(|warning| warning.is(WarningCode::OneOfSeveral)) {
             output.suggest(
@@ -153,7 +181,7 @@ impl Caveats {
             output.warning(&format!("{rows} left out, because the value cannot be compared"));
         }
         if self.matching_rows.is_some() {
-            print_basis(&self.basis, output);
+            print_basis(&self.basis, &self.notes, output);
         }
         if let (Some(sources), TableName::Combined(name)) = (&self.sources, table) {
             sources::print(sources, name, output);
@@ -305,6 +333,10 @@ impl RowsArgs {
             Some(column) => ("_sort_desc", column.to_owned()),
             None => ("_sort", column.to_owned()),
         }));
+        parameters.extend(self.then_sort.iter().map(|column| match column.strip_prefix('-') {
+            Some(column) => ("_then_sort_desc", column.to_owned()),
+            None => ("_then_sort", column.clone()),
+        }));
         let numbers = [("_limit", limit), ("_after", after), ("_table", self.table)];
         let numbers = numbers.into_iter().filter_map(|(name, n)| Some((name, n?.to_string())));
         let texts = [
@@ -358,6 +390,17 @@ impl RowsArgs {
             format!("rows {} to {} of {}", number(before + 1), number(last), number(page.total))
         };
         output.say(&rows);
+        let totals = page.columns.iter().filter_map(|column| {
+            Some(format!(
+                "{} {}",
+                clean(&column.name),
+                shown(caveats.totals.get(&column.name)?.get())
+            ))
+        });
+        let totals: Vec<String> = totals.collect();
+        if !totals.is_empty() {
+            output.say(&format!("total of all matching rows: {}", totals.join(", ")));
+        }
         if let Some((file, edition)) = caveats.file.as_ref().zip(caveats.edition) {
             let parts = match caveats.parts.len() as u64 {
                 0 => String::new(),
@@ -377,7 +420,7 @@ impl RowsArgs {
 }
 
 /// Prints the basis of a result: one line for all rows, and one for each publisher with doubts.
-pub(super) fn print_basis(basis: &[PublisherBasis], output: &mut Output) {
+pub(super) fn print_basis(basis: &[PublisherBasis], notes: &[Warning], output: &mut Output) {
     let Some(first) = basis.first() else { return };
     let counts = |own: &PublisherBasis| {
         let counts = own.counts().filter(|(name, rows)| *rows > 0 || *name == "used");
@@ -390,6 +433,9 @@ pub(super) fn print_basis(basis: &[PublisherBasis], output: &mut Output) {
         parts.extend(first.days.iter().map(|days| days.replace('/', " to ")));
     }
     output.say(&clean(&format!("basis: {}", parts.join(", "))));
+    for note in notes {
+        output.say(&clean(&format!("basis: {}", localised(&note.message, output.language()))));
+    }
     for own in basis.iter().filter(|own| own.doubtful() > 0) {
         if let Some(name) = own.publisher.as_ref().or(own.table.as_ref()) {
             output.say(&clean(&format!("{name}: {}", counts(own).join(", "))));

@@ -50,6 +50,8 @@ pub(crate) struct SqlArgs {
 #[derive(Debug, Default, serde::Deserialize)]
 struct ResultBasis {
     basis: Vec<PublisherBasis>,
+    #[serde(default)]
+    notes: Vec<dela_tables::Warning>,
 }
 
 impl SqlArgs {
@@ -96,7 +98,8 @@ impl SqlArgs {
         for warning in &result.warnings {
             output.warning(&localised(&warning.message, output.language()));
         }
-        print_basis(&answer.extension::<ResultBasis>().basis, output);
+        let ResultBasis { basis, notes } = answer.extension();
+        print_basis(&basis, &notes, output);
         for SqlSource { name, title, rows, .. } in &result.sources {
             let all: BTreeSet<&String> =
                 rows.editions.iter().map(|it| &it.origin.publisher).collect();

@@ -122,11 +122,12 @@ fn schema(schema: &TableSchema, status: &str, output: &mut Output) -> io::Result
     dialect(&schema.dialect, output)?;
     let mut table = Table::new([Cut("COLUMN"), Left("TYPE"), Left("UNIT"), Left("SUMMED")]);
     for column in &schema.columns {
-        let summed = match column.meaning.summing {
-            Summing::Always => "always",
-            Summing::WithinPeriods => "within a period",
-            _ if column.kind == Some(Kind::Number) => "never",
-            _ => "",
+        let summed = match column.meaning.stated_summing(schema.status) {
+            Some(Summing::Always) => "always",
+            Some(Summing::WithinPeriods) => "within a period",
+            _ if column.kind != Some(Kind::Number) => "",
+            Some(_) => "never",
+            None => "not stated",
         };
         let unit = column.unit.clone().unwrap_or_default();
         table.row([column.name.clone(), column_type(column), unit, summed.to_owned()]);

@@ -26,11 +26,19 @@ pub struct Basis {
     pub periods: Periods,
     /// The doubts about those rows and days.
     pub warnings: Vec<Warning>,
+    /// The doubts that seldom make a figure wrong. Only a strict request is refused for them.
+    pub notes: Vec<Warning>,
     /// The warning about publishers that have only other days. It concerns sums of all publishers.
     pub(crate) absent: Option<Warning>,
 }
 
 impl Basis {
+    /// Moves the warnings that are only notes to [`Self::notes`].
+    pub(crate) fn set_notes_apart(mut self) -> Self {
+        self.notes.extend(self.warnings.extract_if(.., |warning| warning.is_note()));
+        self
+    }
+
     /// Describes a query of one file's table, or of a multi-file table. It reads the disk.
     pub(crate) fn of_file(table: &TableFile, tally: &Tally) -> Result<Self, QueryError> {
         let publishers = vec![""; tally.files.len()];
@@ -139,14 +147,18 @@ fn about_repeats(table: &TableFile, tally: &Tally) -> Option<Warning> {
 fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
     let portions = publishers.iter().copied().zip(tally.files.iter().map(|file| file.unjudged));
     let doubted: Vec<Doubted<'_>> = portions.filter(|(_, portion)| portion.rows > 0).collect();
-    let mut warning = naming(
-        WarningCode::RowsUnjudged,
-        &tally.unjudged_columns,
+    let texts = if tally.masked_columns == tally.unjudged_columns {
+        (
+            "På vissa rader är {} maskerat (***), så det går inte att avgöra vart de hör.",
+            "In some rows, {} is masked (***), so it is not known where they belong.",
+        )
+    } else {
         (
             "Vissa rader saknar ett läsbart värde för {}, så det går inte att avgöra vart de hör.",
             "Some rows have no readable value for {}, so it is not known where they belong.",
-        ),
-    )?;
+        )
+    };
+    let mut warning = naming(WarningCode::RowsUnjudged, &tally.unjudged_columns, texts)?;
     let named = doubted.iter().map(|(publisher, _)| publisher).filter(|name| !name.is_empty());
     if let Some(origin) =
         naming(WarningCode::RowsUnjudged, named, ("De kommer från {}.", "They are from {}."))

@@ -78,7 +78,7 @@ const FETCHES_OF_AGENCY: usize = 2;
 const RETRIES_AT_ONCE: usize = 3;
 
 /// The format of parts and merged tables. Stored files in another format are made again.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 
 /// The default limit on disk space, which fits the ledgers of all municipalities for a year.
 const ROOM_BYTES: u64 = 40 * 1024 * 1024 * 1024;

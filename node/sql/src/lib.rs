@@ -25,6 +25,7 @@ use datafusion::execution::disk_manager::{DiskManagerBuilder, DiskManagerMode};
 use datafusion::execution::runtime_env::RuntimeEnvBuilder;
 use datafusion::execution::{SendableRecordBatchStream, SessionState, SessionStateBuilder};
 use datafusion::logical_expr::LogicalPlan;
+use datafusion::optimizer::Optimizer;
 use datafusion::physical_plan::execute_stream;
 use datafusion::prelude::{SessionConfig, SessionContext};
 use dela_tables::sql::{JoinChecks, Report, ResultBuilder, SqlError, joins_not_checked};
@@ -110,7 +111,10 @@ fn context() -> Result<SessionContext> {
     let no_disk = DiskManagerBuilder::default().with_mode(DiskManagerMode::Disabled);
     let runtime = RuntimeEnvBuilder::new().with_disk_manager_builder(no_disk).build_arc()?;
     let state = SessionStateBuilder::new().with_config(config).with_runtime_env(runtime);
-    let mut state = state.with_default_features();
+    // This rule turns some joins into selections, whose unmatched rows would not be reported.
+    let mut rules = Optimizer::new().rules;
+    rules.retain(|rule| rule.name() != "eliminate_join");
+    let mut state = state.with_default_features().with_optimizer_rules(rules);
     // These generate any number of rows.
     *state.table_functions() = None;
     Ok(SessionContext::new_with_state(dialect::install(state.build())?))

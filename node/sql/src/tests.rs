@@ -293,8 +293,11 @@ fn a_sum_over_a_join_that_repeats_rows_has_a_warning() {
             ),
             ("SELECT sum(a.antal) FROM ledger a JOIN ledger b USING (datum)", ""),
             ("SELECT sum(antal) FROM ledger FULL JOIN visits ON kommun = bad", ""),
-            // The engine turns this join into a selection with IN.
-            ("SELECT max(antal) FROM ledger JOIN population USING (kommun)", ""),
+            ("SELECT max(antal) FROM ledger JOIN population USING (kommun)", "join-loses-rows"),
+            (
+                "SELECT sum(antal) FROM ledger JOIN (SELECT kommun FROM population GROUP BY 1) p USING (kommun)",
+                "join-loses-rows",
+            ),
             (
                 "SELECT max(antal / folkmängd) FROM ledger JOIN population USING (kommun)",
                 "join-loses-rows",

@@ -79,6 +79,8 @@ pub(crate) fn examine(plan: &LogicalPlan, state: &dyn Session) -> Result<Usage> 
         for request in scanned.requests.iter().chain(&listing) {
             let tally = scanned.tally(request, state)?;
             let mut warnings = scanned.about_odd_cells(&tally)?;
+            let read = tally.columns.iter().cloned().chain(scanned.projected_keys());
+            report.columns.extend(read.map(|key| (scanned.stored.index, key)));
             let mut computed = request.clone();
             computed.aggregates.retain(|one| one.function != Function::Count);
             if !computed.aggregates.is_empty() {

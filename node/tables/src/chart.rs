@@ -3,12 +3,16 @@
 //! [`plan`] chooses the measure, the operation and the rows, and [`axis`] places dates on a line.
 //! [`marks`] runs the plan as a grouped request of the query engine, which does all the arithmetic.
 //!
+//! A chart is drawn unasked only if it has the table's one measure and all its rows. [`offers`] has the
+//! others that a person can pick from.
+//!
 //! Invariants: the JSON form is signed and exchanged between versions, so fields are only added and
 //! unknown fields are ignored. Every chart that [`Table::chart`] returns is sound.
 
 mod axis;
 mod choices;
 mod marks;
+mod offers;
 mod plan;
 mod reshape;
 mod summary;
@@ -16,30 +20,37 @@ mod summary;
 use std::collections::BTreeMap;
 
 pub use axis::Step;
+pub use marks::bars_shown;
 pub use reshape::UNNAMED_MEASURE;
 pub(crate) use reshape::may_be_derived;
 use serde::{Deserialize, Serialize};
 pub use summary::{How, Series, Summary, Wish};
 
 use crate::chart::marks::{Marks, has_sorted_periods};
-use crate::chart::plan::Counts;
+use crate::chart::plan::{Counts, Direction, Planner};
 use crate::limits::{
-    CHART_BARS_MAX, CHART_FIXED_MAX, CHART_LINES_MAX, CHART_STEP_BYTES_MAX, CHART_STEPS_MAX,
+    CHART_ALL_BARS_MAX, CHART_FIXED_MAX, CHART_LINES_MAX, CHART_STEP_BYTES_MAX, CHART_STEPS_MAX,
     CHART_TEXT_BYTES_MAX,
 };
 use crate::model::reserved_columns;
 use crate::model::role::are_years;
 use crate::model::table::Table;
 use crate::query::RowSet;
+use crate::query::tally::masked;
 use crate::read::layout::{ABOVE, BELOW, lines_around};
 use crate::schema::{ChartChoice, ChartSpec, Operation};
 use crate::store::bits::Bits;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile};
-use crate::text::sentence::excerpt;
+use crate::text::kind::MASK;
+use crate::text::sentence::{excerpt, sentence};
+use crate::text::warning::{Warning, WarningCode};
 
 /// The largest value of a chart: far above any sum of a table, and safe to scale and subtract.
 const VALUE_MAX: f64 = 1e30;
+
+/// The longest warning of a chart, which quotes a few values.
+const WARNING_BYTES_MAX: usize = 8 * CHART_TEXT_BYTES_MAX;
 
 /// The most lines around a table that its chart quotes.
 const FILE_LINES_MAX: usize = 8;
@@ -99,7 +110,7 @@ pub struct Chart {
     pub rows_without_label: usize,
     /// The number of sums that are gaps because some of their parts are missing.
     pub incomplete_sums: usize,
-    /// The number of totals that are left out.
+    /// The number of totals that are left out, because the schema states that they are totals.
     pub totals_left_out: usize,
     /// The names of the first of those totals.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -107,7 +118,8 @@ pub struct Chart {
     /// The keys in `only` that follow the latest period, instead of having been chosen.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub latest: Vec<String>,
-    /// The number of last periods that are left out because they are zero, and may be yet to come.
+    /// In a chart that release 0.3.0 or 0.4.0 signed: the number of last periods that are left out
+    /// because they are zero.
     #[serde(skip_serializing_if = "crate::store::format::is_default")]
     pub final_zeros: usize,
     /// The title that the publisher has written.
@@ -122,6 +134,15 @@ pub struct Chart {
     /// The first columns of numbers that stand among the periods, but are not drawn.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub columns_left_out: Vec<String>,
+    /// Whether no person has chosen it.
+    #[serde(skip_serializing_if = "crate::store::format::is_default")]
+    pub is_automatic: bool,
+    /// Whether its bars are the smallest values, in ascending order.
+    #[serde(skip_serializing_if = "crate::store::format::is_default")]
+    pub is_ascending: bool,
+    /// The doubts about its values: rows that look like totals, mixed categories and masked labels.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
 }
 
 /// A line, or the one series of bars.
@@ -159,6 +180,25 @@ impl TableFile {
         let scan = self.scan();
         let chart = Chart::new(&scan, &rows.0, wish);
         scan.finish(Ok(chart))
+    }
+
+    /// Like [`Self::chart`], for rows that are sorted by the measure. Bars follow that order.
+    #[doc(hidden)]
+    pub fn sorted_chart(
+        &self,
+        rows: &RowSet,
+        wish: &Wish<'_>,
+        descends: bool,
+    ) -> Result<Option<Chart>, QueryError> {
+        let scan = self.scan();
+        let named: Vec<&str> = [wish.along, wish.measure, wish.by].into_iter().flatten().collect();
+        let chart = in_shape(&scan, &rows.0, &named, |scan, rows, left_out| {
+            let mut planner = Planner::new(scan, rows, wish)?;
+            planner.ranking =
+                Some(if descends { Direction::Descending } else { Direction::Ascending });
+            Some(Chart::from_marks(&Marks::best(&planner)?, scan.table, left_out))
+        });
+        scan.finish(Ok(chart.filter(Chart::is_sound)))
     }
 }
 
@@ -201,6 +241,8 @@ impl Chart {
         in_shape(scan, rows, &named, |scan, rows, left_out| {
             let mut chart = Self::from_marks(&Marks::new(scan, rows, wish)?, scan.table, left_out);
             chart.title = scan.table.chart_title.clone().filter(|_| *wish == Wish::default());
+            chart.is_automatic =
+                *wish == Wish::default() && scan.table.chart == ChartChoice::Automatic;
             Some(chart).filter(Self::is_sound)
         })
     }
@@ -266,7 +308,13 @@ impl Chart {
             incomplete_sums: marks.incomplete_sums(),
             totals_left_out: plan.totals.len(),
             latest: plan.latest.iter().map(|it| it.column.key.clone()).collect(),
-            final_zeros: marks.final_zeros,
+            final_zeros: 0,
+            is_automatic: false,
+            is_ascending: marks.is_ascending,
+            warnings: about_masks(marks)
+                .chain(plan.warnings.iter().filter(|_| marks.how != How::Each).cloned())
+                .take(CHART_FIXED_MAX)
+                .collect(),
             total_names: plan.totals.iter().copied().take(CHART_FIXED_MAX).map(quote).collect(),
         }
     }
@@ -283,6 +331,16 @@ impl Chart {
         }
     }
 
+    /// Returns whether it leaves out no row that has a number, by its own account.
+    #[doc(hidden)]
+    pub fn shows_all_rows(&self) -> bool {
+        let shown = if self.step.is_some() { self.series.len() } else { self.labels.len() };
+        let has_others = self.series.iter().any(|line| line.name.is_none()) && self.step.is_some();
+        let left_out =
+            [self.totals_left_out, self.final_zeros, self.earlier_steps, self.rows_without_label];
+        self.only.is_empty() && left_out == [0; 4] && (shown >= self.found || has_others)
+    }
+
     /// Returns whether it is safe to draw: its sizes are within the limits, its parts agree, and
     /// its numbers are finite. Check this for every chart that comes from another node.
     pub fn is_sound(&self) -> bool {
@@ -290,14 +348,18 @@ impl Chart {
         let (labels_max, label_bytes_max, series_max) = match self.step {
             // A regular line also has labels for its few empty steps.
             Some(_) => (CHART_STEPS_MAX * 5 / 4, CHART_STEP_BYTES_MAX, CHART_LINES_MAX),
-            None => (CHART_BARS_MAX, CHART_TEXT_BYTES_MAX, 1),
+            None => (CHART_ALL_BARS_MAX, CHART_TEXT_BYTES_MAX, 1),
         };
         let has_sound_sizes = (2..=labels_max).contains(&labels)
             && (1..=series_max).contains(&self.series.len())
             && self.only.len().max(self.total_names.len()) <= CHART_FIXED_MAX
             && self.constants.len().max(self.columns_left_out.len()) <= CHART_FIXED_MAX
             && self.file_lines.len() <= FILE_LINES_MAX
-            && self.units.len() <= CHART_BARS_MAX
+            && self.units.len() <= CHART_ALL_BARS_MAX
+            && self.warnings.len() <= CHART_FIXED_MAX
+            && self.warnings.iter().all(|it| {
+                it.message.swedish.len().max(it.message.english.len()) <= WARNING_BYTES_MAX
+            })
             && self.labels.iter().all(|label| label.len() <= label_bytes_max)
             && self.texts().all(|text| text.len() <= CHART_TEXT_BYTES_MAX);
         let has_sound_positions = self.positions.is_empty()
@@ -336,6 +398,22 @@ impl Chart {
         let columns = columns.chain(periods).chain(&self.file_lines).chain(&self.columns_left_out);
         columns.chain([&self.along]).chain(pairs).chain(names).chain(&self.total_names)
     }
+}
+
+/// Returns a warning for each column of labels in which some of the rows are masked.
+fn about_masks<'m>(marks: &'m Marks<'_>) -> impl Iterator<Item = Warning> + 'm {
+    let plan = &marks.plan;
+    let named = [plan.along].into_iter().chain(plan.by).filter(|_| marks.how != How::Each);
+    named.filter_map(|cells| {
+        let count = masked(cells, &plan.rows).count();
+        let name = excerpt(cells.column.key());
+        let message = sentence!(
+            "På {count} av raderna är ”{name}” maskerat ({MASK}), så det går inte att avgöra vart de hör.",
+            "In {count} of the rows, “{name}” is masked ({MASK}), so it is not known where they belong."
+        );
+        let warning = Warning::from_code(WarningCode::RowsUnjudged, message);
+        (count > 0).then(|| warning.about(cells.column.key()))
+    })
 }
 
 /// Returns the lines above a table, and the short ones below it. They have its title and unit.

@@ -29,7 +29,9 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::limits::TABLES_MAX;
+use crate::schema::ColumnRole;
 use crate::schema::{ChartChoice, Dialect, Status, TableSchema};
+use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, Sentence, excerpt, say, sentence};
 use object::Object;
 use report::Report;
@@ -100,6 +102,13 @@ impl Described {
 
     fn into_schema(self, has_one_file: bool, report: &mut Report) -> TableSchema {
         let mut schema = TableSchema { status: Status::Confirmed, ..self.schema };
+        for column in &mut schema.columns {
+            let may_be_measure = column.kind.is_none_or(|kind| kind == Kind::Number)
+                && column.meaning.role.is_none_or(|role| role == ColumnRole::Measure);
+            if !may_be_measure {
+                column.meaning.forbids_sums = None;
+            }
+        }
         let path = if has_one_file { "" } else { self.path.trim_start_matches("./") };
         let names: Vec<&str> =
             [path, &self.part].into_iter().filter(|name| !name.is_empty()).collect();

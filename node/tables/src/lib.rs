@@ -110,7 +110,7 @@ pub use store::format::Damaged;
 pub use store::{QueryError, Storage, TableFile, Unanswerable};
 pub use text::kind::Kind;
 pub use text::sentence::{Refusal, Sentence};
-pub use text::warning::{PARTIAL_TABLE, Warning, WarningCode};
+pub use text::warning::{PARTIAL_TABLE, Remedy, Warning, WarningCode};
 pub use write::{
     Csv, Export, ExportFormat, check_export_size, check_text_size, csv_field, decimal_to_float,
     export_type, plain_cell, spreadsheet_field, write_csv, write_csv_rows, write_json,
@@ -118,8 +118,8 @@ pub use write::{
 };
 #[doc(hidden)]
 pub use {
-    chart::UNNAMED_MEASURE, privacy::PrivacyCheck, read::collect, read::input::Input,
-    read::read_input, store::format::encoder::Encoder,
+    chart::UNNAMED_MEASURE, chart::bars_shown, privacy::PrivacyCheck, read::collect,
+    read::input::Input, read::read_input, store::format::encoder::Encoder,
 };
 
 /// The counts and the periods from which the node derives the basis of a result.

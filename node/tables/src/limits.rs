@@ -194,8 +194,11 @@ pub const EXCERPT_CHARS: usize = 200;
 /// The most lines of a chart: more cannot be told apart.
 pub const CHART_LINES_MAX: usize = 6;
 
-/// The most bars of a chart: they fit a screen.
+/// The number of bars that a chart shows of a longer list: they fit a screen.
 pub const CHART_BARS_MAX: usize = 20;
+
+/// The most bars of a chart that then leaves none out: Sweden's 21 counties, and a few more.
+pub const CHART_ALL_BARS_MAX: usize = 25;
 
 /// The most positions with rows on a line, which is about one for each pixel. Earlier ones are
 /// left out.

@@ -19,6 +19,7 @@ mod expression;
 mod filter;
 pub(crate) mod group;
 mod lookup;
+mod relevance;
 mod request;
 pub mod searchable;
 mod sort;

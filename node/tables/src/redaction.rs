@@ -38,11 +38,9 @@ use crate::read::input::Input;
 use crate::read::layout::range_misfit;
 use crate::read::{Hint, read_input};
 use crate::schema::TableSchema;
+pub use crate::text::kind::MASK;
 use crate::text::sentence::{Sentence, say};
 use crate::text::warning::WarningCode;
-
-/// The text of a masked cell. Among numbers and dates, it is read as a missing value.
-pub const MASK: &str = "***";
 
 /// The rules for one file, with the facts about its originals that a person has approved.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

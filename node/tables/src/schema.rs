@@ -158,6 +158,10 @@ pub struct Meaning {
     /// For a measure: over which rows it may be summed.
     #[serde(skip_serializing_if = "Summing::is_never")]
     pub summing: Summing,
+    /// With [`Summing::Never`]: whether a person has forbidden sums, or nobody has said anything.
+    /// Schemas up to release 0.4.0 cannot tell, and count as forbidding them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub forbids_sums: Option<bool>,
     /// For a category: the values that are totals of other values.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub totals: Vec<String>,
@@ -180,6 +184,20 @@ pub struct Meaning {
     /// Its part in the time axis of a chart. `None` leaves it to inference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub period: Option<PeriodPart>,
+}
+
+impl Meaning {
+    /// Returns over which rows a column may be summed, if its file or a person has stated that.
+    /// `status` is that of its schema.
+    pub const fn stated_summing(&self, status: Status) -> Option<Summing> {
+        match (status, self.summing) {
+            (Status::Inferred, _) => None,
+            (_, Summing::Never) if matches!(self.forbids_sums, Some(false)) => None,
+            // A database or an API declares only the types of its columns.
+            (Status::Declared, Summing::Never) if self.role.is_none() => None,
+            (_, summing) => Some(summing),
+        }
+    }
 }
 
 /// A way of writing cells that people understand, and that a program must be told of.
@@ -299,7 +317,7 @@ pub struct ChartSpec {
     /// Columns that are fixed at one value.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub only: BTreeMap<String, String>,
-    /// Whether a sudden run of zeros at the end is real, and not periods that are yet to come.
+    /// Makes nodes of releases 0.3.0 and 0.4.0 draw a run of zeros at the end. Later ones always do.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub keeps_zeros: bool,
 }

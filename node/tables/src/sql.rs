@@ -56,6 +56,9 @@ pub fn joins_not_checked() -> Warning {
 pub struct Report {
     /// Each warning, with the index of its table if it is about one.
     pub warnings: Vec<(Option<usize>, Warning)>,
+    /// The key of each column that the query reads, with the index of its table.
+    #[serde(default)]
+    pub columns: Vec<(usize, String)>,
     /// Always empty. [`Self::tallies`] replaces it.
     pub requests: Vec<(usize, Vec<(String, String)>)>,
     /// Each use of a table, after its index.

@@ -48,5 +48,5 @@ fn the_largest_bars_include_the_largest_deficit() {
     let rows =
         ('a'..='y').zip(10..).map(|(letter, size)| format!("Nämnd {letter};{}", size * size));
     let text = format!("Nämnd;Belopp\nSkola;-7000\n{}", rows.collect::<Vec<_>>().join("\n"));
-    assert_eq!(chart(&text).unwrap().labels.last().unwrap(), "Skola");
+    assert_eq!(super::charts::offered(&tables(text.as_bytes())[0]).labels.last().unwrap(), "Skola");
 }

@@ -49,6 +49,16 @@ pub(super) fn default(table: &Table) -> String {
     describe(table.default_chart())
 }
 
+/// Returns the first chart of single cells that is offered, for a table that has none unasked.
+pub(super) fn offered(table: &Table) -> Chart {
+    assert_eq!(table.default_chart(), None);
+    super::figures::offers(table).into_iter().find(|it| it.operation == Operation::Each).unwrap()
+}
+
+fn first_offer(table: &Table) -> String {
+    describe(Some(offered(table)))
+}
+
 /// Computes a chart, and checks that the stored table gives the same one.
 fn chart(table: &Table, filters: &[(&str, &str)], wish: &Wish<'_>) -> Option<Chart> {
     let query = Query::parse(filters.iter().copied()).unwrap();
@@ -92,7 +102,7 @@ fn ledger(cell: impl Fn(u32, u32) -> Option<&'static str>) -> String {
 fn an_inferred_table_shows_single_cells_whatever_its_columns_are_called() {
     for name in ["Antal", "Vattentemperatur", "Belopp (kr)", "Valdeltagande"] {
         let table = inferred(&districts(|_, _| None).replace("Antal", name));
-        let chart = table.default_chart().unwrap();
+        let chart = offered(&table);
         assert_eq!((chart.operation, chart.by.as_deref()), (Operation::Each, Some("Område")));
         assert_eq!((chart.series.len(), chart.found, chart.rows), (6, 8, 18), "{name}");
         assert_eq!(chart.series[0].values, [Some(17.0), Some(18.0), Some(19.0)]);
@@ -104,8 +114,8 @@ fn a_meaning_allows_no_sum_until_it_is_confirmed() {
     let text = districts(|_, _| None);
     let columns = [summed("Antal", "within_periods")];
     let unconfirmed = read_by(&text, json!({ "columns": columns }));
-    assert!(default(&unconfirmed).starts_with("Each of"));
-    assert!(default(&confirmed(&text, &[summed("Antal", "never")])).starts_with("Each of"));
+    assert!(first_offer(&unconfirmed).starts_with("Each of"));
+    assert!(first_offer(&confirmed(&text, &[summed("Antal", "never")])).starts_with("Each of"));
     assert_eq!(default(&confirmed(&text, &columns)), "Sum of Antal along År; all: 108 116 124");
 }
 
@@ -126,7 +136,10 @@ fn periods_are_added_only_if_the_measure_allows_it() {
         }
     }
     let within = confirmed(&text, &[summed("Elever", "within_periods")]);
-    assert_eq!(default(&within), "Sum of Elever along Skola, Läsår is 2024/25; all: 21 11");
+    assert_eq!(
+        describe(chart(&within, &[], &along("Skola"))),
+        "Sum of Elever along Skola, Läsår is 2024/25; all: 21 11"
+    );
     let always = confirmed(&text, &[summed("Elever", "always")]);
     assert_eq!(default(&always), "Sum of Elever along Skola; all: 42 22");
     let years = chart(&within, &[], &along("Läsår")).unwrap();
@@ -164,7 +177,7 @@ fn a_long_series_shows_its_latest_cells_and_counts_the_earlier_ones() {
         let (day, hour, minute) = (1 + step / 144, step / 6 % 24, step % 6 * 10);
         writeln!(text, "2024-03-{day:02} {hour:02}:{minute:02};{step}").unwrap();
     }
-    let chart = inferred(&text).default_chart().unwrap();
+    let chart = offered(&inferred(&text));
     assert_eq!((chart.operation, chart.earlier_steps, chart.rows), (Operation::Each, 100, 1_000));
     assert_eq!((&*chart.labels[0], chart.series[0].values[0]), ("2024-03-01 16:40", Some(100.0)));
 }
@@ -176,7 +189,7 @@ fn a_total_is_preferred_and_never_added_to_its_parts() {
     let measure = summed("Antal", "always");
     let table =
         confirmed(&text, &[measure.clone(), json!({"name": "Område", "totals": ["Provby"]})]);
-    assert_eq!(default(&table), "Each of Antal along År, Område is Provby; all: 108 116 124");
+    assert_eq!(first_offer(&table), "Each of Antal along År, Område is Provby; all: 108 116 124");
     let bars = chart(&table, &[], &along("Område")).unwrap();
     assert_eq!((bars.labels.len(), bars.total_names), (8, vec!["Provby".to_owned()]));
     let parts = chart(&table, &[("Område__differs", "Provby")], &Wish::default());
@@ -184,9 +197,10 @@ fn a_total_is_preferred_and_never_added_to_its_parts() {
 
     // The publisher forgot to mark it, or nobody has looked.
     let text = text.replace("Provby", "Kommunen totalt");
+    let each = Wish { how: Some(How::Each), ..Wish::default() };
     let expected = "Each of Antal along År, Område is Kommunen totalt; all: 108 116 124";
-    assert_eq!(default(&confirmed(&text, &[measure])), expected);
-    assert_eq!(default(&inferred(&text)), expected);
+    assert_eq!(describe(chart(&confirmed(&text, &[measure]), &[], &each)), expected);
+    assert_eq!(first_offer(&inferred(&text)), expected);
 }
 
 #[test]
@@ -203,7 +217,11 @@ fn the_total_row_of_a_ledger_is_left_out_of_its_sums() {
 fn overlapping_categories_are_fixed() {
     let columns = [summed("Antal", "always"), json!({ "name": "Område", "never_added": true })];
     let table = confirmed(&districts(|_, _| None), &columns);
-    assert_eq!(default(&table), "Sum of Antal along Område; all: 54 51 48 45 42 39 36 33");
+    assert_eq!(default(&table), "nothing", "a line over the years needs a choice of district");
+    assert_eq!(
+        describe(chart(&table, &[], &along("Område"))),
+        "Sum of Antal along Område; all: 54 51 48 45 42 39 36 33"
+    );
     assert_eq!(
         describe(chart(&table, &[], &along("År"))),
         "Each of Antal along År, Område is Del 0; all: 10 11 12"
@@ -239,7 +257,11 @@ DATA=
 fn a_statistics_file_declares_what_may_be_added() {
     let allowed = r#"ELIMINATION("region")="Provland";ELIMINATION("sex")=YES;"#;
     let table = inferred(&statistics_file(allowed));
-    assert_eq!(default(&table), "Sum of Population along region, period is 2024; all: 76 49 27");
+    assert_eq!(default(&table), "nothing");
+    assert_eq!(
+        describe(chart(&table, &[], &along("region"))),
+        "Sum of Population along region, period is 2024; all: 76 49 27"
+    );
     let years = Wish { by: Some("-"), ..along("period") };
     let country = "Sum of Population along period, region is Provland; all: 70 76";
     assert_eq!(describe(chart(&table, &[], &years)), country);
@@ -267,7 +289,7 @@ fn each_content_has_its_unit() {
     }
     let units = json!({ "Folkmängd": "personer", "Andel": "procent" });
     let table = confirmed(&text, &[json!({ "name": "Innehåll", "units": units })]);
-    assert_eq!(table.default_chart().unwrap().unit.as_deref(), Some("personer"));
+    assert_eq!(offered(&table).unit.as_deref(), Some("personer"));
     let share = chart(&table, &[("Innehåll", "Andel")], &Wish::default()).unwrap();
     assert_eq!(share.unit.as_deref(), Some("procent"));
     let both = chart(&table, &[], &Wish { by: Some("Innehåll"), ..Wish::default() }).unwrap();
@@ -312,7 +334,7 @@ fn codes_are_not_drawn_as_measures() {
 #[test]
 fn numbers_that_identify_rows_are_not_drawn() {
     let list = |header: &str, row: fn(u32) -> String| {
-        let rows: Vec<String> = (1..60).map(row).collect();
+        let rows: Vec<String> = (1..25).map(row).collect();
         default(&inferred(&format!("{header}\n{}\n", rows.join("\n"))))
     };
     assert_eq!(list("Namn;Tillstånd", |row| format!("Apotek {row};{}", row * 3)), "nothing");
@@ -332,7 +354,7 @@ fn irregular_years_keep_their_distances() {
 #[test]
 fn periods_are_labelled_as_the_file_means_them() {
     for (periods, labels) in [
-        (["2023K4", "2024K1", "2024K2"], "2023-K4 2024-K1 2024-K2"),
+        (["2023K4", "2024K1", "2024K2"], "2023K4 2024K1 2024K2"),
         (["2023-10", "2024-01", "2024-04"], "2023-10 2024-01 2024-04"),
         (["2024-W01", "2024-W02", "2024-W03"], "2024-W01 2024-W02 2024-W03"),
     ] {
@@ -354,7 +376,7 @@ fn a_long_list_shows_its_twenty_largest() {
     for number in 0..3_000 {
         writeln!(text, "Namn {number};{}", number * 7 % 3_000).unwrap();
     }
-    let chart = inferred(&text).default_chart().unwrap();
+    let chart = offered(&inferred(&text));
     assert_eq!((chart.labels.len(), chart.found), (20, 3_000));
     assert_eq!(
         (chart.series[0].values[0], chart.series[0].values[19]),
@@ -406,7 +428,7 @@ fn the_spec_of_a_chart_gives_the_same_chart() {
     let text = districts(|_, _| None);
     let table = inferred(&text);
     let sum = Wish { how: Some(How::Sum), ..Wish::default() };
-    for wish in [Wish::default(), along("Område"), sum, Wish { by: Some("Område"), ..sum }] {
+    for wish in [along("År"), along("Område"), sum, Wish { by: Some("Område"), ..sum }] {
         let wished = chart(&table, &[], &wish).unwrap();
         let choice = ChartChoice::Chosen(wished.spec());
         let chosen = read_by(&text, json!({ "status": "confirmed", "chart": choice }));
@@ -416,7 +438,7 @@ fn the_spec_of_a_chart_gives_the_same_chart() {
 
 #[test]
 fn a_chart_from_another_node_is_checked() {
-    let chart = inferred(&districts(|_, _| None)).default_chart().unwrap();
+    let chart = offered(&inferred(&districts(|_, _| None)));
     let with = |field: &str, value: Value| {
         let mut changed = json!(chart);
         changed[field] = value;
@@ -482,17 +504,17 @@ fn sum_along(column: &str) -> Wish<'_> {
 }
 
 #[test]
-fn a_total_is_not_added_to_some_of_its_parts() {
+fn a_total_beside_some_of_its_parts_gives_a_warning() {
     let text = districts(|_, _| None) + "2022;Riket;1000\n2023;Riket;1100\n2024;Riket;1200\n";
-    let expected = "Each of Antal along År, Område is Riket; all: 1000 1100 1200";
-    assert_eq!(default(&confirmed(&text, &[summed("Antal", "within_periods")])), expected);
-    assert_eq!(describe(chart(&inferred(&text), &[], &sum_along("År"))), expected);
+    assert_eq!(default(&confirmed(&text, &[summed("Antal", "within_periods")])), "nothing");
+    let sums = chart(&inferred(&text), &[], &sum_along("År")).unwrap();
+    let remedy = &sums.warnings[0].remedies[0];
+    assert_eq!((&*remedy.parameter, &*remedy.value), ("Område__exact", "Riket"));
 
-    let two = "Kön;Ort;Antal\nTotalt;Aby;100\nKvinnor;Aby;40\nTotalt;Bby;200\nKvinnor;Bby;90\n";
-    for text in [two.to_owned(), format!("{two}Män;Aby;60\nMän;Bby;110\n")] {
-        let sums = chart(&inferred(&text), &[("Kön__differs", "Män")], &sum_along("Ort"));
-        assert_eq!(describe(sums), "Each of Antal along Ort, Kön is Totalt; all: 200 100");
-    }
+    let text = "Kön;Ort;Antal\nTotalt;Aby;100\nKvinnor;Aby;40\nTotalt;Bby;200\nKvinnor;Bby;90\n";
+    let sums = chart(&inferred(text), &[], &sum_along("Ort")).unwrap();
+    assert_eq!(sums.warnings[0].code, "includes-totals");
+    assert_eq!(describe(Some(sums)), "Sum of Antal along Ort; all: 290 140");
 }
 
 #[test]
@@ -527,12 +549,12 @@ fn a_week_belongs_to_the_month_of_its_thursday() {
 }
 
 #[test]
-fn indicators_are_not_added_whether_or_not_the_schema_is_confirmed() {
+fn a_sum_of_indicators_has_a_warning_whether_or_not_the_schema_is_confirmed() {
     let text = "Ort;Indikator;Värde\nAby;Invånare;1000\nAby;Skattesats;32\nBby;Invånare;2000\n\
         Bby;Skattesats;31\n";
     for table in [inferred(text), confirmed(text, &[summed("Värde", "never")])] {
-        let sums = describe(chart(&table, &[], &sum_along("Ort")));
-        assert_eq!(sums, "Each of Värde along Ort, Indikator is Invånare; all: 2000 1000");
+        let sums = chart(&table, &[], &sum_along("Ort")).unwrap();
+        assert_eq!((&*sums.warnings[0].code, sums.rows), ("mixed-categories", 4));
     }
 }
 

@@ -28,7 +28,12 @@ fn refusal(file: &TableFile, parameters: &str) -> String {
 
 fn cautions(file: &TableFile, parameters: &str) -> Vec<String> {
     let cursor = file.run(&request(file, parameters)).unwrap();
-    cursor.result_warnings().iter().map(|warning| warning.code.clone()).collect()
+    cursor
+        .result_warnings()
+        .iter()
+        .chain(cursor.notes())
+        .map(|warning| warning.code.clone())
+        .collect()
 }
 
 fn confirmed(text: &str, edit: impl FnOnce(&mut TableSchema)) -> TableFile {
@@ -190,7 +195,9 @@ const PEOPLE: &str = "År;Kön;Antal\n2023;kvinnor;5\n2023;män;4\n2023;totalt;9
 fn a_sum_that_the_schema_does_not_allow_has_a_warning() {
     let parts = "Antal__sum&Kön__differs=totalt";
     assert_eq!(cautions(&stored(PEOPLE), parts), ["sum-unconfirmed"]);
-    assert_eq!(cautions(&confirmed(PEOPLE, |_| {}), parts), ["sum-not-allowed"]);
+    assert_eq!(cautions(&confirmed(PEOPLE, |_| {}), parts), ["sum-unconfirmed"]);
+    let never = confirmed(PEOPLE, |it| it.columns[2].meaning.forbids_sums = Some(true));
+    assert_eq!(cautions(&never, parts), ["sum-not-allowed"]);
     let yearly = confirmed(PEOPLE, |it| it.columns[2].meaning.summing = Summing::WithinPeriods);
     assert_eq!(cautions(&yearly, parts), ["sum-over-periods"]);
     assert_eq!(cautions(&yearly, &format!("{parts}&År=2024")), [""; 0]);
@@ -304,5 +311,5 @@ fn a_schema_that_declares_only_types_does_not_forbid_a_sum() {
         dela_tables::read_with(b"ort,belopp\nA,1\nB,5\n", Hint::default(), &[schema]).unwrap();
     let file = TableFile::of(&tables[0]);
     let sums = file.run(&file.request([("belopp__sum", "")]).unwrap()).unwrap();
-    assert_eq!(sums.warnings()[0].code, "sum-unconfirmed");
+    assert_eq!((sums.warnings(), &*sums.notes()[0].code), (&[][..], "sum-unconfirmed"));
 }

@@ -11,6 +11,7 @@ mod contracts;
 mod dialects;
 mod differences;
 mod exchange;
+mod figures;
 mod files;
 mod formats;
 #[cfg(feature = "fuzz")]

@@ -1,7 +1,7 @@
 //! Tables as offices make them: how they are read, and which of them get a chart unasked.
 
+use dela_tables::Table;
 use dela_tables::schema::Status;
-use dela_tables::{Table, TableFile};
 use serde_json::json;
 
 use super::charts::{default, inferred, read_by};
@@ -35,10 +35,7 @@ fn next(earlier: &Table, text: &str) -> Table {
 fn periods_in_several_columns_or_in_headings_are_one_axis() {
     for (text, labels) in [
         ("År;Månad;Antal\n2024;11;5\n2024;12;7\n2025;1;9\n", "2024-11 2024-12 2025-01"),
-        (
-            "Mån;Ar;Antal\njan;2025;9\nDec.;2024;7\nnovember;2024;5\nTotalt;2024;12\n",
-            "2024-11 2024-12 2025-01",
-        ),
+        ("Mån;Ar;Antal\njan;2025;9\nDec.;2024;7\nnovember;2024;5\n", "2024-11 2024-12 2025-01"),
         ("År;Kvartal;Antal\n2024;Q3;5\n2024;Q4;7\n2025;Q1;9\n", "2024-K3 2024-K4 2025-K1"),
         ("År;Vecka;Antal\n2020;v. 52;5\n2020;v. 53;7\n2021;v. 1;9\n", "2020-W52 2020-W53 2021-W01"),
         (
@@ -167,7 +164,7 @@ fn a_removed_total_is_found_by_its_label_in_the_next_file() {
 }
 
 #[test]
-fn a_chart_that_needs_a_guess_is_only_a_candidate() {
+fn a_chart_that_needs_a_choice_is_only_offered() {
     for text in [
         PIVOT,
         "Område;Invånare\nProvby;10000\nNorr;4000\nSöder;3500\nVäster;2500\n",
@@ -175,35 +172,22 @@ fn a_chart_that_needs_a_guess_is_only_a_candidate() {
         "Slag;Antal\nTotal cattle;90\nCows;61\nTotal sheep;70\nLambs;33\nWheat;500\n",
         "Ort;Antal\nAby;5\nBeby;7\n;30\nCeby;9\n",
         "År;Kvinnor;Män\n2022;5;6\n2023;7;9\n2024;8;4\n",
-        "Skola;Byggd\nEk;1921\nAl;1965\nBok;2004\n",
         "Plats;Växel\nA;1480\nB;1280\nC;2480\nD;2584\n",
     ] {
         let table = inferred(text);
         assert_eq!(default(&table), "nothing", "{text}");
-        assert!(
-            (1..=3).contains(&TableFile::of(&table).chart_candidates().unwrap().len()),
-            "{text}"
-        );
+        assert!((1..=3).contains(&super::figures::offers(&table).len()), "{text}");
     }
 }
 
 #[test]
-fn counties_are_totals_among_municipalities_and_sweden_is_none_among_countries() {
+fn counties_stay_among_municipalities_and_sweden_is_no_total_among_countries() {
     let levels =
         "region;Andel\n01 A län;6,1\n0114 Aby;4,5\n0115 Beby;7,2\n03 B län;3,4\n0305 Ceby;3,4\n";
-    assert_eq!(default(&inferred(levels)), "Each of Andel along region; all: 7.2 4.5 3.4");
+    assert_eq!(default(&inferred(levels)), "nothing");
+    assert_eq!(super::figures::offers(&inferred(levels))[0].labels.len(), 5);
     assert!(
         default(&inferred("Från;Antal\nSverige;9000\nFinland;300\nPolen;250\n"))
             .ends_with("9000 300 250")
     );
-}
-
-#[test]
-fn sudden_final_zeros_are_left_out_unless_they_are_stated_to_be_real() {
-    let text = "År;Antal\n2021;400\n2022;410\n2023;0\n2024;0\n";
-    let chart = inferred(text).default_chart().unwrap();
-    assert_eq!((chart.labels.len(), chart.final_zeros), (2, 2));
-    assert!(default(&inferred(&text.replace("410", "2"))).ends_with("400 2 0 0"));
-    let real = json!({"chart": {"show": "chosen", "along": "År", "measure": "Antal", "keeps_zeros": true}});
-    assert!(default(&read_by(text, real)).ends_with("400 410 0 0"));
 }

@@ -35,6 +35,13 @@ fn shown(text: &str) -> String {
     table.summary(&rows, &Wish::default()).map_or("nothing".to_owned(), |summary| told(&summary))
 }
 
+const EACH: Wish<'_> = Wish { along: None, measure: None, how: Some(How::Each), by: None };
+
+fn single_cells(text: &str) -> String {
+    let (table, rows) = table(text);
+    told(&table.summary(&rows, &EACH).unwrap())
+}
+
 #[test]
 fn codes_and_years_are_never_measured() {
     // The codes would be the greater numbers.
@@ -61,14 +68,14 @@ fn a_total_is_not_added_to_its_parts() {
     }
     let national =
         "Each of Folkmängd along År, Region is 00 Riket, Kön is Båda könen; all: 100 100 100";
-    assert_eq!(shown(&text), national);
+    assert_eq!((&*shown(&text), &*single_cells(&text)), ("nothing", national));
     // Where the reader has filtered the total away, each part has its line.
     let (table, rows) = table(&text);
     let rows: Vec<u32> = rows
         .into_iter()
         .filter(|row| table.row(*row as usize).next() != Some("00 Riket"))
         .collect();
-    let parts = told(&table.summary(&rows, &Wish::default()).unwrap());
+    let parts = told(&table.summary(&rows, &EACH).unwrap());
     let regions = "02 Sjövik: 60 60 60; 01 Norrvik: 40 40 40";
     assert_eq!(parts, format!("Each of Folkmängd along År, Kön is Båda könen; {regions}"));
     // A name that only begins like a total is an ordinary category.
@@ -92,7 +99,7 @@ fn a_reader_can_choose_the_median() {
 }
 
 #[test]
-fn a_readers_sum_of_statistics_stays_within_one_period() {
+fn a_readers_sum_has_all_periods_unless_the_schema_keeps_them_apart() {
     let mut text = "Hållplats;Månad;Resor per dygn\n".to_owned();
     for (month, trips) in [("2024-01", 10), ("2024-02", 20), ("2024-03", 30)] {
         writeln!(text, "Torget;{month};{trips}\nHamnen;{month};{}", trips * 2).unwrap();
@@ -103,10 +110,7 @@ fn a_readers_sum_of_statistics_stays_within_one_period() {
     let all = table.summary(&rows, &Wish { by: Some("-"), ..sum }).unwrap();
     assert_eq!(told(&all), "Sum of Resor per dygn along Månad; all: 30 60 90");
     let stops = table.summary(&rows, &Wish { along: Some("Hållplats"), ..sum }).unwrap();
-    assert_eq!(
-        told(&stops),
-        "Each of Resor per dygn along Hållplats, Månad is 2024-03; all: 60 30"
-    );
+    assert_eq!(told(&stops), "Sum of Resor per dygn along Hållplats; all: 120 60");
 }
 
 #[test]
@@ -128,11 +132,11 @@ DATA=
 4 0 4 1 4 2;
 "#;
     let said = "Each of Flyttningar along period, region is Hela kommunen; Inflyttade: 9 8 7; Överskott: 1 2 3";
-    assert_eq!(shown(text), said);
+    assert_eq!(single_cells(text), said);
     // The result is the same after the table is stored and loaded.
     let (read, rows) = table(text);
     let kept = Table::decode(&read.encode()).unwrap();
-    assert_eq!(told(&kept.summary(&rows, &Wish::default()).unwrap()), said);
+    assert_eq!(told(&kept.summary(&rows, &EACH).unwrap()), said);
 }
 
 #[test]

@@ -54,11 +54,11 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     let node = node();
     let id = share(&node, "antal.csv", &districts(100)).await.summary.id;
     let table = format!("/dataset/{id}/table?lang=en");
-    let page = get(&node, &table).await.text();
+    let page = get(&node, &format!("{table}&_how=each")).await.text();
     assert_has(
         &page,
         &[
-            "Antal by year and Område",
+            "Antal by År and Område",
             "Values as in the file.",
             "Showing the lines with the largest values: 6 of 8.",
         ],
@@ -67,7 +67,7 @@ async fn a_caption_names_the_operation_the_filters_and_the_omissions() {
     let page = get(&node, &format!("{table}&_how=sum&Omr%C3%A5de__differs=Del+0")).await.text();
     let link =
         format!("/dataset/{id}/chart.png?lang=en&amp;_file=antal.csv&amp;Omr%C3%A5de__differs=Del");
-    assert_has(&page, &["Sum of Antal by year", "Selection: Område ≠ Del 0.", ">728<", &link]);
+    assert_has(&page, &["Sum of Antal by År", "Selection: Område ≠ Del 0.", ">728<", &link]);
     assert_has(&page, &["missing values: 1.", "they are incomplete: 1.", "s1 dots"]);
     assert!(!page.contains(">621<"), "the incomplete sum is a gap: {page}");
 }

@@ -379,18 +379,17 @@ async fn a_sum_over_overlapping_files_has_a_warning() {
     ledgers
         .put("south", "extra.csv", "id;datum;leverantör;belopp\nA2;2025-01-20;Taxi AB;4,00\n")
         .await;
-    for (query, counts_twice) in [
-        ("", false),
-        ("belopp__sum&source_publisher=Norrby", false),
-        ("belopp__sum&source_publisher=Sydby", true),
-        ("belopp__sum&_format=csv", true),
+    for query in [
+        "",
+        "belopp__sum&source_publisher=Norrby",
+        "belopp__sum&source_publisher=Sydby",
+        "belopp__sum&_format=csv",
     ] {
         let answer = ledgers.get(&format!("rows?{query}")).await;
         let codes: Vec<&str> = answer.header("x-table-warnings").split(", ").collect();
         for code in ["duplicates", "overlapping-periods"] {
             assert_eq!(codes.contains(&code), !query.contains("Norrby"), "{query}: {codes:?}");
         }
-        assert_eq!(codes.contains(&"may-count-twice"), counts_twice, "{query}");
     }
 }
 

@@ -92,12 +92,12 @@ async fn a_chart_covers_all_rows_or_the_filtered_ones() {
     assert!(page.contains("<figcaption>2 platser</figcaption>"), "{page}");
     let table = format!("/dataset/{id}/table?lang=sv");
     let page = get(&node, &table).await.text();
-    let said = "Torget. jan 2025: 1\u{a0}000. dec 2025: 12\u{a0}000. Hamnen. jan 2025: 500.";
-    assert!(page.contains("Antal per månad och Punkt") && page.contains(said), "{page}");
+    let said = "Torget. 2025-01: 1\u{a0}000. 2025-12: 12\u{a0}000. Hamnen. 2025-01: 500.";
+    assert!(page.contains("Antal efter Månad och Punkt") && page.contains(said), "{page}");
     assert!(page.contains("Räknat på 24 rader."), "{page}");
 
     let page = get(&node, &format!("{table}&Punkt=Hamnen&_by=-&_how=mean")).await.text();
-    assert!(page.contains("Antal per månad<") && page.contains("Räknat på 12 rader."), "{page}");
+    assert!(page.contains("Antal efter Månad<") && page.contains("Räknat på 12 rader."), "{page}");
     // The chart options survive a change of filters, and vice versa.
     assert!(page.contains(r#"<input type="hidden" name="_how" value="mean">"#), "{page}");
     assert!(page.contains(r#"<input type="hidden" name="Punkt" value="Hamnen">"#), "{page}");

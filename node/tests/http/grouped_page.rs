@@ -42,7 +42,7 @@ fn cells(page: &str) -> Vec<String> {
 }
 
 /// Returns the URL of the last link that begins before a text.
-fn link(page: &str, text: &str) -> String {
+pub(super) fn link(page: &str, text: &str) -> String {
     let (before, _) = page.rsplit_once(text).unwrap_or_else(|| panic!("no {text} in {page}"));
     let (_, href) = before.rsplit_once("href=\"").unwrap();
     href.split('"').next().unwrap().replace("&amp;", "&")
@@ -65,7 +65,11 @@ async fn the_form_sums_by_supplier_with_the_largest_first() {
     assert_has(&swedish, &[">3 grupper av 5 rader<", "Summa av Belopp efter Leverantör"]);
     assert_has(&swedish, &["value=\":Leverantör\" selected", "value=\"sum\" selected"]);
     let above_chart = between(&swedish, "id=\"result\"", "id=\"picture\"");
-    assert!(above_chart.contains("Tänk på det här"), "nobody has allowed sums: {above_chart}");
+    assert!(!above_chart.contains("Tänk på det här"), "nobody has forbidden sums: {above_chart}");
+    assert_has(
+        between(&swedish, "id=\"basis\"", "</details>"),
+        &["har inte angett om ”Belopp” kan summeras"],
+    );
     assert!(!swedish.contains("Värden som i filen"), "{swedish}");
 
     let english = page(&node, &location.replace("lang=sv", "lang=en")).await;
@@ -148,17 +152,16 @@ async fn the_filter_form_keeps_the_grouping_and_the_filters_that_it_has_no_field
 }
 
 #[tokio::test]
-async fn a_warning_about_a_total_comes_with_a_field_that_excludes_it() {
+async fn a_warning_about_a_total_links_to_the_right_sums() {
     let node = empty_node();
     let id = publish_bare(&node, "orter").await;
     upload(&node, &id, "orter.csv", "text/csv", "Ort;Antal\nÅby;10\nBerga;25\nTotalt;35\n").await;
-    let table = format!("/dataset/{id}/table?lang=en&Antal__sum");
-    let doubled = page(&node, &table).await;
-    let form = between(&doubled, "class=\"change exclude\"", "</form>");
-    assert_has(form, &["name=\"Antal__sum\"", "type=\"text\" name=\"Ort__differs\""]);
-    let parts = page(&node, &format!("{table}&Ort__differs=Totalt")).await;
-    assert_eq!(cells(&parts), ["35"]);
-    assert!(!parts.contains("Exclude rows where"), "{parts}");
+    let doubled = page(&node, &format!("/dataset/{id}/table?lang=en&Antal__sum")).await;
+    for remedy in ["Show only Totalt", "Leave out the totals in Ort"] {
+        let right = page(&node, &link(&doubled, remedy)).await;
+        assert_eq!(cells(&right), ["35"]);
+        assert!(!right.contains("looks like a total"), "{right}");
+    }
 }
 
 /// The number of rows in a table whose texts take more than fits in memory.

@@ -131,7 +131,7 @@ impl Lister {
     /// Returns each publisher's sum, and the codes of the warnings.
     async fn sums(&self) -> (Vec<String>, Vec<String>) {
         let path = format!(
-            "specifications/{}/rows?source_publisher__groupby&belopp__sum",
+            "specifications/{}/rows?source_publisher__groupby&belopp__sum&_complete=true",
             self.specification
         );
         let answer = self.read(&path).await;

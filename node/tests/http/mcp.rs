@@ -284,7 +284,7 @@ async fn a_dataset_has_its_schema_with_the_summable_columns() {
         (&columns[1]["may_be_summed"], &columns[1]["unit"]),
         (&json!("yes"), &json!("personer"))
     );
-    assert_eq!(columns[2]["may_be_summed"], "no");
+    assert_eq!(columns[2]["may_be_summed"], "not stated");
 
     let sum = json!({ "dataset": id, "aggregates": [{ "function": "sum", "column": "Invånare" }] });
     let sum = call(&node, "query_rows", sum).await;

@@ -113,15 +113,7 @@ async fn all_municipalities_fit_a_map_of_their_latest_values() {
     let (lines, map) =
         (page(&node, &table).await, page(&node, &format!("{table}&_view=map")).await);
     assert_has(&lines, &["region = 00 Riket", "_view=map"]);
-    assert_has(
-        &map,
-        &[
-            "<title>2480 Umeå: 2,480<",
-            "Period = 2024",
-            "Totals left out: 00 Riket",
-            "Not on the map: 1 (Okänd)",
-        ],
-    );
+    assert_has(&map, &["<title>2480 Umeå: 2,480<", "Period = 2024", "Not on the map: 2 (00 Riket"]);
     assert_eq!(map.matches("z\"><title>").count(), 290);
     assert!(lines.len().max(map.len()) < 100_000, "{} and {}", lines.len(), map.len());
 }

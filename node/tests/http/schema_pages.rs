@@ -368,7 +368,7 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
 }
 
 #[tokio::test]
-async fn a_chart_that_needs_a_guess_is_offered_to_the_publisher() {
+async fn a_chart_that_needs_a_choice_is_offered_to_the_publisher() {
     let node = node();
     let clerk = Clerk::new(&node).await;
     let file = |year: u32| {
@@ -394,19 +394,26 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
     let clerk = Clerk::new(&node).await;
     let file = "Nämnd;Hus;Belopp\nSkola;Ek;100\n;Al;200\nOmsorg;Bok;400\n;Lind;700\n";
     assert_has(&clerk.upload("a.csv", file).await, &["may also hold for the empty cells"]);
-    assert_has(&clerk.corrections("").await, &["name=\"c1-totals-0\" value=\"yes\" checked"]);
+    let form = clerk.corrections("").await;
+    assert_has(
+        &form,
+        &["name=\"c1-ordinary-0\"", "Lind <span class=\"quiet\">(looks like a total)"],
+    );
+    assert_lacks(&form, &["value=\"yes\" checked"]);
     clerk
         .correct(&[
             ("do", "columns"),
             ("c0-name", "Nämnd"),
             ("c0-convention", "fill-down"),
             ("c1-name", "Hus"),
+            ("c1-ordinary-0", "yes"),
         ])
         .await;
     clerk.accept().await;
     clerk.put("a.csv", &file.replace("Omsorg", "Vård")).await;
     assert_has(&clerk.csv().await, &["Skola,Al,200", "Vård,Lind,700"]);
     assert_has(&clerk.public("/chart.csv", "").await, &["Lind,700"]);
+    assert_lacks(&clerk.public("/table", "&Belopp__sum").await, &["looks like a total"]);
     assert_has(&clerk.public("", "").await, &[CONFIRMED]);
 }
 

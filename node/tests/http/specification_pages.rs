@@ -141,10 +141,10 @@ async fn the_comparison_keeps_the_filters_and_leads_to_the_rows() {
     let csv = get(&node, &link(&compared, "CSV<")).await.text();
     assert_has(&csv, &["Beby kommun,3999.75,2", "Aby kommun,300.50,3"]);
 
-    assert_has(&compared, &["may be included twice"]);
+    assert_has(&compared, &["the same key as an earlier row"]);
     let once = page(&node, &link(&compared, "Leave out the duplicates")).await;
     assert_has(&once, &["Without duplicates", ">100.50<"]);
-    assert!(!once.contains("may be included twice"), "{once}");
+    assert!(!once.contains("the same key as an earlier row"), "{once}");
 
     let other = |measure: &str| format!("{path}/compare?lang=en&_measure={measure}");
     assert_has(&page(&node, &other("__count")).await, &["Number of rows by municipality"]);

@@ -45,7 +45,7 @@ fn tables(answer: &Answer) -> Vec<Table> {
 }
 
 #[tokio::test]
-async fn rows_are_grouped_and_summed_with_warnings() {
+async fn rows_are_grouped_and_summed_with_their_totals() {
     let node = node();
     let rows = share(&node, LEDGER).await;
     let query = "Leverant%C3%B6r__groupby&Belopp__sum&__count&_sort=Belopp__sum";
@@ -54,12 +54,13 @@ async fn rows_are_grouped_and_summed_with_warnings() {
     assert_eq!(page["rows"], json!([{ "Leverantör": "=Alfa", "Belopp__sum": 0.3, "__count": 2 }]));
     assert_eq!((&page["total"], &page["matching_rows"]), (&json!(2), &json!(3)));
     assert!(answer.header("link").contains("_after=1"));
-    let warnings = page["warnings"].as_array().unwrap();
-    assert!(warnings.iter().any(|it| it["code"].as_str().unwrap().starts_with("sum-")), "{page}");
-
+    assert_eq!(
+        (&page["warnings"], &page["notes"][0]["code"]),
+        (&json!([]), &json!("sum-unconfirmed"))
+    );
+    assert_eq!(page["totals"], json!({ "Belopp__sum": 1200.8, "__count": 3 }));
     let csv = get(&node, &format!("{rows}?{query}&_format=csv")).await;
     assert_eq!(csv.text(), "Leverantör,Belopp__sum,__count\r\n=Alfa,0.30,2\r\nBeta,1200.50,1\r\n");
-    assert!(csv.header("x-table-warnings").contains("sum-"));
     assert!(get(&node, &rows).await.json::<Value>().get("matching_rows").is_none());
 }
 

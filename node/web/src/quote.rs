@@ -16,7 +16,7 @@ use axum::routing::get;
 use dela_http::app::App;
 use dela_http::error::{ApiError, Kind, Situation};
 use dela_http::request::table::ESCAPE_FORMULAS;
-use dela_http::request::{Segment, blocking};
+use dela_http::request::{Segment, blocking, blocking_query};
 use dela_http::response::attachment::attachment_disposition;
 use dela_http::response::conditional::Version;
 use dela_tables::{QueryError, spreadsheet_field};
@@ -28,9 +28,9 @@ use crate::page::{PageRequest, respond, visible, with_status};
 use crate::public::dataset::reading;
 use crate::public::specification::Tab;
 use crate::public::specification::comparison::Comparison;
-use crate::public::table::left_out_text;
-use crate::public::table::picture::Picture;
+use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
+use crate::public::table::{Contents, left_out_text};
 use crate::specification_page::uncached;
 use crate::table_page::{Opened, cached, cached_page, contents};
 
@@ -161,15 +161,19 @@ impl Quoted {
             (Arc::new(sheet), compared.picture, compared.cautions)
         } else {
             let sheet = Arc::new(sheet);
-            let contents = Box::pin(contents(app, &sheet, state)).await?;
-            let listing = contents.listing.map_err(QueryError::Refused)?;
-            let warnings = listing
-                .warnings
-                .iter()
-                .chain(&contents.picture.warnings)
-                .map(|it| reading::message(&frame, &it.message));
-            let cautions = warnings.chain(left_out_text(&frame, listing.left_out)).collect();
-            (sheet, contents.picture, cautions)
+            let Contents { listing, picture, .. } =
+                Box::pin(contents(app, &sheet, state, Purpose::Quote)).await?;
+            let listing = listing.map_err(QueryError::Refused)?;
+            let left_out = left_out_text(&frame, listing.left_out);
+            let queried = Arc::clone(&sheet);
+            let (picture, warnings) = blocking_query(move || {
+                let about_table = picture.table_warnings(&queried, &listing)?;
+                let warnings = [about_table, listing.warnings, picture.warnings.clone()].concat();
+                Ok::<_, QueryError>((picture, warnings))
+            })
+            .await?;
+            let warnings = warnings.iter().map(|it| reading::message(&frame, &it.message));
+            (sheet, picture, warnings.chain(left_out).collect())
         };
         let app = app.clone();
         blocking(move || {

@@ -23,6 +23,7 @@ use super::public::specification::comparison::{self, Comparison};
 use super::public::specification::{self, Tab, about, coverage, list, participant};
 use super::table_page::{Opened, cached_page, contents};
 use super::{PageRequest, respond};
+use crate::public::table::picture::Purpose;
 
 /// Serves the list of specifications.
 pub(crate) async fn all(app: App, request: PageRequest) -> PageResult {
@@ -47,7 +48,7 @@ async fn show_rows(app: App, id: String, mut request: PageRequest) -> PageResult
         return Ok(Redirect::to(&location).into_response());
     }
     let sheet = Arc::new(sheet);
-    let contents = contents(&app, &sheet, state).await?;
+    let contents = contents(&app, &sheet, state, Purpose::Page).await?;
     let render = move || {
         sheet
             .combined()

@@ -19,7 +19,7 @@ use crate::components::map::MapState;
 use crate::page::{PageRequest, PageResult, respond, with_status};
 use crate::public::sql::{self, Candidate, Editor, PATH};
 use crate::public::table::Contents;
-use crate::public::table::picture::{Charting, Picture};
+use crate::public::table::picture::{Charting, Picture, Purpose};
 use crate::public::table::sheet::TableView;
 use crate::table_page::frame_of;
 
@@ -73,9 +73,10 @@ fn view(
     parameters: TableRequest,
 ) -> Result<(TableView, Contents), QueryError> {
     let sheet = TableView::new(PATH.to_owned(), table, parameters, frame.language)?;
-    let mut contents = Contents::new(&sheet)?;
+    let mut contents = Contents::new(&sheet, Purpose::Page)?;
     if let Ok(listing) = &contents.listing {
-        contents.picture = Picture::new(&sheet, listing, MapState::default(), Charting::Computed)?;
+        contents.picture =
+            Picture::new(&sheet, listing, MapState::default(), Charting::Computed, Purpose::Page)?;
     }
     Ok((sheet, contents))
 }

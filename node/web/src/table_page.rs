@@ -24,7 +24,7 @@ use super::page::{PageResult, PathId};
 use super::public::specification::{Tab, related};
 use super::public::table::grouping::Choice;
 use super::public::table::picker::Picked;
-use super::public::table::picture::{Charting, Picture, is_small};
+use super::public::table::picture::{Charting, Picture, Purpose, is_small};
 use super::public::table::sheet::TableView;
 use super::public::table::{self, Contents};
 use super::{PageRequest, respond};
@@ -90,7 +90,7 @@ async fn show(app: App, id: String, mut request: PageRequest) -> PageResult {
         return Ok(Redirect::to(&location).into_response());
     }
     let sheet = Arc::new(sheet);
-    let mut contents = Box::pin(contents(&app, &sheet, state)).await?;
+    let mut contents = Box::pin(contents(&app, &sheet, state, Purpose::Page)).await?;
     if let Ok(listing) = &mut contents.listing {
         table::files::drop_repeated_notice(&sheet, &mut listing.warnings);
     }
@@ -166,9 +166,10 @@ pub(super) async fn contents(
     app: &App,
     sheet: &Arc<TableView>,
     state: MapState,
+    purpose: Purpose,
 ) -> Result<Contents, ApiError> {
     let queried = Arc::clone(sheet);
-    let mut contents = blocking_query(move || Contents::new(&queried)).await?;
+    let mut contents = blocking_query(move || Contents::new(&queried, purpose)).await?;
     let (mut charting, mut is_slow) = (Charting::Computed, false);
     if let Ok(listing) = &contents.listing
         && sheet.table.dataset().is_some()
@@ -184,12 +185,14 @@ pub(super) async fn contents(
         if is_default {
             charting = default_charting(app, sheet).await?;
         }
-        is_slow = matches!(charting, Charting::Computed) || sheet.chart.view() == Some(View::Map);
+        let may_compute =
+            purpose == Purpose::Quote || sheet.chart.view().is_some_and(|it| it != View::Table);
+        is_slow = may_compute || matches!(charting, Charting::Computed);
     }
     let sheet = Arc::clone(sheet);
     let draw = move || {
         if let Ok(listing) = &contents.listing {
-            contents.picture = Picture::new(&sheet, listing, state, charting)?;
+            contents.picture = Picture::new(&sheet, listing, state, charting, purpose)?;
         }
         Ok::<_, QueryError>(contents)
     };

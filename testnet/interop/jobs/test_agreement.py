@@ -101,8 +101,7 @@ def comparable(rows):
 def outcome(result):
     assert "rows" in result, result
     codes = {warning["code"] for warning in result.get("warnings", [])}
-    # SQL also explains that it reads odd cells as NULL.
-    return comparable(result["rows"]), codes - {"odd-cells-null"}
+    return comparable(result["rows"]), codes
 
 
 def through_mcp(node, arguments):
@@ -158,7 +157,10 @@ def test_all_interfaces_agree(node, seed):
         page = html.unescape(response.read().decode())
         assert all(warning["message"]["en"] in page for warning in result["warnings"]), query
         link = re.search(r'href="/sql\?lang=en&(sql=[^"]+)"', page)
-        assert outcome(node.api(f"sql?{link[1]}")) == right, ("SQL", query)
+        rows, codes = outcome(node.api(f"sql?{link[1]}"))
+        # SQL has a warning of its own about odd cells, which it reads as NULL.
+        expected = (right[0], right[1] - {"odd-cells"})
+        assert (rows, codes - {"odd-cells-null"}) == expected, ("SQL", query)
         has_one_measure = len(arguments.get("aggregates", [])) == 1 and "nr__max" not in query
         if has_one_measure and len(right[0]) > 3:
             check_chart(node.request(f"/dataset/{dataset}/chart.csv?lang=en&{query}"), right[0])

@@ -1,6 +1,7 @@
 //! The flags of `dela rows` that group rows and compute aggregates.
 
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use dela_tables::Period;
 
 /// The value of a grouping parameter. An older node would ignore an empty one and return the rows
@@ -17,6 +18,9 @@ pub(super) struct Grouping {
     /// Add the sum of this column, as `COLUMN__sum` (can be repeated)
     #[arg(long, value_name = "COLUMN", value_parser = |name: &str| aggregate(name, "sum"))]
     sum: Vec<Parameter>,
+    /// Divide each --sum by the sum of this column, as `COLUMN__per`
+    #[arg(long, value_name = "COLUMN", requires = "sum", value_parser = NonEmptyStringValueParser::new())]
+    per: Option<String>,
     /// Add the average of this column, as `COLUMN__avg` (can be repeated)
     #[arg(long, value_name = "COLUMN", value_parser = |name: &str| aggregate(name, "avg"))]
     avg: Vec<Parameter>,
@@ -51,19 +55,23 @@ impl Grouping {
             &self.distinct,
             &self.count,
         ];
-        all.into_iter().flatten().map(|one| (one.name.as_str(), one.value.to_owned()))
+        let ratios =
+            self.sum.iter().filter_map(|sum| Some((sum.ratio.as_str(), self.per.clone()?)));
+        all.into_iter().flatten().map(|one| (one.name.as_str(), one.value.to_owned())).chain(ratios)
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Parameter {
     name: String,
+    /// The name of the parameter that divides the column's sum by another.
+    ratio: String,
     value: &'static str,
 }
 
 impl Parameter {
     fn new(column: &str, function: &str, value: &'static str) -> Self {
-        Self { name: format!("{column}__{function}"), value }
+        Self { name: format!("{column}__{function}"), ratio: format!("{column}__per"), value }
     }
 }
 

@@ -138,14 +138,16 @@ impl Dating<'_> {
         let selected = tally.scope.days(self.column);
         let by_time = tally.groups.iter().find(|group| group.column == self.column);
         let is_pooled_trend = by_time.is_some() && !self.is_by_publisher;
-        if !tally.has_totals {
+        let step = by_time.and_then(|group| group.period).and_then(Period::months);
+        // A year's average depends on the seasons that it covers.
+        let has_yearly_averages = tally.has_averages && step == Some(12);
+        if !tally.has_totals && !has_yearly_averages {
             return Vec::from_iter(
                 periods.inequality().filter(|_| tally.has_averages && is_pooled_trend),
             );
         }
         let needs_same_days =
             is_pooled_trend || by_time.is_none() && (self.is_by_publisher || selected.is_bounded());
-        let step = by_time.and_then(|group| group.period).and_then(Period::months);
         let lacking = |days_of: &dyn Fn(&Coverage) -> DaySet| -> Vec<String> {
             let own = periods.0.keys().filter_map(|name| {
                 Some((name, days_of(self.coverage.get(name)?).intersection(&selected)))
@@ -168,6 +170,17 @@ impl Dating<'_> {
                 .then(|| selected.clone());
             asked.or(shown).unwrap_or_default().without(&DaySet::from_iter(own.days.extent()))
         });
+        if !tally.has_totals {
+            let texts = (
+                "Raderna täcker bara en del av ett år, så dess tal gäller inte hela året. Saknas: {}.",
+                "The rows cover only a part of a year, so its figure is not that of the whole year. Missing: {}.",
+            );
+            let inequality = periods.inequality().filter(|_| is_pooled_trend);
+            return inequality
+                .into_iter()
+                .chain(naming(WarningCode::PartialPeriod, ends, texts))
+                .collect();
+        }
         let warnings = [
             periods.inequality().filter(|_| needs_same_days),
             tally.pools_years.then(|| periods.uneven_seasons()).flatten(),

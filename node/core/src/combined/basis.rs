@@ -1,13 +1,13 @@
 //! The basis of a query of a combined table, with the doubts that concern its rows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use dela_tables::basis::{FileTally, Portion, Repeat, Tally};
 use dela_tables::specification::columns::{AGENCY, AGENCY_ID, DATASET, FILE, PUBLISHER};
 use dela_tables::{Warning, WarningCode};
 
 use super::table::{CombinedTable, IncludedFile};
-use super::warnings::{self, ABOUT_ROWS, COUNTING_TWICE};
+use super::warnings::{self, ABOUT_ROWS};
 use crate::basis::messages::{Doubted, counted, naming};
 use crate::basis::{Basis, Dating};
 
@@ -22,6 +22,7 @@ impl CombinedTable {
         let files = self.filled();
         tally.files.resize(files.len(), FileTally::default());
         forget_chance_repeats(&files, &mut tally);
+        let unchecked = self.keep_identical_rows(&files, &mut tally);
         let publishers: Vec<&str> = files.iter().map(|file| file.publisher()).collect();
         let time = self.specification.definition.time_column();
         let is_by_publisher = tally
@@ -31,19 +32,45 @@ impl CombinedTable {
         let dating =
             time.map(|column| Dating { column, coverage: &self.coverage, is_by_publisher });
         let mut basis = Basis::new(&self.table, &tally, &publishers, dating);
-        let about_rows = self.about_rows(&files, &tally);
-        if (tally.has_totals || tally.has_averages)
-            && about_rows.iter().any(|warning| warning.is_any_of(&COUNTING_TWICE))
-        {
-            basis.warnings.insert(0, warnings::may_count_twice());
+        for own in &mut basis.publishers {
+            own.repeated
+                .take_if(|_| own.publisher.as_deref().is_some_and(|name| unchecked.contains(name)));
         }
         basis.warnings.extend(warnings::about_absence(self, &tally.scope));
-        basis.warnings.extend(about_rows);
+        basis.warnings.extend(self.about_rows(&files, &tally));
         let met = files.iter().zip(&tally.files).filter(|(_, counts)| counts.selected > 0);
         let met: Vec<_> = met.map(|(file, _)| &file.participant).collect();
         basis.warnings.extend(warnings::about_formats(&self.differing, &met));
         basis.warnings.extend(warnings::about_licences(&met));
-        basis
+        basis.set_notes_apart()
+    }
+
+    /// Keeps only the repeats within a file that are identical in all of the file's own columns. One
+    /// that the specification lacks, such as a line number, may tell the others apart. Returns the
+    /// publishers for which it is not known how many of the selected rows those are.
+    fn keep_identical_rows<'f>(
+        &self,
+        files: &[&'f IncludedFile],
+        tally: &mut Tally,
+    ) -> BTreeSet<&'f str> {
+        let mut unchecked = BTreeSet::new();
+        for ((file, counts), whole) in files.iter().zip(&mut tally.files).zip(&self.tally.files) {
+            let Some(selected) = counts.repeats.remove(&Repeat::InFile) else { continue };
+            let identical = file.report.identical_rows;
+            let alike = whole.repeats.get(&Repeat::InFile).map_or(0, |all| all.rows);
+            let mut known = selected;
+            if !file.report.mapping.unmatched.is_empty() && identical < alike {
+                // It is not known which rows they are, so neither this sum nor one with it is stated.
+                known.sum = f64::NAN;
+                // This many are identical even if all the rows that are not selected are.
+                known.rows = identical.saturating_sub(alike.saturating_sub(selected.rows));
+                if known.rows == 0 && identical > 0 {
+                    unchecked.insert(file.publisher());
+                }
+            }
+            counts.repeats.extend((known.rows > 0).then_some((Repeat::InFile, known)));
+        }
+        unchecked
     }
 
     /// Returns whether grouping by a column compares publishers, as one with the buyer's name does.
@@ -122,9 +149,7 @@ fn forget_chance_repeats(files: &[&IncludedFile], tally: &mut Tally) {
         is_most(file, rows) || file.has_transactions() && rows > 0
     });
     for (file, counts) in files.iter().zip(&mut tally.files) {
-        // A column that is left out, such as a line number, may distinguish a file's own rows.
-        let is_whole = file.report.mapping.unmatched.is_empty();
-        if !(file.has_transactions() && (is_whole || is_most(file, file.equal_rows.in_file))) {
+        if !file.has_transactions() {
             counts.repeats.remove(&Repeat::InFile);
         }
         if !is_shared {

@@ -21,11 +21,30 @@ const COMPARED_MAX: usize = 32;
 /// A month is outside a file's own period if its fullest month has this many times more rows.
 const STRAY_RATIO: u64 = 10;
 
-/// Öre are a hundred times kronor, so this leaves a margin.
-const RATIO_MAX: f64 = 50.0;
+/// Amounts may be in thousands if their median is below this, and this many times less than the usual one.
+/// Ledgers of only large payments differ as much from others, but upwards.
+const THOUSANDS_BELOW: f64 = 100.0;
 
-/// The warnings about a file that do not affect results, or that the basis reports by row.
-const HARMLESS: [WarningCode; 5] = [
+/// Larger amounts may be in thousands too, if the usual median is this many times theirs.
+const THOUSANDFOLD: f64 = 500.0;
+
+/// The warnings that a file's rows or numbers are lost.
+const LOSSES: [WarningCode; 8] = [
+    WarningCode::ItemsLeftOut,
+    WarningCode::MemberUnreadable,
+    WarningCode::NumbersSplit,
+    WarningCode::PartialTable,
+    WarningCode::QuoteUnclosed,
+    WarningCode::RowsLeftOut,
+    WarningCode::RowsSkipped,
+    WarningCode::TablesLeftOut,
+];
+
+/// The warnings about a file that do not affect results, or that are reported in their own words.
+const HARMLESS: [WarningCode; 8] = [
+    WarningCode::OtherUnit,
+    WarningCode::RowsRedacted,
+    WarningCode::UnitDoubtful,
     WarningCode::AmbiguousDate,
     WarningCode::AmbiguousNumber,
     WarningCode::DuplicateKey,
@@ -81,19 +100,74 @@ fn about_listings(files: &[&IncludedFile]) -> Vec<Doubt> {
     doubts
 }
 
+/// The amounts of a file, together with those of its publisher's other files for the same period. A ledger
+/// with a file for each account is judged as a whole, because rents and postage differ a thousandfold.
+struct Ledger {
+    median: Option<f64>,
+    is_negative: bool,
+}
+
+impl Ledger {
+    /// Returns the ledger of each of one publisher's files.
+    fn of_each(files: &[&IncludedFile]) -> Vec<Self> {
+        let periods: Vec<Option<DayRange>> = files.iter().map(|file| main_period(file)).collect();
+        let of_file = |(index, period): (usize, &Option<DayRange>)| {
+            let covers = |other: usize| {
+                let both = period.zip(periods[other]);
+                both.is_some_and(|(own, other)| {
+                    own.overlap(other).is_some_and(|it| 4 * it.length() >= 3 * own.length())
+                })
+            };
+            let parts = (0..files.len()).filter(|other| *other == index || covers(*other));
+            Self::of(&parts.map(|part| files[part]).collect::<Vec<_>>())
+        };
+        periods.iter().enumerate().map(of_file).collect()
+    }
+
+    fn of(parts: &[&IncludedFile]) -> Self {
+        let rows = |test: fn(&IncludedFile) -> bool| {
+            parts.iter().filter(|file| test(file)).map(|file| file.report.rows).sum::<u64>()
+        };
+        let ledgers = parts.iter().filter(|file| file.has_transactions());
+        let mut medians: Vec<_> =
+            ledgers.filter_map(|file| Some((file.profile.median?, file.report.rows))).collect();
+        medians.sort_by(|one, other| one.0.total_cmp(&other.0));
+        let mut rows_to_middle = medians.iter().map(|(_, rows)| rows).sum::<u64>() / 2;
+        let middle = medians.into_iter().find(|(_, rows)| {
+            let has_middle = *rows > rows_to_middle;
+            rows_to_middle = rows_to_middle.saturating_sub(*rows);
+            has_middle
+        });
+        Self {
+            median: middle.map(|(median, _)| median),
+            is_negative: 2 * rows(|file| file.profile.is_negative) > rows(|_| true),
+        }
+    }
+}
+
+/// Returns the months of a file, without those that have only a few late invoices.
+fn main_period(file: &IncludedFile) -> Option<DayRange> {
+    let most_rows = file.profile.dated.iter().map(|month| month.rows).max()?;
+    let months = file.profile.dated.iter().filter(|month| month.rows >= most_rows / STRAY_RATIO);
+    months.map(|month| month.days.widened(1)).reduce(DayRange::hull)
+}
+
 /// Finds the files that may be misread, or whose amounts may mean something else than the others'.
 fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
-    let median = |file: &IncludedFile| file.profile.median.filter(|_| file.has_transactions());
-    let mut medians: Vec<f64> = files.iter().copied().filter_map(median).collect();
+    let ledgers: Vec<Ledger> = files
+        .chunk_by(|one, next| one.publisher() == next.publisher())
+        .flat_map(Ledger::of_each)
+        .collect();
+    let mut medians: Vec<f64> = ledgers.iter().filter_map(|ledger| ledger.median).collect();
     medians.sort_by(f64::total_cmp);
-    // Of two files that differ, either may be the wrong one.
-    let usual =
-        &medians[medians.len().saturating_sub(1) / 2..medians.len().min(medians.len() / 2 + 1)];
-    let is_far = |own: f64| usual.iter().any(|other| (own / other).max(other / own) > RATIO_MAX);
-    let negative = files.iter().filter(|file| file.profile.is_negative).count();
+
+    let usual = medians.get(medians.len() / 2).copied().unwrap_or_default();
+    let is_in_thousands =
+        |own: f64| own * if own < THOUSANDS_BELOW { THOUSANDS_BELOW } else { THOUSANDFOLD } < usual;
+    let negative = ledgers.iter().filter(|ledger| ledger.is_negative).count();
     let is_usually_negative = 2 * negative > files.len();
     let mut doubts = Vec::new();
-    for (index, file) in files.iter().enumerate() {
+    for (index, (file, ledger)) in files.iter().zip(&ledgers).enumerate() {
         let profile = &file.profile;
         let warns = |code| file.report.warnings.iter().any(|warning| warning.is(code));
         let is_contradicted = profile.assumed_unit.as_ref().is_some_and(|assumed| {
@@ -105,12 +179,17 @@ fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
             (WarningCode::UnitDoubtful, warns(WarningCode::UnitDoubtful) || is_contradicted),
             (
                 WarningCode::UnusualAmounts,
-                profile.assumed_unit.is_some() && median(file).is_some_and(is_far),
+                profile.assumed_unit.is_some() && ledger.median.is_some_and(is_in_thousands),
             ),
-            (WarningCode::OppositeSigns, has_sign && profile.is_negative != is_usually_negative),
+            (WarningCode::OppositeSigns, has_sign && ledger.is_negative != is_usually_negative),
+            (WarningCode::RowsRedacted, warns(WarningCode::RowsRedacted)),
+            (WarningCode::RowsLeftOut, LOSSES.into_iter().any(warns)),
             (
                 WarningCode::FileWarnings,
-                file.report.warnings.iter().any(|warning| !warning.is_any_of(&HARMLESS)),
+                file.report
+                    .warnings
+                    .iter()
+                    .any(|warning| !warning.is_any_of(&HARMLESS) && !warning.is_any_of(&LOSSES)),
             ),
         ];
         let failed = checks.into_iter().filter(|(_, applies)| *applies);

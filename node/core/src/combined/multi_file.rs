@@ -102,7 +102,7 @@ impl MergedFiles {
         }
         let mut basis = Basis::of_file(&self.table, &tally)?;
         basis.warnings.splice(..0, self.about_files(&tally));
-        Ok(basis)
+        Ok(basis.set_notes_apart())
     }
 }
 
@@ -146,7 +146,7 @@ impl CombinedTable {
         warnings.extend(self.about_doubts(&files, tally));
         warnings.extend(about_units(&met));
         warnings.extend(self.about_skipped_files());
-        warnings.extend(self.inherited_warnings(&met, &tally.columns));
+        warnings.extend(self.inherited_warnings(&met, tally));
         warnings
     }
 
@@ -279,7 +279,9 @@ impl CombinedTable {
     }
 
     /// Passes on the files' own warnings: one of each kind, with the files that have it.
-    fn inherited_warnings(&self, met: &[&IncludedFile], used: &BTreeSet<String>) -> Vec<Warning> {
+    fn inherited_warnings(&self, met: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
+        let used = &tally.columns;
+        let is_figure = tally.has_totals || tally.has_averages;
         let mut kinds = BTreeMap::<_, Vec<(&str, &Warning)>>::new();
         for file in &self.sources {
             let is_met = met.iter().any(|one| core::ptr::eq(*one, file));
@@ -287,6 +289,10 @@ impl CombinedTable {
                 // A file whose rows or cells are misread or hidden may lack the rows that were asked for.
                 let is_about_values =
                     warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
+                // A figure counts the masked rows that it meets.
+                if warning.is(WarningCode::Redacted) && is_figure {
+                    continue;
+                }
                 if warning
                     .column
                     .as_ref()

@@ -13,7 +13,7 @@ use crate::basis::messages::{append, naming, sentence};
 use crate::query::specifications::Participant;
 
 /// The warnings about some rows, in Swedish and English. `{}` stands for their publishers.
-pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 12] = [
+pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 14] = [
     (
         WarningCode::ListedAndPublished,
         "En datamängd från {} är både listad av en medlem och publicerad av en annan. Båda är med.",
@@ -41,8 +41,8 @@ pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 12] = [
     ),
     (
         WarningCode::Duplicates,
-        "Rader från {} har samma nyckel som en tidigare rad. Se kolumnen duplicate.",
-        "Rows from {} have the same key as an earlier row. The column duplicate marks them.",
+        "Rader från {} har samma nyckel som en tidigare rad, och alla är med. Kolumnen duplicate visar vilka.",
+        "Rows from {} have the same key as an earlier row, and all are included. The column duplicate marks them.",
     ),
     (
         WarningCode::SummaryTable,
@@ -61,8 +61,8 @@ pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 12] = [
     ),
     (
         WarningCode::UnusualAmounts,
-        "Belopp från {} är mycket större eller mindre än andra, och kan ha en annan enhet.",
-        "Amounts from {} are far larger or smaller than others, and may have another unit.",
+        "Belopp från {} är mycket mindre än andra, och kan vara angivna i tusental.",
+        "Amounts from {} are far smaller than others, and may be in thousands.",
     ),
     (
         WarningCode::OppositeSigns,
@@ -70,31 +70,21 @@ pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 12] = [
         "Most amounts in a file from {} have the opposite sign to other files. They are not changed.",
     ),
     (
+        WarningCode::RowsRedacted,
+        "{} utelämnar vissa rader ur sina filer. Summor och antal gäller bara de övriga.",
+        "{} leaves certain rows out of its files. Sums and counts cover only the others.",
+    ),
+    (
+        WarningCode::RowsLeftOut,
+        "Delar av filer från {} kunde inte läsas som de ska, så rader eller tal kan saknas.",
+        "Parts of files from {} could not be read properly, so rows or numbers may be missing.",
+    ),
+    (
         WarningCode::FileWarnings,
-        "Filer från {} har egna varningar, som visas under deltagare.",
-        "Files from {} have warnings of their own, which the coverage lists.",
+        "Det är osäkert hur filer från {} ska läsas. Utgivarens egen tabell visar varför.",
+        "It is uncertain how files from {} should be read. The publisher's own table shows why.",
     ),
 ];
-
-/// The warnings that make a sum too high.
-pub(super) const COUNTING_TWICE: [WarningCode; 6] = [
-    WarningCode::ListedAndPublished,
-    WarningCode::OverlappingPeriods,
-    WarningCode::RepeatedRows,
-    WarningCode::SharedRows,
-    WarningCode::Duplicates,
-    WarningCode::SummaryTable,
-];
-
-pub(super) fn may_count_twice() -> Warning {
-    let message = sentence(
-        "Resultatet omfattar rader som kan finnas med två gånger, så summor och antal kan vara \
-         för höga. Gruppera efter source_file eller duplicate för att kontrollera det.",
-        "The result covers rows that may be included twice, so sums and counts may be too \
-         high. Group by source_file or duplicate to check.",
-    );
-    Warning::from_code(WarningCode::MayCountTwice, message)
-}
 
 /// Returns the warnings about missing files. A partial table is partial for every query.
 pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning> {

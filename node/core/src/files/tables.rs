@@ -11,7 +11,9 @@ use dela_os::panics::OnPanic;
 use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::FileId;
 use dela_protocol::table_schema::FileSchemas;
+use dela_tables::Kind;
 use dela_tables::redaction::is_redacted;
+use dela_tables::schema::{ChartChoice, Operation};
 use tokio::sync::{Mutex, oneshot};
 
 use super::cache::DatasetRef;
@@ -54,10 +56,25 @@ pub fn edition_schema(
     let schemas = file_schemas(index, named, name)?;
     let mut schema =
         schemas.as_ref().and_then(|schemas| schemas.of(edition)).and_then(EditionSchema::decode);
-    if let Some(schema) = schema.as_mut().filter(|_| !is_served(index, &named.agency)) {
+    if let Some(schema) = &mut schema
+        && (!is_served(index, &named.agency) || has_guessed_chart(schema))
+    {
         schema.chart = None;
     }
     Ok(schema)
+}
+
+/// Returns whether a release up to 0.4.0 chose the measure or the rows of the signed chart.
+fn has_guessed_chart(schema: &EditionSchema) -> bool {
+    let Some((chart, table)) = schema.chart.as_ref().zip(schema.tables.first()) else {
+        return false;
+    };
+    let numbers = table.columns.iter().filter(|column| column.kind == Some(Kind::Number));
+    let measures = numbers.filter(|column| column.name != chart.along).count();
+    let is_summed = chart.operation == Operation::Sum;
+    table.chart == ChartChoice::Automatic
+        && !chart.is_automatic
+        && !(chart.shows_all_rows() && (measures == 1 || is_summed))
 }
 
 /// Returns a file's newest edition, and the earlier ones whose rows may stand in for it. Those end

@@ -185,6 +185,7 @@ impl Figures {
         }
         let mut basis = source.basis(tally);
         basis.warnings.splice(..0, cursor.warnings().iter().cloned());
+        basis.notes.extend_from_slice(cursor.notes());
         Ok(Self {
             all,
             field: cursor.fields().get(1).cloned(),

@@ -58,6 +58,11 @@ impl Rows {
     pub fn warnings(&self) -> Vec<Warning> {
         [&self.basis.warnings, self.cursor.warnings()].concat()
     }
+
+    /// Returns the doubts that the result states only in its basis.
+    pub fn notes(&self) -> Vec<Warning> {
+        [&self.basis.notes, self.cursor.notes()].concat()
+    }
 }
 
 impl Deref for OpenTable {
@@ -198,8 +203,14 @@ impl OpenTable {
             Origin::Combined(_) => true,
             // The tally shows which of the warnings about its files concern these rows.
             Origin::MultiFile(merged) if !merged.warnings.is_empty() => true,
+            // A list that is filtered by a masked column may lack rows.
+            _ if self.is_redacted() && selects_rows(request) => true,
             _ => !request.aggregates.is_empty(),
         }
+    }
+
+    fn is_redacted(&self) -> bool {
+        self.file.outline().warnings().iter().any(|warning| warning.is(WarningCode::Redacted))
     }
 
     /// Returns [`Rows::basis`] without grouping the rows. It reads the disk.
@@ -231,7 +242,7 @@ impl OpenTable {
             counted.aggregates.push(Aggregate::new("", Function::Count));
             rows.basis = self.basis(&counted)?;
         }
-        Ok(TableError::of_doubts(&rows.warnings()))
+        Ok(TableError::of_doubts(&[rows.warnings(), rows.notes()].concat()))
     }
 
     /// Returns whether the table is known to lack rows of its sources.
@@ -270,6 +281,12 @@ impl OpenTable {
         };
         if self.is_partial() { format!("{stem}-partial") } else { stem }
     }
+}
+
+fn selects_rows(request: &Request) -> bool {
+    !request.query.filters.is_empty()
+        || !request.query.search.is_empty()
+        || !request.groups.is_empty()
 }
 
 impl TableError {

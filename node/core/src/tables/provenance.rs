@@ -24,6 +24,7 @@ const EDITION_LABEL: Words = words("Utgåva", "Edition");
 const VERSION: Words = words("Version", "Version");
 const TABLE: Words = words("Tabell", "Table");
 const ISSUED: Words = words("Utgiven", "Issued");
+const NOTE: Words = words("Anmärkning", "Note");
 const WARNING: Words = words("Varning", "Warning"); // typos: svenska
 
 /// A fact about the source, with its key and its label.
@@ -159,9 +160,10 @@ impl Provenance {
     /// Returns the facts by their labels, for people.
     pub fn labelled(&self, language: Language) -> Vec<(&str, &str)> {
         let warnings = self.basis.warnings.iter().map(|it| (&WARNING, text(&it.message, language)));
+        let notes = self.basis.notes.iter().map(|it| (&NOTE, text(&it.message, language)));
         let facts = self.facts.iter().map(|(_, label, value)| (label, value.as_str()));
         let lines = self.lines.iter().map(|(label, line)| (label, text(line, language)));
-        let all = warnings.chain(facts).chain(lines);
+        let all = warnings.chain(facts).chain(notes).chain(lines);
         all.map(|(label, value)| (label.text(language), value)).collect()
     }
 }

@@ -6,6 +6,7 @@ use dela_os::subprocess::{Limits, descriptors};
 use dela_protocol::api::{CombinedEdition, DataOrigin, SqlQuery, SqlSource};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::FileId;
+use dela_tables::WarningCode;
 use dela_tables::sql::{Report, SqlError};
 use dela_tables::{QueryError, TableFile};
 use serde::{Deserialize, Serialize};
@@ -152,7 +153,7 @@ pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, Q
         let mut uses = Vec::new();
         for (_, tally) in report.tallies.iter().filter(|(own, _)| *own == index) {
             let basis = table.basis_of(tally.clone())?;
-            warnings.extend(basis.warnings);
+            warnings.extend(basis.warnings.into_iter().chain(basis.notes));
             if !uses.contains(&basis.publishers) {
                 uses.push(basis.publishers);
             }
@@ -165,7 +166,21 @@ pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, Q
             }
         }
         warnings.extend(table.notices().to_vec());
-        warnings.extend_from_slice(table.outline().warnings());
+        let used = report.columns.iter().filter(|(own, _)| *own == index);
+        let is_list = report
+            .tallies
+            .iter()
+            .all(|(own, tally)| *own != index || !(tally.has_totals || tally.has_averages));
+        let mut about_table = table.warnings_about(used.map(|(_, key)| key.as_str()), is_list)?;
+        // A sum has a warning of its own, if it includes that row.
+        let is_added = report
+            .tallies
+            .iter()
+            .any(|(own, tally)| *own == index && (tally.summed.is_some() || tally.has_averages));
+        about_table.retain(|warning| !(is_added && warning.is(WarningCode::TotalRow)));
+        // The query itself reports the odd cells in its rows, as `odd-cells-null`.
+        about_table.retain(|warning| !warning.is(WarningCode::OddCells));
+        warnings.extend(about_table);
         for mut warning in warnings {
             if tables.len() > 1 {
                 for text in [&mut warning.message.swedish, &mut warning.message.english] {
@@ -177,7 +192,7 @@ pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, Q
             }
         }
     }
-    Ok(all)
+    Ok(all.set_notes_apart())
 }
 
 impl Tables {

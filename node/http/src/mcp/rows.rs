@@ -412,7 +412,9 @@ pub(super) fn basis_of(mut publishers: Vec<PublisherBasis>) -> Value {
 
 /// Runs a request.
 pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage> {
-    let Rows { mut cursor, basis, .. } = file.query(request)?;
+    let result = file.query(request)?;
+    let notes = result.notes();
+    let Rows { mut cursor, basis, .. } = result;
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();
@@ -420,7 +422,12 @@ pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage>
     let rows = rows.unwrap_or_default();
     let (matching_rows, left_out) = (cursor.matching_rows(), cursor.left_out());
     // Warnings about the aggregates come first, because the list may be shortened.
-    let warnings = [cursor.result_warnings(), &basis.warnings, file.outline().warnings()].concat();
+    let warnings = [cursor.result_warnings(), &basis.warnings, cursor.table_warnings()].concat();
+    let totals: serde_json::Map<_, _> = cursor
+        .totals()
+        .iter()
+        .map(|(field, cell)| (field.key().to_owned(), json!(cell.replace(',', "."))))
+        .collect();
     let data = json!({
         "columns": fields.iter().take(COLUMNS_MAX).map(table::heading).collect::<Vec<_>>(),
         "rows": rows,
@@ -429,6 +436,8 @@ pub(super) fn read(file: &OpenTable, request: &Request) -> ApiResult<ResultPage>
         "schema_status": file.outline().status(),
         "warnings": table::warnings(&warnings),
         "basis": basis_of(basis.publishers),
+        "basis_notes": (!notes.is_empty()).then(|| table::warnings(&notes)),
+        "totals": (!totals.is_empty()).then_some(totals),
     });
     Ok(ResultPage {
         data,

@@ -239,11 +239,11 @@ pub(super) fn heading(field: &Field) -> Value {
 
 fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
     let (column, meaning) = (field.column(), &schema.meaning);
-    let may_be_summed = match meaning.summing {
-        Summing::Always => "yes",
-        Summing::WithinPeriods => "only within one period",
-        _ if status == Status::Inferred => "not stated",
-        _ => "no",
+    let may_be_summed = match meaning.stated_summing(status) {
+        Some(Summing::Always) => "yes",
+        Some(Summing::WithinPeriods) => "only within one period",
+        Some(_) => "no",
+        None => "not stated",
     };
     let units = meaning.units.iter().map(|(value, unit)| json!({ "value": value, "unit": unit }));
     let mut described = heading(field);

@@ -41,6 +41,9 @@ pub(crate) struct PublisherComparison {
     /// The warnings, each with `code` and `message`.
     #[schema(value_type = Vec<Object>)]
     pub(crate) warnings: Vec<Warning>,
+    /// The doubts that seldom make a figure wrong, in the same form.
+    #[schema(value_type = Vec<Object>)]
+    pub(crate) notes: Vec<Warning>,
     /// Whether the table lacks rows that are publicly shared.
     partial: bool,
     /// The version of the table.
@@ -165,6 +168,7 @@ impl App {
                 }),
                 basis: basis.publishers,
                 warnings: basis.warnings,
+                notes: basis.notes,
                 partial: source.is_partial(),
                 version: source.version.clone(),
             })

@@ -69,6 +69,11 @@ impl Scanned {
         })
     }
 
+    /// Returns the keys of the stored columns that the query takes from its rows.
+    pub(super) fn projected_keys(&self) -> impl Iterator<Item = String> {
+        self.projected.iter().filter_map(|name| Some(self.stored.field(name)?.key().to_owned()))
+    }
+
     pub(super) fn has_one_year(&self) -> bool {
         self.filters.iter().any(|filter| picks_year(&self.stored, filter))
     }
@@ -112,7 +117,7 @@ impl Scanned {
                 if needs == Needs::Value && self.drops_empty_text(filter, key, state)? {
                     return Ok((key.to_owned(), Needs::Text));
                 }
-                Ok((key.to_owned(), if has_odd_texts { Needs::Column } else { needs }))
+                Ok((key.to_owned(), if has_odd_texts { needs.min(Needs::Unmasked) } else { needs }))
             };
             let fields: Vec<_> =
                 columns.iter().filter_map(|column| self.stored.field(&column.name)).collect();

@@ -84,7 +84,7 @@ pub(crate) struct Axis<'t> {
     cells: Cells<'t>,
     /// The position of each value, or [`NOWHERE`].
     places: Vec<u32>,
-    /// The codes of the labels that are shown as the file writes them: weeks and school years.
+    /// The codes of the labels that are shown as the file writes them: weeks and longer periods.
     written: BTreeMap<u32, u32>,
     /// The seconds to add to the labels from a position on, to get the time as it is written.
     shifts: BTreeMap<u32, i64>,
@@ -118,10 +118,11 @@ impl<'t> Axis<'t> {
             return None;
         }
         let mut dated: Vec<(u32, Span)> = Vec::with_capacity(used.used);
-        let (mut has_weeks, mut has_quarters) = (true, true);
+        let (mut has_weeks, mut has_quarters, mut are_short) = (true, true, true);
         cells.each(used.codes().next()?..used.codes().last()? + 1, |code, text| {
             if let Some(span) = (used.of(code) > 0).then(|| span(column, code, text)).flatten() {
                 dated.push((code, span));
+                are_short &= text.len() <= CHART_STEP_BYTES_MAX;
                 has_weeks &= text.len() <= 8 && text.contains(['W', 'w', 'V', 'v']);
                 has_quarters &= text.len() <= 8 && text.contains(['K', 'k', 'Q', 'q']);
             }
@@ -150,7 +151,10 @@ impl<'t> Axis<'t> {
         if steps.step == Step::Day && dated.iter().all(|(_, span)| is_week(span)) {
             shifts.insert(0, -TO_THURSDAY);
         }
-        let keeps_text = is_text || (steps.step == Step::Day && has_weeks && !steps.is_coarser);
+        // `2025-01` may be a week, so only the file's own text can name it.
+        let has_periods = matches!(steps.step, Step::Month | Step::Year)
+            || (steps.step == Step::Day && has_weeks);
+        let keeps_text = is_text || (has_periods && are_short && !steps.is_coarser);
         steps.is_quarterly = has_quarters && !steps.is_coarser;
         let mut places = vec![NOWHERE; cells.len() as usize];
         let mut written = BTreeMap::new();

@@ -7,9 +7,11 @@ use crate::text::period::leading_year;
 use core::cmp::Ordering;
 
 use crate::chart::axis::is_irregular;
-use crate::chart::plan::{Counts, Plan, Planner};
+use crate::chart::plan::{Counts, Direction, Plan, Planner};
 use crate::chart::summary::{How, Wish};
-use crate::limits::{CHART_LINES_MAX, CHART_POINTS_MAX, CHART_STEPS_MAX};
+use crate::limits::{
+    CHART_ALL_BARS_MAX, CHART_BARS_MAX, CHART_LINES_MAX, CHART_POINTS_MAX, CHART_STEPS_MAX,
+};
 use crate::query::group::measure::{Group, Measure};
 use crate::query::group::numbering::{Classes, Key};
 use crate::store::bits::Bits;
@@ -66,28 +68,35 @@ pub(crate) struct Marks<'t> {
     /// The number of early positions that are left out of a long line.
     pub(crate) earlier_steps: usize,
     pub(crate) rows_without_label: usize,
-    /// The number of last periods that are left out because they are all zero.
-    pub(crate) final_zeros: usize,
-    /// Whether numbers are left out because their rows have no label.
-    drops_rows: bool,
+    /// Whether the bars begin with the smallest.
+    pub(crate) is_ascending: bool,
 }
 
 impl<'t> Marks<'t> {
     /// Computes the best chart of some rows.
     pub(crate) fn new(scan: &'t Scan<'t>, rows: &Bits, wish: &Wish<'_>) -> Option<Self> {
-        let planner = Planner::new(scan, rows, wish)?;
-        let mut all = planner.plans().filter_map(|plan| Self::from_plan(&planner, plan));
-        all.find(|marks| !planner.is_unasked() || !marks.is_guess(&planner))
+        Self::best(&Planner::new(scan, rows, wish)?)
     }
 
-    /// Returns whether the chart needs a person's choice.
-    fn is_guess(&self, planner: &Planner<'_, '_>) -> bool {
-        let is_share =
-            |cells: Cells<'_>| cells.column.unit().unwrap_or(cells.column.name()).contains('%');
-        // The total of shares is 100 in every period.
-        let is_flat_total = self.measure.is_some_and(is_share)
-            && self.all.iter().all(|mark| mark.value == Some(100.0));
-        is_flat_total || self.plan.is_guess || planner.doubts_measure(&self.plan) || self.drops_rows
+    /// Computes the best of a planner's charts. One that nobody asked for must show all rows.
+    pub(crate) fn best(planner: &Planner<'t, '_>) -> Option<Self> {
+        let best = planner.plans().find_map(|plan| Self::from_plan(planner, plan))?;
+        let is_whole = || planner.chooses_nothing(&best.plan) && best.shows_all();
+        (!planner.is_unasked() || is_whole()).then_some(best)
+    }
+
+    /// Returns whether every row of its plan has a mark, and those are told apart by their names.
+    fn shows_all(&self) -> bool {
+        let shown = match self.plan.axis {
+            // A line without a name has all the other values.
+            Some(_) if self.names.contains(&None) => self.found,
+            Some(_) => self.names.len(),
+            None => self.places.len(),
+        };
+        shown == self.found
+            && self.earlier_steps == 0
+            && self.rows_without_label == 0
+            && !self.plan.has_namesakes()
     }
 
     pub(crate) fn from_plan(planner: &Planner<'t, '_>, plan: Plan<'t>) -> Option<Self> {
@@ -101,7 +110,6 @@ impl<'t> Marks<'t> {
             .as_ref()
             .map_or_else(|| Key::new(plan.along), |axis| axis.place_rows(&mut rows));
         let rows_without_label = plan.rows.count() - rows.count();
-        let drops_rows = rows_without_label > 0 && drops_numbers(&plan, &planner.measure, &rows);
         let keys = [position, lines.place_rows(&plan, &mut rows)];
         let groups = planner.measure.group(&rows, &keys, planner.how == How::Median)?;
         let has_single_rows = groups.len() == rows.count();
@@ -125,17 +133,14 @@ impl<'t> Marks<'t> {
             found: lines.found,
             earlier_steps: 0,
             rows_without_label,
-            final_zeros: 0,
-            drops_rows,
+            is_ascending: false,
         };
         if marks.plan.axis.is_none() {
-            marks.choose_bars(planner.bars_max);
+            let bars_max = planner.bars_max.unwrap_or(bars_shown(marks.all.len()));
+            marks.choose_bars(bars_max, planner.ranking);
         }
         marks.all.sort_unstable_by_key(|mark| mark.point);
         if marks.plan.axis.is_some() {
-            if marks.plan.is_time && !planner.keeps_zeros {
-                marks.drop_final_zeros();
-            }
             marks.choose_steps();
         }
         let points = |line: usize| marks.values(line).into_iter().flatten().count();
@@ -146,28 +151,6 @@ impl<'t> Marks<'t> {
             && marks.plan.by.is_some()
             && marks.all.len() < points.len() * marks.places.len().min(3);
         (points.iter().any(|points| *points > 1) && !is_scattered).then_some(marks)
-    }
-
-    /// Leaves out the last periods if every line drops to zero there, from its usual level and for
-    /// the first time. Sheets often have zeros for the periods that are yet to come.
-    fn drop_final_zeros(&mut self) {
-        /// Smaller counts reach zero by chance.
-        const LEVEL_MIN: f64 = 10.0;
-        let periods = || self.all.chunk_by(|one, next| one.point[0] == next.point[0]);
-        let size = |marks: &[Mark]| {
-            Some((
-                marks.first()?.point[0],
-                marks.iter().filter_map(|it| it.value).map(f64::abs).reduce(f64::max)?,
-            ))
-        };
-        let sizes: Vec<(u32, f64)> = periods().filter_map(size).collect();
-        let (earlier, zeros) = sizes.split_at(sizes.iter().take_while(|it| it.1 > 0.0).count());
-        let [.., (_, before), (place, last)] = *earlier else { return };
-        if !zeros.is_empty() && zeros.iter().all(|it| it.1 == 0.0) && last.min(before) >= LEVEL_MIN
-        {
-            self.final_zeros = zeros.len();
-            self.all.retain(|mark| mark.point[0] <= place);
-        }
     }
 
     /// Keeps the latest positions that fit.
@@ -212,12 +195,19 @@ impl<'t> Marks<'t> {
     }
 
     /// Orders the bars, which are in the order of the file. Keeps the largest, or of periods the
-    /// latest.
-    fn choose_bars(&mut self, bars_max: usize) {
+    /// latest, unless a reader has sorted the rows by the measure.
+    fn choose_bars(&mut self, bars_max: usize, ranking: Option<Direction>) {
         let along = self.plan.along;
         let mut bars: Vec<&Mark> = self.all.iter().collect();
         self.found = bars.len();
-        if self.plan.is_time {
+        if let Some(direction) = ranking {
+            self.is_ascending = direction == Direction::Ascending;
+            let sign = if self.is_ascending { 1.0 } else { -1.0 };
+            let place = |bar: &Mark| bar.value.map_or(f64::INFINITY, |value| sign * value);
+            keep_first(&mut bars, bars_max, |one, other| {
+                place(one).total_cmp(&place(other)).then(one.point.cmp(&other.point))
+            });
+        } else if self.plan.is_time {
             if has_sorted_periods(along) {
                 bars.sort_unstable_by_key(|bar| bar.point);
             }
@@ -285,17 +275,9 @@ impl<'t> Marks<'t> {
     }
 }
 
-/// Returns whether rows with numbers are missing from the `placed` ones. A total below a time
-/// series is not missed, and neither is one row in a hundred.
-fn drops_numbers(plan: &Plan<'_>, measure: &Measure<'_>, placed: &Bits) -> bool {
-    let mut lost = placed.clone();
-    lost.invert();
-    lost.intersect(&plan.rows);
-    plan.along.remove_rows(&mut lost, &plan.along.likely_totals());
-    if let Some(numbers) = measure.cells {
-        numbers.keep_where(&mut lost, |code| code < numbers.column.ranked);
-    }
-    lost.count() * 100 > placed.count()
+/// Returns how many of a number of bars a chart shows.
+pub const fn bars_shown(found: usize) -> usize {
+    if found <= CHART_ALL_BARS_MAX { found } else { CHART_BARS_MAX }
 }
 
 /// The lines of a chart.

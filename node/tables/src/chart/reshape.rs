@@ -213,6 +213,7 @@ fn measure(subject: &str, parts: &[Option<Column>], rows: usize) -> Option<Colum
     heading.meaning = Meaning {
         role: Some(ColumnRole::Measure),
         summing: heading.meaning.summing,
+        forbids_sums: heading.meaning.forbids_sums,
         ..Meaning::default()
     };
     let cell = |row: usize, part: &Column| {

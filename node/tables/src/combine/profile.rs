@@ -83,11 +83,10 @@ impl MonthProfile {
             .filter(|hash| other.sample.contains(hash))
             .count();
         let has_same_rows = 4 * agreeing >= self.sample.len().min(other.sample.len());
-        let has_same_shape =
-            self.days == other.days && (self.rows == other.rows || self.days.length() > 31);
+        let has_same_period = self.days == other.days && self.days.length() > 31;
         let has_same_sum =
             self.rows != other.rows && (self.sum - other.sum).abs() < 1e-6 * self.sum.abs();
-        has_same_rows || has_same_shape || has_same_sum
+        has_same_rows || has_same_period || has_same_sum
     }
 }
 

@@ -149,8 +149,8 @@ pub(super) fn read_table(object: &Object<'_>) -> Result<TableSchema, Refusal> {
 /// renames the column.
 pub(crate) fn write_column(column: &ColumnSchema) -> Map<String, Value> {
     let meaning = &column.meaning;
-    let shows_summing =
-        meaning.summing != Summing::Never || meaning.role == Some(ColumnRole::Measure);
+    let is_forbidden = meaning.forbids_sums.unwrap_or(meaning.role == Some(ColumnRole::Measure));
+    let shows_summing = meaning.summing != Summing::Never || is_forbidden;
     properties([
         (HEADER, json!(column.header.as_ref().unwrap_or(&column.name))),
         (KIND, word(KINDS, column.kind)),
@@ -192,6 +192,7 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         PERIOD,
     ];
     refuse_unknown(object, "dela:", &known)?;
+    let summing = object.word(SUMMING, SUMMINGS)?;
     let totals = object.texts(TOTALS)?.unwrap_or_default();
     let crs = |name: &str| {
         Crs::parse(name).map(|crs| crs.to_string()).ok_or_else(|| {
@@ -211,7 +212,8 @@ pub(super) fn read_column(object: &Object<'_>) -> Result<ColumnSchema, Refusal> 
         maps_to: object.text(MAPS_TO)?.map(column_key),
         meaning: Meaning {
             role: object.word(ROLE, ROLES)?,
-            summing: object.word(SUMMING, SUMMINGS)?.unwrap_or_default(),
+            summing: summing.unwrap_or_default(),
+            forbids_sums: summing.map_or(Some(false), |it| (it == Summing::Never).then_some(true)),
             totals: totals.into_iter().map(str::to_owned).collect(),
             never_added: object.flag(NEVER_ADDED)?.unwrap_or_default(),
             units: object.text_map(UNITS)?,

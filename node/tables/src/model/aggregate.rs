@@ -8,6 +8,8 @@ pub struct Aggregate {
     pub column: String,
     /// The aggregate function.
     pub function: Function,
+    /// For [`Function::Per`], the key of the column whose sum it is divided by.
+    pub divisor: Option<String>,
 }
 
 /// An aggregate function. Only the counts include odd cells, and none includes missing ones.
@@ -28,12 +30,25 @@ pub enum Function {
     Median,
     /// The number of groups that the cells with a value would form.
     Distinct,
+    /// The sum divided by that of another column, over the rows that have both numbers.
+    Per,
 }
 
 impl Aggregate {
     /// Computes a function of a column.
     pub fn new(column: impl Into<String>, function: Function) -> Self {
-        Self { column: column.into(), function }
+        Self { column: column.into(), function, divisor: None }
+    }
+
+    /// Divides the sum of a column by the sum of another.
+    pub fn per(column: impl Into<String>, divisor: impl Into<String>) -> Self {
+        Self { divisor: Some(divisor.into()), ..Self::new(column, Function::Per) }
+    }
+
+    /// Returns the keys of the columns that it reads.
+    pub(crate) fn columns(&self) -> impl Iterator<Item = &str> {
+        let own = Some(self.column.as_str()).filter(|key| !key.is_empty());
+        own.into_iter().chain(self.divisor.as_deref())
     }
 
     /// Returns the name of its parameter and of its column in the result, such as `amount__sum`.
@@ -46,16 +61,16 @@ impl Function {
     /// The functions of release 0.2.0.
     pub const ALL: [Self; 5] = [Self::Count, Self::Sum, Self::Avg, Self::Min, Self::Max];
 
-    /// All functions.
+    /// All functions of one column.
     const EVERY: &[Self] =
         &[Self::Count, Self::Sum, Self::Avg, Self::Min, Self::Max, Self::Median, Self::Distinct];
 
-    /// Returns the function with this name.
+    /// Returns the function of one column that has this name.
     pub fn named(word: &str) -> Option<Self> {
         Self::EVERY.iter().copied().find(|it| it.word() == word)
     }
 
-    /// Returns the names of all functions.
+    /// Returns the names of all functions of one column.
     pub fn words() -> Vec<&'static str> {
         Self::EVERY.iter().map(|it| it.word()).collect()
     }
@@ -70,6 +85,7 @@ impl Function {
             Self::Max => "max",
             Self::Median => "median",
             Self::Distinct => "distinct",
+            Self::Per => "per",
         }
     }
 }

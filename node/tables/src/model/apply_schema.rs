@@ -9,7 +9,7 @@ use crate::model::column::Column;
 use crate::model::crs::Crs;
 use crate::model::infer::Stated;
 use crate::model::table::{Table, fold_name, unique_key};
-use crate::schema::{ColumnSchema, Dialect, Meaning, Status, TableSchema};
+use crate::schema::{ColumnSchema, Dialect, Meaning, Status, Summing, TableSchema};
 use crate::text::kind::{Kind, is_missing};
 use crate::text::sentence::{Sentence, excerpt, is_blank, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
@@ -24,7 +24,7 @@ impl Table {
             source: self.source.clone(),
             status: self.status,
             dialect: self.dialect.clone(),
-            columns: self.columns.iter().map(Column::schema).collect(),
+            columns: self.columns.iter().map(|column| column.schema(self.status)).collect(),
             primary_key: self.primary_key.clone(),
             chart: self.chart.clone(),
             chart_title: self.chart_title.clone(),
@@ -66,17 +66,24 @@ impl Table {
         for (column, stated) in self.columns.iter_mut().zip(stated) {
             let Some(stated) = stated else {
                 new.push(new_column(&column.key));
+                let is_measure = column.kind == Kind::Number && column.meaning().role.is_none();
+                if is_confirmed && is_measure && !schema.columns.is_empty() {
+                    column.heading.meaning.forbids_sums = Some(false);
+                }
                 continue;
             };
             let file_unit = column.units_text();
             let (stated, changes) = column.without_outdated(stated);
             let misfits = changes.into_iter().chain(column.apply(&stated).err());
+            let mut meaning = stated.meaning;
+            // Without a confirmation, the status of the table says the same.
+            meaning.forbids_sums.take_if(|forbids| !*forbids && !is_confirmed);
             mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
             let convention = column.heading.meaning.convention.take();
             if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
-                column.heading.meaning = stated.meaning;
+                column.heading.meaning = meaning;
             } else {
-                column.heading.meaning.crs = stated.meaning.crs;
+                column.heading.meaning.crs = meaning.crs;
             }
             column.heading.meaning.convention = convention;
             if column.meaning().crs.is_some() && column.crs().and_then(Crs::name).is_some() {
@@ -171,10 +178,18 @@ impl Table {
 }
 
 impl Column {
-    fn schema(&self) -> ColumnSchema {
+    fn schema(&self, status: Status) -> ColumnSchema {
         let is_open = self.notation.doubt.is_some()
             || (self.kind == Kind::Text
                 && self.different().take(self.ranked as usize).all(is_missing));
+        // Confirming this schema unchanged must not forbid sums.
+        let mut meaning = self.heading.meaning.clone();
+        if (is_open || self.kind == Kind::Number)
+            && meaning.summing == Summing::Never
+            && meaning.stated_summing(status).is_none()
+        {
+            meaning.forbids_sums.get_or_insert(false);
+        }
         ColumnSchema {
             name: self.key.clone(),
             header: self.header.clone(),
@@ -191,7 +206,7 @@ impl Column {
                 .or_else(|| Some(self.units_text()).filter(|it| !it.is_empty())),
             file_mark: self.only_mark(),
             maps_to: self.maps_to.clone(),
-            meaning: self.heading.meaning.clone(),
+            meaning,
         }
     }
 

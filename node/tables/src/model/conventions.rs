@@ -129,9 +129,11 @@ impl Table {
         let group = |row: &usize| starts.partition_point(|start| start <= row);
         let pairs: BTreeSet<_> = items.iter().map(|row| (inner.code(*row), group(row))).collect();
         let are_alike = pairs.len() == items.len() && inner.ranked as usize * 3 <= items.len() * 2;
-        // A label that is written again for the next row is not one that was left out.
+        // A label that is written again, other than for its subtotal, is not one that was left out.
         let has_repeats = |(it, rows): &(&Column, Vec<usize>)| {
-            !rows.is_sorted_by(|one, next| it.code(*one) != it.code(*next))
+            !rows.is_sorted_by(|one, next| {
+                it.code(*one) != it.code(*next) || likeness(inner.value(*next)).is_some()
+            })
         };
         if sparse.first().is_some_and(has_repeats) {
             return Vec::new();

@@ -234,7 +234,11 @@ impl Column {
             _ if self.ranked < 2 => Role::Other,
             ColumnRole::Measure if self.is_drawable(cells) => Role::Measure,
             // The evidence is too weak to stop a reader from choosing it.
-            ColumnRole::Code if !is_stated && self.may_be_code(cells) => Role::Measure,
+            ColumnRole::Code
+                if !is_stated && (self.may_be_code(cells) || self.may_be_readings(cells)) =>
+            {
+                Role::Measure
+            }
             ColumnRole::Time if is_number && !are_years(cells) => Role::Scale,
             ColumnRole::Time => Role::Time,
             ColumnRole::Category if is_number && self.is_scale() => Role::Scale,
@@ -344,6 +348,9 @@ impl Column {
         let Some((least, greatest)) = cells.range().filter(|_| self.is_drawable(cells)) else {
             return ColumnRole::Other;
         };
+        if self.is_named_code() {
+            return ColumnRole::Code;
+        }
         if !cells.are_whole() {
             return ColumnRole::Measure;
         }
@@ -385,7 +392,28 @@ impl Column {
         self.kind == Kind::Number
             && self.ranked > 3
             && !self.is_called(CODED)
+            && !self.is_named_code()
             && cells.common_length() >= Some(5)
+    }
+
+    /// Returns whether it has most of the whole numbers in a range, as a water level in centimetres has.
+    fn may_be_readings(&self, cells: &impl Contents) -> bool {
+        let is_dense =
+            |(least, greatest): (f64, f64)| greatest - least < 2.0 * f64::from(self.ranked);
+        self.kind == Kind::Number
+            && self.ranked > 12
+            && !self.is_called(CODED)
+            && !self.is_named_code()
+            && cells.range().is_some_and(is_dense)
+    }
+
+    /// Returns whether its name ends with the word for a code, as `SNI-kod` and `NACE code` do.
+    fn is_named_code(&self) -> bool {
+        let words = self.words();
+        let is_code = words
+            .last()
+            .is_some_and(|word| ["kod", "kode", "code"].iter().any(|end| word.ends_with(end)));
+        is_code && !self.is_named_amount() && !self.mentions("per")
     }
 
     /// Returns the words of its name and unit, in lower case.
@@ -431,9 +459,26 @@ impl Column {
         self.is_called(CONTENTS)
     }
 
+    /// Returns whether its name suggests that its values state the quantity, the unit or the currency
+    /// of a measure. Beside amounts of money, a unit is a department.
+    pub(crate) fn may_qualify(&self, measure: &Self) -> bool {
+        let is_department = measure.is_money() && self.is_called("enhet unit");
+        (self.is_named_contents() && !is_department) || self.is_named_currency()
+    }
+
     /// Returns whether its name suggests that its values are the currency of each row.
     pub(crate) fn is_named_currency(&self) -> bool {
         self.is_called(CURRENCY_NAMES)
+    }
+
+    /// Returns whether its name shows a number of things, and no share or average of one.
+    pub(crate) fn is_named_count(&self) -> bool {
+        self.mentions("antal count") && !self.mentions(QUANTITIES)
+    }
+
+    /// Returns whether its name shows amounts of money that can be added, unlike a cost per pupil.
+    pub(crate) fn is_named_payments(&self) -> bool {
+        self.is_money() && !self.mentions(QUANTITIES)
     }
 
     /// Returns the start of the period that is its name, in seconds since 1970.
@@ -443,10 +488,6 @@ impl Column {
         let start =
             year.and_then(|year| crate::text::date::days(year, 1, 1)).map(|days| days * 86_400);
         start.or_else(|| crate::text::date::value(name, false))
-    }
-
-    pub(crate) fn is_named_total(&self) -> bool {
-        self.words().iter().any(|word| is_listed(word, "total totalt tot summa"))
     }
 
     /// Returns whether its name suggests dates rather than amounts.

@@ -6,6 +6,7 @@ use core::ops::Range;
 use std::io;
 
 use super::Batch;
+use super::relevance::Use;
 use super::sort::{Order, SortColumn, WINDOW};
 use crate::limits::{BATCH_BYTES, BATCH_CELLS, CELL_BYTES_MAX};
 use crate::model::table::Table;
@@ -16,7 +17,7 @@ use crate::store::field::Field;
 use crate::store::format::Damaged;
 use crate::store::scan::Scan;
 use crate::store::{QueryError, TableFile, Unanswerable};
-use crate::text::warning::Warning;
+use crate::text::warning::{Warning, WarningCode};
 
 /// The rows that a request selects.
 #[derive(Debug, Clone)]
@@ -27,6 +28,8 @@ pub struct Cursor {
     warnings: Vec<Warning>,
     /// How many of the warnings are about the table rather than the result.
     table_warnings: usize,
+    notes: Vec<Warning>,
+    totals: Vec<(Field, String)>,
     matching_rows: usize,
     left_out: usize,
 }
@@ -93,34 +96,51 @@ impl Cursor {
     ) -> Result<Self, Unanswerable> {
         let (before, after) = request.split_filters(file.outline());
         let (matching_rows, left_out) = (rows.count(), scan.count_left_out(&before)?);
-        let mut warnings = file.outline().warnings.clone();
-        let table_warnings = warnings.len();
-        warnings.extend_from_slice(&request.warnings);
+        let mut warnings = request.warnings.clone();
         warnings.extend(scan.filter_warnings(&before, matching_rows)?);
+        let mut about_table = Use::of_request(scan, request, &rows).warnings(scan);
+        let mut totals = Vec::new();
         let (source, mut selection, fields);
         if request.is_grouped() {
-            let (Grouped { table, fields: all, cautions }, total) =
+            let (Grouped { table, fields: all, cautions, totals: of_all }, total) =
                 match group::run(file, scan, request, &rows) {
                     Ok(grouped) => (grouped, 0),
                     Err(refusal) => {
-                        let select = |groups: &Table| {
-                            Selection::through_page(groups, &request.query, &after)
-                        };
+                        let select =
+                            |groups: &Table| Selection::through_page(groups, request, &after);
                         group::partitions::group(file, scan, request, &rows, select)?
                             .ok_or(refusal)?
                     }
                 };
+            if cautions.iter().any(|warning| warning.is(WarningCode::IncludesTotals)) {
+                about_table.retain(|warning| !warning.is(WarningCode::TotalRow));
+            }
             warnings.extend(cautions);
+            totals = of_all;
             let groups = Scan::in_memory(&table);
-            selection = Selection::of_query(&groups, &request.query, groups.matching(&after)?)?;
+            selection = Selection::of_request(&groups, request, groups.matching(&after)?)?;
             selection.total = selection.total.max(total);
             warnings.extend(groups.filter_warnings(&after, selection.total)?);
             (source, fields) = (Source::Grouped(Box::new(table)), selection.fields(&all));
         } else {
-            selection = Selection::of_query(scan, &request.query, rows)?;
+            selection = Selection::of_request(scan, request, rows)?;
             (source, fields) = (Source::Stored(file.clone()), selection.fields(file.fields()));
         }
-        Ok(Self { source, selection, fields, warnings, table_warnings, matching_rows, left_out })
+        totals.retain(|(total, _)| fields.iter().any(|field: &Field| field.key() == total.key()));
+
+        let table_warnings = about_table.iter().filter(|warning| !warning.is_note()).count();
+        let (notes, warnings) = about_table.into_iter().chain(warnings).partition(Warning::is_note);
+        Ok(Self {
+            source,
+            selection,
+            fields,
+            warnings,
+            table_warnings,
+            notes,
+            totals,
+            matching_rows,
+            left_out,
+        })
     }
 
     pub(crate) fn of_rows(file: &TableFile, selection: Selection) -> Self {
@@ -130,6 +150,8 @@ impl Cursor {
             fields: selection.fields(file.fields()),
             table_warnings: warnings.len(),
             warnings,
+            notes: Vec::new(),
+            totals: Vec::new(),
             matching_rows: selection.total,
             left_out: 0,
             selection,
@@ -171,14 +193,31 @@ impl Cursor {
         &self.fields
     }
 
-    /// Returns the warnings about the table, then those about the query and the aggregates.
+    /// Returns the warnings about the cells that the request used, then those about the query and the
+    /// aggregates.
     pub fn warnings(&self) -> &[Warning] {
         &self.warnings
+    }
+
+    /// Returns the table's own warnings that concern the cells which the request used.
+    pub fn table_warnings(&self) -> &[Warning] {
+        self.warnings.get(..self.table_warnings).unwrap_or_default()
     }
 
     /// Returns the warnings about the query and the aggregates.
     pub fn result_warnings(&self) -> &[Warning] {
         self.warnings.get(self.table_warnings..).unwrap_or_default()
+    }
+
+    /// Returns the doubts that seldom make a figure wrong. A result states them in its basis.
+    pub fn notes(&self) -> &[Warning] {
+        &self.notes
+    }
+
+    /// Returns the sums, ratios and counts of a grouped result for all matching rows together, each
+    /// with its cell. A sum is absent if its groups must not be added.
+    pub fn totals(&self) -> &[(Field, String)] {
+        &self.totals
     }
 
     /// Reads the next rows: at least one, and otherwise at most [`BATCH_BYTES`] of text.
@@ -222,22 +261,28 @@ fn batch_rows(columns: usize) -> usize {
 }
 
 impl Selection {
-    fn of_query(scan: &Scan<'_>, query: &Query, rows: Bits) -> Result<Self, Unanswerable> {
+    fn of_request(scan: &Scan<'_>, request: &Request, rows: Bits) -> Result<Self, Unanswerable> {
+        let query = &request.query;
         let columns = scan.table.select_columns(&query.columns)?;
         let sort =
-            query.sort.as_ref().map(|(name, descends)| SortColumn::new(name, *descends, false));
-        let order = sort.map(|sort| Order::new(scan, &[sort], false)).transpose()?;
+            request.sort_columns().map(|(name, descends)| SortColumn::new(name, *descends, false));
+        let order = match sort.collect::<Vec<_>>().as_slice() {
+            [] => None,
+            sort @ [_] => Some(Order::new(scan, sort, false)?),
+            // `1,5` and `1,50` are tied, so that the next column orders their rows.
+            sort => Some(Order::new(scan, sort, false)?.by_value(scan)),
+        };
         Ok(Self::new(rows, columns, order, query.after..query.after.saturating_add(query.limit)))
     }
 
     /// Returns the rows that pass `filters` up to the end of a query's page, and how many pass in all.
     fn through_page(
         table: &Table,
-        query: &Query,
+        request: &Request,
         filters: &Query,
     ) -> Result<(Vec<u32>, usize), Unanswerable> {
         let scan = Scan::in_memory(table);
-        let mut selection = Self::of_query(&scan, query, scan.matching(filters)?)?;
+        let mut selection = Self::of_request(&scan, request, scan.matching(filters)?)?;
         selection.position = 0;
         while selection.found.len() < selection.end {
             selection.find_more(&scan, selection.end - selection.found.len());

@@ -7,12 +7,14 @@
 //! may then find one page of it through `partitions`.
 
 mod aggregate;
-mod cautions;
+pub(crate) mod cautions;
 mod key;
 mod listed;
 pub(crate) mod measure;
 pub(crate) mod numbering;
 pub(crate) mod partitions;
+mod ratio;
+pub(crate) mod totals;
 
 use aggregate::Accumulator;
 use cautions::Checks;
@@ -38,6 +40,8 @@ pub(crate) struct Grouped {
     pub(crate) table: Table,
     pub(crate) fields: Vec<Field>,
     pub(crate) cautions: Vec<Warning>,
+    /// The sums, ratios and counts of all groups together, each with its cell.
+    pub(crate) totals: Vec<(Field, String)>,
 }
 
 /// A column of the table that is grouped.
@@ -85,13 +89,20 @@ pub(crate) fn run<'s>(
     let mut room = GROUP_TEXT_BYTES_MAX;
     let (mut results, merging) = key::columns(&levels, numbering, &mut room)?;
     let cautions = checks.warnings(&accumulators, &merging, rows);
+    let as_one = Merging { targets: vec![0; merging.targets.len()], groups: 1 };
+    let mut totals = Vec::new();
     for accumulator in accumulators {
+        if checks.has_total(&accumulator, &levels, &cautions) {
+            let (column, field) =
+                accumulator.clone().into_column(&as_one, rows.count(), &mut room)?;
+            totals.push((field, column.value(0).to_owned()));
+        }
         results.push(accumulator.into_column(&merging, rows.count(), &mut room)?);
     }
     let (columns, fields): (Vec<Column>, Vec<Field>) = results.into_iter().unzip();
     let mut table = file.outline().with_columns(columns, merging.groups);
     (table.primary_key, table.chart) = (Vec::new(), ChartChoice::Automatic);
-    Ok(Grouped { table, fields, cautions })
+    Ok(Grouped { table, fields, cautions, totals })
 }
 
 /// Returns only the warnings of a request. Most need no groups, and many no pass over the rows.
@@ -148,12 +159,21 @@ fn accumulators<'s>(
     request: &Request,
 ) -> Result<Vec<Accumulator<'s>>, Unanswerable> {
     let mut accumulators: Vec<Accumulator<'_>> = Vec::new();
-    for Aggregate { column, function } in &request.aggregates {
+    for Aggregate { column, function, divisor } in &request.aggregates {
         let counts_rows = column.is_empty() && *function == Function::Count;
         let input = (!counts_rows).then(|| Input::named(file, scan, column)).transpose()?;
-        let accumulator = Accumulator::new(input, *function)?;
-        if accumulators.iter().all(|other| other.aggregate != accumulator.aggregate) {
-            accumulators.push(accumulator);
+        let accumulator = match (input, divisor) {
+            (Some(input), Some(divisor)) => {
+                Accumulator::ratio(input, Input::named(file, scan, divisor)?)?
+            }
+            _ if *function == Function::Per => return Err(needs_divisor(column)),
+            _ => Accumulator::new(input, *function)?,
+        };
+        let key = accumulator.aggregate.key();
+        match accumulators.iter().find(|other| other.aggregate.key() == key) {
+            Some(same) if same.aggregate == accumulator.aggregate => {}
+            Some(_) => return Err(needs_divisor(column)),
+            None => accumulators.push(accumulator),
         }
     }
     let listing = accumulators.iter_mut().filter_map(Accumulator::room).count();
@@ -178,6 +198,17 @@ fn fewer_groups() -> crate::text::sentence::Sentence {
         "filter the rows, group by fewer columns or longer periods, or download the table as \
          Parquet",
     )
+}
+
+fn needs_divisor(key: &str) -> Unanswerable {
+    let name = excerpt(key);
+    Unanswerable(Refusal::with_hint(
+        sentence!(
+            "Summan av ”{name}” måste delas med exakt en kolumn.",
+            "the sum of “{name}” must be divided by exactly one column"
+        ),
+        sentence!("Skriv så här: {name}__per=KOLUMN.", "use {name}__per=COLUMN, once"),
+    ))
 }
 
 fn grouped_twice(key: &str) -> Unanswerable {

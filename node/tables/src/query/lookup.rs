@@ -1,5 +1,7 @@
 //! Looks up single values and rows of a stored table, for a person who reviews how it was read.
 
+use crate::model::role::Role;
+use crate::query::group::totals::Detector;
 use crate::query::{Query, Request};
 use crate::store::{QueryError, TableFile};
 
@@ -11,7 +13,11 @@ impl TableFile {
         let facts = self.field(name).map(|field| &field.facts).into_iter();
         let codes = facts.flat_map(|facts| facts.stated_totals.iter().chain(&facts.likely_totals));
         let mut codes: Vec<u32> = codes.copied().collect();
+        if let Some(measure) = scan.columns().find(|cells| cells.role() == Role::Measure) {
+            codes.extend(Detector::new(&scan, measure).unlabelled(cells).into_keys());
+        }
         codes.sort_unstable();
+        codes.dedup();
         let values = codes.into_iter().map(|code| cells.text(code).into_owned()).collect();
         scan.finish(Ok(values))
     }

@@ -24,6 +24,9 @@ pub struct Request {
     pub groups: Vec<GroupBy>,
     /// The aggregates for each group, or for all rows if there are no groups.
     pub aggregates: Vec<Aggregate>,
+    /// The columns that order the rows which the query's own order leaves tied, and whether each one
+    /// descends.
+    pub then_sort: Vec<(String, bool)>,
     /// The warnings about parameters that have no effect, for the result to repeat.
     #[doc(hidden)]
     pub warnings: Vec<Warning>,
@@ -92,7 +95,8 @@ impl Period {
 /// Splits a grouping parameter into its column and its function. `__groupby` has no function.
 fn split(name: &str) -> Option<(&str, Option<Function>)> {
     let (column, word) = name.rsplit_once("__")?;
-    let function = Function::named(word);
+    let function =
+        Function::named(word).or((word == Function::Per.word()).then_some(Function::Per));
     (function.is_some() || word == "groupby").then_some((column, function))
 }
 
@@ -111,6 +115,11 @@ impl Request {
     /// Returns whether the result has groups instead of the table's rows.
     pub const fn is_grouped(&self) -> bool {
         !self.groups.is_empty() || !self.aggregates.is_empty()
+    }
+
+    /// Returns all columns that the result is sorted by, and whether each one descends.
+    pub fn sort_columns(&self) -> impl Iterator<Item = &(String, bool)> {
+        self.query.sort.iter().chain(&self.then_sort)
     }
 
     /// Returns the query of the table's rows, and the filters on its aggregates.
@@ -133,6 +142,9 @@ impl Request {
         for (name, value) in parameters {
             let is_flag = ["", "true", "1", "on"].contains(&value);
             match split(name).filter(|_| table.column(name).is_none()) {
+                Some((column, Some(Function::Per))) if !value.is_empty() => {
+                    request.aggregates.push(Aggregate::per(column, value));
+                }
                 Some((column, Some(function))) if is_flag => {
                     request.aggregates.push(Aggregate::new(column, function));
                 }
@@ -148,6 +160,9 @@ impl Request {
                     return Err(no_function(name));
                 }
                 None if value.is_empty() && !name.ends_with("null") && !name.ends_with("blank") => {
+                }
+                None if matches!(name, "_then_sort" | "_then_sort_desc") => {
+                    request.then_sort.push((value.to_owned(), name.ends_with("_desc")));
                 }
                 None => others.push((name, value)),
             }

@@ -11,9 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 pub use self::conditions::{Condition, Needs, RowTest, Scope};
+pub(crate) use self::conditions::{is_count, masked};
 use super::group::measure::Measure;
 use super::{Cursor, GroupBy, Request, RowSet};
-use crate::model::aggregate::Function;
+use crate::model::aggregate::{Aggregate, Function};
 use crate::model::reserved_columns::{DUPLICATE, PUBLISHER};
 use crate::store::bits::Bits;
 use crate::store::scan::Scan;
@@ -86,6 +87,9 @@ pub struct Tally {
     pub columns: BTreeSet<String>,
     /// The columns in which unjudged rows lack a value.
     pub unjudged_columns: BTreeSet<String>,
+    /// Those of them in which some unjudged row is masked.
+    #[serde(default)]
+    pub masked_columns: BTreeSet<String>,
     /// Whether it has a sum or a count, which grows with the period.
     pub has_totals: bool,
     /// Whether it has a mean or a median.
@@ -167,7 +171,13 @@ impl TableFile {
             |group: &GroupBy| Some(GroupBy::new(self.field(&group.column)?.key(), group.period));
         let tested =
             conditions.iter().flat_map(|condition| &condition.columns).map(|(name, _)| name);
-        let used = tested.chain(request.aggregates.iter().map(|aggregate| &aggregate.column));
+        let used = tested
+            .map(String::as_str)
+            .chain(request.aggregates.iter().flat_map(Aggregate::columns));
+        let is_masked = |name: &&String| {
+            scan.named(name).is_ok_and(|cells| !masked(cells, &unjudged).is_empty())
+        };
+        let masked_columns = unjudged_columns.iter().filter(is_masked).cloned().collect();
         let tally = Tally {
             columns: used.filter_map(|name| Some(self.field(name)?.key().to_owned())).collect(),
             files,
@@ -175,8 +185,9 @@ impl TableFile {
             groups: request.groups.iter().filter_map(keyed).collect(),
             summed: summed.map(|cells| cells.column.key().to_owned()),
             unjudged_columns,
+            masked_columns,
             has_totals: has_any(&[Function::Sum, Function::Count, Function::Distinct]),
-            has_averages: has_any(&[Function::Avg, Function::Median]),
+            has_averages: has_any(&[Function::Avg, Function::Median, Function::Per]),
             pools_years: false,
         };
         drop(measure);
@@ -195,6 +206,7 @@ impl TableFile {
             self.each_copy(rows, |_, copy| {
                 found.entry(Repeat::InFile).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
             })?;
+            found.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
             return Ok(found);
         }
         let mut keyed = Bits::default();
@@ -225,8 +237,18 @@ impl TableFile {
                 found.entry(kind).or_insert_with(|| Bits::none(scan.rows)).insert(copy);
             }
         })?;
+        found.entry(Repeat::InFile).and_modify(|copies| remove_masked(scan, copies));
         found.insert(Repeat::Key, keyed);
         Ok(found)
+    }
+}
+
+/// Removes the rows with a masked cell. They may differ in what is masked, so they are not known to be copies.
+pub(crate) fn remove_masked(scan: &Scan<'_>, copies: &mut Bits) {
+    for cells in scan.columns() {
+        if !copies.is_empty() {
+            copies.subtract(&masked(cells, copies));
+        }
     }
 }
 
@@ -245,8 +267,10 @@ fn portions(measure: &Measure<'_>, rows: &Bits, parts: &[Range<u32>]) -> Vec<Por
 fn unread(scan: &Scan<'_>, request: &Request, rows: &Bits, parts: &[Range<u32>]) -> Vec<u64> {
     let mut unread = Bits::none(scan.rows);
     let computed = request.aggregates.iter().filter(|one| !conditions::is_count(one));
-    let columns: BTreeSet<usize> =
-        computed.filter_map(|one| scan.table.column_index(&one.column)).collect();
+    let columns: BTreeSet<usize> = computed
+        .flat_map(Aggregate::columns)
+        .filter_map(|name| scan.table.column_index(name))
+        .collect();
     let is_whole_column = columns.len() == 1 && parts.len() == 1 && rows.count() == scan.rows;
     for cells in columns.into_iter().filter_map(|index| scan.column(index)) {
         if let Some(gaps) = cells.gaps().filter(|_| is_whole_column) {

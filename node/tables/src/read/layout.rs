@@ -174,7 +174,15 @@ fn title_and_notes(
     comments: &[String],
 ) -> (Option<String>, Vec<Sentence>) {
     let mut titles = comments.len()..layout.top();
-    let is_title = || !header::is_form_row(&Sheet::new(grid, 0).row(comments.len()));
+    let is_title = || {
+        let sheet = Sheet::new(grid, 0);
+        let first = sheet.row(comments.len());
+        let next = comments.len() + 1;
+        // Names above their values are facts about the table.
+        let has_facts =
+            first.count > 2 && next < layout.top() && sheet.row(next).count == first.count;
+        !has_facts && !header::is_form_row(&first)
+    };
     let title = name.or_else(|| is_title().then(|| titles.next().map(|row| line(grid, row)))?);
     let text = |row: usize| comments.get(row).cloned().unwrap_or_else(|| line(grid, row));
     let above = (0..comments.len().min(layout.top())).chain(titles).chain(layout.skipped());

@@ -8,7 +8,7 @@ use super::spellings::{Spellings, clean};
 use super::units::{self, Expected};
 use super::{Constraints, Format, Term, notation};
 use crate::model::column::Column;
-use crate::text::kind::{Kind, Writing, is_geometry, is_missing, rank};
+use crate::text::kind::{Kind, MASK, Writing, is_geometry, is_missing, rank};
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 
 /// How a cell deviates.
@@ -234,6 +234,10 @@ impl<'a, 'd> Checker<'a, 'd> {
     where
         'd: 't,
     {
+        // An empty cell would say that the row has no value, and a filter would pass over it silently.
+        if clean(cell) == MASK && matches!(self.term.kind, Kind::Text | Kind::Code) {
+            return Ok(Cow::Borrowed(MASK));
+        }
         let text = self.resolve(clean(cell));
         if text.is_empty() {
             return if self.term.is_required { Err(Fault::Required) } else { Ok(text) };

@@ -16,7 +16,9 @@ use crate::model::column::{Column, Heading, Values};
 use crate::model::crs::Crs;
 use crate::model::infer::{Notation, Typing};
 use crate::model::table::Table;
+use crate::query::tally::remove_masked;
 use crate::schema::{ColumnRole, Meaning, Status, Summing};
+use crate::store::bits::Bits;
 use crate::store::scan::Cells;
 use crate::store::{QueryError, TableFile};
 use crate::text::days::DayRange;
@@ -123,6 +125,10 @@ impl Definition {
             work.warnings.extend(context::doubts(table.outline(), left_out, work.assumed_unit));
         }
         let mut report = Report { rows: rows as u64, ..Report::default() };
+        let mut copies = Bits::none(rows);
+        table.each_copy(&Bits::all(rows), |_, copy| copies.insert(copy))?;
+        remove_masked(&scan, &mut copies);
+        report.identical_rows = copies.count() as u64;
         let mut placed = Vec::new();
         if let Some((north, east)) = self.coordinates() {
             let geometry = scan.columns().find(|it| it.column.kind == Kind::Geometry);
@@ -473,13 +479,25 @@ pub(super) fn added(name: &str, kind: Kind, role: ColumnRole) -> Term {
     Term { name: name.to_owned(), kind, meaning, ..Term::default() }
 }
 
+impl Term {
+    /// Returns the meaning of its column in a table. A term that says nothing does not forbid sums.
+    pub(super) fn column_meaning(&self) -> Meaning {
+        let mut meaning = self.meaning.clone();
+        if self.kind == Kind::Number && meaning.summing == Summing::Never && meaning.role.is_none()
+        {
+            meaning.forbids_sums.get_or_insert(false);
+        }
+        meaning
+    }
+}
+
 fn heading(term: &Term) -> Heading {
     Heading {
         corrected_name: None,
         name: term.name.clone(),
         unit: term.unit.clone(),
         description: term.description.clone(),
-        meaning: term.meaning.clone(),
+        meaning: term.column_meaning(),
         crs: None,
         declared: Some(term.kind),
     }

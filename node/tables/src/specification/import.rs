@@ -12,6 +12,7 @@ use serde_json::{Map, Value};
 use super::{Definition, Format, POPULATION, Term, aliases, coordinates};
 use crate::exchange::{self, COORDINATES, VALUE_ALIASES};
 use crate::limits::{ALIAS_FILES_MAX, TERMS_MAX};
+use crate::schema::Meaning;
 use crate::schema::{ColumnRole, ColumnSchema, Status};
 use crate::store::TableFile;
 use crate::text::kind::Kind;
@@ -47,7 +48,7 @@ impl Definition {
             // One file's notation and unconfirmed meanings do not belong in a specification.
             (term.decimal_comma, term.month_first) = (None, None);
             if schema.status == Status::Inferred {
-                term.meaning = crate::schema::Meaning::default();
+                term.meaning = Meaning::default();
             }
             term
         };
@@ -140,7 +141,11 @@ impl Term {
                 .filter(|it| column.title.as_ref() != Some(it))
                 .cloned()
                 .collect(),
-            meaning: column.meaning.clone(),
+            // A term states only a prohibition. `column_meaning` derives the rest.
+            meaning: Meaning {
+                forbids_sums: column.meaning.forbids_sums.filter(|it| *it),
+                ..column.meaning.clone()
+            },
             missing_values: column.missing_values.clone(),
             decimal_comma: column.decimal_comma,
             month_first: column.month_first,

@@ -21,6 +21,10 @@ pub struct Report {
     pub rows: u64,
     /// The number of rows with at least one deviation.
     pub deviating_rows: u64,
+    /// The number of rows that equal an earlier one in all of the file's own columns. Only tables of
+    /// transactions are searched for them.
+    #[serde(default, skip_serializing_if = "crate::store::format::is_default")]
+    pub identical_rows: u64,
     /// Which columns match.
     pub mapping: Mapping,
     /// The required terms that the file lacks.

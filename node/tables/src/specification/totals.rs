@@ -1,6 +1,7 @@
 //! Finds the rows of a file that are totals of its other rows.
 //!
-//! Invariant: a name alone never makes a total, because a supplier may be called `Bygg Total`.
+//! Invariant: a row is a total only if its publisher states so, or if its number is the sum of other
+//! rows. Any other row that looks like one stays, and sums of it get a warning.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,33 +15,13 @@ use crate::store::TableFile;
 use crate::store::scan::{Cells, Scan};
 use crate::text::kind::Kind;
 
-/// The labels that are nothing but totals.
-const LABELS: [&str; 9] = [
-    "summa",
-    "totalt",
-    "total",
-    "s:a",
-    "delsumma",
-    "totalsumma",
-    "slutsumma",
-    "subtotal",
-    "grand total",
-];
-
-/// How a cell names a total.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Label {
-    /// Among other words, as in `Summa januari`.
-    Part,
-    Bare,
-}
-
 /// Why a row may be a total.
 #[derive(Clone, Copy, Default)]
 struct Signs {
-    /// The publisher's schema states it, or it is the last row and has a bare label.
-    is_certain: bool,
-    label: Option<Label>,
+    /// The publisher's schema states it.
+    is_stated: bool,
+    /// A cell names a total, as `Summa` and `Summa januari` do.
+    has_label: bool,
     /// Its number is the sum of all the others, or of a run of them.
     is_sum: bool,
     /// How many of the usually filled columns it leaves empty.
@@ -68,12 +49,17 @@ pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]
     let labels = present().filter(|(source, _)| !source.is_measure()).map(|(_, cells)| cells);
     let (filled, blanks) = count_blanks(labels, scan.rows);
     let is_sparse = |count: &u16| *count > 1 && 2 * usize::from(*count) >= filled;
-    if blanks.iter().any(is_sparse) {
+    let mut candidates: Vec<bool> = blanks.iter().map(is_sparse).collect();
+    for (row, signs) in &found {
+        let is_candidate = signs.has_label && blanks.get(*row) > Some(&0);
+        candidates.get_mut(*row).into_iter().for_each(|slot| *slot |= is_candidate);
+    }
+    if candidates.contains(&true) {
         for (_, cells) in present().filter(|(source, _)| source.is_measure()) {
             let amounts =
                 by_row(cells, scan.rows, |text| cells.column.parse(text, cells.column.writing));
 
-            for row in subtotals::find(amounts.into_iter().zip(blanks.iter().map(is_sparse))) {
+            for row in subtotals::find(amounts.into_iter().zip(candidates.iter().copied())) {
                 found.entry(row).or_default().is_sum = true;
             }
         }
@@ -82,11 +68,8 @@ pub(super) fn rows(file: &TableFile, scan: &Scan<'_>, sources: &[Source<'_, '_>]
         signs.blanks = blanks.get(*row).copied().unwrap_or_default().into();
     }
     let is_total = |signs: &Signs| {
-        let has_half = 2 * signs.blanks + usize::from(signs.label.is_some()) >= filled;
-        // One empty cell beside a name such as `Total Måleri` is an oversight.
-        let is_plain = signs.blanks > 1 || signs.is_sum || signs.label == Some(Label::Bare);
-        let is_sparse = signs.blanks > 0 && has_half && is_plain;
-        signs.is_certain || is_sparse || (signs.label.is_some() && signs.is_sum)
+        let is_sparse = signs.blanks > 0 && 2 * signs.blanks >= filled;
+        signs.is_stated || (signs.is_sum && (signs.has_label || is_sparse))
     };
     found.into_iter().filter(|(_, signs)| is_total(signs)).map(|(row, _)| row).collect()
 }
@@ -123,29 +106,23 @@ fn add_labelled(
     rows: usize,
     found: &mut BTreeMap<usize, Signs>,
 ) {
-    let label = |code: u32| {
-        let text = cells.text(code);
-        let folded = fold_name(clean(&text).trim_end_matches(':'));
-        let is_label = likeness(&text).is_some_and(|it| it != Likeness::Beginning)
-            && ["sum", "tot", "s:a"].iter().any(|word| folded.contains(word));
-        is_label.then(|| (code, LABELS.contains(&folded.as_str())))
+    let is_label = |code: &u32| {
+        let text = cells.text(*code);
+        let folded = fold_name(clean(&text));
+        likeness(&text).is_some_and(|it| it != Likeness::Beginning)
+            && ["sum", "tot", "s:a"].iter().any(|word| folded.contains(word))
     };
-    let labels: BTreeMap<u32, bool> = likely.filter_map(label).collect();
+    let labels: BTreeSet<u32> = likely.filter(is_label).collect();
     if labels.is_empty() && stated.is_empty() {
         return;
     }
     let mut codes = Vec::new();
     cells.codes(0..rows, &mut codes);
-    // A label that many rows have is a category.
-    let is_only = |code: u32| codes.iter().filter(|other| **other == code).count() == 1;
     for (row, code) in codes.iter().enumerate() {
-        let (is_stated, is_bare) = (stated.contains(code), labels.get(code));
-        if is_stated || is_bare.is_some() {
+        if stated.contains(code) || labels.contains(code) {
             let signs = found.entry(row).or_default();
-            let label = if is_bare == Some(&true) { Label::Bare } else { Label::Part };
-            signs.label = signs.label.max(Some(label));
-            signs.is_certain |= is_stated
-                || (is_bare == Some(&true) && row + 1 == rows && row > 0 && is_only(*code));
+            signs.has_label = true;
+            signs.is_stated |= stated.contains(code);
         }
     }
 }

@@ -102,9 +102,7 @@ fn order(table: &TableFile, request: &Request) -> String {
         if is_period { column } else { ordered(&column, field) }
     };
     let sort = request
-        .query
-        .sort
-        .iter()
+        .sort_columns()
         .map(|(name, descends)| key(name) + if *descends { " DESC" } else { "" });
     sort.chain(request.groups.iter().map(|group| key(&group.column))).collect::<Vec<_>>().join(", ")
 }
@@ -162,6 +160,14 @@ fn computed(table: &TableFile, aggregate: &Aggregate) -> String {
     let column = identifier(field.key());
     let key = ordered(&column, field);
     match aggregate.function {
+        Function::Per => {
+            let divisor = aggregate.divisor.as_deref().unwrap_or_default();
+            let divisor = identifier(table.field(divisor).map_or(divisor, Field::key));
+            format!(
+                "CAST(sum({column}) FILTER (WHERE {divisor} IS NOT NULL) AS DOUBLE PRECISION) \
+                 / nullif(sum({divisor}) FILTER (WHERE {column} IS NOT NULL), 0)"
+            )
+        }
         Function::Count => format!("count({})", label(field, None)),
         Function::Distinct => format!("count(DISTINCT {})", label(field, None)),
         Function::Min if has_periods(field) => format!("first_value({column} ORDER BY {key})"),

@@ -44,6 +44,12 @@ impl Cells<'_> {
         facts.likely_totals.iter().copied().filter(is_like).collect()
     }
 
+    /// Returns the codes of the values that look at all like totals, also if they may be names.
+    pub(crate) fn named_like_totals(&self) -> Vec<u32> {
+        let stored = self.stored_facts().map(|facts| facts.likely_totals.clone());
+        stored.unwrap_or_else(|| self.column.codes_like_totals(Likeness::Name))
+    }
+
     /// Returns the codes of the blank values, in ascending order.
     pub(crate) fn blanks(&self) -> Vec<u32> {
         let mut blanks = Vec::new();

@@ -129,6 +129,12 @@ impl Field {
         self.cells_left_out
     }
 
+    /// Returns whether its name shows amounts of money that can be added, unlike a cost per pupil.
+    #[doc(hidden)]
+    pub fn has_payments(&self) -> bool {
+        self.role() == Role::Measure && self.column.is_named_payments()
+    }
+
     /// Returns the type of its values.
     pub const fn value_type(&self) -> ValueType {
         self.facts.value_type

@@ -90,6 +90,11 @@ impl<'t> Scan<'t> {
         self.stored.is_some_and(|(layout, _)| !layout.part_ends.is_empty())
     }
 
+    /// Returns the row after the last of each file, if the table is combined.
+    pub(crate) fn part_ends(&self) -> &'t [u32] {
+        self.stored.map_or(&[], |(layout, _)| &layout.part_ends)
+    }
+
     /// Returns whether it is a specification's table. A multi-file table has only one publisher.
     pub(crate) fn has_publishers(&self) -> bool {
         self.is_combined()

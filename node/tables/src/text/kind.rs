@@ -35,6 +35,9 @@ pub(crate) struct Writing {
     pub(crate) month_first: bool,
 }
 
+/// The text of a masked cell. Among numbers and dates, it is read as a missing value.
+pub const MASK: &str = "***";
+
 /// Markers for a missing value, in columns of numbers and dates.
 const MISSING: [&str; 10] =
     ["NA", "N/A", "n/a", "#N/A", "NULL", "null", "NaN", "nan", "saknas", "uppgift saknas"];

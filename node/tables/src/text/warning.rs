@@ -22,12 +22,25 @@ pub struct Warning {
     pub column: Option<String>,
     /// The doubt, for people.
     pub message: Sentence,
+    /// Filters that each lead to a result without this doubt.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remedies: Vec<Remedy>,
+}
+
+/// A filter that a warning advises. One that selects a value replaces any other on its column.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Remedy {
+    /// The query parameter, such as `region__exact`.
+    pub parameter: String,
+    /// Its value.
+    pub value: String,
 }
 
 impl Warning {
     /// Makes a warning about a whole table.
     pub fn new(code: &str, message: Sentence) -> Self {
-        Self { code: code.to_owned(), column: None, message }
+        Self { code: code.to_owned(), column: None, message, remedies: Vec::new() }
     }
 
     /// Makes a warning of a kind that this release knows.
@@ -47,6 +60,17 @@ impl Warning {
     #[doc(hidden)]
     pub fn is_any_of(&self, codes: &[WarningCode]) -> bool {
         codes.iter().any(|code| self.is(*code))
+    }
+
+    /// Returns whether a result states it only in its basis, because it seldom makes a figure wrong.
+    #[doc(hidden)]
+    pub fn is_note(&self) -> bool {
+        self.is_any_of(&[
+            WarningCode::DuplicateNames,
+            WarningCode::FileWarnings,
+            WarningCode::SumUnconfirmed,
+            WarningCode::UnnamedColumns,
+        ])
     }
 
     /// Makes it a warning about one column.

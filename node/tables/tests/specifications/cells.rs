@@ -135,7 +135,7 @@ fn amounts_in_another_unit_are_not_summed() {
 fn total_rows_are_kept_and_not_summed() {
     let rows = "datum;leverantor;konto;belopp\n2024-01-02;Bygg Total;4010;100\n\
                 2024-01-03;Prov AB;4010;250\n2024-01-31;Test AB;6110;50\n2024-01-09;Summa AB;6110;7\n";
-    for total in ["Summa;;;407", ";Totalt;;407", ";;;407", ";Summa januari;;400\n;Totalt:;;407"] {
+    for total in ["Summa;;;407", ";Totalt;;407", ";;;407", ";Summa januari;;407\n;Totalt:;;407"] {
         let conformed = conform(&ledger(), &format!("{rows}{total}\n"));
         assert_eq!(conformed.part.rows(), 4 + total.lines().count(), "{total}");
         assert_eq!(sum(&conformed), "407", "{total}");
@@ -143,6 +143,8 @@ fn total_rows_are_kept_and_not_summed() {
     }
     let by_chance = conform(&ledger(), &format!("{rows}2024-01-10;Ek AB;6110;407\n"));
     assert_eq!(sum(&by_chance), "814");
+    // No row is left out for its label alone.
+    assert_eq!(sum(&conform(&ledger(), &format!("{rows};Summa;;400\n"))), "807");
     let named = conform(&ledger(), &format!("{rows}2024-01-10;Total Måleri;;3\n"));
     assert_eq!(sum(&named), "410");
 }

@@ -155,11 +155,11 @@ async fn a_warning_about_a_sum_follows_its_filters_and_groups() {
         ledgers.put(name, "a.csv", csv(HEADER, invoices, 1)).await;
     }
     for (query, expected) in [
-        ("", "may-count-twice shared-rows"),
+        ("", "shared-rows"),
         ("source_publisher=Aby", ""),
-        ("source_publisher__groupby", "may-count-twice unequal-periods shared-rows"),
-        ("source_publisher__groupby&datum__less=2025-06", "may-count-twice shared-rows"),
-        ("source_publisher__groupby&datum__groupby=month", "may-count-twice shared-rows"),
+        ("source_publisher__groupby", "unequal-periods shared-rows"),
+        ("source_publisher__groupby&datum__less=2025-06", "shared-rows"),
+        ("source_publisher__groupby&datum__groupby=month", "shared-rows"),
         ("source_publisher__groupby&source_publisher__differs=Region", "unequal-periods"),
     ] {
         assert_eq!(ledgers.codes(query).await.join(" "), expected, "{query}");
@@ -202,4 +202,54 @@ async fn a_selected_period_that_a_publisher_or_a_file_lacks_has_a_warning() {
         get(&ledgers.node, &alone).await.header("x-table-warnings"),
         "missing-months, partial-period"
     );
+}
+
+#[tokio::test]
+async fn only_rows_that_are_identical_in_their_file_count_as_repeated() {
+    let ledgers = Ledgers::in_kronor().await;
+    let lines = (1..=9).map(|line| format!("F{};2025-01-02;Firma;100;{line}\n", line % 3));
+    let file = format!("{HEADER};rad\n{}", lines.collect::<String>());
+    ledgers.join("Aby", "").await;
+    for (more, repeated, codes) in
+        [("", 0, ""), ("F1;2025-01-02;Firma;100;1\n", 1, "repeated-rows")]
+    {
+        ledgers.put("Aby", "a.csv", format!("{file}{more}")).await;
+        assert_eq!(ledgers.codes("").await.join(" "), codes);
+        assert_eq!(ok(&ledgers.get("rows?belopp__sum").await)["basis"][0]["repeated"], repeated);
+    }
+}
+
+#[tokio::test]
+async fn a_ledger_with_a_file_for_each_account_has_no_warning() {
+    let (ledgers, mut random) = (Ledgers::in_kronor().await, Rand32::new(1));
+    ledgers.join("Aby", "").await;
+    for (file, unit) in
+        [("rent.csv", 1), ("food.csv", 100), ("postage.csv", 1_000_000), ("credits.csv", -10)]
+    {
+        ledgers
+            .put(
+                "Aby",
+                file,
+                csv(HEADER, &year(&mut random), unit).replace("\nF", &format!("\n{unit}F")),
+            )
+            .await;
+    }
+    assert_eq!(ledgers.codes("").await, [""; 0]);
+}
+
+#[tokio::test]
+async fn a_sum_for_one_supplier_says_that_masked_rows_may_be_its_own() {
+    let ledgers = Ledgers::in_kronor().await;
+    ledgers.join("Aby", "").await;
+    let rows = "F1;2025-01-02;Firma;100\nF2;2025-01-03;***;70\nF3;2025-01-04;Bolag;20\n";
+    ledgers.put("Aby", "a.csv", format!("{HEADER}\n{rows}")).await;
+    for query in ["leverant%C3%B6r=Firma", "leverant%C3%B6r__groupby"] {
+        let result = ok(&ledgers.get(&format!("rows?belopp__sum&{query}")).await);
+        let warning = result["warnings"][0]["message"]["en"].as_str().unwrap();
+        assert!(
+            warning.contains("masked") && warning.contains("1 row, with a sum of 70 kr"),
+            "{warning}"
+        );
+    }
+    assert_eq!(ledgers.codes("").await, [""; 0]);
 }

@@ -31,7 +31,8 @@ async fn the_owners_server_has_the_last_word_on_its_file() {
         lister.change("POST", "links/fetch", json!({})).await;
         lister.check_links().await;
         assert_eq!(lister.editions("grannby").await, 1, "only the newest is kept, after {status}");
-        assert_eq!(lister.sums().await.0, [format!("Grannby kommun {}", status + 4)]);
+        let (sums, warnings) = lister.sums().await;
+        assert_eq!(sums, [format!("Grannby kommun {}", status + 4)], "{warnings:?}");
     }
     assert_eq!(lister.node.publisher.trash().unwrap().files, []);
 }

@@ -161,5 +161,13 @@ async fn late_invoices_for_the_same_day_are_no_overlap() {
         let late = format!("2025-01-31;Skolmat AB;Inköp;{month}00,75\n");
         ledger.add(&format!("{month}.csv"), format!("{HEADER}{late}{}", rows.concat())).await;
     }
-    assert_eq!(codes(&ledger.rows("Belopp__sum").await), ["sum-unconfirmed"]);
+    assert_eq!(codes(&ledger.rows("Belopp__sum").await), [""; 0]);
+}
+
+#[tokio::test]
+async fn masked_cells_of_a_part_are_unknown_in_a_filter() {
+    let node = empty_node();
+    let ledger = Dataset::year(&node, 2).await;
+    ledger.add("03.csv", month(3).replace("Inköp", "***")).await;
+    assert_warns(&ledger.rows("Konto=Inköp&Belopp__sum").await, "rows-unjudged", &["masked"]);
 }

@@ -31,6 +31,7 @@ mod layout;
 mod range;
 pub(super) mod redaction;
 mod row_pages;
+mod sums;
 mod values;
 
 pub(super) use chart::{candidates, offered};
@@ -65,6 +66,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
     }
     // Only the map needs the rows. A table that is too large to load is shown without one.
     let loaded = table.and_then(|table| table.load().ok());
+    let about_sums = table.map(|table| sums::doubts(frame, table)).unwrap_or_default();
     let table = loaded.as_ref().or(table.map(TableFile::outline));
     let (edition, contents) = (&file.read.edition, &file.read.contents);
     let glance = Glance {
@@ -97,6 +99,7 @@ pub(super) fn contents(frame: &Frame, file: &WaitingFile, table: Option<&TableFi
                 }
             }
             @if file.chart.is_none() { p.quiet { (frame.text(msg::NO_CHART)) } }
+            (about_sums)
         }
         (other_tables(frame, file))
         (values::list(frame, file))

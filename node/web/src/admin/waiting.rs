@@ -394,8 +394,8 @@ impl WaitingFile {
         let schemas = self.schemas.first().map(|read| {
             let mut main = read.clone();
             main.status = Status::Confirmed;
-            // An automatic chart stays automatic, so that it shows the latest period of each edition.
-            if self.chart.is_none() {
+            // A chosen chart that cannot be drawn was not shown, and so is not confirmed.
+            if self.chart.is_none() && matches!(main.chart, ChartChoice::Chosen(_)) {
                 main.chart = ChartChoice::None;
             }
             let others =

@@ -35,13 +35,17 @@ pub(crate) fn name(language: Language, table: &TableFile, aggregate: &Aggregate)
     if aggregate.column.is_empty() {
         return general::NUMBER_OF_ROWS.text(language).to_owned();
     }
-    let title = table.field(&aggregate.column).and_then(|field| field.column().title());
+    let title =
+        |key: &str| cut(table.field(key).and_then(|field| field.column().title()).unwrap_or(key));
+    if let Some(divisor) = &aggregate.divisor {
+        return format!("{} per {}", title(&aggregate.column), title(divisor));
+    }
     let link = match aggregate.function {
         Function::Count | Function::Distinct => msg::IN,
         _ => general::OF,
     };
     let (function, link) = (function_name(aggregate.function).text(language), link.text(language));
-    format!("{function} {link} {}", cut(title.unwrap_or(&aggregate.column)))
+    format!("{function} {link} {}", title(&aggregate.column))
 }
 
 /// Gives a filter on an aggregate that aggregate's name, for display.

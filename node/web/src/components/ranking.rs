@@ -1,6 +1,6 @@
 //! Named values, which are drawn as bars or as a map of municipalities.
 
-use dela_tables::limits::CHART_BARS_MAX;
+use dela_tables::bars_shown;
 use maud::{Markup, html};
 
 use super::chart::stretch;
@@ -33,12 +33,13 @@ impl Ranking {
     /// Keeps as many of the largest bars as fit a picture, and says so.
     pub(crate) fn largest(&self, language: Language) -> Self {
         let (mut kept, count) = (self.clone(), self.bars.len());
-        if count > CHART_BARS_MAX {
+        let shown = bars_shown(count);
+        if count > shown {
             let size = |bar: &Bar| bar.value.unwrap_or(f64::NEG_INFINITY);
             kept.bars.sort_by(|one, other| size(other).total_cmp(&size(one)));
-            kept.bars.truncate(CHART_BARS_MAX);
+            kept.bars.truncate(shown);
             kept.details = format!(
-                "{} {} {CHART_BARS_MAX} {} {count}.",
+                "{} {} {shown} {} {count}.",
                 self.details,
                 picture::LARGEST.text(language),
                 general::OF.text(language)

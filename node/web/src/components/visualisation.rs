@@ -7,6 +7,7 @@ pub(crate) mod caption;
 pub(crate) mod groups;
 pub(crate) mod image;
 pub(crate) mod options;
+pub(crate) mod thumbnail;
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -21,6 +22,7 @@ use super::map::{self, Links, MapData};
 use super::ranking::Ranking;
 use crate::i18n::language::Language;
 use crate::i18n::{picture as msg, quote::NOTE};
+use crate::public::dataset::reading;
 
 /// The most numbers that are listed below a chart, which keeps the page below 100 kB.
 const NUMBERS_MAX: usize = 800;
@@ -107,7 +109,7 @@ impl Figure {
 /// Draws a chart with its caption and its numbers, unless it is not sound.
 pub(crate) fn figure(frame: &Frame, chart: &Chart) -> Markup {
     Caption::new(frame.language, chart, None)
-        .map(|it| Figure::from(it).show(frame, None))
+        .map(|it| html! { (reading::warnings(frame, &chart.warnings)) (Figure::from(it).show(frame, None)) })
         .unwrap_or_default()
 }
 

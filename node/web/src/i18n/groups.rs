@@ -35,12 +35,15 @@ pub(crate) const SHOW_ROWS: Words = words("Visa raderna:", "Show the rows:");
 pub(crate) const CHOOSE_GROUP: Words =
     words("Välj en grupp för att se dess rader.", "Select a group to see its rows.");
 pub(crate) const ROUNDED: Words = words(
-    "Medelvärden är avrundade. De nedladdade filerna har fler decimaler.",
-    "Averages are rounded. The downloads have more decimals.",
+    "Medelvärden och kvoter är avrundade. De nedladdade filerna har fler decimaler.",
+    "Averages and ratios are rounded. The downloads have more decimals.",
 );
-pub(crate) const EXCLUDE_WHERE: Words = words("Uteslut rader där", "Exclude rows where");
-pub(crate) const IS: Words = words("är", "is");
-pub(crate) const EXCLUDE: Words = words("Uteslut", "Exclude");
+pub(crate) const SHOW_ONLY: Words = words("Visa bara", "Show only");
+pub(crate) const EXCLUDE_TOTALS: Words = words("Uteslut summorna i", "Leave out the totals in");
+pub(crate) const TOTAL_OF: Words = words("Totalt för", "Total of");
+pub(crate) const DIVIDED_BY: Words = words("Delat med summan av", "Divided by the sum of");
+pub(crate) const NOT_DIVIDED: Words = words("Inget", "Nothing");
+pub(crate) const THEN_SORT: Words = words("Sortera sedan efter", "Then sort by");
 pub(crate) const TAKE: Words = words("Ta med resultatet", "Download this result");
 
 // Charts

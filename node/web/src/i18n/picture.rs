@@ -20,6 +20,8 @@ pub(crate) const QUARTER: Words = words("K", "Q");
 
 // Captions
 
+pub(crate) const AUTOMATIC: Words = words("Automatiskt valt diagram.", "Automatic chart.");
+pub(crate) const SMALLEST: Words = words("Visar de minsta:", "Showing the smallest");
 pub(crate) const AS_IN_FILE: Words = words("Värden som i filen.", "Values as in the file.");
 pub(crate) const SELECTION: Words = words("Urval:", "Selection:");
 pub(crate) const UNITS_DIFFER: Words = words("Enheterna är olika:", "The units differ:");
@@ -62,6 +64,7 @@ pub(crate) const HAS_VALUE: Words = words("har ett värde", "is not empty");
 pub(crate) const ROW_CONTAINS: Words = words("raden innehåller", "the row contains");
 
 // Views and actions
+pub(crate) const OFFERS: Words = words("Välj ett diagram", "Choose a chart");
 pub(crate) const VIEWS: Words = words("Visa som", "Show as");
 pub(crate) const TABLE: Words = words("Tabell", "Table");
 pub(crate) const SELECT: Words = words("Välj", "Select");

@@ -243,6 +243,17 @@ pub(crate) const UNIT: Words = words("Enhet", "Unit");
 pub(crate) const UNIT_HINT: Words =
     words("Till exempel kr, % eller km.", "For example SEK, % or km.");
 pub(crate) const SUMMING: Words = words("Får talen läggas ihop?", "May the numbers be added up?");
+pub(crate) const UNSTATED: Words = words("Inte angivet", "Not stated");
+pub(crate) const UNSTATED_HINT: Words = words(
+    "Läsare kan summera, och ser att ingen har tagit ställning.",
+    "Readers can add them up, and see that nobody has decided.",
+);
+pub(crate) const NOT_TOTALS: Words = words(
+    "Vilka värden ser ut som summor, men är det inte?",
+    "Which values look like totals, but are not?",
+);
+pub(crate) const ABOUT_SUMS: Words =
+    words("Den som summerar tabellen får se detta:", "Readers who add up the table will see this:");
 pub(crate) const NEVER: Words = words("Nej, aldrig", "No, never");
 pub(crate) const NEVER_HINT: Words = words(
     "Som andelar, medelvärden och temperaturer.",
@@ -313,10 +324,10 @@ pub(crate) const CANDIDATES_HINT: Words = words(
     "The table can be drawn in several ways. If you choose none, only the table is shown.",
 );
 pub(crate) const USE_CHART: Words = words("Använd det här diagrammet", "Use this chart");
-pub(crate) const ZEROS: Words = words("Nollorna i slutet", "The zeros at the end");
-pub(crate) const ZEROS_LATER: Words =
-    words("Perioder som inte är rapporterade", "Periods that are not reported yet");
-pub(crate) const ZEROS_REAL: Words = words("Riktiga nollor", "Real zeros");
+pub(crate) const OTHER_CANDIDATES_HINT: Words = words(
+    "Tabellen har ett automatiskt diagram. Du kan välja ett annat.",
+    "The table has an automatic chart. You can choose another one.",
+);
 pub(crate) const CONVENTION: Words =
     words("Hur ska cellerna läsas?", "How should the cells be read?");
 pub(crate) const AS_WRITTEN: Words = words("Som de står", "As they are written");

@@ -72,10 +72,6 @@ pub(crate) const LONGITUDE: Words = words("Longitud på kartan", "Longitude on t
 pub(crate) const WITHOUT_DUPLICATES: Words = words("Utan dubbletter", "Without duplicates");
 pub(crate) const EXCLUDE_DUPLICATES: Words =
     words("Räkna utan dubbletter", "Leave out the duplicates");
-pub(crate) const MAY_COUNT_TWICE: Words = words(
-    "Vissa rader kan finnas med två gånger, så summor och antal kan vara för höga.",
-    "Some rows may be included twice, so sums and counts may be too high.",
-);
 pub(crate) const DUPLICATE: Words = words("Dubblett", "Duplicate");
 pub(crate) const DUPLICATES: Words = words("Dubbletter", "Duplicates");
 pub(crate) const DUPLICATE_TEXT: Words = words(

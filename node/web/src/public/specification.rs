@@ -128,7 +128,6 @@ pub(crate) fn page(
         @if source.table.rows() == 0 {
             (invitation(frame, specification))
         } @else {
-            (reading::warnings(frame, source.table.outline().warnings()))
             (table::body(frame, sheet, contents))
         }
     };

@@ -142,7 +142,7 @@ pub(crate) fn page(frame: &Frame, editor: &Editor) -> Markup {
                 p.quiet.rests { (frame.text(msg::BY_VISITOR)) }
                 (filters::active(frame, sheet))
                 @match &contents.listing {
-                    Ok(listing) => (table::result(frame, sheet, listing, &contents.picture, &contents.picture.form(frame, sheet))),
+                    Ok(listing) => (table::result(frame, sheet, listing, contents, &contents.picture.form(frame, sheet))),
                     Err(refusal) => (table::refused(frame, sheet, refusal)),
                 }
             } }

@@ -16,6 +16,7 @@ pub(crate) mod listing;
 pub(crate) mod picker;
 pub(crate) mod picture;
 pub(crate) mod sheet;
+pub(crate) mod totals;
 
 use core::ops::Range;
 
@@ -26,8 +27,9 @@ use maud::{Markup, html};
 
 use self::downloads::Downloads;
 use self::listing::Listing;
-use self::picture::Picture;
+use self::picture::{Picture, Purpose};
 use self::sheet::{TableView, is_sort};
+use self::totals::Totals;
 use super::dataset::files::rows;
 use super::dataset::{above_table, reading};
 use crate::components::layout::{Frame, sentence};
@@ -48,13 +50,18 @@ pub(crate) struct Contents {
     pub(crate) choices: Vec<Option<Vec<String>>>,
     pub(crate) listing: Result<Listing, Refusal>,
     pub(crate) picture: Picture,
+    pub(crate) totals: Totals,
 }
 
 impl Contents {
     /// Runs the page's query, which reads the disk. The picture is left to the caller.
-    pub(crate) fn new(sheet: &TableView) -> Result<Self, QueryError> {
+    pub(crate) fn new(sheet: &TableView, purpose: Purpose) -> Result<Self, QueryError> {
         let listing = keep_refusal(Listing::new(sheet))?;
-        Ok(Self { choices: filters::choices(sheet)?, listing, picture: Picture::default() })
+        let totals = match &listing {
+            Ok(listing) if purpose == Purpose::Page => Totals::new(sheet, listing)?,
+            _ => Totals::default(),
+        };
+        Ok(Self { choices: filters::choices(sheet)?, listing, picture: Picture::default(), totals })
     }
 
     /// Returns the downloads of the result, if it has any rows.
@@ -102,7 +109,6 @@ pub(crate) fn page(
             }
             (files)
             (above_table(frame, view, file, sheet.question.index()))
-            (reading::warnings(frame, outline.warnings()))
             (body(frame, sheet, contents))
             (reading::status(frame, outline.status()))
             (reading::remarks(frame, outline))
@@ -119,6 +125,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
         (picture.form(frame, sheet))
         @if let Ok(listing) = &contents.listing { (column_chooser::form(frame, sheet, listing)) }
         (grouping::form(frame, sheet))
+        @if let Ok(listing) = &contents.listing { (cells::second_sort(frame, sheet, listing)) }
         @if let Ok(request) = sheet.request() { (super::sql::edit_link(frame, sheet, &request)) }
     };
     let needs_more = picture.has_failed(sheet) || contents.listing.is_err();
@@ -133,7 +140,7 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Mar
         div #result {
             (filters::active(frame, sheet))
             @match &contents.listing {
-                Ok(listing) => (result(frame, sheet, listing, picture, &controls)),
+                Ok(listing) => (result(frame, sheet, listing, contents, &controls)),
                 Err(refusal) => { (refused(frame, sheet, refusal)) (controls) },
             }
         }
@@ -185,15 +192,15 @@ pub(crate) fn result(
     frame: &Frame,
     sheet: &TableView,
     listing: &Listing,
-    picture: &Picture,
+    Contents { picture, totals, .. }: &Contents,
     controls: &Markup,
 ) -> Markup {
     let has_rows = listing.total > 0
         && listing.matching_rows > 0
         && (sheet.chart.view().is_none() || picture.figures.is_empty());
     html! {
-        (reading::warnings(frame, &listing.warnings))
-        (filters::exclude_totals(frame, sheet, &listing.warnings))
+        (reading::warnings(frame, &[&*listing.table_warnings, &*listing.warnings].concat()))
+        (filters::remedies(frame, sheet, &listing.warnings))
         (left_out(frame, listing.left_out))
         (picture.switch(frame, sheet))
         (picture.show(frame, sheet))
@@ -204,9 +211,10 @@ pub(crate) fn result(
             @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
             (column_chooser::shown(frame, sheet, listing))
             (cells::table(frame, sheet, listing))
+            (totals.show(frame, sheet, listing.matching_rows))
             (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
         }
-        (basis::show(frame, &listing.basis))
+        (basis::show(frame, &listing.basis, &listing.notes))
     }
 }
 

@@ -45,7 +45,7 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// Reads the disk. `cautions` are the warnings about the figure's own query.
+    /// Reads the disk. `cautions` are the warnings about the cells that the figure used.
     pub(super) fn new(
         app: &App,
         frame: &Frame,
@@ -62,7 +62,7 @@ impl Source {
         }
         let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
         let page = sheet.quote_path().and_then(|it| frame.absolute(it)).unwrap_or_default();
-        let mut warnings = outline.warnings().to_vec();
+        let mut warnings = Vec::new();
         let (dated, terms): (_, Vec<_>) = match sheet.table.origin() {
             Origin::Edition(shared, index) => {
                 source.add_edition(app, frame, (shared, *index, outline), &publishers)?

@@ -75,7 +75,9 @@ async fn compare(
     let conditions = take_conditions(&mut question, is_strict)?;
     let combined = app.combined_if(&id, &conditions).await?;
     let result = Box::pin(app.compare_publishers(Arc::clone(&combined), question)).await?;
-    if let Some(doubt) = TableError::of_doubts(&result.warnings).filter(|_| is_strict) {
+    if let Some(doubt) = TableError::of_doubts(&[&*result.warnings, &*result.notes].concat())
+        && is_strict
+    {
         return Err(doubt.into());
     }
     let mut headers = HeaderMap::new();

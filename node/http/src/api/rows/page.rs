@@ -13,6 +13,7 @@ use dela_tables::{
     Batch, Field, Kind, Request, Sentence, Value, Warning, write_json, write_json_value,
 };
 use serde::Serialize;
+use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
 use crate::error::{ApiError, ApiResult};
@@ -33,6 +34,15 @@ struct ResultHead<'a> {
     schema_status: Status,
     /// The warnings about the table, the query and the aggregates.
     warnings: Vec<ResultWarning>,
+    /// The doubts that seldom make a figure wrong, such as a sum that nobody has allowed or forbidden.
+    /// They belong to the basis, and are absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notes: Option<Vec<ResultWarning>>,
+    /// For groups: the sums, ratios and counts of all matching rows, by the names of their columns. A
+    /// sum is absent if its groups must not be added.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Row>)]
+    totals: Option<Box<RawValue>>,
     /// The rows that a comparison skipped, because their cell is not of the column's type.
     left_out: usize,
     /// The number of rows in all groups, if the result is grouped.
@@ -70,11 +80,29 @@ pub(in crate::api) struct ResultWarning {
     /// Its text, by language.
     #[schema(value_type = BTreeMap<String, String>)]
     message: Sentence,
+    /// Filters that each lead to a result without this doubt. One that selects a value replaces any other
+    /// on its column.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    remedies: Option<Vec<Remedy>>,
+}
+
+/// A filter that a warning advises.
+#[derive(Debug, Serialize, ToSchema)]
+struct Remedy {
+    /// The query parameter, such as `region__exact`.
+    parameter: String,
+    /// Its value.
+    value: String,
 }
 
 impl From<Warning> for ResultWarning {
     fn from(warning: Warning) -> Self {
-        Self { code: warning.code, column: warning.column, message: warning.message }
+        let Warning { code, column, message, remedies, .. } = warning;
+        let remedies: Vec<_> = remedies
+            .into_iter()
+            .map(|it| Remedy { parameter: it.parameter, value: it.value })
+            .collect();
+        Self { code, column, message, remedies: (!remedies.is_empty()).then_some(remedies) }
     }
 }
 
@@ -238,6 +266,7 @@ pub(super) fn body(
     next: Option<&str>,
 ) -> ApiResult<Vec<u8>> {
     let warnings = rows.warnings().into_iter().map(ResultWarning::from);
+    let notes: Vec<_> = rows.notes().into_iter().map(ResultWarning::from).collect();
     let cursor = rows.cursor;
     let columns = cursor.fields().iter().map(|field| ResultColumn {
         name: field.key(),
@@ -251,6 +280,8 @@ pub(super) fn body(
         columns: columns.collect(),
         schema_status: table.outline().status(),
         warnings: warnings.collect(),
+        notes: (!notes.is_empty()).then_some(notes),
+        totals: totals_json(cursor.totals()).map_err(|error| ApiError::internal(&error))?,
         left_out: cursor.left_out(),
         matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
         basis: Some(rows.basis.publishers).filter(|basis| !basis.is_empty()),
@@ -266,6 +297,17 @@ pub(super) fn body(
         .and_then(|()| body.write_all(b"}"))
         .map_err(|_| too_long("_limit"))?;
     Ok(body.0)
+}
+
+/// Writes totals as a row, with all their digits.
+fn totals_json(totals: &[(Field, String)]) -> std::io::Result<Option<Box<RawValue>>> {
+    let mut row = BTreeMap::new();
+    for (field, cell) in totals {
+        let mut number = Vec::new();
+        write_json_value(field.column(), cell, &mut number)?;
+        row.insert(field.key(), serde_json::from_slice::<Box<RawValue>>(&number)?);
+    }
+    Ok((!row.is_empty()).then(|| serde_json::value::to_raw_value(&row)).transpose()?)
 }
 
 /// Writes rows as a JSON list of lists.

@@ -31,6 +31,12 @@ pub(crate) struct RowParameters {
     /// The column to sort by, in descending order
     #[param(rename = "_sort_desc", required = false)]
     sort_desc: String,
+    /// A column that orders the rows which are tied so far, in ascending order; can be repeated
+    #[param(rename = "_then_sort", required = false)]
+    then_sort: String,
+    /// The same in descending order
+    #[param(rename = "_then_sort_desc", required = false)]
+    then_sort_desc: String,
     /// A comma-separated list of the columns to return
     #[param(rename = "_columns", required = false)]
     columns: String,
@@ -45,7 +51,7 @@ pub(crate) struct RowParameters {
     /// csv-semicolon always does
     #[param(rename = "_escape_formulas", required = false)]
     escape_formulas: bool,
-    /// Return an error instead of a result that has a warning, other than about licences
+    /// Return an error instead of a result that has a warning or a note, other than about licences
     #[param(rename = "_strict", required = false)]
     strict: bool,
     /// Return an error unless the table has this version

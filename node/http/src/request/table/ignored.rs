@@ -39,10 +39,15 @@ impl TableRequest {
             } else if value.is_empty() {
                 let is_filter = option.is_none()
                     && !is_grouping_parameter(name)
-                    && !matches!(name.as_str(), "_columns" | "_col");
+                    && !matches!(name.as_str(), "_columns" | "_col" | "_then_sort" | "_then_sort_desc");
                 is_filter.then_some([
                     "saknar värde och används inte",
                     "has no value, so it filters nothing; COLUMN__isnull finds empty cells",
+                ])
+            } else if option == Some("_sort") && last.get("_sort") != Some(&(name, value)) {
+                Some([
+                    "används inte, eftersom en senare parameter ersätter den; _then_sort lägger till en kolumn",
+                    "is not applied, because a later parameter replaces it; _then_sort adds a column",
                 ])
             } else if last.get(option?) != Some(&(name, value)) {
                 Some([

@@ -1,9 +1,7 @@
 //! The columns that group rows in a chart, and how a set of rows is spread over their values.
 
-use super::totals;
-use crate::limits::{HANDMADE_ROWS_MAX, TOTALS_SEARCHED_MAX};
 use crate::model::column::Column;
-use crate::model::role::{Dictionary as _, Role, likeness};
+use crate::model::role::{Dictionary as _, Role};
 use crate::query::group::measure::Measure;
 use crate::schema::{ColumnRole, Status};
 use crate::store::bits::Bits;
@@ -24,10 +22,6 @@ pub(super) struct Dimension<'t> {
     pub(super) is_addable: bool,
     stated_totals: Vec<u32>,
     likely_totals: Vec<u32>,
-    /// The likely totals that the numbers of the whole table support.
-    evident_totals: Vec<u32>,
-    /// The values that are sums of others, although nothing in their labels shows it.
-    pub(super) unlabelled_totals: Vec<u32>,
 }
 
 impl<'t> Dimension<'t> {
@@ -52,8 +46,6 @@ impl<'t> Dimension<'t> {
             is_addable: !column.may_overlap(status),
             stated_totals: cells.stated_totals(),
             likely_totals: cells.likely_totals(),
-            evident_totals: Vec::new(),
-            unlabelled_totals: Vec::new(),
         })
     }
 
@@ -76,127 +68,28 @@ impl<'t> Dimension<'t> {
             && self.cells.count(usize::MAX, is_number) * 2 > self.column.ranked as usize
     }
 
-    /// Returns the sum for each value, or none if there are too many. They only guide choices.
-    fn sums(&self, rows: &Bits, measure: &Measure<'_>) -> Vec<f64> {
-        measure.sums(self.cells, rows).unwrap_or_default()
-    }
-
-    /// Returns whether the other values add up to more than the stated totals in a whole table, as
-    /// counties and their municipalities do beside the country.
-    pub(super) fn parts_exceed_totals(&self, all_rows: &Bits, measure: &Measure<'_>) -> bool {
+    /// Returns the stated totals among some rows, in ascending order.
+    pub(super) fn totals(&self, rows: &Bits) -> Vec<u32> {
         if self.stated_totals.is_empty() {
-            return false;
-        }
-        let sums = self.sums(all_rows, measure);
-        let totals: f64 =
-            self.stated_totals.iter().filter_map(|code| sums.get(*code as usize)).sum();
-        (sums.iter().sum::<f64>() - totals).abs() > totals.abs() * 1.02
-    }
-
-    /// Finds the totals of the whole table that its schema does not state.
-    pub(super) fn find_totals(&mut self, all_rows: &Bits, measure: &Measure<'_>) {
-        self.find_evident_totals(all_rows, measure);
-        let cells = self.cells;
-        if !self.is_text()
-            || self.is_time
-            || self.is_contents
-            || cells.len() > TOTALS_SEARCHED_MAX
-            || all_rows.count() > HANDMADE_ROWS_MAX
-        {
-            return;
-        }
-        let is_open = |code: &u32| {
-            *code < cells.column.ranked && !cells.column.denies_total(&cells.text(*code))
-        };
-        self.evident_totals.extend(totals::by_level(cells).into_iter().filter(is_open));
-        let sums: Vec<u32> =
-            totals::by_arithmetic(cells, all_rows, measure).into_iter().filter(is_open).collect();
-        let labelled = [&self.stated_totals, &self.likely_totals, &self.evident_totals];
-        self.unlabelled_totals = sums
-            .iter()
-            .copied()
-            .filter(|code| {
-                !labelled.iter().any(|it| it.contains(code))
-                    && likeness(&cells.text(*code)).is_none()
-            })
-            .collect();
-        self.evident_totals.extend(sums);
-    }
-
-    /// Finds the likely totals that cover their parts in the whole table, so that no filter makes a
-    /// total look like a part. The table need not list all parts of a total.
-    fn find_evident_totals(&mut self, all_rows: &Bits, measure: &Measure<'_>) {
-        if self.likely_totals.is_empty() {
-            return;
-        }
-        let (counts, sums) = (Counts::new(self.cells, all_rows), self.sums(all_rows, measure));
-        let sum = |code: u32| sums.get(code as usize).copied().unwrap_or_default();
-        let all: f64 = sums.iter().sum();
-        let is_part = |code: &u32| {
-            self.likely_totals.binary_search(code).is_err()
-                && self.stated_totals.binary_search(code).is_err()
-        };
-        let parts = counts.codes().filter(is_part).map(sum).reduce(|one, other| one + other);
-        let is_evident = |code: &u32| {
-            let own = sum(*code);
-            own.abs() >= parts.unwrap_or(all - own).abs() || adds_up(own, all - own)
-        };
-        self.evident_totals = self.likely_totals.iter().copied().filter(is_evident).collect();
-    }
-
-    /// Returns the totals among some rows: those that are stated or evident, and those that look
-    /// like a total and equal the sum of the other values in these rows.
-    pub(super) fn totals(&self, rows: &Bits, measure: &Measure<'_>) -> Vec<u32> {
-        if self.stated_totals.is_empty()
-            && self.likely_totals.is_empty()
-            && self.evident_totals.is_empty()
-        {
             return Vec::new();
         }
         let counts = Counts::new(self.cells, rows);
-        let sums = self.sums(rows, measure);
-        let all: f64 = sums.iter().sum();
-        let is_sum = |code: &u32| {
-            let own = sums.get(*code as usize).copied().unwrap_or_default();
-            counts.used > 2 && adds_up(own, all - own)
-        };
-        let likely = self.likely_totals.iter().copied().filter(is_sum);
-        let likely = likely.chain(self.evident_totals.iter().copied());
-        let totals = self.stated_totals.iter().copied().chain(likely);
-        let mut totals: Vec<u32> = totals.filter(|code| counts.of(*code) > 0).collect();
-        totals.sort_unstable();
-        totals.dedup();
-        totals
+        self.stated_totals.iter().copied().filter(|code| counts.of(*code) > 0).collect()
     }
 
-    /// Returns the greatest stated or likely total that has about as many rows as any part.
+    /// Returns the greatest stated or likely total that has about as many rows as any part. It is the
+    /// natural choice where a chart can show only one value.
     pub(super) fn main_total(&self, rows: &Bits, measure: &Measure<'_>) -> Option<u32> {
         if self.stated_totals.is_empty() && self.likely_totals.is_empty() {
             return None;
         }
-        let (counts, sums) = (Counts::new(self.cells, rows), self.sums(rows, measure));
+        let counts = Counts::new(self.cells, rows);
+        let sums = measure.sums(self.cells, rows).unwrap_or_default();
         let size = |code: &u32| sums.get(*code as usize).map_or(0.0, |sum| sum.abs());
         [&self.stated_totals, &self.likely_totals].into_iter().find_map(|totals| {
             let common = totals.iter().copied().filter(|code| counts.of(*code) * 2 > counts.most);
             common.max_by(|one, other| size(one).total_cmp(&size(other)))
         })
-    }
-
-    /// Returns whether some rows have such a total as [`Self::is_subtotal`] finds.
-    pub(super) fn has_subtotals(&self, rows: &Bits) -> bool {
-        self.likely_totals.len() > 1 && {
-            let counts = Counts::new(self.cells, rows);
-            self.likely_totals.iter().any(|it| counts.of(*it) > 0 && self.is_subtotal(*it))
-        }
-    }
-
-    /// Returns whether a total is one of several that each name their subject, as "Total sheep" does.
-    pub(super) fn is_subtotal(&self, code: u32) -> bool {
-        let text = self.cells.text(code);
-        let subject = text.trim().split_once(' ').filter(|(first, _)| likeness(first).is_some());
-        self.stated_totals.is_empty()
-            && self.likely_totals.len() > 1
-            && subject.is_some_and(|(_, rest)| likeness(rest).is_none())
     }
 
     /// Chooses the value to fix it at: a total, the latest period, or else the first of the values
@@ -226,15 +119,6 @@ impl<'t> Dimension<'t> {
         });
         chosen
     }
-}
-
-/// Returns whether the other values add up to a total. Counties beside their municipalities add up
-/// to it twice, and withheld parts make the others fall short.
-fn adds_up(total: f64, others: f64) -> bool {
-    let ratio = others / total;
-    let levels = ratio.round();
-    (0.7..=1.0).contains(&ratio)
-        || ((1.0..=3.0).contains(&levels) && (ratio - levels).abs() <= 0.02)
 }
 
 /// Returns whether the stated meaning of a column limits how its rows may be added.

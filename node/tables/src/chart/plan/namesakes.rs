@@ -59,10 +59,13 @@ impl<'t> Plan<'t> {
         });
         if let Some(namesakes) = &self.namesakes {
             *named = namesakes.codes;
-            // One of them often includes the other.
-            self.is_guess = true;
         }
         self
+    }
+
+    /// Returns whether rows with one name are kept apart by their codes.
+    pub(crate) const fn has_namesakes(&self) -> bool {
+        self.namesakes.is_some()
     }
 
     fn namesakes_of(&self, cells: Cells<'_>) -> Option<&Namesakes<'t>> {

@@ -24,7 +24,7 @@ impl Planner<'_, '_> {
         points: &[Group],
     ) -> Option<BTreeSet<[u32; 2]>> {
         let has_periods = plan.axis.as_ref().is_some_and(|axis| !axis.steps.is_coarser);
-        let is_ledger = self.summing == Summing::Always && !self.is_declared;
+        let is_ledger = self.summing == Some(Summing::Always) && !self.is_declared();
         if self.how != How::Sum || !plan.is_time || !has_periods || is_ledger {
             return Some(BTreeSet::new());
         }

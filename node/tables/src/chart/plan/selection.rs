@@ -1,8 +1,11 @@
-//! Selects the rows of a chart along one axis, by fixing other columns and leaving out totals.
+//! Selects the rows of a chart along one axis, by fixing other columns and leaving out stated totals.
 //!
 //! Invariant: every restriction is recorded, so that the caption can name it.
 
+use crate::query::group::cautions::{about_forbidden_sum, about_mixed, is_kept_apart};
+use crate::query::group::totals::Calculation;
 use crate::text::period::leading_year;
+use crate::text::warning::Warning;
 use core::cmp::Reverse;
 
 use super::dimension::{Counts, Dimension};
@@ -34,11 +37,11 @@ pub(super) struct Selection<'t, 'p> {
     rows: Bits,
     only: Vec<(Cells<'t>, u32)>,
     totals: Vec<(Cells<'t>, u32)>,
-    /// How many quarters of the axis must remain in a chart of single cells that nobody chose:
+    /// How many quarters of the axis must remain in a chart of single cells whose axis nobody chose:
     /// two once a category is fixed at one of its parts, and three once the period is fixed.
     quarters_needed: usize,
-    /// Whether a column is fixed at an arbitrary part.
-    is_slice: bool,
+    /// Whether fixing a column has removed rows.
+    is_narrowed: bool,
 }
 
 impl<'t, 'p> Selection<'t, 'p> {
@@ -64,7 +67,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             only: Vec::new(),
             totals: Vec::new(),
             quarters_needed: 0,
-            is_slice: false,
+            is_narrowed: false,
         };
         for (cells, code) in &planner.only {
             if selection.has_value(*cells, *code) {
@@ -80,21 +83,22 @@ impl<'t, 'p> Selection<'t, 'p> {
             How::Sum | How::Mean | How::Median => selection.guard_arithmetic()?,
         }
         // A slice that lacks most of the axis comes from a list of events, not from statistics.
-        let is_guess = planner.how == How::Each && planner.chooser == Chooser::Nobody;
+        let may_be_events = planner.how == How::Each && planner.chooses_axis();
         let covered = Counts::new(along.cells, &selection.rows).used;
-        (!is_guess || covered * 4 >= counts.used * selection.quarters_needed).then_some(selection)
+        (!may_be_events || covered * 4 >= counts.used * selection.quarters_needed)
+            .then_some(selection)
     }
 
     pub(super) fn into_plan(mut self) -> Option<Plan<'t>> {
         let (along, planner) = (self.along, self.planner);
         if !self.is_line && planner.how != How::Count {
-            let totals = along.totals(&self.rows, &planner.measure);
+            let totals = along.totals(&self.rows);
             if Counts::new(along.cells, &self.rows).used >= totals.len() + 2 {
                 self.leave_out(along.cells, &totals);
             }
         }
         if let Some(by) = self.by.filter(|_| planner.wish.by.is_none()) {
-            let totals = by.totals(&self.rows, &planner.measure);
+            let totals = by.totals(&self.rows);
             if Counts::new(by.cells, &self.rows).used >= totals.len() + CHART_LINES_MAX {
                 self.leave_out(by.cells, &totals);
             }
@@ -110,7 +114,7 @@ impl<'t, 'p> Selection<'t, 'p> {
             by.is_addable
                 && !by.is_contents
                 && !by.is_time
-                && by.totals(&self.rows, &planner.measure).is_empty()
+                && !planner.detector.as_ref().is_some_and(|it| it.finds_any(by.cells, &self.rows))
         };
         let joins_others = planner.how == How::Count
             || (planner.how == How::Sum && self.by.is_some_and(is_addable));
@@ -119,7 +123,8 @@ impl<'t, 'p> Selection<'t, 'p> {
                 && planner.only.iter().all(|(it, _)| it.index != cells.index)
         };
         Some(Plan {
-            is_guess: self.is_guess(),
+            warnings: self.warnings(),
+            is_narrowed: self.is_narrowed,
             constants: self.constants(),
             namesakes: None,
             latest: self.only.iter().map(|it| it.0).filter(is_latest).collect(),
@@ -151,40 +156,38 @@ impl<'t, 'p> Selection<'t, 'p> {
             .collect()
     }
 
-    /// Returns whether the rows or the totals were chosen without evidence in the labels.
-    fn is_guess(&self) -> bool {
-        let has_hidden_total = |one: &Dimension<'_>| {
-            !one.unlabelled_totals.is_empty() && {
-                let counts = Counts::new(one.cells, self.planner.rows);
-                counts.used > 1 && one.unlabelled_totals.iter().any(|it| counts.of(*it) > 0)
+    /// Returns the warnings that the same sums get in a query, about the columns that the chart does not
+    /// show.
+    fn warnings(&self) -> Vec<Warning> {
+        let planner = self.planner;
+        let calculation = match planner.how {
+            How::Each | How::Count => return Vec::new(),
+            How::Sum => Calculation::Sum,
+            How::Mean | How::Median => Calculation::Average,
+        };
+        let Some((detector, measure)) = planner.detector.as_ref().zip(planner.measure.cells) else {
+            return Vec::new();
+        };
+        // A total that has a mark of its own, or none, is added to nothing.
+        let mut rows = self.rows.clone();
+        self.along.cells.remove_rows(&mut rows, &self.along.cells.blanks());
+        if self.is_line {
+            self.along.cells.keep_where(&mut rows, |code| code < self.along.column.ranked);
+        }
+        let others = self.others();
+        let mut warnings = detector.warnings(others.iter().map(|it| it.cells), &rows, calculation);
+        for other in
+            others.iter().filter(|it| is_kept_apart(planner.table, it.column, measure.column))
+        {
+            if self.bars_or_lines().differ_in(other.cells) {
+                warnings.push(about_mixed(other.column.key()));
             }
-        };
-        let is_used = |one: &&Dimension<'_>| {
-            self.by
-                .into_iter()
-                .chain([self.along])
-                .map(|it| it.cells)
-                .chain(self.totals.iter().map(|it| it.0))
-                .any(|it| it.index == one.cells.index)
-        };
-        let has_many_codes = |by: &Dimension<'_>| {
-            !by.is_text() && Counts::new(by.cells, &self.rows).used > CHART_LINES_MAX
-        };
-        // Numbers belong to the names before them. Those after them may begin another table.
-        let measure = self.planner.measure_index;
-        let names_measure = |one: &Dimension<'_>| {
-            one.is_text()
-                && one.cells.index < measure
-                && Counts::new(one.cells, &self.rows).most == 1
-        };
-        let is_after_measure =
-            self.along.is_text() && !self.along.is_time && self.along.cells.index > measure;
-        self.is_slice
-            || (is_after_measure && self.planner.dimensions.iter().any(names_measure))
-            || self.by.into_iter().chain([self.along]).any(|it| it.has_subtotals(&self.rows))
-            || self.by.is_some_and(has_many_codes)
-            || (self.along.is_time && self.mixed_periods().is_some())
-            || self.planner.dimensions.iter().filter(is_used).any(has_hidden_total)
+        }
+        let is_forbidden = planner.how == How::Sum && planner.summing == Some(Summing::Never);
+        if is_forbidden && planner.chooser == Chooser::Reader {
+            warnings.push(about_forbidden_sum(measure.column.key()));
+        }
+        warnings
     }
 
     /// Returns the axis with a position for each value that is in use.
@@ -227,23 +230,16 @@ impl<'t, 'p> Selection<'t, 'p> {
 
     fn fix(&mut self, dimension: &Dimension<'t>) -> Option<()> {
         let measure = &self.planner.measure;
-        let total = dimension.main_total(&self.rows, measure);
-        self.is_slice |= total.is_some_and(|it| dimension.is_subtotal(it));
-        if total.is_none() {
-            // The latest period is no guess, and neither is the first measure that a file declares.
-            let is_natural = if dimension.is_time {
-                !self.along.is_time && has_dates_or_years(dimension.cells)
-            } else {
-                !dimension.column.meaning().units.is_empty()
-            };
-            self.is_slice |= !is_natural;
+        if dimension.main_total(&self.rows, measure).is_none() {
             self.quarters_needed = self.quarters_needed.max(2 + usize::from(dimension.is_time));
         }
         self.fix_at(dimension.cells, dimension.preferred(&self.rows, measure)?)
     }
 
     fn fix_at(&mut self, cells: Cells<'t>, code: u32) -> Option<()> {
+        let before = self.rows.count();
         cells.keep_where(&mut self.rows, |other| other == code);
+        self.is_narrowed |= self.rows.count() < before;
         self.only.push((cells, code));
         (self.only.len() <= CHART_FIXED_MAX).then_some(())
     }
@@ -342,12 +338,12 @@ impl<'t, 'p> Selection<'t, 'p> {
         }
     }
 
-    /// Keeps totals, overlapping categories and periods out of each other's sums and averages.
+    /// Keeps stated totals, overlapping categories and periods out of each other's sums and averages.
     fn guard_arithmetic(&mut self) -> Option<()> {
         let planner = self.planner;
         self.fix_contents()?;
         for dimension in self.others() {
-            let totals = dimension.totals(&self.rows, &planner.measure);
+            let totals = dimension.totals(&self.rows);
             let groups = || if dimension.is_time { self.marks() } else { self.bars_or_lines() };
             if totals.is_empty() || !groups().differ_in(dimension.cells) {
                 continue;
@@ -366,10 +362,16 @@ impl<'t, 'p> Selection<'t, 'p> {
             };
             !is_addable && !one.is_time
         })?;
+        // A publisher who chose a sum of a column that must not be summed saw its latest period.
+        let may_select_period = match planner.summing {
+            Some(Summing::Never) => planner.chooser == Chooser::Publisher,
+            stated => stated.is_some(),
+        };
         self.fix_all(Self::marks, |one, rows| {
             one.is_time
                 && (one.column.meaning().never_added
-                    || keeps_periods_apart(planner, &Counts::new(one.cells, rows)))
+                    || (may_select_period
+                        && keeps_periods_apart(planner, &Counts::new(one.cells, rows))))
         })
     }
 
@@ -434,10 +436,10 @@ impl<'t, 'p> Selection<'t, 'p> {
 fn keeps_periods_apart(planner: &Planner<'_, '_>, periods: &Counts) -> bool {
     planner.how == How::Sum
         && match planner.summing {
-            Summing::Always => false,
-            Summing::WithinPeriods => true,
+            Some(Summing::Always) => false,
+            Some(Summing::WithinPeriods) => true,
             // Statistics repeat the same rows for each period, and those are rarely meant to add up.
-            Summing::Never => periods.most > 1 && periods.is_even(),
+            Some(Summing::Never) | None => periods.most > 1 && periods.is_even(),
         }
 }
 

@@ -4,6 +4,7 @@
 //! never a zero.
 
 use super::listed::Listed;
+use super::ratio::Ratio;
 use core::convert::identity;
 use core::ops::Range;
 
@@ -34,20 +35,21 @@ pub(super) struct Accumulator<'s> {
     pub(super) input: Option<Input<'s>>,
     /// For each group, how many cells were included.
     counts: Vec<u32>,
-    state: State,
+    state: State<'s>,
     /// The amount of each value, unless those of the rows are stored.
     by_code: Vec<Amount>,
 }
 
 /// The value of each group so far.
 #[derive(Clone)]
-enum State {
+enum State<'s> {
     Count,
     Exact(Vec<i128>),
     Approximate(Vec<FloatSum>),
     /// The least or greatest code.
     Extreme(Vec<u32>),
     Listed(Listed),
+    Ratio(Box<Ratio<'s>>),
 }
 
 /// A sum that keeps its rounding errors, by Neumaier's method.
@@ -81,7 +83,7 @@ impl<'s> Accumulator<'s> {
             (_, Function::Median | Function::Distinct) => {
                 State::Listed(Listed::new(function == Function::Distinct))
             }
-            (Some(Input { field, cells }), Function::Sum | Function::Avg) => {
+            (Some(Input { field, cells }), Function::Sum | Function::Avg | Function::Per) => {
                 if field.column.kind != Kind::Number {
                     return Err(not_numbers(&field.column));
                 }
@@ -109,6 +111,17 @@ impl<'s> Accumulator<'s> {
         Ok(Self { aggregate, input, counts: Vec::new(), state, by_code })
     }
 
+    /// Prepares to divide the sum of one column by that of another.
+    pub(super) fn ratio(dividend: Input<'s>, divisor: Input<'s>) -> Result<Self, Unanswerable> {
+        Ok(Self {
+            aggregate: Aggregate::per(dividend.field.key(), divisor.field.key()),
+            input: Some(dividend),
+            counts: Vec::new(),
+            state: State::Ratio(Box::new(Ratio::new(dividend, divisor)?)),
+            by_code: Vec::new(),
+        })
+    }
+
     /// Adds the rows at some positions in a block. `ids` has the group of each, of `groups` in all.
     pub(super) fn add(
         &mut self,
@@ -117,6 +130,9 @@ impl<'s> Accumulator<'s> {
         ids: &[u32],
         groups: usize,
     ) {
+        if let State::Ratio(ratio) = &mut self.state {
+            return ratio.add(&block, positions, ids, groups);
+        }
         self.counts.resize(groups, 0);
         let (counts, function) = (&mut self.counts, self.aggregate.function);
         let Some(Input { field, cells }) = self.input else {
@@ -139,6 +155,7 @@ impl<'s> Accumulator<'s> {
             ids.iter().copied().zip(codes.iter().copied()).filter(move |(_, code)| *code < end)
         };
         match &mut self.state {
+            State::Ratio(_) => {}
             State::Count => {
                 let present = below(field.column.odd_codes().end);
                 fold(counts, &mut vec![(); groups], present, |(), _, _| {});
@@ -172,12 +189,12 @@ impl<'s> Accumulator<'s> {
 
     /// Returns how many cells were included.
     pub(super) fn included(&self) -> usize {
-        self.counts.iter().map(|count| *count as usize).sum()
+        self.counts().iter().map(|count| *count as usize).sum()
     }
 
     /// Returns how many cells of each group were included.
     pub(super) fn counts(&self) -> &[u32] {
-        &self.counts
+        if let State::Ratio(ratio) = &self.state { ratio.counts() } else { &self.counts }
     }
 
     /// Returns the sum of each group, rounded once to a floating-point number.
@@ -189,6 +206,16 @@ impl<'s> Accumulator<'s> {
             (State::Approximate(sums), _) => sums.iter().map(|sum| sum.value()).collect(),
             _ => Vec::new(),
         }
+    }
+
+    /// Like [`Self::sums`], for each row of the result. A row without a number has `None`.
+    pub(super) fn merged_sums(&self, merging: &Merging) -> Vec<Option<f64>> {
+        if let (State::Exact(sums), Some(Input { field, .. })) = (&self.state, self.input) {
+            let merged = merge(&self.counts, sums.clone(), merging, i128::wrapping_add);
+            return merged.map(|it| it.map(|(sum, _)| field.value_type().to_float(sum))).collect();
+        }
+        let merged = merge(&self.counts, self.sums(), merging, |one, other| one + other);
+        merged.map(|it| it.map(|(sum, _)| sum)).collect()
     }
 
     /// Builds its column of the result, for a selection of `rows` rows.
@@ -217,6 +244,11 @@ impl<'s> Accumulator<'s> {
                 let divisor = |count: u32| if is_mean { count.into() } else { 1.0 };
                 let values = merged.map(|it| it.map(|(sum, count)| sum.value() / divisor(count)));
                 (floats(&values.collect::<Vec<_>>(), field)?, ValueType::Float)
+            }
+            (State::Ratio(ratio), Some(Input { field, .. })) => {
+                let mut column = floats(&ratio.quotients(merging), field)?;
+                column.heading.unit = ratio.unit();
+                (column, ValueType::Float)
             }
             (State::Listed(listed), Some(input)) if function == Function::Median => {
                 medians(&listed.middles(input, merging)?, input.field)?

@@ -1,82 +1,78 @@
 //! Finds the reasons why an aggregate may mislead.
 //!
-//! Invariant: a sum has no warning only if a confirmed or declared schema allows it, every selected
-//! row has a number, and no total is selected together with other values.
+//! Invariant: a doubt never changes a figure.
 
 use core::ops::Range;
 
 use super::aggregate::Accumulator;
 use super::key::Level;
 use super::numbering::Spread;
+use super::totals::{Calculation, Detector};
 use super::{Input, Merging};
 use crate::limits::CHART_FIXED_MAX;
 use crate::model::aggregate::Function;
 use crate::model::column::Column;
-use crate::model::role::{Likeness, Role, likeness};
+use crate::model::reserved_columns::DEVIATIONS;
+use crate::model::role::Role;
 use crate::model::table::Table;
-use crate::schema::{Status, Summing};
+use crate::query::{Filter, Query};
+use crate::schema::Summing;
 use crate::store::TableFile;
 use crate::store::bits::Bits;
-use crate::store::scan::{BLOCK, Scan};
+use crate::store::scan::Scan;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
 
 /// The columns that are watched while rows are added.
 pub(super) struct Checks<'s> {
-    table: &'s Table,
-    /// In a combined table, the row after the last of each file.
-    part_ends: &'s [u32],
+    scan: &'s Scan<'s>,
     spreads: Vec<(Input<'s>, Spread<'s>)>,
-    with_totals: Vec<Input<'s>>,
     /// The number of rows that were added.
     rows: usize,
 }
 
 const fn adds(accumulator: &Accumulator<'_>) -> bool {
-    matches!(accumulator.aggregate.function, Function::Sum | Function::Avg)
+    matches!(accumulator.aggregate.function, Function::Sum | Function::Avg | Function::Per)
 }
 
 fn uses_all(accumulator: &Accumulator<'_>) -> bool {
     adds(accumulator) || accumulator.aggregate.function == Function::Median
 }
 
-/// Returns the columns whose aggregates a total would distort: those that are added, or else the
-/// quantities whose maximum is taken.
-fn measures<'s>(accumulators: &[Accumulator<'s>]) -> Vec<Input<'s>> {
-    if accumulators.iter().any(uses_all) {
-        return accumulators
-            .iter()
-            .filter(|one| uses_all(one))
-            .filter_map(|one| one.input)
-            .collect();
-    }
-    let maximums = accumulators.iter().filter(|one| one.aggregate.function == Function::Max);
-    let is_quantity =
-        |it: &Input<'_>| it.field.column.kind == Kind::Number && it.field.role() == Role::Measure;
-    maximums.filter_map(|one| one.input).filter(is_quantity).collect()
+/// Returns the column whose aggregate a total would distort most, and how it is computed.
+fn most_sensitive<'s>(accumulators: &[Accumulator<'s>]) -> Option<(Input<'s>, Calculation)> {
+    let calculated = accumulators.iter().filter_map(|one| {
+        let input = one.input?;
+        let is_quantity =
+            input.field.column.kind == Kind::Number && input.field.role() == Role::Measure;
+        match one.aggregate.function {
+            Function::Sum | Function::Per => Some((input, Calculation::Sum)),
+            Function::Avg | Function::Median => Some((input, Calculation::Average)),
+            Function::Max if is_quantity => Some((input, Calculation::Maximum)),
+            _ => None,
+        }
+    });
+    calculated.min_by_key(|(_, calculation)| *calculation)
 }
 
-/// Returns the column of a sum, and over which rows the schema allows that sum.
-fn summing<'s>(table: &Table, accumulator: &Accumulator<'s>) -> Option<(Input<'s>, Summing)> {
-    let input = accumulator.input.filter(|_| accumulator.aggregate.function == Function::Sum)?;
-    let is_stated = table.status != Status::Inferred;
-    Some((input, if is_stated { input.field.column.meaning().summing } else { Summing::Never }))
-}
-
-/// Returns whether nobody has said what a column means. A database or an API declares only its type.
-fn is_unstated(table: &Table, column: &Column) -> bool {
-    table.status == Status::Inferred
-        || (table.status == Status::Declared && column.meaning().role.is_none())
-}
-
-/// Returns whether rows with different values in a column may overlap or measure different things.
-fn is_kept_apart(table: &Table, input: Input<'_>) -> bool {
-    let (column, meaning) = (&input.field.column, input.field.column.meaning());
+/// Returns whether rows with different values in a column may overlap, or measure different things.
+pub(crate) fn is_kept_apart(table: &Table, column: &Column, measure: &Column) -> bool {
+    let may_be_summed =
+        measure.meaning().stated_summing(table.status).is_some_and(|it| it != Summing::Never);
     column.may_overlap(table.status)
-        || !meaning.units.is_empty()
-        || (is_unstated(table, column)
-            && (column.is_named_contents() || column.is_named_currency()))
+        || !column.meaning().units.is_empty()
+        || (!may_be_summed && column.may_qualify(measure))
+}
+
+/// Returns the warning that rows with different values in a column were added.
+pub(crate) fn about_mixed(key: &str) -> Warning {
+    Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key)
+}
+
+/// Returns the warning that a column was summed, although its schema forbids that.
+pub(crate) fn about_forbidden_sum(key: &str) -> Warning {
+    Warning::from_code(WarningCode::SumNotAllowed, not_allowed(&excerpt(key))).about(key)
 }
 
 impl<'s> Checks<'s> {
@@ -86,34 +82,64 @@ impl<'s> Checks<'s> {
         accumulators: &[Accumulator<'_>],
         levels: &[Level<'_>],
     ) -> Self {
-        let table = file.outline();
-        let adds_any = accumulators.iter().any(uses_all);
-        let mut sums = accumulators.iter().filter_map(|one| summing(table, one));
-        let watches_time = sums.any(|(_, summing)| summing == Summing::WithinPeriods);
-        let has_measures = !measures(accumulators).is_empty();
-        let inputs = file.fields().iter().zip(scan.columns()).filter(|_| has_measures);
-        let inputs: Vec<_> = inputs.map(|(field, cells)| Input { field, cells }).collect();
-        let is_watched = |input: &&Input<'_>| {
-            let is_key =
-                |it: &Level<'_>| it.period.is_none() && it.input.field.key() == input.field.key();
-            adds_any
-                && input.field.distinct() > 1
-                && ((watches_time && input.field.facts.is_time) || is_kept_apart(table, **input))
-                && !levels.iter().any(is_key)
+        let mut checks = Self { scan, spreads: Vec::new(), rows: 0 };
+        let is_key = |input: &Input<'_>| {
+            levels.iter().any(|it| it.period.is_none() && it.input.field.key() == input.field.key())
         };
-        let spreads = inputs.iter().filter(is_watched).take(CHART_FIXED_MAX);
-        let spreads = spreads.map(|it| (*it, Spread::new(it.cells)));
-        let has_totals = |input: &&Input<'_>| {
-            !input.field.facts.stated_totals.is_empty()
-                || !input.field.facts.likely_totals.is_empty()
+        let inputs =
+            file.fields().iter().zip(scan.columns()).map(|(field, cells)| Input { field, cells });
+        let watched = inputs.filter(|input| {
+            input.field.distinct() > 1
+                && accumulators.iter().any(|one| checks.must_not_span(one, *input))
+                && !is_key(input)
+        });
+        let spreads = watched.take(CHART_FIXED_MAX).map(|it| (it, Spread::new(it.cells))).collect();
+        checks.spreads = spreads;
+        checks
+    }
+
+    /// Returns over which rows the column of a sum may be summed, if that is stated.
+    fn summing(&self, accumulator: &Accumulator<'_>) -> Option<Summing> {
+        accumulator.input?.field.column.meaning().stated_summing(self.scan.table.status)
+    }
+
+    fn stays_in_period(&self, accumulator: &Accumulator<'_>) -> bool {
+        accumulator.aggregate.function == Function::Sum
+            && self.summing(accumulator) == Some(Summing::WithinPeriods)
+    }
+
+    fn keeps_apart(&self, accumulator: &Accumulator<'_>, input: Input<'_>) -> bool {
+        uses_all(accumulator)
+            && accumulator.input.is_some_and(|measure| {
+                is_kept_apart(self.scan.table, &input.field.column, &measure.field.column)
+            })
+    }
+
+    /// Returns whether an aggregate misleads if it has rows with different values in a column.
+    fn must_not_span(&self, accumulator: &Accumulator<'_>, input: Input<'_>) -> bool {
+        (input.field.facts.is_time && self.stays_in_period(accumulator))
+            || self.keeps_apart(accumulator, input)
+    }
+
+    /// Returns whether an aggregate has a meaningful total over all groups. `warnings` are those of the
+    /// result.
+    pub(super) fn has_total(
+        &self,
+        accumulator: &Accumulator<'_>,
+        levels: &[Level<'_>],
+        warnings: &[Warning],
+    ) -> bool {
+        let is_apart = |level: &Level<'_>| {
+            let has_totals = |warning: &Warning| {
+                warning.is(WarningCode::IncludesTotals)
+                    && warning.column.as_deref() == Some(level.input.field.key())
+            };
+            self.must_not_span(accumulator, level.input) || warnings.iter().any(has_totals)
         };
-        let with_totals = inputs.iter().filter(has_totals).take(CHART_FIXED_MAX).copied().collect();
-        Self {
-            table,
-            part_ends: file.part_ends(),
-            spreads: spreads.collect(),
-            with_totals,
-            rows: 0,
+        match accumulator.aggregate.function {
+            Function::Count => !levels.is_empty(),
+            Function::Sum | Function::Per => !levels.is_empty() && !levels.iter().any(is_apart),
+            _ => false,
         }
     }
 
@@ -136,7 +162,7 @@ impl<'s> Checks<'s> {
     }
 
     pub(super) fn warnings(
-        self,
+        &self,
         accumulators: &[Accumulator<'s>],
         merging: &Merging,
         rows: &Bits,
@@ -147,19 +173,21 @@ impl<'s> Checks<'s> {
             .filter(|(_, it)| it.is_mixed_after(&merging.targets, merging.groups));
         let mixed: Vec<Input<'_>> = mixed.map(|(input, _)| *input).collect();
         let mut warnings = Vec::new();
-        if !self.table.is_whole() {
+        if !self.scan.table.is_whole() {
             warnings.push(Warning::from_code(WarningCode::PartialTable, partial()));
         }
-        warnings.extend(self.about_totals(accumulators, rows));
-        for input in mixed.iter().filter(|input| is_kept_apart(self.table, **input)) {
-            let key = input.field.key();
-            warnings.push(
-                Warning::from_code(WarningCode::MixedCategories, mixed_categories(key)).about(key),
-            );
+        if let Some((measure, calculation)) = most_sensitive(accumulators) {
+            let detector = Detector::new(self.scan, measure.cells);
+            warnings.extend(detector.warnings(self.scan.columns(), rows, calculation));
+        }
+        for input in &mixed {
+            if accumulators.iter().any(|one| self.keeps_apart(one, *input)) {
+                warnings.push(about_mixed(input.field.key()));
+            }
         }
         let time = mixed.iter().find(|input| input.field.facts.is_time);
         for accumulator in accumulators {
-            for (code, message) in self.about(accumulator, time, self.rows) {
+            for (code, message) in self.about(accumulator, time, rows) {
                 let warning =
                     Warning::from_code(code, message).about(&accumulator.aggregate.column);
                 if !warnings.contains(&warning) {
@@ -175,109 +203,54 @@ impl<'s> Checks<'s> {
         &self,
         accumulator: &Accumulator<'_>,
         time: Option<&Input<'_>>,
-        rows: usize,
+        rows: &Bits,
     ) -> Vec<(WarningCode, Sentence)> {
         let Some(Input { field, .. }) = accumulator.input else { return Vec::new() };
-        let (name, mut found) = (excerpt(field.key()), Vec::new());
-        // A source that declares only types says nothing about sums.
-        let is_unstated = is_unstated(self.table, field.column());
-        match (summing(self.table, accumulator), time) {
-            (Some((_, Summing::Never)), _) if is_unstated => {
-                found.push((WarningCode::SumUnconfirmed, unconfirmed(&name)));
+        let function = accumulator.aggregate.function;
+        let name = excerpt(field.key());
+        let mut found = Vec::new();
+        if matches!(function, Function::Sum | Function::Per) {
+            match self.summing(accumulator) {
+                None => found.push((WarningCode::SumUnconfirmed, unconfirmed(&name))),
+                Some(Summing::Never) => {
+                    found.push((WarningCode::SumNotAllowed, not_allowed(&name)));
+                }
+                Some(_) => {}
             }
-            (Some((_, Summing::Never)), _) => {
-                found.push((WarningCode::SumNotAllowed, not_allowed(&name)));
-            }
-            (Some((_, Summing::WithinPeriods)), Some(time)) => {
-                found.push((WarningCode::SumOverPeriods, over_periods(&name, time.field.key())));
-            }
-            _ => {}
         }
-        let left_out = rows - accumulator.included();
-        let is_counted =
-            matches!(accumulator.aggregate.function, Function::Count | Function::Distinct);
+        if let Some(time) = time.filter(|_| self.stays_in_period(accumulator)) {
+            found.push((WarningCode::SumOverPeriods, over_periods(&name, time.field.key())));
+        }
+
+        let left_out = self.rows - accumulator.included();
+        let is_counted = matches!(function, Function::Count | Function::Distinct);
         if left_out > 0 && !is_counted && field.column.kind.has_ranks() {
-            found.push((WarningCode::CellsLeftOut, cells_left_out(&name, left_out, rows)));
+            let totals = self.uncounted_totals(field.key(), rows).min(left_out);
+            if totals > 0 {
+                found.push((WarningCode::CellsLeftOut, totals_left_out(totals)));
+            }
+            let message = match &accumulator.aggregate.divisor {
+                Some(divisor) => pairs_left_out(&name, divisor, left_out - totals, self.rows),
+                None => cells_left_out(&name, left_out - totals, self.rows),
+            };
+            found.extend((left_out > totals).then_some((WarningCode::CellsLeftOut, message)));
         }
-        if adds(accumulator) && field.value_type().scale().is_none() {
+        if adds(accumulator) && function != Function::Per && field.value_type().scale().is_none() {
             found.push((WarningCode::Approximate, approximate(&name)));
         }
         found
     }
 
-    /// Returns the warnings about totals among the rows.
-    fn about_totals(&self, accumulators: &[Accumulator<'s>], rows: &Bits) -> Vec<Warning> {
-        let (measures, is_added) = (measures(accumulators), accumulators.iter().any(uses_all));
-        let warning = |input: Input<'_>, total: Sentence| {
-            Warning::from_code(WarningCode::IncludesTotals, includes_total(&total, is_added))
-                .about(input.field.key())
-        };
-        let named = |input: &Input<'s>| {
-            Some(warning(*input, self.named_total(*input, *measures.first()?, rows)?))
-        };
-        let mut warnings: Vec<Warning> = self.with_totals.iter().filter_map(named).collect();
-        if warnings.is_empty() && rows.count() > 1 {
-            warnings.extend(measures.iter().find_map(|input| {
-                let facts = &input.field.facts;
-                let mut sum_rows = facts.sum_row.iter().chain(&facts.part_sum_rows).copied();
-                let row = sum_rows.find(|row| rows.contains(*row))?;
-                let sum = input.cells.text(*input.cells.codes_at(&[row]).first()?);
-                Some(warning(
-                    *input,
-                    sum_of_others(input.field.key(), &sum, !self.part_ends.is_empty()),
-                ))
-            }));
+    /// Counts the rows of a combined table whose number in a column is the total of their file's rows.
+    fn uncounted_totals(&self, key: &str, rows: &Bits) -> usize {
+        if !self.scan.has_publishers() {
+            return 0;
         }
-        warnings
-    }
-
-    /// Describes a total in this column, if the rows have one and another value too.
-    fn named_total(&self, input: Input<'s>, measure: Input<'s>, rows: &Bits) -> Option<Sentence> {
-        let (facts, key) = (&input.field.facts, input.field.key());
-        let mut seen = Bits::none(input.field.distinct());
-        input.cells.each_code(rows, |code| seen.insert(code));
-        if seen.count() < 2 {
-            return None;
-        }
-        if let Some(code) = facts.stated_totals.iter().find(|code| seen.contains(**code)) {
-            return Some(total_value(key, &input.cells.text(*code), true));
-        }
-        let likely = facts.likely_totals.iter().filter(|code| seen.contains(**code));
-        let likely = likely.rev().map(|code| input.cells.text(*code));
-        let (level, text) =
-            likely.map(|text| (likeness(&text), text)).max_by_key(|(level, _)| *level)?;
-        // A name alone is not always enough: a supplier may be called Bygg Total.
-        let is_evident = match level? {
-            Likeness::Label if self.table.status != Status::Confirmed => true,
-            Likeness::Label | Likeness::Beginning => self.totals_reach(0.25, input, measure, rows),
-            Likeness::Name => self.totals_reach(0.9, input, measure, rows),
-        };
-        is_evident.then(|| total_value(key, &text, false))
-    }
-
-    /// Returns whether the rows that look like totals in a column amount to this share of the
-    /// others. In a combined table, it is enough that they do so within one file.
-    fn totals_reach(&self, share: f64, input: Input<'s>, measure: Input<'s>, rows: &Bits) -> bool {
-        let Ok(mut sums) = Accumulator::new(Some(measure), Function::Sum) else { return true };
-        let mut codes = Vec::new();
-        rows.each_block(BLOCK, |block, positions| {
-            input.cells.codes_in(block.clone(), positions, &mut codes);
-            let mut part = 0_u32;
-            for (code, position) in codes.iter_mut().zip(positions) {
-                let row = block.start + *position as usize;
-                while self.part_ends.get(part as usize).is_some_and(|end| *end as usize <= row) {
-                    part += 1;
-                }
-                let is_total = input.field.facts.likely_totals.binary_search(code).is_ok();
-                *code = 2 * part + u32::from(is_total);
-            }
-            sums.add(block, positions, &codes, 2 * (self.part_ends.len() + 1));
-        });
-        let magnitudes: Vec<f64> = sums.sums().into_iter().map(f64::abs).collect();
-        let (files, _) = magnitudes.as_chunks::<2>();
-        let all = |index: usize| files.iter().filter_map(|file| file.get(index)).sum::<f64>();
-        all(1) >= all(0) * share
-            || files.iter().any(|[others, totals]| *others > 0.0 && *totals >= others * share)
+        let filter =
+            Filter::parse(&format!("{DEVIATIONS}__contains"), &format!("{key}: total-row"));
+        let query = Query { filters: vec![filter], ..Query::default() };
+        // A table without the column of deviations has no such rows.
+        self.scan.filter(&query, rows.clone(), false).map_or(0, |rows| rows.count())
     }
 }
 
@@ -290,15 +263,15 @@ fn partial() -> Sentence {
 
 fn unconfirmed(name: &str) -> Sentence {
     sentence!(
-        "Utgivaren har inte bekräftat att ”{name}” kan summeras.",
-        "The publisher has not confirmed that “{name}” can be summed."
+        "Utgivaren har inte angett om ”{name}” kan summeras.",
+        "The publisher has not stated whether “{name}” can be summed."
     )
 }
 
 fn not_allowed(name: &str) -> Sentence {
     sentence!(
-        "Enligt tabellens schema ska ”{name}” inte summeras, så summan kan sakna mening.",
-        "The table's schema does not allow “{name}” to be summed, so the sum may be meaningless."
+        "Enligt utgivarens beskrivning av tabellen ska ”{name}” inte summeras, så summan kan sakna mening.",
+        "The publisher's description of the table does not allow “{name}” to be summed, so the sum may be meaningless."
     )
 }
 
@@ -322,39 +295,18 @@ fn mixed_categories(key: &str) -> Sentence {
     )
 }
 
-fn total_value(key: &str, total: &str, is_stated: bool) -> Sentence {
-    let (name, total) = (excerpt(key), excerpt(total));
-    let (swedish, english) = if is_stated { ("är", "is") } else { ("ser ut som", "looks like") };
+fn totals_left_out(count: usize) -> Sentence {
     sentence!(
-        "Raderna omfattar ”{total}” i kolumnen ”{name}”, som {swedish} en totalsumma.",
-        "The rows include “{total}” in the column “{name}”, which {english} a total."
+        "Summarader i utgivarnas filer räknas inte med. Antal sådana rader: {count}.",
+        "Rows of totals in the publishers' files are not counted. Number of such rows: {count}."
     )
 }
 
-fn sum_of_others(key: &str, sum: &str, is_combined: bool) -> Sentence {
-    let (name, sum) = (excerpt(key), excerpt(sum));
-    let (swedish, english) = if is_combined { (" i samma fil", " of its file") } else { ("", "") };
+fn pairs_left_out(name: &str, divisor: &str, count: usize, rows: usize) -> Sentence {
+    let divisor = excerpt(divisor);
     sentence!(
-        "En rad ser ut som en totalsumma: ”{sum}” i kolumnen ”{name}” är summan av alla andra \
-         rader{swedish}.",
-        "One row looks like a total: “{sum}” in the column “{name}” is the sum of all other \
-         rows{english}."
-    )
-}
-
-/// Adds the consequence and the remedy to the description of a total.
-fn includes_total(total: &Sentence, is_added: bool) -> Sentence {
-    let (swedish, english) = if is_added {
-        (
-            "Läggs den ihop med andra rader räknas värden två gånger.",
-            "Adding it to other rows counts values twice.",
-        )
-    } else {
-        ("Det största värdet kan vara den summan.", "The maximum may be that total.")
-    };
-    say(
-        format!("{} {swedish} Filtrera bort den, eller välj bara den.", total.swedish),
-        format!("{} {english} Filter it out, or select only it.", total.english),
+        "I {count} av {rows} rader saknar ”{name}” eller ”{divisor}” ett läsbart värde. De ingår inte i kvoten.",
+        "In {count} of {rows} rows, “{name}” or “{divisor}” has no readable value. They are left out of the ratio."
     )
 }
 

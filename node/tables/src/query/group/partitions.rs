@@ -65,6 +65,13 @@ pub(crate) fn group<'s>(
     for (field, of_all) in grouped.fields.iter_mut().skip(levels.len()).zip(&whole.fields) {
         field.cells_left_out = of_all.cells_left_out;
     }
+    for (field, cell) in &mut grouped.totals {
+        let of_all =
+            whole.fields.iter().zip(whole.table.row(0)).find(|(own, _)| own.key() == field.key());
+        if let Some((own, sum)) = of_all {
+            (*field, *cell) = (own.clone(), sum.to_owned());
+        }
+    }
     Ok(Some((Grouped { cautions: whole.cautions, ..grouped }, total)))
 }
 

@@ -1,7 +1,8 @@
 //! Finds the rows that the conditions of a query cannot judge.
 //!
-//! A condition cannot judge a row whose number or date is missing or unreadable, nor any row of a
-//! file that lacks the column. An empty cell among texts is a value like any other.
+//! A condition cannot judge a row whose cell is masked, or whose number or date is missing or
+//! unreadable, nor any row of a file that lacks the column. An empty cell among texts is a value like
+//! any other.
 
 use core::fmt;
 use core::ops::Range;
@@ -17,7 +18,7 @@ use crate::store::field::Field;
 use crate::store::scan::{Cells, Scan};
 use crate::store::{QueryError, TableFile, Unanswerable};
 use crate::text::days::{DayRange, DaySet};
-use crate::text::kind::Kind;
+use crate::text::kind::{Kind, MASK};
 
 /// What a condition needs in order to judge a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,6 +26,8 @@ use crate::text::kind::Kind;
 pub enum Needs {
     /// The row's file has the column. That is enough to test for an empty cell.
     Column,
+    /// The row's cell is not masked either.
+    Unmasked,
     /// The row also has a readable value, if the column has numbers or periods.
     Value,
     /// The row has a value, also in a column of text. In SQL, `<>` cannot judge an empty text.
@@ -132,15 +135,18 @@ pub(super) fn of_request<'a>(
     Ok((conditions, scope))
 }
 
-/// Returns the columns of a combined table in which a search finds something. A file that lacks
-/// such a column might have matched.
+/// Returns the columns in which a search might have found more: those with masked cells, and those of a
+/// combined table in which it finds something, because a file may lack them.
 fn searched_columns(scan: &Scan<'_>, search: &str) -> Result<Vec<(String, Needs)>, Unanswerable> {
-    let mut found = Vec::new();
-    let Some(word) =
-        search.split_whitespace().max_by_key(|word| word.len()).filter(|_| scan.is_combined())
-    else {
-        return Ok(found);
+    let Some(word) = search.split_whitespace().max_by_key(|word| word.len()) else {
+        return Ok(Vec::new());
     };
+    let with_masks = scan.columns().filter(|cells| mask_codes(*cells).is_some() && word != MASK);
+    let mut found: Vec<_> =
+        with_masks.map(|cells| (cells.column.key().to_owned(), Needs::Unmasked)).collect();
+    if !scan.is_combined() {
+        return Ok(found);
+    }
     for cells in scan
         .columns()
         .filter(|cells| cells.column.kind == Kind::Text && cells.column.ranked < cells.len())
@@ -196,12 +202,13 @@ fn needs(filter: &Filter, cells: Cells<'_>) -> Needs {
         || !filter.operands().any(|text| compare::has_type_of(cells.column, text));
     match filter.comparison {
         IsNull | IsNotNull => Needs::Column,
-        Exact | Differs | In | NotIn if names_odd_cells() => Needs::Column,
+        _ if filter.operands().any(|text| text.trim() == MASK) => Needs::Column,
+        Exact | Differs | In | NotIn if names_odd_cells() => Needs::Unmasked,
         _ => Needs::Value,
     }
 }
 
-pub(super) const fn is_count(aggregate: &Aggregate) -> bool {
+pub(crate) const fn is_count(aggregate: &Aggregate) -> bool {
     matches!(aggregate.function, Function::Count | Function::Distinct)
 }
 
@@ -211,11 +218,16 @@ pub(super) fn of_groups<'a>(table: &TableFile, request: &Request) -> Vec<Conditi
         request.groups.iter().filter_map(|group| table.field(&group.column)).map(|field| {
             Condition::reading(
                 field.key(),
-                if field.is_time() { Needs::Value } else { Needs::Column },
+                if field.is_time() { Needs::Value } else { Needs::Unmasked },
             )
         });
     let counted = request.aggregates.iter().filter(|one| is_count(one) && !one.column.is_empty());
-    grouped.chain(counted.map(|one| Condition::reading(&one.column, Needs::Column))).collect()
+    let counted = counted.map(|one| {
+        let needs =
+            if one.function == Function::Distinct { Needs::Unmasked } else { Needs::Column };
+        Condition::reading(&one.column, needs)
+    });
+    grouped.chain(counted).collect()
 }
 
 /// Keeps the rows whose cell is empty or odd.
@@ -229,13 +241,48 @@ pub(super) fn without_value(cells: Cells<'_>, mut rows: Bits) -> Bits {
     rows
 }
 
+/// Returns the codes of the masked cells in a column, if it has any.
+fn mask_codes(cells: Cells<'_>) -> Option<Bits> {
+    let mut codes = Bits::none(cells.len() as usize);
+    if cells.column.kind == Kind::Text || cells.column.kind == Kind::Code {
+        let filter = Filter::parse(&format!("{}__exact", cells.column.key()), MASK);
+        codes = filter.wanted(cells, 0).ok()?;
+    }
+    cells.each(cells.column.odd_codes().end..cells.len(), |code, text| {
+        if text.trim() == MASK {
+            codes.insert(code);
+        }
+    });
+    (!codes.is_empty()).then_some(codes)
+}
+
+/// Returns those of some rows whose cell is masked.
+pub(crate) fn masked(cells: Cells<'_>, rows: &Bits) -> Bits {
+    let Some(codes) = mask_codes(cells) else { return Bits::default() };
+    let mut rows = rows.clone();
+    cells.keep_rows(&mut rows, &codes);
+    rows
+}
+
 /// Returns the rows that lack what a condition needs of a column.
 fn lacking(scan: &Scan<'_>, parts: &[Range<u32>], name: &str, needs: Needs) -> Bits {
     let Ok(cells) = scan.named(name) else { return Bits::default() };
+    let all = Bits::all(scan.rows);
     let is_typed = cells.column.kind == Kind::Number || cells.field().is_some_and(Field::is_time);
-    if needs == Needs::Text || (needs == Needs::Value && is_typed) {
-        return without_value(cells, Bits::all(scan.rows));
+    let mut rows = Bits::none(scan.rows);
+    if needs != Needs::Column {
+        rows.union(&masked(cells, &all));
     }
+    if needs == Needs::Text || (needs == Needs::Value && is_typed) {
+        rows.union(&without_value(cells, all));
+    } else {
+        rows.union(&without_column(scan, parts, cells));
+    }
+    rows
+}
+
+/// Returns the rows of the files in which a column is absent or empty.
+fn without_column(scan: &Scan<'_>, parts: &[Range<u32>], cells: Cells<'_>) -> Bits {
     if !scan.is_combined() || scan.is_added(cells.column.key()) {
         return Bits::default();
     }

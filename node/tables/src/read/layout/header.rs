@@ -22,6 +22,8 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
             first = position;
         }
     }
+    let largest = below_blocks_of_facts(&rows);
+    first = largest.unwrap_or(first);
     let marks = rows.iter().skip(first).take(2).take_while(|row| is_form_row(row)).count();
     if marks > 0
         && let Some(names) = rows.get(first + marks)
@@ -59,8 +61,8 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     let begin = last + 1 + usize::from(units.is_some());
     let data = rows.get(begin..).unwrap_or_default();
     let chosen = sheet.start + last;
-    let rival = rival_above(sheet, rows.get(..first).unwrap_or_default(), header, verdict)
-        .or_else(|| rival_below(header, data));
+    let above = rows.get(..first).filter(|_| largest.is_none()).unwrap_or_default();
+    let rival = rival_above(sheet, above, header, verdict).or_else(|| rival_below(header, data));
     match rival {
         Some(rival) => doubts.push(Doubt::OtherHeader { chosen, rival }),
         None if verdict == Verdict::Doubtful || (data.is_empty() && first > 1) => {
@@ -70,6 +72,32 @@ pub(super) fn infer(sheet: &Sheet<'_>, doubts: &mut Vec<Doubt>) -> Layout {
     }
     doubts.extend(units.map(Doubt::Units));
     layout(header.iter().map(|row| row.index).collect(), units, begin)
+}
+
+/// Finds the largest block of rows, if it has a header and the file begins with a block of facts: a
+/// row of names above a single row of values. A weather station's file has several such blocks.
+fn below_blocks_of_facts(rows: &[Row<'_>]) -> Option<usize> {
+    let mut blocks = Vec::new();
+    let mut start = 0;
+    for block in rows.chunk_by(|_, next| !next.is_below_gap) {
+        if start < HEAD_ROWS && block.iter().any(|row| row.count > 1) {
+            blocks.push((start, block));
+        }
+        start += block.len();
+    }
+    let [(_, facts @ [names, _]), others @ ..] = blocks.as_slice() else { return None };
+    let (start, largest @ [header, data @ ..]) =
+        others.iter().rev().max_by_key(|(_, block)| block.len())?
+    else {
+        return None;
+    };
+    let profile = Profile::new(data);
+    let has_header = header.has_only_names(&profile)
+        && header.contrasts(&profile).next().is_some()
+        && header.count >= profile.count
+        && header.cells != names.cells;
+    let has_facts = names.count > 1 && names.filled().all(|(_, cell)| cell.look == Look::Words);
+    (has_facts && has_header && largest.len() > 2 * facts.len()).then_some(*start)
 }
 
 /// Returns whether a row names the columns of numbers below it, and leaves the columns of labels

@@ -2,7 +2,7 @@
 
 use crate::admin::AdminUi;
 use crate::admin::files::Chosen;
-use crate::components::visualisation;
+use crate::components::visualisation::thumbnail;
 use dela_tables::limits::CHART_TEXT_BYTES_MAX;
 use std::collections::BTreeMap;
 
@@ -69,28 +69,23 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
     let suggested = drawn.iter().find(|(_, role)| spec.along.is_empty() && *role == Role::Measure);
     let measure = spec.measure.as_deref().or(suggested.map(|it| &*it.0)).unwrap_or_default();
-    let keeps_zeros = matches!(&read.chart, ChartChoice::Chosen(spec) if spec.keeps_zeros);
-    let zeros = [("", forms.text(msg::ZEROS_LATER)), ("real", forms.text(msg::ZEROS_REAL))];
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
     let operation = operation.map_or("each", |(value, ..)| value);
     let operations = OPERATIONS.map(|(value, _, label)| (value, forms.text(label)));
     let title = read.chart_title.as_deref().unwrap_or_default();
     let fields = html! {
-        (select(forms, Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
-        (select(forms, Line::new("measure", msg::MEASURE, measure), &measures))
-        (forms.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
-        (select(forms, Line::new("by", general::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
-        @for (number, (name, value)) in spec.only.iter().enumerate() { (only(forms, number, name, value)) }
-        @if keeps_zeros || forms.file.chart.as_ref().is_some_and(|it| it.final_zeros > 0) {
-            (forms.fields().select(Line::new("zeros", msg::ZEROS, if keeps_zeros { "real" } else { "" }), &zeros))
-        }
-        (forms.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
-        p.buttons {
-            button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
-            button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(msg::SUGGEST)) }
-            button.button.second type="submit" name="do" value="no-chart" { (forms.text(msg::HIDE_CHART)) }
-        }
-    };
+            (select(forms, Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
+            (select(forms, Line::new("measure", msg::MEASURE, measure), &measures))
+            (forms.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
+            (select(forms, Line::new("by", general::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
+            @for (number, (name, value)) in spec.only.iter().enumerate() { (only(forms, number, name, value)) }
+    (forms.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
+            p.buttons {
+                button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
+                button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(msg::SUGGEST)) }
+                button.button.second type="submit" name="do" value="no-chart" { (forms.text(msg::HIDE_CHART)) }
+            }
+        };
     forms.section("default-chart", general::CHART, &fields)
 }
 
@@ -146,7 +141,6 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
         None => Operation::Each,
     };
     spec.only = fixed_values(&spec, before, fields);
-    spec.keeps_zeros = fields.one("zeros") == "real";
     if let Some(measure) =
         schema.columns.iter_mut().find(|it| Some(&it.name) == spec.measure.as_ref())
     {
@@ -169,13 +163,18 @@ fn fixed_values(spec: &ChartSpec, before: &ChartSpec, fields: &Fields) -> BTreeM
     fixed.collect()
 }
 
-/// Computes the charts to pick from, if none is drawn and none has been refused. It reads the disk.
+/// Computes the charts to pick from, if none has been chosen or refused. It reads the disk.
 pub(in crate::admin) fn offered(file: &WaitingFile) -> Vec<Chart> {
-    let is_open = file.chart.is_none()
-        && !file.is_misfit()
+    let is_open = !file.is_misfit()
         && file.schemas.first().is_some_and(|it| it.chart == ChartChoice::Automatic);
-    let table = is_open.then(|| file.table()).flatten().filter(TableFile::fits_in_memory);
-    table.and_then(|it| it.chart_candidates().ok()).unwrap_or_default()
+    let Some(table) = is_open.then(|| file.table()).flatten().filter(TableFile::fits_in_memory)
+    else {
+        return Vec::new();
+    };
+    // A table that cannot be read has its own message on the page.
+    let mut offers = table.chart_candidates().unwrap_or_default();
+    offers.retain(|offer| file.chart.as_ref().is_none_or(|shown| shown.series != offer.series));
+    offers
 }
 
 /// Shows those charts, each with a button. None is chosen in advance.
@@ -186,18 +185,20 @@ pub(in crate::admin) fn candidates(
 ) -> Markup {
     let charts = offered(file);
     html! {
-        @if !charts.is_empty() { form.candidates method="post" action=(ui.path(super::PATH)) {
-            (super::hidden_fields(ui, target, file))
-            input type="hidden" name="do" value="candidate";
-            h2 { (ui.text(msg::CANDIDATES)) }
-            p.hint { (ui.text(msg::CANDIDATES_HINT)) }
-            @for (number, chart) in charts.iter().enumerate() { div {
-                (visualisation::figure(ui.frame, chart))
-                button.button.second type="submit" name="candidate" value=(number) { (ui.text(msg::USE_CHART)) span.hidden { " (" (number + 1) ")" } }
+            @if !charts.is_empty() { form.candidates method="post" action=(ui.path(super::PATH)) {
+                (super::hidden_fields(ui, target, file))
+                input type="hidden" name="do" value="candidate";
+                h2 { (ui.text(msg::CANDIDATES)) }
+                p.hint { (ui.text(if file.chart.is_some() { msg::OTHER_CANDIDATES_HINT } else { msg::CANDIDATES_HINT })) }
+                div.offers { @for (number, chart) in charts.iter().enumerate() {
+                    button type="submit" name="candidate" value=(number) {
+                        span.hidden { (ui.text(msg::USE_CHART)) " (" (number + 1) "): " }
+                        (thumbnail::show(ui.frame.language, chart))
+                    }
+                } }
+    p { button.button.second type="submit" name="candidate" value="none" { (ui.text(msg::HIDE_CHART)) } }
             } }
-            p { button.button.second type="submit" name="candidate" value="none" { (ui.text(msg::HIDE_CHART)) } }
-        } }
-    }
+        }
 }
 
 /// States one of those charts, or no chart. It reads the disk.

@@ -40,10 +40,11 @@ const VALUES_EXAMINED: usize = 1_000;
 /// The most characters of a name or a unit, which is what an edition's outline has room for.
 const TEXT_CHARS_MAX: usize = 120;
 
-const SUMMINGS: [(&str, Summing, Words, Words); 3] = [
-    ("never", Summing::Never, msg::NEVER, msg::NEVER_HINT),
-    ("within", Summing::WithinPeriods, msg::WITHIN_PERIODS, msg::WITHIN_PERIODS_HINT),
-    ("always", Summing::Always, msg::ALWAYS, msg::ALWAYS_HINT),
+const SUMMINGS: [(&str, Option<Summing>, Words, Words); 4] = [
+    ("unstated", None, msg::UNSTATED, msg::UNSTATED_HINT),
+    ("never", Some(Summing::Never), msg::NEVER, msg::NEVER_HINT),
+    ("within", Some(Summing::WithinPeriods), msg::WITHIN_PERIODS, msg::WITHIN_PERIODS_HINT),
+    ("always", Some(Summing::Always), msg::ALWAYS, msg::ALWAYS_HINT),
 ];
 
 /// The choices of a list, by their values in the form.
@@ -95,8 +96,6 @@ struct ColumnView<'a> {
     values: Option<Vec<String>>,
     /// Its values that are stated to be totals, or look like totals.
     totals: Vec<String>,
-    /// Its values that charts treat as totals. They are ticked, so that the publisher can deny them.
-    assumed_totals: Vec<String>,
     is_ambiguous: bool,
 }
 
@@ -104,19 +103,12 @@ impl<'a> ColumnView<'a> {
     /// Returns the columns of the form that begins at `from`. Reads the disk.
     fn page(read: &'a TableSchema, table: Option<&'a TableFile>, from: usize) -> Vec<Self> {
         let columns = read.columns.iter().enumerate().skip(from).take(COLUMNS_PER_FORM);
-        let keys: Vec<&str> = columns.clone().map(|(_, it)| &*it.name).collect();
-        let mut assumed = table
-            .filter(|it| it.fits_in_memory())
-            .map(|it| it.chart_totals(&keys))
-            .unwrap_or_default()
-            .into_iter();
         let shown = columns.map(|(place, schema)| Self {
             place,
             schema,
             table,
             values: table.and_then(|table| table.values(&schema.name, VALUES_EXAMINED).ok()),
             totals: table.and_then(|it| it.possible_totals(&schema.name).ok()).unwrap_or_default(),
-            assumed_totals: assumed.next().unwrap_or_default(),
             is_ambiguous: is_ambiguous(read, schema),
         });
         shown.collect()
@@ -203,12 +195,7 @@ impl<'a> ColumnView<'a> {
     /// for a column of categories the others.
     fn possible_totals(&self) -> Vec<&str> {
         let stated = self.schema.meaning.totals.iter().map(String::as_str);
-        let likely = self
-            .assumed_totals
-            .iter()
-            .chain(&self.schema.meaning.not_totals)
-            .chain(&self.totals)
-            .map(String::as_str);
+        let likely = self.schema.meaning.not_totals.iter().chain(&self.totals).map(String::as_str);
         let is_short = self.is_category() && !self.has_many_values();
         let mut values = Vec::new();
         for value in stated.chain(likely).chain(self.different().take_while(|_| is_short)) {
@@ -217,6 +204,13 @@ impl<'a> ColumnView<'a> {
             }
         }
         values
+    }
+
+    /// Returns whether a value looks like a total, or the publisher has denied that it is one.
+    fn is_suspected(&self, value: &str) -> bool {
+        let meaning = &self.schema.meaning;
+        let mut suspected = self.totals.iter().chain(&meaning.not_totals);
+        suspected.any(|it| it == value) && meaning.totals.iter().all(|it| it != value)
     }
 
     fn is_category(&self) -> bool {
@@ -262,7 +256,9 @@ fn column(forms: &Forms<'_>, read: &TableSchema, shown: &ColumnView<'_>) -> Mark
     let warnings: Vec<_> = warnings.cloned().collect();
     let examples: Vec<String> = shown.different().take(EXAMPLES_SHOWN).map(cut).collect();
     let is_number = schema.kind == Some(Kind::Number) || shown.is_ambiguous;
-    let summing = SUMMINGS.iter().find(|(_, summing, ..)| *summing == schema.meaning.summing);
+    let summing = SUMMINGS
+        .iter()
+        .find(|(_, summing, ..)| *summing == schema.meaning.stated_summing(read.status));
     let summing = summing.map_or("", |(value, ..)| value);
     let summings = SUMMINGS.map(|(value, _, label, hint)| (value, label, Some(hint)));
     let unit = schema.unit.as_deref().unwrap_or_default();
@@ -312,11 +308,24 @@ fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
                     @let id = format!("{name}-{number}");
                     div.choice {
                         input id=(id) type="checkbox" name=(id) value="yes"
-                            checked[is_stated(value) || shown.assumed_totals.iter().any(|it| it == value)];
+                            checked[is_stated(value)];
                         label for=(id) {
                             (cut(value))
                             @if is_likely(value) { " " span.quiet { "(" (forms.text(msg::LIKELY_TOTAL)) ")" } }
                         }
+                    }
+                } }
+            }
+        }
+        @if values.iter().any(|value| shown.is_suspected(value)) {
+            fieldset.field {
+                legend { (forms.text(msg::NOT_TOTALS)) }
+                div.choices { @for (number, value) in values.iter().enumerate().filter(|(_, it)| shown.is_suspected(it)) {
+                    @let id = shown.field(&format!("ordinary-{number}"));
+                    div.choice {
+                        input id=(id) type="checkbox" name=(id) value="yes"
+                            checked[shown.schema.meaning.not_totals.iter().any(|it| it == value)];
+                        label for=(id) { (cut(value)) }
                     }
                 } }
             }
@@ -403,13 +412,16 @@ fn set_arithmetic(column: &mut ColumnSchema, shown: &ColumnView<'_>, fields: &Fi
         column.unit = Some(unit);
     }
     let chosen = SUMMINGS.iter().find(|(value, ..)| *value == fields.one(&shown.field("summing")));
+    let meaning = &mut column.meaning;
     if column.kind != Some(Kind::Number) {
-        column.meaning.summing = Summing::Never;
-    } else if let Some((_, summing, ..)) = chosen {
-        column.meaning.summing = *summing;
-        if *summing != Summing::Never {
-            column.meaning.role = Some(ColumnRole::Measure);
-        }
+        (meaning.summing, meaning.forbids_sums) = (Summing::Never, None);
+    } else if let Some((_, Some(summing @ (Summing::Always | Summing::WithinPeriods)), ..)) = chosen
+    {
+        (meaning.summing, meaning.forbids_sums) = (*summing, None);
+        meaning.role = Some(ColumnRole::Measure);
+    } else if chosen.is_some() || shown.schema.kind != column.kind {
+        meaning.summing = Summing::Never;
+        meaning.forbids_sums = Some(chosen.is_some_and(|(_, summing, ..)| summing.is_some()));
     }
 }
 
@@ -420,11 +432,16 @@ fn set_totals(
 ) -> Option<&'static str> {
     let (totals, offered) = (&mut column.meaning.totals, shown.possible_totals());
     totals.retain(|total| !offered.contains(&total.as_str()));
-    let is_ticked = |number: usize| fields.one(&shown.field(&format!("totals-{number}"))) == "yes";
-    let ticked = offered.iter().enumerate().filter(|(number, _)| is_ticked(*number));
-    totals.splice(..0, ticked.map(|(_, value)| (*value).to_owned()));
+    let ticked = |list: &str| -> Vec<String> {
+        let is_ticked =
+            |number: usize| fields.one(&shown.field(&format!("{list}-{number}"))) == "yes";
+        let values = offered.iter().enumerate().filter(|(number, _)| is_ticked(*number));
+        values.map(|(_, value)| (*value).to_owned()).collect()
+    };
+    totals.splice(..0, ticked("totals"));
     let denied = &mut column.meaning.not_totals;
-    denied.extend(shown.assumed_totals.iter().filter(|it| offered.contains(&it.as_str())).cloned());
+    denied.retain(|value| !offered.contains(&value.as_str()));
+    denied.extend(ticked("ordinary"));
     denied.retain(|it| !totals.contains(it));
     let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {

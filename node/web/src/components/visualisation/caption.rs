@@ -24,8 +24,11 @@ const DECIMALS_MAX: usize = 9;
 
 /// The lengths of the year, the month and the day at the start of a label, and the rest of a label
 /// with which such a period begins.
-const PERIODS: [(usize, &[&str]); 3] =
-    [(4, &["-01", "-K1", "-01-01"]), (7, &["", "-01"]), (10, &["", " 00:00"])];
+const PERIODS: [(usize, &[&str]); 3] = [
+    (4, &["-01", "M01", "-K1", "K1", "-Q1", "Q1", "-01-01"]),
+    (7, &["", "-01"]),
+    (10, &["", " 00:00"]),
+];
 
 /// A sound chart, with the language and the filters that it is shown with.
 pub(crate) struct Caption {
@@ -35,6 +38,8 @@ pub(crate) struct Caption {
     decimals: usize,
     /// The number of rows that were grouped, if each mark is a group.
     grouped_rows: Option<usize>,
+    /// Whether Dela has joined dates into periods. Otherwise the axis has the file's own heading and values.
+    names_periods: bool,
 }
 
 impl Caption {
@@ -48,6 +53,7 @@ impl Caption {
         Self {
             language,
             decimals: decimals(&chart, chart.operation),
+            names_periods: chart.joined_dates.is_some(),
             chart,
             query: query.cloned(),
             grouped_rows: None,
@@ -72,8 +78,13 @@ impl Caption {
     }
 
     /// Makes it the caption of groups of this many rows, whose values come from `operation`.
-    pub(super) fn of_groups(self, rows: usize, operation: Operation) -> Self {
-        Self { decimals: decimals(&self.chart, operation), grouped_rows: Some(rows), ..self }
+    pub(super) fn of_groups(self, rows: usize, operation: Operation, names_periods: bool) -> Self {
+        Self {
+            decimals: decimals(&self.chart, operation),
+            grouped_rows: Some(rows),
+            names_periods,
+            ..self
+        }
     }
 
     const fn text(&self, words: Words) -> &'static str {
@@ -92,11 +103,11 @@ impl Caption {
     /// Returns what is drawn, such as "Sum of Amount by month".
     fn subject(&self) -> String {
         let chart = &self.chart;
-        let has_label = |part: &str| chart.labels.iter().any(|label| label.contains(part));
-        let period = match chart.step {
-            Some(Step::Hour) if chart.joined_dates.is_some() => Some(msg::BY_HOUR),
-            Some(Step::Day) if chart.joined_dates.is_some() => Some(msg::BY_DAY),
-            Some(Step::Month | Step::Year) if has_label("-K") => Some(msg::BY_QUARTER),
+        let has_quarters = chart.labels.iter().any(|label| label.contains("-Q"));
+        let period = match chart.step.filter(|_| self.names_periods) {
+            Some(Step::Hour) => Some(msg::BY_HOUR),
+            Some(Step::Day) => Some(msg::BY_DAY),
+            Some(Step::Month | Step::Year) if has_quarters => Some(msg::BY_QUARTER),
             Some(Step::Month) => Some(msg::BY_MONTH),
             Some(Step::Year) => Some(msg::BY_YEAR),
             _ => None,
@@ -134,10 +145,16 @@ impl Caption {
         parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
+    /// Returns the sentence with the values at which columns are fixed, if any are.
+    pub(super) fn fixed_values(&self) -> Option<String> {
+        selection(self.language, &self.chart.only, None)
+    }
+
     /// Returns the sentences below the title.
     pub(super) fn details(&self) -> String {
         let chart = &self.chart;
         let mut sentences = Vec::new();
+        sentences.extend(chart.is_automatic.then(|| self.text(msg::AUTOMATIC).to_owned()));
         sentences.extend(chart.title.as_ref().map(|_| format!("{}.", self.subject())));
         sentences.extend(self.list(msg::FILE_LINES, &chart.file_lines));
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
@@ -181,6 +198,7 @@ impl Caption {
                 (msg::LINES_SHOWN, chart.found)
             }
             Some(_) => (msg::LINES_SHOWN, chart.series.len()),
+            None if chart.is_ascending => (msg::SMALLEST, chart.labels.len()),
             None => (msg::LARGEST, chart.labels.len()),
         };
         if shown < chart.found {
@@ -232,8 +250,9 @@ impl Caption {
     /// Formats the label of a bar or a position.
     pub(super) fn label(&self, label: &str) -> String {
         let language = self.language;
-        let formatted = match (self.chart.step, label.split_once("-K")) {
+        let formatted = match (self.chart.step, label.split_once("-Q")) {
             (None | Some(Step::Number), _) | (Some(Step::Year), None) => None,
+            (Some(Step::Month | Step::Year), _) if !self.names_periods => None,
             (Some(Step::Month | Step::Year), Some((year, quarter))) => {
                 Some(format!("{}{quarter} {year}", self.text(msg::QUARTER)))
             }
@@ -254,8 +273,15 @@ impl Caption {
         let (language, labels) = (self.language, &self.chart.labels);
         // With irregular dates, the first date of a year may be far from its beginning.
         let has_periods = matches!(self.chart.step, Some(Step::Month | Step::Day | Step::Hour))
-            && self.chart.positions.is_empty();
-        for (end, rests) in PERIODS.into_iter().filter(|_| has_periods) {
+            && self.chart.positions.is_empty()
+            && labels
+                .iter()
+                .all(|label| label.get(..4).is_some_and(|year| year.parse::<u16>().is_ok()));
+        // The file's own `2025-01` may be a week, and so is not named as a month.
+        let is_written = self.chart.step == Some(Step::Month) && !self.names_periods;
+        for (end, rests) in
+            PERIODS.into_iter().filter(|(end, _)| has_periods && (*end == 4 || !is_written))
+        {
             let period = |place: usize| labels.get(place).and_then(|label| label.get(..end));
             let begins = |(place, label): &(usize, &String)| match place.checked_sub(1) {
                 Some(before) => period(before) != period(*place),

@@ -2,10 +2,10 @@
 //!
 //! Invariant: each mark is one cell of the result, and the chart is chosen from all of its groups.
 
-use dela_tables::limits::CHART_BARS_MAX;
 use dela_tables::schema::Operation;
 use dela_tables::{
     Chart, ChartSeries, Field, Function, How, Kind, Query, Request, Role, Table, TableFile, Wish,
+    bars_shown,
 };
 
 use super::caption::Caption;
@@ -25,6 +25,8 @@ pub(crate) struct GroupChart {
     operation: Operation,
     /// The number of rows that were grouped.
     rows: usize,
+    /// Whether dates were grouped into months or other periods.
+    is_by_period: bool,
 }
 
 impl GroupChart {
@@ -47,8 +49,14 @@ impl GroupChart {
         if keys.len() < request.groups.len() || !table.outline().is_whole() {
             return None;
         }
-        let mut chart =
-            lines(table, groups, &keys, measure).or_else(|| bars(sheet, groups, &keys, measure))?;
+        let is_ascending = request
+            .query
+            .sort
+            .as_ref()
+            .is_some_and(|(key, descends)| key == measure.key() && !descends);
+        let mut chart = lines(table, groups, &keys, measure)
+            .or_else(|| bars(sheet, groups, &keys, measure, is_ascending))?;
+        let is_by_period = request.groups.iter().any(|group| group.period.is_some());
         if chart.step.is_some() {
             chart.along = sheet.label(&chart.along);
             chart.by = chart.by.take().map(|key| sheet.label(&key));
@@ -60,16 +68,16 @@ impl GroupChart {
         chart.measure = Some(aggregate::name(language, table, drawn));
         let query = sheet.labelled_query(request);
         let operation = match drawn.function {
-            Function::Avg => Operation::Mean,
+            Function::Avg | Function::Per => Operation::Mean,
             _ => Operation::Sum,
         };
-        Some(Self { chart, query, operation, rows })
+        Some(Self { chart, query, operation, rows, is_by_period })
     }
 
     /// Returns its caption, or `None` if there is nothing to compare.
     pub(crate) fn caption(&self, language: Language) -> Option<Caption> {
         let caption = Caption::new(language, &self.chart, Some(&self.query))?;
-        Some(caption.of_groups(self.rows, self.operation))
+        Some(caption.of_groups(self.rows, self.operation, self.is_by_period))
     }
 }
 
@@ -98,17 +106,24 @@ fn lines(table: &TableFile, groups: &Table, keys: &[&Field], measure: &Field) ->
 }
 
 /// Draws one bar for each group in the order of the result, or for the largest if there are many.
-fn bars(sheet: &TableView, groups: &Table, keys: &[&Field], measure: &Field) -> Option<Chart> {
+/// A result that is sorted in ascending order has the smallest instead.
+fn bars(
+    sheet: &TableView,
+    groups: &Table,
+    keys: &[&Field],
+    measure: &Field,
+    is_ascending: bool,
+) -> Option<Chart> {
     let language = sheet.language;
     let numbers = groups.column(measure.key())?;
     let number = |row| plain_number(measure, numbers.value(row))?.parse::<f64>().ok();
     let mut bars: Vec<(usize, f64)> =
         (0..groups.rows()).filter_map(|row| Some((row, number(row)?))).collect();
     let found = bars.len();
-    if found > CHART_BARS_MAX {
+    if found > bars_shown(found) && !is_ascending {
         bars.sort_by(|(_, one), (_, other)| other.total_cmp(one));
-        bars.truncate(CHART_BARS_MAX);
     }
+    bars.truncate(bars_shown(found));
     let columns = keys.iter().filter_map(|field| Some((*field, groups.column(field.key())?)));
     let columns: Vec<_> = columns.collect();
     let label = |row: usize| {
@@ -130,6 +145,7 @@ fn bars(sheet: &TableView, groups: &Table, keys: &[&Field], measure: &Field) -> 
     chart.series = vec![series];
     chart.rows = bars.len();
     chart.found = found;
+    chart.is_ascending = is_ascending;
     chart.rows_without_number = groups.rows() - found;
     Some(chart)
 }

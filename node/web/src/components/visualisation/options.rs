@@ -1,6 +1,7 @@
 //! A reader's choice of chart and view: its URL parameters, and the form that sets them.
 
 use dela_http::request::table::TableRequest;
+use dela_tables::schema::Operation;
 use dela_tables::{Chart, How, Role, Wish};
 use maud::{Markup, html};
 
@@ -84,6 +85,7 @@ impl ChartOptions {
     pub(crate) fn wish(&self) -> Wish<'_> {
         let given = |name| self.pairs().find(|(one, _)| *one == name).map(|(_, value)| value);
         let how = match given("_how") {
+            _ if given("_measure") == Some(NONE) => Some(How::Count),
             Some("each") => Some(How::Each),
             Some("count") => Some(How::Count),
             Some("sum") => Some(How::Sum),
@@ -93,6 +95,21 @@ impl ChartOptions {
         };
         Wish { along: given("_along"), measure: given("_measure"), how, by: given("_by") }
     }
+}
+
+/// Returns the parameters that draw a chart's axis, measure and lines.
+pub(crate) fn parameters(chart: &Chart) -> Vec<(String, String)> {
+    let how = match chart.operation {
+        Operation::Count => "count",
+        Operation::Sum => "sum",
+        Operation::Mean => "mean",
+        Operation::Median => "median",
+        _ => "each",
+    };
+    let measure = chart.measure.as_deref().unwrap_or(NONE);
+    let by = chart.by.as_deref().unwrap_or(NONE);
+    let all = [("_along", &*chart.along), ("_measure", measure), ("_how", how), ("_by", by)];
+    all.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
 }
 
 const fn is_axis(role: Role) -> bool {

@@ -176,7 +176,7 @@ fn figures(
     if !is_by_name(sheet) {
         figures.sort_by_size();
     }
-    figures.basis.warnings = page_warnings(figures.basis.warnings);
+    figures.basis.warnings = page_warnings(figures.basis.warnings, true);
     // This page shows each period beside its bar.
     figures.basis.warnings.retain(|warning| !warning.is(WarningCode::UnequalPeriods));
     Ok(figures)
@@ -266,7 +266,7 @@ impl View<'_> {
             return html! {
                 h2.count { (frame.text(if is_search { files::NO_ROWS_FOUND } else { files::NO_ROWS })) }
                 (reading::warnings(frame, &figures.basis.warnings))
-                (table::basis::show(frame, &figures.basis.publishers))
+                (table::basis::show(frame, &figures.basis.publishers, &figures.basis.notes))
             };
         }
         let (title, is_plain) =
@@ -285,13 +285,13 @@ impl View<'_> {
             (self.period_warning())
             (reading::warnings(frame, &figures.basis.warnings))
             (self.without_duplicates())
-            (filters::exclude_totals(frame, sheet, &figures.basis.warnings))
+            (filters::remedies(frame, sheet, &figures.basis.warnings))
             @if is_map { (picture.show(frame, sheet)) } @else { (self.bars(&title, after..end)) }
             @if !is_map && total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
             @if self.measure.function == Function::Avg { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
             @if total > 2 { (self.order_link()) }
             @if self.relation.method.similar_to.is_none() { (self.unmatched()) }
-            (table::basis::show(frame, &figures.basis.publishers))
+            (table::basis::show(frame, &figures.basis.publishers, &figures.basis.notes))
             (self.sql_link())
             @if !is_plain || self.relation.method.similar_to.is_some() { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
         }
@@ -328,10 +328,9 @@ impl View<'_> {
 
     /// Links to the same comparison without the duplicates, if it may count any.
     fn without_duplicates(&self) -> Markup {
-        let Self { frame, source, sheet, figures, .. } = *self;
+        let Self { frame, sheet, figures, .. } = *self;
         let is_useful =
-            figures.basis.warnings.iter().any(|warning| warning.is(WarningCode::MayCountTwice))
-                && source.sources.iter().any(|file| file.duplicates > 0)
+            figures.basis.warnings.iter().any(|warning| warning.is(WarningCode::Duplicates))
                 && sheet.given(DUPLICATE).is_empty();
         html! {
             @if is_useful {

@@ -36,7 +36,7 @@ pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: D
     let specification = &*source.specification;
     let content = html! {
         (figures(frame, source))
-        (reading::warnings(frame, &page_warnings(source.warnings.clone())))
+        (reading::warnings(frame, &page_warnings(source.warnings.clone(), false)))
         (missing(frame, source))
         (included(frame, source, after))
         @if !source.skipped.is_empty() {

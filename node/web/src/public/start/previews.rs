@@ -9,7 +9,7 @@ use crate::components::map::{self, MapData, MapState};
 use crate::public::dataset::reading;
 use crate::public::specification::{Tab, gaps, names};
 use crate::public::table::listing::Listing;
-use crate::public::table::picture::{Charting, Picture};
+use crate::public::table::picture::{Charting, Picture, Purpose};
 use crate::public::table::sheet::TableView;
 use core::cmp::Reverse;
 use dela_core::query::DatasetName;
@@ -164,7 +164,9 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
     )
     .ok()?;
     let listing = Listing::new(&sheet).ok()?;
-    let picture = Picture::new(&sheet, &listing, MapState::default(), Charting::Computed).ok()?;
+    let picture =
+        Picture::new(&sheet, &listing, MapState::default(), Charting::Computed, Purpose::Quote)
+            .ok()?;
     let (page, title) = (frame.path(sheet.path()), cut(&specification.title));
     let warnings =
         sheet.table.outline().warnings().iter().chain(&listing.warnings).chain(&picture.warnings);

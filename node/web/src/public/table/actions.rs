@@ -1,13 +1,14 @@
 //! The figures of a result on its page: the switch between views, and the row of actions.
 
-use dela_tables::Wish;
+use dela_tables::{Chart, Wish};
 use maud::{Markup, html};
 
+use super::filters;
 use super::picture::Picture;
-use super::sheet::TableView;
+use super::sheet::{TableView, is_sort};
 use crate::components::layout::Frame;
 use crate::components::map::{self, Links};
-use crate::components::visualisation::{Figure, VIEW, View, options};
+use crate::components::visualisation::{Figure, VIEW, View, options, thumbnail};
 use crate::i18n::{picture as msg, quote};
 use crate::public::dataset::reading;
 
@@ -19,6 +20,20 @@ pub(crate) fn quote_link(frame: &Frame, link: &str) -> Markup {
 /// Returns an action that unfolds.
 pub(crate) fn folded(class: &str, name: &str, is_open: bool, content: &Markup) -> Markup {
     html! { details class=(class) name="actions" open[is_open] { summary { (name) } (content) } }
+}
+
+/// Returns the URL of the page with an offered chart. Its fixed values become ordinary filters.
+fn offer_link(frame: &Frame, sheet: &TableView, chart: &Chart) -> String {
+    let mut added = options::parameters(chart);
+    for (key, value) in chart.spec().only {
+        let field = sheet.table.field(&key).filter(|field| field.distinct() > 1);
+        added.extend(field.map(|field| (filters::equal_to(field), value)));
+    }
+    let is_kept = |name: &str, _: &str| {
+        name != VIEW && !is_sort(name) && added.iter().all(|(own, _)| own != name)
+    };
+    let added = added.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    format!("{}#result", sheet.link(frame, is_kept, added))
 }
 
 impl Picture {
@@ -69,11 +84,17 @@ impl Picture {
             links
         };
         html! {
+            (reading::warnings(frame, &self.warnings))
+            (filters::remedies(frame, sheet, &self.warnings))
             @if !self.figures.is_empty() { div.pictures #picture {
                 @for figure in &self.figures { section aria-label=(figure.view().name(frame)) { (figure.show(frame, Some(&links))) } }
             } }
-            (reading::warnings(frame, &self.warnings))
             @if self.has_failed(sheet) { p { (frame.text(msg::NO_CHART)) } }
+            @if !self.offers.is_empty() && sheet.chart.view() != Some(View::Table) {
+                nav.offers aria-label=(frame.text(msg::OFFERS)) { @for chart in &self.offers {
+                    a href=(offer_link(frame, sheet, chart)) rel="nofollow" { (thumbnail::show(frame.language, chart)) }
+                } }
+            }
         }
     }
 

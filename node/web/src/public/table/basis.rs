@@ -1,6 +1,7 @@
 //! Shows the basis of a result as one line, which opens into a table by publisher.
 
 use core::cmp::Reverse;
+use dela_tables::Warning;
 use std::collections::BTreeSet;
 
 use dela_protocol::api::PublisherBasis;
@@ -13,6 +14,7 @@ use crate::components::layout::Frame;
 use crate::i18n::basis as msg;
 use crate::i18n::language::Localised as _;
 use crate::public::dataset::files::rows;
+use crate::public::dataset::reading;
 
 /// The most publishers in the table, which keeps a page below 100 kB.
 const SHOWN_MAX: usize = 25;
@@ -63,9 +65,11 @@ fn cells(frame: &Frame, own: &PublisherBasis) -> Vec<Cell> {
     cells
 }
 
-pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis]) -> Markup {
+pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -> Markup {
+    let notes =
+        html! { @for note in notes { p.quiet.rests { (reading::message(frame, &note.message)) } } };
     if basis.is_empty() {
-        return Markup::default();
+        return notes;
     }
     let mut shown = Vec::from_iter(basis);
     shown.sort_by_key(|own| Reverse(own.doubtful()));
@@ -83,6 +87,7 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis]) -> Markup {
         details.remarks #basis {
             summary { (summary(frame, basis)) }
             (DataTable::new(frame.text(msg::BASIS), columns.into(), rows).show())
+            (notes)
             p.quiet.rests {
                 (frame.text(msg::EXPLANATION))
                 @if basis.len() > SHOWN_MAX { " " (frame.text(msg::NOT_ALL)) }

@@ -1,7 +1,7 @@
 //! The rows or groups of a table page, below headings that sort them.
 //!
-//! Invariant: counts, sums, minimums and maximums have all their digits. Only averages and the
-//! quotients of SQL are rounded, and the page states that.
+//! Invariant: counts, sums, minimums and maximums have all their digits. Only averages, ratios
+//! and the quotients of SQL are rounded, and the page states that.
 
 use dela_catalogue::language::Words;
 use dela_core::tables::Origin;
@@ -9,7 +9,7 @@ use dela_tables::{Field, Function, Role, ValueType, export_type};
 use maud::{Markup, html};
 
 use super::listing::{self, Listing};
-use super::sheet::{ORDER, TableView, is_sort};
+use super::sheet::{ORDER, THEN_ORDER, THEN_SORT, TableView, is_sort};
 use super::{combined, cut, grouping, kind_name};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::amount;
@@ -35,7 +35,7 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing) -> Mark
     let tools = card_tools(frame, sheet, listing, &columns);
     let shown = DataTable::new(sheet.name(), columns, rows.collect()).with_tools("rows", tools);
     let mut aggregates = listing.fields.iter().filter_map(Field::aggregate);
-    let has_average = aggregates.any(|one| one.function == Function::Avg);
+    let has_average = aggregates.any(|one| matches!(one.function, Function::Avg | Function::Per));
     html! {
         @if links.iter().any(Option::is_some) { p.quiet.rests { (frame.text(groups::CHOOSE_GROUP)) } }
         div.groups[listing.request.is_grouped()].combined[!listing.origins.is_empty()] { (shown.show()) }
@@ -122,6 +122,38 @@ fn card_tools(frame: &Frame, sheet: &TableView, listing: &Listing, columns: &[Co
     }
 }
 
+/// Shows the form that adds a second column to sort by, if the result is sorted by one.
+pub(super) fn second_sort(frame: &Frame, sheet: &TableView, listing: &Listing) -> Markup {
+    let Some((first, _)) = &listing.request.query.sort else { return Markup::default() };
+    let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
+    let others = listing.fields.iter().filter(|field| field.key() != first);
+    let others = others.map(|field| (field.key().to_owned(), column_name(sheet, field)));
+    let keys: Vec<_> = [option("", groups::NOTHING_MORE)].into_iter().chain(others).collect();
+    let second = listing.request.then_sort.first();
+    let chosen = second.and_then(|(key, _)| keys.iter().find(|(one, _)| one == key));
+    let orders = [option("", words::ASCENDING), option("desc", words::DESCENDING)];
+    let order = orders.get(usize::from(second.is_some_and(|(_, descends)| *descends)));
+    let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs());
+    html! {
+        details.change open[second.is_some()] {
+            summary { (frame.text(groups::THEN_SORT)) }
+            form method="get" action=(format!("{}#rows", sheet.path())) {
+                (sheet.hidden_fields(frame, kept.filter(|(name, _)| !name.starts_with(THEN_SORT))))
+                (grouping::select(frame, (THEN_SORT, groups::THEN_SORT), &keys, chosen))
+                (grouping::select(frame, (THEN_ORDER, words::ORDER), &orders, order))
+                button.button type="submit" { (frame.text(words::SORT)) }
+            }
+        }
+    }
+}
+
+fn column_name(sheet: &TableView, field: &Field) -> String {
+    match field.aggregate() {
+        Some(one) => aggregate::name(sheet.language, &sheet.table, one),
+        None => sheet.title(field),
+    }
+}
+
 fn is_quotient(sheet: &TableView, field: &Field) -> bool {
     matches!(sheet.table.origin(), Origin::Sql(_)) && export_type(field) == ValueType::Float
 }
@@ -136,7 +168,7 @@ pub(crate) fn aggregate_text(sheet: &TableView, field: &Field, cell: &str) -> Op
     let is_measure =
         || sheet.table.field(&aggregate.column).is_some_and(|it| it.role() == Role::Measure);
     Some(match aggregate.function {
-        Function::Avg => rounded(language, &number),
+        Function::Avg | Function::Per => rounded(language, &number),
         // The first and the last year are not amounts.
         Function::Min | Function::Max if !is_measure() => localised(language, &number, false),
         _ => localised(language, &number, true),
@@ -162,13 +194,16 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
     let descends = listing.descends(field);
     let will_descend = descends.map_or(field.aggregate().is_some(), |descends| !descends);
     let sort = (if will_descend { "_sort_desc" } else { "_sort" }, field.key());
-    let link = sheet.link(frame, |name, _| !is_sort(name), [sort]);
+    // A chart that the reader has picked follows the sorted column too.
+    let is_drawn = field.role() == Role::Measure
+        && !listing.request.is_grouped()
+        && sheet.chart.wish().measure.is_some();
+    let added = [sort].into_iter().chain(is_drawn.then_some(("_measure", field.key())));
+    let link =
+        sheet.link(frame, |name, _| !(is_sort(name) || is_drawn && name == "_measure"), added);
     let period =
         aggregate::group_of(&sheet.table, &listing.request, field).and_then(|it| it.period);
-    let name = match field.aggregate() {
-        Some(one) => aggregate::name(frame.language, &sheet.table, one),
-        None => sheet.title(field),
-    };
+    let name = column_name(sheet, field);
     let note = period.map(|it| frame.text(aggregate::period_name(it))).or(field.column().unit());
     let link = html! {
         a href=(format!("{link}#rows")) {

@@ -10,9 +10,7 @@ use dela_catalogue::language::Words;
 use dela_core::combined::{CombinedTable, IncludedFile};
 use dela_http::url;
 use dela_tables::specification::{Deviation, columns};
-use dela_tables::{
-    Batch, Comparison, Field, Filter, QueryError, Sentence, TableFile, Warning, WarningCode,
-};
+use dela_tables::{Batch, Comparison, Field, Filter, QueryError, TableFile, Warning, WarningCode};
 use maud::{Markup, html};
 
 use super::sheet::TableView;
@@ -87,23 +85,19 @@ pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) 
     }
 }
 
-/// Adapts a table's warnings to its pages, which show missing rows, duplicates and licences in
-/// places of their own.
-pub(crate) fn page_warnings(mut warnings: Vec<Warning>) -> Vec<Warning> {
-    const SHOWN_ELSEWHERE: [WarningCode; 6] = [
+/// Adapts a table's warnings to its pages, which show missing rows and licences in places of their
+/// own. A list of rows marks its duplicates, but a figure does not.
+pub(crate) fn page_warnings(mut warnings: Vec<Warning>, is_figure: bool) -> Vec<Warning> {
+    const SHOWN_ELSEWHERE: [WarningCode; 5] = [
         WarningCode::Partial,
         WarningCode::NotShared,
         WarningCode::LinkedOnly,
-        WarningCode::Duplicates,
         WarningCode::SeveralLicences,
         WarningCode::NoLicence,
     ];
-    warnings.retain(|warning| !warning.is_any_of(&SHOWN_ELSEWHERE));
-    // The API's message names technical columns.
-    for warning in warnings.iter_mut().filter(|warning| warning.is(WarningCode::MayCountTwice)) {
-        let Words { swedish, english } = msg::MAY_COUNT_TWICE;
-        warning.message = Sentence { swedish: swedish.to_owned(), english: english.to_owned() };
-    }
+    warnings.retain(|warning| {
+        !warning.is_any_of(&SHOWN_ELSEWHERE) && (is_figure || !warning.is(WarningCode::Duplicates))
+    });
     warnings
 }
 

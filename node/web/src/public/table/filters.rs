@@ -4,10 +4,10 @@
 //! above the result.
 
 use dela_catalogue::language::Words;
-use dela_tables::{Field, Kind, Query, QueryError, Warning, WarningCode};
+use dela_tables::{Field, Kind, Query, QueryError, Remedy, Warning};
 use maud::{Markup, html};
 
-use super::sheet::TableView;
+use super::sheet::{TableView, is_sort};
 use super::{CELL_CHARS_MAX, combined, cut, kind_name};
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
@@ -63,7 +63,7 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
             let text = format!("{}: {}", frame.text(general::SEARCH_BUTTON), cut(value));
             return Some((name, value, text));
         }
-        let is_filter = name != "_edition" && !sheet.is_grouping(name);
+        let is_filter = name != "_edition" && !is_sort(name) && !sheet.is_grouping(name);
         let filter = Query::parse([(name, value)]).ok()?.filters.pop().filter(|_| is_filter)?;
         let text = sheet.combined().and_then(|source| combined::condition(frame, source, &filter));
         let text =
@@ -89,27 +89,30 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Markup {
     }
 }
 
-/// Shows a form that excludes a value from each column whose totals the `warnings` are about.
-pub(crate) fn exclude_totals(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Markup {
-    let warned = warnings.iter().filter(|warning| warning.is(WarningCode::IncludesTotals));
-    let fields = warned.filter_map(|warning| sheet.table.field(warning.column.as_deref()?));
-    let fields: Vec<&Field> = fields.collect();
+/// Links to the results that the warnings advise.
+pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Markup {
+    let mut links = Vec::new();
+    for Remedy { parameter: name, value, .. } in
+        warnings.iter().flat_map(|warning| &warning.remedies)
+    {
+        let Some((column, operator)) = name.rsplit_once("__") else { continue };
+        let selects = operator == "exact";
+        // Another filter on the column may rule out the value that is selected.
+        let is_kept = |own: &str, _: &str| {
+            let filter = Query::parse([(own, "1")]).ok().and_then(|mut query| query.filters.pop());
+            !selects || filter.is_none_or(|filter| filter.column != column)
+        };
+        let text = if selects {
+            format!("{} {}", frame.text(groups::SHOW_ONLY), cut(value))
+        } else {
+            format!("{} {}", frame.text(groups::EXCLUDE_TOTALS), cut(&sheet.label(column)))
+        };
+        links.push((sheet.link(frame, is_kept, [(name.as_str(), value.as_str())]), text));
+    }
     html! {
-        @if !fields.is_empty() {
-            div.change.exclude {
-                form method="get" action=(format!("{}#result", sheet.path())) {
-                    (sheet.hidden_fields(frame, sheet.non_empty_pairs()))
-                    @for (number, field) in fields.iter().enumerate() {
-                        @let id = format!("exclude{number}");
-                        div {
-                            label for=(id) { (frame.text(groups::EXCLUDE_WHERE)) " " (sheet.title(field)) " " (frame.text(groups::IS)) }
-                            input id=(id) type="text" name=(format!("{}__differs", field.key())) autocomplete="off";
-                        }
-                    }
-                    button.button.second type="submit" { (frame.text(groups::EXCLUDE)) }
-                }
-            }
-        }
+        @if !links.is_empty() { p.buttons.remedies { @for (link, text) in links {
+            a.button.second href=(format!("{link}#result")) rel="nofollow" { (text) }
+        } } }
     }
 }
 

@@ -21,6 +21,7 @@ use crate::i18n::{general, groups as msg};
 const GROUPS: [&str; 2] = ["_group", "_then_group"];
 const FUNCTION: &str = "_calculate";
 const COLUMN: &str = "_of";
+const DIVISOR: &str = "_per";
 
 /// The value of [`FUNCTION`] that only counts rows.
 const ROWS_ONLY: &str = "rows";
@@ -33,6 +34,7 @@ pub(crate) struct Choice {
     groups: Vec<String>,
     function: Option<Function>,
     column: Option<String>,
+    divisor: Option<String>,
 }
 
 impl Choice {
@@ -43,6 +45,7 @@ impl Choice {
             groups: GROUPS.iter().filter_map(|name| question.take(name)).collect(),
             function: Function::named(&word),
             column: question.take(COLUMN).filter(|column| !column.is_empty()),
+            divisor: question.take(DIVISOR).filter(|column| !column.is_empty()),
         })
     }
 
@@ -61,9 +64,18 @@ impl Choice {
         let mut added: Vec<(String, &str)> =
             groups.iter().map(|(period, column)| (format!("{column}__groupby"), *period)).collect();
         let rows = Aggregate::new("", Function::Count).key();
-        let chosen = self.column.as_deref().zip(self.function);
-        let chosen = chosen.map(|(column, function)| Aggregate::new(column, function).key());
-        added.extend(chosen.iter().chain([&rows]).map(|key| (key.clone(), "")));
+        let mut chosen = None;
+        if let Some((column, divisor)) = self.column.as_deref().zip(self.divisor.as_deref()) {
+            // A ratio comes first, so that it is charted, and its two sums follow.
+            let ratio = Aggregate::per(column, divisor).key();
+            added.push((chosen.insert(ratio).clone(), divisor));
+            added.extend(
+                [column, divisor].map(|key| (Aggregate::new(key, Function::Sum).key(), "")),
+            );
+        } else if let Some((column, function)) = self.column.as_deref().zip(self.function) {
+            added.push((chosen.insert(Aggregate::new(column, function).key()).clone(), ""));
+        }
+        added.push((rows.clone(), ""));
         if !groups.is_empty() && !groups.iter().any(is_time) {
             added.push(("_sort_desc".to_owned(), chosen.as_ref().unwrap_or(&rows).as_str()));
         }
@@ -166,8 +178,15 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
     let columns: Vec<_> =
         operands(sheet).into_iter().chain(texts).take(COLUMNS_SHOWN).map(column).collect();
     let mut aggregates = request.aggregates.iter().filter(|one| !one.column.is_empty());
-    let chosen = aggregates
-        .find_map(|one| Some((function(one.function), column(table.field(&one.column)?))));
+    let chosen = aggregates.find_map(|one| {
+        let own = if one.divisor.is_some() { Function::Sum } else { one.function };
+        Some((function(own), column(table.field(&one.column)?)))
+    });
+    let numbers = operands(sheet).into_iter().filter(|field| field.column().kind() == Kind::Number);
+    let divisors: Vec<_> =
+        [option("", msg::NOT_DIVIDED)].into_iter().chain(numbers.map(column)).collect();
+    let divisor =
+        request.aggregates.iter().find_map(|one| table.field(one.divisor.as_ref()?)).map(column);
     let (chosen_function, chosen_column) = chosen.unzip();
     let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
     // A combined table has its comparison instead.
@@ -185,6 +204,7 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Markup {
                 } @else {
                     (select(frame, (FUNCTION, msg::CALCULATE), &functions.collect::<Vec<_>>(), chosen_function.as_ref()))
                     (select(frame, (COLUMN, msg::OF_COLUMN), &columns, chosen_column.as_ref()))
+                    @if divisors.len() > 2 { (select(frame, (DIVISOR, msg::DIVIDED_BY), &divisors, divisor.as_ref())) }
                 }
                 button.button type="submit" { (frame.text(msg::SUBMIT)) }
             }

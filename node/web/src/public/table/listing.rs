@@ -56,6 +56,12 @@ pub(crate) struct Listing {
     pub(crate) left_out: usize,
     /// The warnings about the aggregates, and about a combined table.
     pub(crate) warnings: Vec<Warning>,
+    /// The table's own warnings about the cells that the result used.
+    pub(super) table_warnings: Vec<Warning>,
+    /// The doubts that belong to the basis.
+    pub(super) notes: Vec<Warning>,
+    /// The sums, ratios and counts of all groups together.
+    pub(super) totals: Vec<(Field, String)>,
     pub(super) basis: Vec<PublisherBasis>,
     /// The chart of all groups.
     pub(crate) chart: Option<GroupChart>,
@@ -106,13 +112,16 @@ impl Listing {
             matching_rows: cursor.matching_rows(),
             left_out: cursor.left_out(),
             warnings: cursor.result_warnings().to_vec(),
+            table_warnings: cursor.table_warnings().to_vec(),
+            notes: [&basis.notes, cursor.notes()].concat(),
+            totals: cursor.totals().to_vec(),
             basis: basis.publishers,
             chart: None,
             request,
         };
 
         listing.warnings.extend(if sheet.combined().is_some() {
-            combined::page_warnings(basis.warnings)
+            combined::page_warnings(basis.warnings, listing.request.is_grouped())
         } else {
             basis.warnings
         });

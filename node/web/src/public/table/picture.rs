@@ -5,8 +5,8 @@
 use dela_tables::schema::{ChartChoice, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
-    Aggregate, Chart, Field, Function, GroupBy, Period, Query, QueryError, Request, Role,
-    TableFile, Warning, Wish,
+    Aggregate, Chart, Field, Function, GroupBy, How, Kind, Period, Query, QueryError, Request,
+    Role, RowSet, TableFile, Warning, WarningCode, Wish,
 };
 
 use super::keep_refusal;
@@ -32,6 +32,15 @@ pub(crate) enum Charting {
     Signed(Option<Box<Chart>>),
 }
 
+/// The use of a result's figures.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// A page, which shows the rows and offers charts.
+    Page,
+    /// An embed or a picture, which needs a figure even if nobody has chosen one.
+    Quote,
+}
+
 /// The figures of a result, and the choices that a reader has.
 #[derive(Default)]
 pub(crate) struct Picture {
@@ -41,6 +50,8 @@ pub(crate) struct Picture {
     pub(crate) views: Vec<View>,
     /// The warnings about sums that only a figure has.
     pub(crate) warnings: Vec<Warning>,
+    /// The charts that a reader can pick.
+    pub(super) offers: Vec<Chart>,
     pub(crate) state: MapState,
     pub(crate) picker: Option<Picker>,
     pub(super) chart: Option<Chart>,
@@ -61,6 +72,7 @@ impl Picture {
         listing: &Listing,
         state: MapState,
         charting: Charting,
+        purpose: Purpose,
     ) -> Result<Self, QueryError> {
         let mut picture = Self::empty(state);
         if listing.total == 0 || listing.matching_rows == 0 {
@@ -78,12 +90,42 @@ impl Picture {
             if sheet.combined().is_some() {
                 picture.add_publishers(sheet, request, listing.matching_rows)?;
             } else {
-                picture.add_chart(sheet, &request.query, charting)?;
+                let rows = sheet.table.matching_rows(&request.query)?;
+                picture.choose_chart(sheet, listing, &rows, charting, purpose)?;
+                picture.add_chart(sheet, &request.query, &rows)?;
             }
         }
         picture.views.push(View::Table);
         picture.figures.retain(|it| sheet.chart.view().is_none_or(|view| view == it.view()));
         Ok(picture)
+    }
+
+    /// Returns the table's own warnings that concern its first figure. It reads the disk.
+    pub(crate) fn table_warnings(
+        &self,
+        sheet: &TableView,
+        listing: &Listing,
+    ) -> Result<Vec<Warning>, QueryError> {
+        if listing.request.is_grouped() {
+            return Ok(listing.table_warnings.clone());
+        }
+        let is_map_of_rows =
+            self.has_places && matches!(self.figures.first(), Some(Figure::Map(_)));
+        let drawn = self.chart.iter().filter(|_| !is_map_of_rows).flat_map(|chart| {
+            let fixed = chart.only.iter().map(|(key, _)| key);
+            [&chart.along].into_iter().chain(&chart.measure).chain(&chart.by).chain(fixed)
+        });
+        // A chart of a table with one column for each period reads all of those.
+        let measure = self.chart.as_ref().and_then(|chart| chart.measure.as_ref());
+        let is_reshaped = measure.is_some_and(|key| sheet.table.field(key).is_none());
+        let periods =
+            sheet.fields().filter(|field| is_reshaped && field.column().kind() == Kind::Number);
+        let filtered = listing.request.query.filters.iter().map(|filter| &filter.column);
+        let used = drawn.chain(filtered).map(String::as_str).chain(periods.map(Field::key));
+        let mut warnings = sheet.table.warnings_about(used, is_map_of_rows)?;
+        // A chart has a warning of its own, if it adds a total to other rows.
+        warnings.retain(|warning| !warning.is_note() && !warning.is(WarningCode::TotalRow));
+        Ok(warnings)
     }
 
     fn add(&mut self, figure: Option<Figure>) {
@@ -140,19 +182,96 @@ impl Picture {
         Ok(())
     }
 
-    /// Adds the chart of a file's rows, and the map of its values by municipality.
+    /// Finds the chart of a file's rows, and the others that a reader can pick.
+    fn choose_chart(
+        &mut self,
+        sheet: &TableView,
+        listing: &Listing,
+        rows: &RowSet,
+        charting: Charting,
+        purpose: Purpose,
+    ) -> Result<(), QueryError> {
+        let (table, wish) = (&sheet.table, sheet.chart.wish());
+        let choice = &table.schema().chart;
+        let is_wanted = match sheet.chart.view() {
+            Some(View::Chart) => true,
+            Some(View::Table) => false,
+            Some(View::Map) => !self.has_places,
+            None => purpose == Purpose::Quote && !self.has_places,
+        };
+        let is_affordable = is_wanted || is_small(table);
+        self.chart = match charting {
+            Charting::Computed => table.chart(rows, &wish)?,
+            Charting::Signed(chart) => chart.map(|it| *it),
+        };
+        // A count of rows is no answer to a request for the sum or the average of a column.
+        if wish.measure.is_some() && wish.how.is_some_and(|how| how != How::Count) {
+            self.chart.take_if(|chart| chart.measure.is_none());
+        }
+        let is_open = wish == Wish::default();
+        if is_affordable && !(is_open && *choice == ChartChoice::None) {
+            self.follow_sort(sheet, &listing.request, rows)?;
+        }
+        if !is_open || matches!(choice, ChartChoice::Chosen(_)) {
+            return Ok(());
+        }
+
+        let needs_offer = self.chart.is_none() && is_wanted && *choice == ChartChoice::Automatic;
+        if needs_offer || (purpose == Purpose::Page && is_affordable && listing.after == 0) {
+            self.offers = table.chart_offers(rows)?;
+        }
+        if needs_offer && !self.offers.is_empty() {
+            self.chart.insert(self.offers.remove(0)).is_automatic = true;
+        }
+        self.offers
+            .retain(|offer| self.chart.as_ref().is_none_or(|shown| shown.series != offer.series));
+        if self.chart.is_none() && !is_affordable && *choice == ChartChoice::Automatic {
+            self.views
+                .extend(sheet.fields().any(|it| it.role() == Role::Measure).then_some(View::Chart));
+        }
+        Ok(())
+    }
+
+    /// Makes the chart a ranking by the measure that the rows are sorted by, if they are.
+    fn follow_sort(
+        &mut self,
+        sheet: &TableView,
+        request: &Request,
+        rows: &RowSet,
+    ) -> Result<(), QueryError> {
+        let Some((name, descends)) = &request.query.sort else { return Ok(()) };
+        let wish = sheet.chart.wish();
+        let measure = sheet.table.field(name).filter(|field| field.role() == Role::Measure);
+        let Some(key) =
+            measure.map(Field::key).filter(|key| wish.measure.is_none_or(|it| it == *key))
+        else {
+            return Ok(());
+        };
+        let shown = self.chart.as_ref();
+        if shown.is_some_and(|it| {
+            it.measure.as_deref() == Some(key) && (it.step.is_some() || *descends)
+        }) {
+            return Ok(());
+        }
+        let bars = shown.filter(|chart| chart.step.is_none()).map(|chart| chart.along.as_str());
+        let ranking = Wish { measure: Some(key), along: wish.along.or(bars), ..wish };
+        if let Some(chart) = sheet.table.sorted_chart(rows, &ranking, *descends)? {
+            self.chart = Some(chart);
+        }
+        Ok(())
+    }
+
+    /// Adds the chart that was chosen, and the map of its values by municipality.
     fn add_chart(
         &mut self,
         sheet: &TableView,
         query: &Query,
-        charting: Charting,
+        rows: &RowSet,
     ) -> Result<(), QueryError> {
         let (table, wish) = (&sheet.table, sheet.chart.wish());
-        let rows = table.matching_rows(query)?;
-        self.chart = match charting {
-            Charting::Computed => table.chart(&rows, &wish)?,
-            Charting::Signed(chart) => chart.map(|it| *it),
-        };
+        if sheet.chart.view() != Some(View::Table) {
+            self.warnings = self.chart.iter().flat_map(|chart| chart.warnings.clone()).collect();
+        }
         if table.outline().is_whole() && (rows.count() > 1 || self.chart.is_some()) {
             self.columns = table.chart_columns();
         }
@@ -168,6 +287,11 @@ impl Picture {
         }
         let Some(chart) = &self.chart else {
             self.picker = Picker::new(sheet, wish.along.into_iter(), None)?;
+            let has_offers =
+                !self.offers.is_empty() && table.schema().chart == ChartChoice::Automatic;
+            if has_offers && !self.has_places && municipal_column(sheet)?.is_some() {
+                self.views.push(View::Map);
+            }
             return Ok(());
         };
         let municipal = municipal_column(sheet)?;
@@ -188,7 +312,7 @@ impl Picture {
             let count = |name: &str| table.field(name).map(Field::distinct);
             spec.only.retain(|name, _| count(name) != count(key));
             let ranking = table
-                .ranking(&rows, &spec)?
+                .ranking(rows, &spec)?
                 .map(|it| Caption::of_own(sheet.language, it, Some(query)).ranking());
             self.figures.extend(
                 ranking
@@ -207,7 +331,7 @@ fn municipal_column(sheet: &TableView) -> Result<Option<&str>, QueryError> {
         .filter(|it| it.role() == Role::Category && it.distinct() <= picker::VALUES_MAX)
         .take(6)
         .collect();
-    fields.sort_by_key(|it| it.column().kind() != dela_tables::Kind::Text);
+    fields.sort_by_key(|it| it.column().kind() != Kind::Text);
     for key in fields.into_iter().map(Field::key) {
         if are_municipalities(
             key,

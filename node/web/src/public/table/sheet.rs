@@ -30,6 +30,10 @@ const PAGING: [&str; 3] = ["_after", "_limit", "_size"];
 /// The parameter by which the sort form reverses `_sort`. A form cannot rename it to `_sort_desc`.
 pub(super) const ORDER: &str = "_order";
 
+/// The parameter with the second column to sort by, and the one by which its form reverses it.
+pub(super) const THEN_SORT: &str = "_then_sort";
+pub(super) const THEN_ORDER: &str = "_then_order";
+
 /// A table, and the query that a visitor has made on it.
 pub(crate) struct TableView {
     /// The path of the page.
@@ -54,7 +58,8 @@ pub(super) fn is_column_choice(name: &str) -> bool {
 
 /// Returns whether a parameter sets the sort order.
 pub(crate) fn is_sort(name: &str) -> bool {
-    matches!(name, "_sort" | "_sort_desc") || name.ends_with("__sort")
+    matches!(name, "_sort" | "_sort_desc" | THEN_SORT | "_then_sort_desc")
+        || name.ends_with("__sort")
 }
 
 impl TableView {
@@ -64,9 +69,11 @@ impl TableView {
         mut question: TableRequest,
         language: Language,
     ) -> Result<Self, QueryError> {
-        if question.take(ORDER).is_some_and(|order| order == "desc") {
-            for (name, _) in question.rest.iter_mut().filter(|(name, _)| name == "_sort") {
-                name.push_str("_desc");
+        for (order, sort) in [(ORDER, "_sort"), (THEN_ORDER, THEN_SORT)] {
+            if question.take(order).is_some_and(|order| order == "desc") {
+                for (name, _) in question.rest.iter_mut().filter(|(name, _)| name == sort) {
+                    name.push_str("_desc");
+                }
             }
         }
         if question.take(super::PAGED_FROM).is_some_and(|pin| pin != super::paging_pin(&table)) {

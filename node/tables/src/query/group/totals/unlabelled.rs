@@ -1,6 +1,6 @@
-//! Finds totals that no word marks: by arithmetic, and by the levels of regions.
+//! Finds totals that no word marks: by arithmetic, and by the levels of codes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::query::group::measure::Measure;
 use crate::query::group::numbering::Key;
@@ -9,24 +9,27 @@ use crate::store::scan::Cells;
 
 /// Smaller parts, on average, too often add up by chance.
 const PART_MIN: f64 = 7.0;
-/// A sum of this size is no coincidence, even of two parts or in the middle of a list.
+/// A sum of this size is no coincidence, even in the middle of a list.
 const CERTAIN_MIN: f64 = 1_000.0;
 /// The most parts of a subtotal.
 const PARTS_MAX: usize = 64;
+
+/// The codes of totals, each with the codes of all the values below it.
+pub(super) type Parts = BTreeMap<u32, BTreeSet<u32>>;
 
 fn is_same(one: f64, other: f64) -> bool {
     (one - other).abs() <= one.abs() * 1e-9
 }
 
 /// Returns the values whose numbers are the sum of all others, or of those next to them.
-pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>) -> Vec<u32> {
+pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>) -> Parts {
     let groups = measure.group(rows, &[Key::new(cells)], false).unwrap_or_default();
     let mut sums: Vec<(u32, f64)> =
         groups.iter().filter(|it| it.sum != 0.0).map(|it| (it.classes[0], it.sum)).collect();
     let (all, count) = sums.iter().fold((0.0, 0.0), |(all, count), it| (all + it.1, count + 1.0));
     let has_decimals = sums.iter().any(|it| it.1.fract() != 0.0);
-    if count < 3.0 || (all.abs() < count * PART_MIN && !has_decimals) {
-        return Vec::new();
+    if count < 4.0 || (all.abs() < count * PART_MIN && !has_decimals) {
+        return Parts::new();
     }
     let below = subtotals(&sums);
     sums.reverse();
@@ -36,15 +39,17 @@ pub(super) fn by_arithmetic(cells: Cells<'_>, rows: &Bits, measure: &Measure<'_>
         // Each part may have been rounded.
         let is_near =
             is_large && is_at_end && (all - 2.0 * sum).abs() <= (count / 2.0).min(sum.abs() / 1e3);
-        (is_near || is_same(2.0 * sum, all))
-            && usize::from(is_at_end) + usize::from(is_large) + usize::from(count > 3.0) >= 2
+        (is_near || is_same(2.0 * sum, all)) && (is_at_end || is_large)
     });
-    below.or_else(|| subtotals(&sums)).unwrap_or_else(|| whole.map(|(_, it)| it.0).collect())
+    let others = |total: u32| sums.iter().map(|it| it.0).filter(|code| *code != total).collect();
+    below
+        .or_else(|| subtotals(&sums))
+        .unwrap_or_else(|| whole.map(|(_, it)| (it.0, others(it.0))).collect())
 }
 
 /// Finds the sums of the values before them, if there are several and they cover most values.
-fn subtotals(sums: &[(u32, f64)]) -> Option<Vec<u32>> {
-    let (mut open, mut totals) = (Vec::<(f64, bool)>::new(), Vec::new());
+fn subtotals(sums: &[(u32, f64)]) -> Option<Parts> {
+    let (mut open, mut totals) = (Vec::<(u32, f64)>::new(), Parts::new());
     let mut of_several = 0;
     let is_multiple =
         |unit: &f64| sums.iter().all(|(_, sum)| is_same(*sum, (sum / unit).round() * unit));
@@ -52,7 +57,7 @@ fn subtotals(sums: &[(u32, f64)]) -> Option<Vec<u32>> {
     for (code, sum) in sums {
         let mut run = 0.0;
         let mut rounding = last_digit / 2.0;
-        let parts = open.iter().rev().take(PARTS_MAX).position(|(part, _)| {
+        let parts = open.iter().rev().take(PARTS_MAX).position(|(_, part)| {
             run += part;
             rounding += last_digit / 2.0;
             // Each of several parts may have been rounded.
@@ -61,37 +66,37 @@ fn subtotals(sums: &[(u32, f64)]) -> Option<Vec<u32>> {
                     && (sum - run).abs() <= rounding.min(sum.abs() / CERTAIN_MIN))
         });
         if let Some(more) = parts {
-            open.truncate(open.len() - more - 1);
+            let mut below = BTreeSet::new();
+            for (part, _) in open.drain(open.len() - more - 1..) {
+                below.insert(part);
+                below.extend(totals.get(&part).into_iter().flatten());
+            }
             of_several += usize::from(more > 0);
-            totals.push(*code);
+            totals.insert(*code, below);
         }
-        open.push((*sum, parts.is_some()));
+        open.push((*code, *sum));
     }
-    let uncovered = open.iter().filter(|(_, is_total)| !is_total).count();
+    let uncovered = open.iter().filter(|(code, _)| !totals.contains_key(code)).count();
     (of_several > 1 && of_several * 2 >= totals.len() && uncovered * 4 <= sums.len())
         .then_some(totals)
 }
 
-/// Returns the counties among municipalities, and the values whose codes begin those of others.
-pub(super) fn by_level(cells: Cells<'_>) -> Vec<u32> {
-    let (mut counties, mut coded) = (Vec::new(), Vec::new());
+/// Returns the values whose codes begin those of others, as a county's begins its municipalities'.
+pub(super) fn by_level(cells: Cells<'_>) -> Parts {
+    let mut coded = Vec::new();
     cells.each(0..cells.column.ranked, |code, text| {
-        counties.extend(
-            [" län", " county"].iter().any(|it| text.trim_end().ends_with(it)).then_some(code),
-        );
-        if let Some((digits, name)) = text.trim().split_once(' ')
-            && matches!(digits.len(), 2 | 4)
+        let (digits, name) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
+        if matches!(digits.len(), 2 | 4)
             && digits.bytes().all(|it| it.is_ascii_digit())
-            && name.starts_with(char::is_uppercase)
+            && !name.starts_with(char::is_lowercase)
         {
             coded.push((code, digits.to_owned()));
         }
     });
-    if counties.len() * 3 > cells.column.ranked as usize {
-        counties.clear();
-    }
-    let parents: BTreeSet<_> =
-        coded.iter().filter(|it| it.1.len() == 4).filter_map(|it| it.1.get(..2)).collect();
-    counties.extend(coded.iter().filter(|it| parents.contains(&*it.1)).map(|it| it.0));
-    counties
+    let below = |parent: &str| -> BTreeSet<u32> {
+        let children = coded.iter().filter(|it| it.1.len() == 4 && it.1.starts_with(parent));
+        children.map(|it| it.0).collect()
+    };
+    let parents = coded.iter().filter(|it| it.1.len() == 2).map(|it| (it.0, below(&it.1)));
+    parents.filter(|(_, parts)| !parts.is_empty()).collect()
 }
