@@ -85,7 +85,7 @@ impl<'t> Marks<'t> {
         (!planner.is_unasked() || is_whole()).then_some(best)
     }
 
-    /// Returns whether every row of its plan has a mark, and those are told apart by their names.
+    /// Returns whether every row of its plan has a mark, and no two marks have the same name.
     fn shows_all(&self) -> bool {
         let shown = match self.plan.axis {
             // A line without a name has all the other values.
