@@ -7,7 +7,7 @@
 use std::fs;
 use std::panic;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use dela_protocol::api::{DatasetKind, Facet, Sort};
 use dela_protocol::dcat::Resource;
@@ -105,6 +105,8 @@ struct Inner {
     /// Cached facet counts of searches without words.
     browsed: facets::BrowseCountCache,
     values: ValueIndex,
+    /// The agency whose entries come first among equally good hits.
+    home: OnceLock<AgencyId>,
 }
 
 /// Why a search was refused or failed.
@@ -275,6 +277,12 @@ impl Search {
         &self.inner.values
     }
 
+    /// Puts an agency's own entries first among the equally good hits of people's questions.
+    #[doc(hidden)]
+    pub fn prefer(&self, agency: AgencyId) {
+        self.inner.home.get_or_init(|| agency);
+    }
+
     /// Runs a search. A word that matches nothing is replaced by the nearest word in the index.
     pub fn query(&self, query: &Query) -> Result<Hits, SearchError> {
         self.query_with_values(query).map(|(hits, _)| hits)
@@ -386,7 +394,8 @@ impl Search {
         let fingerprint = query.fingerprint();
         let after = query.after.as_deref().map(|cursor| SortPosition::read(cursor, fingerprint));
         let limit = query.limit.min(LIMIT_MAX);
-        let page = Page { sort, after: after.transpose()?, limit: limit + 1 };
+        let home = inner.home.get().copied().filter(|_| query.matching == Matching::Most);
+        let page = Page { sort, home, after: after.transpose()?, limit: limit + 1 };
         let has_words = found.is_some();
         let found: Box<dyn Clause> = found.unwrap_or_else(|| Box::new(AllQuery));
         let hits = filtered(&*found, &query.filters, &inner.fields);
@@ -585,6 +594,7 @@ impl Search {
             numberings: facets::NumberingCache::default(),
             browsed: facets::BrowseCountCache::default(),
             values: ValueIndex::default(),
+            home: OnceLock::new(),
         };
         Ok(Self { inner: Arc::new(inner) })
     }

@@ -8,19 +8,23 @@ use std::collections::BinaryHeap;
 
 use data_encoding::BASE64URL_NOPAD;
 use dela_protocol::api::Sort;
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{AgencyId, EntityId};
 use tantivy::collector::{Collector, SegmentCollector};
 use tantivy::columnar::{Column, StrColumn, TermOrdHit};
 use tantivy::{DocId, Score, SegmentOrdinal, SegmentReader};
 
-use crate::SearchError;
 use crate::collecting::{IdColumns, first_ordinal, keep_smallest, text_at};
 use crate::query_expansion::ALL_WORDS;
+use crate::{SearchError, Term};
 
 /// The length limit for a cursor, which holds a title's sort key, an id and a query fingerprint.
 const CURSOR_CHARS_MAX: usize = 512;
 
 const VERSION: u8 = 2;
+
+/// The share by which the score of the site's own entries is raised. Scores that are this close
+/// differ mostly by the length of the texts.
+const HOME_ADVANTAGE: f32 = 0.1;
 
 /// A position in the order of hits.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,6 +87,8 @@ fn decoded(cursor: &str) -> Result<Vec<u8>, SearchError> {
 /// Collects the hits that follow a position, and counts all hits.
 pub(crate) struct Page {
     pub(crate) sort: Sort,
+    /// The agency whose entries come first among equally relevant ones.
+    pub(crate) home: Option<AgencyId>,
     pub(crate) after: Option<SortPosition>,
     /// How many hits to return.
     pub(crate) limit: usize,
@@ -98,6 +104,16 @@ pub(crate) struct CollectedPage {
     pub(crate) places: Vec<SortPosition>,
 }
 
+impl Page {
+    /// Returns a segment's column of agencies and the ordinal of the home agency, if it is there.
+    fn home_in(&self, segment: &SegmentReader) -> tantivy::Result<Option<(StrColumn, u64)>> {
+        let Some(home) = self.home else { return Ok(None) };
+        let Some(column) = segment.fast_fields().str(Term::Agency.name())? else { return Ok(None) };
+        let ordinal = column.dictionary().term_ord(home.to_string())?;
+        Ok(ordinal.map(|ordinal| (column, ordinal)))
+    }
+}
+
 impl Collector for Page {
     type Fruit = CollectedPage;
     type Child = PageOfSegment;
@@ -109,7 +125,7 @@ impl Collector for Page {
     ) -> tantivy::Result<PageOfSegment> {
         let columns = segment.fast_fields();
         let order = match self.sort {
-            Sort::Relevance => Order::Score,
+            Sort::Relevance => Order::Score(self.home_in(segment)?),
             Sort::Modified => Order::Modified(columns.u64("modified")?),
             Sort::Title => Order::Title(columns.str("title_key")?),
         };
@@ -147,7 +163,8 @@ impl Collector for Page {
 
 /// The source of a segment's sort keys, which are numbers that increase in the order of the hits.
 enum Order {
-    Score,
+    /// With the column of agencies, and the ordinal of the one that is preferred.
+    Score(Option<(StrColumn, u64)>),
     Modified(Column<u64>),
     /// The title's term ordinal in the segment.
     Title(Option<StrColumn>),
@@ -156,8 +173,15 @@ enum Order {
 impl Order {
     fn key(&self, doc: DocId, score: Score) -> u64 {
         match self {
-            // Scores are never negative, and such floats sort as their bits do.
-            Self::Score => !u64::from(score.max(0.0).to_bits()),
+            Self::Score(home) => {
+                let is_home = home.as_ref().is_some_and(|(agencies, ordinal)| {
+                    first_ordinal(Some(agencies), doc) == Some(*ordinal)
+                });
+                // The bonus for all words is not raised, so those hits still come first.
+                let advantage = if is_home { score % ALL_WORDS * HOME_ADVANTAGE } else { 0.0 };
+                // Scores are never negative, and such floats sort as their bits do.
+                !u64::from((score + advantage).max(0.0).to_bits())
+            }
             Self::Modified(column) => !column.first(doc).unwrap_or(0),
             Self::Title(column) => first_ordinal(column.as_ref(), doc).unwrap_or(u64::MAX),
         }
