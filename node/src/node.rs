@@ -166,7 +166,7 @@ impl Node {
         let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
         tasks.spawn("monthly summaries", publisher.clone().follow_months(stop.clone()));
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
-        let withdrawals = wiring.start_withdrawals(publisher.clone());
+        let withdrawals = wiring.open_withdrawals(publisher.clone());
         let (access, metrics) = (access(&config, &identity, address)?, Metrics::new());
         let app = App::new(index, publisher, access, metrics, stop.clone()).with_oidc(oidc);
         let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);

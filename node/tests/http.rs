@@ -588,7 +588,7 @@ async fn the_web_ui_has_two_languages_and_runs_no_foreign_scripts() {
     );
     let id = id_of(&node, "luftkvalitet").await;
     let dataset = get(&node, &format!("/dataset/{id}?lang=sv")).await.text();
-    assert!(dataset.contains("Verifierad avsändare"));
+    assert!(dataset.contains("Tekniska uppgifter"));
     assert!(!dataset.contains("href=\"javascript:"));
     assert!(dataset.contains("<code>javascript:alert(1)</code>"));
     let id = id_of(&node, "badplatser").await;

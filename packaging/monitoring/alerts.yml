@@ -36,7 +36,7 @@ groups:
           severity: ticket
         annotations:
           summary: "Problems of the kind {{ $labels.kind }} on the Dela node {{ $labels.instance }}: {{ $value }}"
-          description: "Run `dela doctor` on the node, or open Share data in the web UI, to see each cause and remedy."
+          description: "Run `dela doctor` on the node, or sign in to the web UI, to see each cause and remedy."
       - alert: DelaSourceStale
         expr: dela_source_age_seconds > 3 * 24 * 60 * 60
         labels:

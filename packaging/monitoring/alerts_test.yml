@@ -75,4 +75,4 @@ tests:
           - exp_labels: { severity: ticket, instance: node, kind: link, state: bad }
             exp_annotations:
               summary: "Problems of the kind link on the Dela node node: 2"
-              description: "Run `dela doctor` on the node, or open Share data in the web UI, to see each cause and remedy."
+              description: "Run `dela doctor` on the node, or sign in to the web UI, to see each cause and remedy."

@@ -6,6 +6,7 @@ mod accessibility;
 mod combined;
 mod driver;
 mod first_run;
+mod forms;
 mod governing;
 mod grouping;
 mod hostile;

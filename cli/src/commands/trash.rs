@@ -1,4 +1,4 @@
-//! `dela trash`: lists, restores, saves and deletes uploaded files that are no longer shared.
+//! `dela trash`: lists, restores, saves and deletes uploaded files that are no longer published.
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ use crate::output::{
     Cut, Left, Output, Right, Table, bytes, clean, count, moment, pages, write_file,
 };
 
-/// List, restore or delete uploaded files that are no longer shared
+/// List, restore or delete uploaded files that are no longer published
 ///
 /// An uploaded file moves to the trash when its dataset is withdrawn or made non-public, or when
 /// the catalogue loses its record. Files in the trash are not served, and stay until you delete

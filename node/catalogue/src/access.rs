@@ -33,7 +33,7 @@ const UNCLEAR: NoticeKind = NoticeKind {
         "linked files are not fetched, because a mark may mean that they are not public",
     ),
     why: words(
-        "En hämtad fil delas med alla. Beskrivningen publiceras ändå.",
+        "En hämtad fil blir offentlig. Beskrivningen publiceras ändå.",
         "A fetched file is shared with everybody. The description is still published.",
     ),
     remedy: words(

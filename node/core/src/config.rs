@@ -245,6 +245,7 @@ impl Config {
             (Field::Email, &self.site.email),
             (Field::Contact, &self.site.contact),
             (Field::Logo, &logo),
+            (Field::Accent, &self.site.accent),
         ] {
             details.set(field, value.clone());
         }

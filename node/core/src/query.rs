@@ -283,6 +283,7 @@ fn reason_after(reason: &str) -> String {
 impl Index {
     /// Creates an index with empty caches.
     pub fn new(parts: IndexParts) -> Self {
+        parts.search.prefer(parts.own);
         // The agency signs a head every day, so that is about when the node last ran.
         let head = parts.reader.catalogue(&parts.own).and_then(|own| own.head.clone());
         let last_known = head.map(|head| head.commitment().issued_at);

@@ -258,6 +258,13 @@ impl Site {
         self.agency = self.agency.or_else(|| value(Field::Name));
         self.email = self.email.or_else(|| value(Field::Email));
         self.contact = self.contact.or_else(|| value(Field::Contact));
+        // These were validated when they were saved.
+        self.accent =
+            self.accent.or_else(|| Accent::of(Colour::parse(saved.get(Field::Accent)?)?).ok());
+        self.tiles = self.tiles.or_else(|| {
+            let (tiles, attribution) = (value(Field::Tiles), value(Field::TilesCredit));
+            MapSettings { tiles, attribution, ..MapSettings::default() }.validate().ok()?
+        });
         if let (None, Some(logo)) = (&self.logo, logo) {
             self.logo_version = Some(blake3::hash(&logo.bytes).to_hex().chars().take(12).collect());
             self.logo = Some(logo);

@@ -289,7 +289,7 @@ impl App {
         self.changed(|state| state.council = Some(council))
     }
 
-    /// Enables withdrawals from the web UI, with a delay in which they can be undone.
+    /// Lists pending withdrawals in the web UI, where staff confirm or cancel them.
     #[must_use]
     pub fn with_withdrawals(self, withdrawals: Withdrawals) -> Self {
         self.changed(|state| state.withdrawals = Some(withdrawals))

@@ -34,15 +34,15 @@ pub(crate) const FORMAT_NAMES: [&str; 6] = [inventory::FORMAT, "xlsx", "xls", "o
 const DATASETS_SHEET: Words = words("Datamängder", "Datasets");
 const INSTRUCTIONS: [Words; 4] = [
     words(
-        "Skriv en datamängd per rad på det första bladet, och importera filen under Dela data.",
-        "Enter one dataset per row in the first sheet, and import the file under Share data.",
+        "Skriv en datamängd per rad på det första bladet, och importera filen när du är inloggad.",
+        "Enter one dataset per row in the first sheet, and import the file when you are signed in.",
     ),
     words(
         "En tom cell tar bort uppgiften. Tar du bort en hel kolumn lämnas uppgiften som den är.",
         "An empty cell removes the value. If you delete a whole column, the value is left as it is.",
     ),
     words(
-        "En datamängd som saknar rad återkallas. Du ser alla ändringar innan de publiceras.",
+        "En datamängd som saknar rad avpubliceras. Du ser alla ändringar innan de publiceras.",
         "A dataset without a row is withdrawn. You see all changes before they are published.",
     ),
     words(

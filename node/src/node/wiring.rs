@@ -76,12 +76,9 @@ impl Wiring<'_> {
         Ok(scheduler)
     }
 
-    /// Opens the postponed withdrawals, and starts the task that signs them when they are due.
-    pub(super) fn start_withdrawals(self, publisher: Publisher) -> Withdrawals {
-        let Self { config, tasks, .. } = self;
-        let withdrawals = Withdrawals::open(config.data.join(postponed::FILE_NAME), publisher);
-        tasks.spawn("postponed withdrawals", withdrawals.clone().follow(tasks.token(), now));
-        withdrawals
+    /// Opens the withdrawals that an earlier release left unsigned.
+    pub(super) fn open_withdrawals(self, publisher: Publisher) -> Withdrawals {
+        Withdrawals::open(self.config.data.join(postponed::FILE_NAME), publisher)
     }
 
     /// Adds the last services to the application, and starts the tasks that need all of it.

@@ -179,7 +179,7 @@ fn too_large() -> Refusal {
 
 fn as_other() -> Sentence {
     say(
-        "Filen kan hämtas som den är; tabeller visas om de delas som CSV, Excel (xlsx), JSON, \
+        "Filen kan hämtas som den är; tabeller visas om de publiceras som CSV, Excel (xlsx), JSON, \
          Parquet, PC-Axis, GeoJSON, GeoPackage eller zippad shapefil.",
         "the file can still be downloaded; to show a table, share it as CSV, Excel (xlsx), JSON, \
          Parquet, PC-Axis, GeoJSON, GeoPackage or a zipped shapefile",

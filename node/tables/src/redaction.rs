@@ -25,7 +25,7 @@ use std::io::{self, Write};
 use serde::{Deserialize, Serialize};
 
 use self::evidence::Evidence;
-pub use self::identities::suggested_mask;
+pub use self::identities::{has_organisation_numbers, suggested_mask};
 pub use self::notices::{is_notice, is_redacted};
 use self::output::Format;
 pub use self::rule::{Action, Rule};

@@ -1,10 +1,10 @@
 //! The dataset page: related resources, the responsible agency, and earlier versions.
 
-use dela_protocol::api::{DatasetView, Relation};
+use dela_protocol::api::{DatasetView, Relation, SearchPage};
 use dela_protocol::id::EntityId;
 
 use super::fixture::{Node, node};
-use super::get;
+use super::{get, write};
 
 const SERIES: &str = r#"
 @prefix dcat: <http://www.w3.org/ns/dcat#> .
@@ -101,10 +101,9 @@ async fn earlier_versions_of_an_entry_are_listed() {
     assert_eq!(second.earlier.len(), 1);
     assert_eq!(second.earlier[0].record, first.summary.provenance.record);
     assert!(page.contains("Tidigare versioner"), "{page}");
-    let (before, rest) = page.split_once("<details class=\"trust\">").unwrap();
-    let (folded, after) = rest.split_once("</details>").unwrap();
-    let line = "<summary><strong>Verifierad avsändare</strong>: Myndigheten för älvar</summary>";
-    assert!(folded.starts_with(line), "{folded}");
+    let (before, rest) = page.split_once(" id=\"technical\">").unwrap();
+    let (folded, after) = rest.split_once("</article>").unwrap();
+    assert!(folded.contains("Myndigheten för älvar") && !page.contains("erifierad"), "{folded}");
     let (old, new) = (&first.summary.provenance, &second.summary.provenance);
     for technical in [old.record.short(), new.record.short(), new.key.clone(), "epok".to_owned()] {
         assert!(folded.contains(&technical), "{technical}: {folded}");
@@ -134,4 +133,23 @@ async fn a_dataset_with_a_thousand_distributions_still_has_a_page() {
     assert_eq!(view.resource.distribution.len(), 1_000);
     assert!(page.len() < 100_000, "{}", page.len());
     assert!(page.contains("till finns i den fullständiga"), "{page}");
+}
+
+#[tokio::test]
+async fn the_own_agency_comes_first_among_equally_good_hits_only() {
+    let node = node();
+    let dataset = |name: &str, title: &str| {
+        format!(
+            "<https://data.example/{name}> a <http://www.w3.org/ns/dcat#Dataset> ;
+               <http://purl.org/dc/terms/title> \"{title}\"@sv ."
+        )
+    };
+    let others: Vec<String> = (0..5).map(|it| dataset(&format!("n{it}"), "Grillplatser")).collect();
+    let others = others.concat() + &dataset("vindskydd", "Grillplatser vindskydd");
+    node.world.lock().unwrap().other_publishes(&others);
+    write(&node, "POST", "/api/v1/datasets", "text/turtle", &dataset("egen", "Grillplatser")).await;
+    for (words, first) in [("grillplatser", node.own), ("grillplatser+vindskydd", node.other)] {
+        let found: SearchPage = get(&node, &format!("/api/v1/datasets?q={words}")).await.json();
+        assert_eq!((found.total, found.datasets[0].agency), (7, first), "{words}");
+    }
 }

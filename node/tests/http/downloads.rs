@@ -89,9 +89,11 @@ async fn the_form_of_a_dataset_with_a_file_does_not_ask_for_a_download_address()
     let draft = hidden_field(&browser.follow(&sent).await.text(), "draft");
     fields.push(("draft", &draft));
     let checked = browser.post("/share/dataset/check?lang=en", &fields).await.text();
-    let sent = browser.post("/share/dataset?lang=en", &fields).await;
-    for page in [checked, browser.follow(&sent).await.text()] {
-        assert!(page.contains("class=\"score\"") && !page.contains("+20 Download URL"), "{page}");
+    browser.post("/share/dataset?lang=en", &fields).await;
+    browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
+    let published = format!("/share/files?lang=en&dataset={}", super::id_of(&node, "cyklar").await);
+    for page in [checked, browser.get(&published).await.text()] {
+        assert!(page.contains("of 405") && !page.contains("+20 Download URL"), "{page}");
     }
 }
 

@@ -32,7 +32,7 @@ async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
     let page = get(&node, "/?lang=sv").await.text();
     let heading = "<h1>Öppna data från Sjöviks kommun och en annan organisation</h1>";
     assert!(page.contains(heading), "{page}");
-    assert!(page.contains("<strong>2</strong> <span>organisationer delar data"), "{page}");
+    assert!(page.contains("<strong>2</strong> <span>organisationer publicerar data"), "{page}");
     assert!(page.contains("från 2 organisationer, direkt från källan."), "{page}");
     assert!(page.contains("action=\"/search\"") && !page.contains("class=\"hit"), "{page}");
     // The count beside a theme equals the number of hits behind its link.
@@ -48,10 +48,7 @@ async fn the_start_page_summarises_the_catalogue_and_shows_no_hits() {
     }
     let empty = get(&empty_node(), "/").await.text();
     assert!(empty.contains("Här finns inga datamängder än") && !empty.contains("<code"), "{empty}");
-    assert!(
-        empty.contains("<a class=\"button\" href=\"/share?lang=sv\">Börja dela data"),
-        "{empty}"
-    );
+    assert!(empty.contains("<a class=\"button\" href=\"/share?lang=sv\">Logga in"), "{empty}");
     assert_eq!(empty.matches("type=\"search\"").count(), 1, "{empty}");
 }
 

@@ -159,7 +159,7 @@ async fn an_uploaded_table_is_machine_readable_in_scores_statistics_and_the_annu
     let node = empty_node();
     let id = publish_bare(&node, "folk").await;
     let report = format!("/agency/{}?lang=sv", node.own);
-    let advice = "Dela uppgifterna som tabeller";
+    let advice = "Publicera uppgifterna som tabeller";
     assert!(get(&node, &report).await.text().contains(advice));
 
     upload(&node, &id, "folk.px", "application/octet-stream", PC_AXIS).await;
@@ -343,7 +343,7 @@ async fn a_new_edition_moves_the_date_of_change_and_shows_on_the_start_page() {
     let id = publish_bare(&node, "prover").await;
     publish(&node, "nyare", "dct:modified \"2025-05-06\"").await;
     assert_eq!(titles(&node, "sort=modified").await, ["nyare", "prover"]);
-    assert!(!get(&node, "/?lang=en").await.text().contains(&id));
+    assert!(!get(&node, "/?lang=en").await.text().contains("New in the last week"));
 
     upload(&node, &id, "prover.csv", "text/csv", SAMPLES).await;
     let at = upload(&node, &id, "prover.csv", "text/csv", CORRECTED).await;

@@ -189,7 +189,10 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
     let view = format!("/api/v1/datasets/{id}");
     let sent = browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
     let page = browser.follow(&sent).await.text();
-    assert!(page.contains("not been shared yet") && page.contains("Check this before"), "{page}");
+    assert!(
+        page.contains("Nothing has been published yet") && page.contains("Check this before"),
+        "{page}"
+    );
     let give_up = [("dataset", id.as_str()), ("do", "give-up")];
     let done = browser.post("/share/files/share?lang=en", &give_up).await;
     assert!(browser.follow(&done).await.text().contains("Nobody else has seen it"));
@@ -198,10 +201,10 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
     browser.send_file(&id, "a.csv", "Personnummer;Namn\n19121212-1212;Eva\n").await;
     let fields = [("dataset", id.as_str()), ("anyway", "yes")];
     let unsaid = browser.post("/share/files/share?lang=en", &fields[..1]).await;
-    assert!(browser.follow(&unsaid).await.text().contains("Tick the box to confirm"));
+    assert!(browser.follow(&unsaid).await.text().contains("or tick the box"));
     assert!(get(&node, &view).await.json::<DatasetView>().files.is_empty());
     let done = browser.post("/share/files/share?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The file has been shared."));
+    assert!(browser.follow(&done).await.text().contains("The file has been published."));
     assert_eq!(get(&node, &view).await.json::<DatasetView>().files.len(), 1);
     // The dataset's own page also offers the upload form, but only to signed-in users.
     let path = format!("/dataset/{id}?lang=en");
@@ -211,7 +214,7 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
     assert!(!get(&node, &path).await.text().contains("/share/files/send"));
     let fields = [("dataset", id.as_str()), ("name", "a.csv")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
-    assert!(browser.follow(&done).await.text().contains("The file has been removed."));
+    assert!(browser.follow(&done).await.text().contains("The file has been deleted."));
     assert_eq!(node.files_in("files"), 0);
 }
 
@@ -219,9 +222,7 @@ async fn a_file_from_the_page_is_previewed_before_it_is_shared_and_can_be_discar
 async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
-    assert!(
-        browser.get("/share?lang=sv").await.text().contains("Publicera eller uppdatera en fil")
-    );
+    assert!(browser.get("/share?lang=sv").await.text().contains("Publicera eller uppdatera data"));
     let sent = browser.begin_with_file("", "badvatten_2024.csv", SAMPLES).await;
     let page = browser.follow(&sent).await.text();
     assert!(page.contains("value=\"Badvatten 2024\"") && page.contains("Åviken</td>"), "{page}");
@@ -240,7 +241,7 @@ async fn a_dataset_that_starts_from_a_file_is_published_with_it() {
     assert!(preview.contains("har personnummer i 1 rad"), "{preview}");
     let publish = [("draft", draft.as_str()), ("anyway", "yes")];
     let unsaid = browser.post("/share/dataset/publish?lang=sv", &publish[..1]).await;
-    assert!(browser.follow(&unsaid).await.text().contains("Kryssa i att det ska delas"));
+    assert!(browser.follow(&unsaid).await.text().contains("eller kryssa i rutan"));
     let found = get(&node, "/api/v1/datasets?q=cyklar").await;
     assert_eq!(found.json::<dela_protocol::api::SearchPage>().total, 0, "nothing is there yet");
     let done = browser.post("/share/dataset/publish?lang=sv", &publish).await;

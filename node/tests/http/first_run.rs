@@ -134,3 +134,21 @@ async fn a_node_in_use_has_no_guide_and_joins_by_a_pasted_email() {
     let destination = std::fs::read_to_string(node.dir.path().join("moving")).unwrap();
     assert_eq!(destination, "annan\n/ip4/127.0.0.1/tcp/4801\n");
 }
+
+#[tokio::test]
+async fn staff_set_a_legible_colour_and_the_map_tiles() {
+    let node = node();
+    let browser = Browser::sign_in(&node).await;
+    let tiles = ("tiles", "https://tiles.havsvik.example/{z}/{x}/{y}.png");
+    let (name, credit) = (("name", "Havsvik"), ("attribution", "© Havsvik"));
+    for fields in [[name, ("accent", "#ffff99")], [name, ("accent", "red; }")], [name, tiles]] {
+        let refused = browser.send_files(SETUP, &fields, &[]).await;
+        assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY, "{fields:?}");
+    }
+    let fields = [name, ("accent", "#8a1538"), tiles, credit];
+    browser.follow(&browser.send_files(SETUP, &fields, &[]).await).await;
+    assert!(get(&node, "/style.css").await.text().contains("#8a1538"));
+    let privacy = get(&node, "/privacy").await;
+    assert!(privacy.header("content-security-policy").contains("https://tiles.havsvik.example"));
+    assert!(privacy.text().contains("tiles.havsvik.example"));
+}

@@ -116,7 +116,8 @@ async fn the_downloads_and_the_chart_have_the_result_that_is_shown() {
     let caption = ["Sum of Belopp by Leverantör", "Selection: Enhet = Skola. Based on 3 rows."];
     assert_has(&shown, &caption);
     assert_has(&image, &caption);
-    assert_has(&image, &[">2,000,000.25<", ">1,000.25<"]);
+    assert_has(&image, &[">2.00\u{a0}million<", ">1,000<"]);
+    assert_has(&shown, &["Exact values", ">2,000,000.25<", ">1,000.25<"]);
 }
 
 #[tokio::test]

@@ -116,7 +116,7 @@ async fn changes_are_counted_daily_and_existing_datasets_are_not_new() {
     assert!(csv.contains("\r\n2026-05-03,2,") && csv.ends_with(",0,1,1\r\n"), "{csv}");
     let page = get(&node, "/insight?lang=sv").await.text();
     assert_eq!(page.matches("role=\"img\"").count(), 7, "{page}");
-    assert!(page.contains("Nya, ändrade och återkallade poster"));
+    assert!(page.contains("Nya, ändrade och avpublicerade poster"));
 }
 
 #[tokio::test]

@@ -163,7 +163,7 @@ async fn a_suggestion_that_is_ignored_or_declined_joins_nothing() {
     clerk.submit(MAPPING, target, &[("t4", "4"), ("do", "follow")]).await;
     // The form was made before the decision to follow, and must not publish it unseen.
     let stale = clerk.submit(SHARE, target, &[("shown", &hidden_field(&review, "shown"))]).await;
-    assert_has(&stale, &["id=\"waiting\"", "Follows the specification Beaches"]);
+    assert_has(&stale, &["id=\"review\"", "Follows the specification Beaches"]);
     let declined = clerk.submit(MAPPING, target, &[("do", "decline")]).await;
     assert_has(&declined, &[SUGGESTED, "Mapped columns: 4 of 5."]);
     clerk.submit(SHARE, target, &[]).await;
@@ -233,7 +233,7 @@ async fn saving_a_mapping_does_not_sign_corrections_that_were_not_accepted() {
     clerk.submit(MAPPING, target, &[("name", "a.csv"), ("do", "begin")]).await;
     let rename = [("c4-name", "Bottom"), ("do", "columns")];
     clerk.submit("/share/files/review?lang=en", target, &rename).await;
-    assert_has(&clerk.submit(SAVE, target, &[("t4", "4")]).await, &["id=\"waiting\""]);
+    assert_has(&clerk.submit(SAVE, target, &[("t4", "4")]).await, &["id=\"review\""]);
     assert!(!clerk.follows(&id).await);
     assert_has(&get(&node, &format!("/dataset/{id}/table?lang=en")).await.text(), &[INFERRED]);
 }

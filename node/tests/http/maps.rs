@@ -113,3 +113,14 @@ async fn rows_with_coordinates_download_as_geojson() {
     assert_eq!(json!(positions), json!([[20.33, 63.75], [20.45, 63.7], null, null]));
     assert_eq!(get(&node, &format!("{rows}&Typ__groupby")).await.status, StatusCode::BAD_REQUEST);
 }
+
+#[tokio::test]
+async fn the_places_of_a_town_lead_with_a_list() {
+    let node = empty_node();
+    let parks = "Namn;Lat;Lon\nVasaparken;59,6335;16,5349\nDjäkneparken;59,6171;16,5717\n";
+    let id = share(&node, parks).await;
+    let shown = super::short_form::unfolded(&page(&node, &format!("/dataset/{id}?lang=en")).await);
+    let list = super::requests::between(&shown, "class=\"place-list\"", "</ul>");
+    assert!(list.contains("Vasaparken") && list.contains("mlat=59.633"), "{list}");
+    assert!(!shown.contains("<svg class=\"map\""), "{shown}");
+}

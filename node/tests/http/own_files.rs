@@ -350,7 +350,7 @@ async fn the_form_publishes_a_restricted_dataset_only_without_its_file() {
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     let preview = browser.follow(&sent).await.text();
     assert!(
-        preview.contains("The file cannot be shared") && !preview.contains("Åviken"),
+        preview.contains("The file cannot be published") && !preview.contains("id=\"publish\""),
         "{preview}"
     );
 
@@ -489,7 +489,7 @@ async fn the_trash_is_managed_on_the_page() {
         browser.follow(&sent).await.text()
     };
     assert!(restore("personer.csv").await.contains("may contain personal identity numbers"));
-    assert!(restore("prover.csv").await.contains("The file is shared again."));
+    assert!(restore("prover.csv").await.contains("The file is published again."));
     assert_eq!(download(&node, "").await.text(), SECOND);
     let sent = browser.post("/share/trash/delete?lang=en", &[("id", id_of("personer.csv"))]).await;
     assert!(browser.follow(&sent).await.text().contains("The trash is empty."));

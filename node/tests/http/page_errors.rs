@@ -51,7 +51,7 @@ async fn errors_from_every_layer_are_explained_in_the_language_of_the_page() {
         ("GET", table.as_str(), 404, "Till datamängden", "Go to the dataset"),
         ("GET", file.as_str(), 404, "Filen finns inte", "File not found"),
         ("POST", "/about?", 405, "kan inte öppnas", "cannot be opened"),
-        ("GET", "/share/undo?", 405, "Till Dela data", "Go to Share data"),
+        ("GET", "/share/undo?", 405, "Till Att göra", "Go to To do"),
         ("GET", "http://other.example/?", 421, "inte inställd", "not set up"),
     ];
     for (method, address, status, swedish, english) in cases {
@@ -99,14 +99,14 @@ async fn a_withdrawn_dataset_names_its_agency_and_date_and_only_to_staff_its_tit
     for page in ["", "/table", "/file/halt.csv"] {
         let answer = visit(&node, "GET", &format!("/dataset/{id}{page}"), String::new()).await;
         let text = visible_text(&answer, 410);
-        let expected = "Sjöviks kommun återkallade datamängden den 1 januari 2026.";
+        let expected = "Sjöviks kommun avpublicerade datamängden den 1 januari 2026.";
         assert!(text.contains(expected) && text.contains("Orsak: Ersatt"), "{text}");
         let page = answer.text();
         assert!(!page.contains("Luftkvalitet"), "{page}");
         assert!(page.contains(&format!("href=\"/agency/{}?lang=sv\"", node.own)), "{page}");
     }
     let for_staff = Browser::sign_in(&node).await.get(&format!("/dataset/{id}")).await;
-    assert!(visible_text(&for_staff, 410).contains("återkallade Luftkvalitet i realtid den"));
+    assert!(visible_text(&for_staff, 410).contains("avpublicerade Luftkvalitet i realtid den"));
     assert!(for_staff.text().contains("name=\"q\" value=\"Luftkvalitet i realtid\""));
     assert_eq!(for_staff.header("cache-control"), "no-store");
     let text = visible_text(&get(&node, &format!("/dataset/{without_files}?lang=en")).await, 410);

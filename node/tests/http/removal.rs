@@ -91,7 +91,7 @@ async fn personal_data_is_removed_from_every_dataset_and_the_trash_in_one_action
 
     let (browser, id) = (Browser::sign_in(&node).await, datasets[0].to_string());
     let page = browser.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
-    assert!(page.contains("We published personal data"), "{page}");
+    assert!(page.contains("It contains personal data"), "{page}");
     let fields = [("dataset", id.as_str()), ("name", "a.csv"), ("personal_data", "yes")];
     let done = browser.post("/share/files/take-back?lang=en", &fields).await;
     assert!(browser.follow(&done).await.text().contains("data protection officer"));

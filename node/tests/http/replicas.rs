@@ -140,8 +140,10 @@ async fn a_lone_node_states_its_shortfall_without_a_warning() {
     let file =
         &until(&node, &path, "/files/0/shortfall", json!("too-few-offers")).await["files"][0];
     assert_eq!((&file["replicas"], &file["is_exhaustive"]), (&json!(0), &json!(true)));
-    let page = get(&node, &format!("/dataset/{id}?lang=en")).await;
+    let page =
+        Browser::sign_in(&node).await.get(&format!("/share/files?dataset={id}&lang=en")).await;
     assert!(page.text().contains("No other agency keeps a copy of this file yet."));
+    assert!(!get(&node, &format!("/dataset/{id}?lang=en")).await.text().contains("keeps a copy"));
     let check = check(&node, "replicas").await;
     assert_eq!(check["state"], "good");
     assert!(check["message"].as_str().unwrap().contains("1 of 1"), "{check}");
@@ -166,8 +168,9 @@ async fn holders_and_shortfalls_are_reported_and_never_cached() {
     let public = get(&node, &format!("/api/v1/{path}")).await;
     assert_eq!((public.header("cache-control"), public.header("etag")), ("no-store", ""));
 
-    let page = get(&node, &format!("/dataset/{id}?lang=sv")).await;
-    assert_eq!((page.header("cache-control"), page.header("etag")), ("no-cache", ""));
+    let page =
+        Browser::sign_in(&node).await.get(&format!("/share/files?dataset={id}&lang=sv")).await;
+    assert_eq!((page.header("cache-control"), page.header("etag")), ("no-store", ""));
     for text in ["Finns hos 1 annan organisation, ", "tillräckligt med ledigt utrymme", OTHER_NAME]
     {
         assert!(page.text().contains(text), "{text}: {}", page.text());

@@ -10,11 +10,14 @@ use super::requests::assert_has;
 use super::share::{Browser, cycles, hidden_field};
 use super::{Answer, get, id_of, write};
 
+mod ticks;
+
 const REVIEW: &str = "/share/files/review?lang=en";
 const SHARE: &str = "/share/files/share?lang=en";
 const CONFIRMED: &str = "The publisher has confirmed that the table is read correctly.";
 const INFERRED: &str = "The publisher has not confirmed the result.";
 const CHART: &str = "<figure class=\"chart\"";
+const PUBLISH: &str = "id=\"publish\"";
 
 const VISITS: &str = "Bad;Besök\nÅviken;120\nAlsjön;45\nBergtjärn;80\n";
 
@@ -48,7 +51,7 @@ impl<'a> Clerk<'a> {
     }
 
     async fn correct(&self, fields: &[(&str, &str)]) -> String {
-        self.submit(REVIEW, fields).await
+        self.submit(REVIEW, &[fields, &[("do", "show")]].concat()).await
     }
 
     async fn corrections(&self, query: &str) -> String {
@@ -63,7 +66,7 @@ impl<'a> Clerk<'a> {
 
     async fn accept(&self) {
         let page = self.submit(SHARE, &[]).await;
-        assert!(page.contains("class=\"done\"") && !page.contains("id=\"waiting\""), "{page}");
+        assert!(page.contains("class=\"done\"") && !page.contains("id=\"review\""), "{page}");
     }
 
     /// Shares a file as a program does, without a review.
@@ -106,11 +109,11 @@ async fn one_click_confirms_the_table_and_the_chart_that_were_shown() {
     let node = node();
     let clerk = Clerk::new(&node).await;
     let review = clerk.upload("bad.csv", VISITS).await;
-    assert_has(&review, &["Åviken</td>", CHART, "Accept and share the file"]);
+    assert_has(&review, &["Åviken</td>", CHART, PUBLISH]);
     assert_eq!(clerk.files().await, []);
 
     let shown = hidden_field(&review, "shown");
-    assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["The file has been shared."]);
+    assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["The file has been published."]);
     assert_has(&clerk.public("", "").await, &[CONFIRMED, CHART, "chart.png", "Cite this edition"]);
     assert_has(&clerk.public("/table", "").await, &[CONFIRMED]);
 }
@@ -120,7 +123,7 @@ async fn a_reading_that_was_not_the_one_shown_is_not_confirmed() {
     let node = node();
     let clerk = Clerk::new(&node).await;
     let shown = hidden_field(&clerk.upload("bad.csv", VISITS).await, "shown");
-    clerk.correct(&[("do", "no-chart")]).await;
+    clerk.correct(&[("candidate", "none")]).await;
     assert_has(&clerk.submit(SHARE, &[("shown", &shown)]).await, &["Check it again"]);
     assert_eq!(clerk.files().await, []);
     clerk.accept().await;
@@ -133,12 +136,15 @@ async fn the_header_the_units_and_the_notes_are_corrected() {
     let clerk = Clerk::new(&node).await;
     let file = "Provby;Miljökontoret\n\nBad;Djup\n;meter\nÅviken;12\nAlsjön;4\nOsäkert;7\n";
     clerk.upload("djup.csv", file).await;
-    assert_has(&clerk.corrections("").await, &["Row 1: Provby, Miljökontoret", "Row 3: Bad, Djup"]);
+    assert_has(
+        &clerk.corrections("&view=layout").await,
+        &["Row 1: Provby, Miljökontoret", "Row 3: Bad, Djup"],
+    );
 
-    let page = clerk.correct(&[("do", "rows"), ("header", ""), ("footer", "0")]).await;
+    let page = clerk.correct(&[("header", ""), ("footer", "0")]).await;
     assert_has(&page, &["column_1", "6 rows"]);
-    let rows = [("do", "rows"), ("header", "3"), ("units", "4"), ("footer", "1")];
-    assert_has(&clerk.correct(&rows).await, &["(meter)", "2 rows"]);
+    let rows = [("header", "3"), ("units", "4"), ("footer", "1")];
+    assert_has(&clerk.correct(&rows).await, &["value=\"meter\"", "2 rows"]);
     clerk.accept().await;
     assert_eq!(clerk.csv().await, "Bad,Djup\nÅviken,12\nAlsjön,4\n");
     assert_has(&clerk.public("/table", "").await, &["Remarks in the file", "Osäkert"]);
@@ -149,13 +155,16 @@ async fn the_delimiter_and_the_main_list_are_chosen() {
     let node = node();
     let clerk = Clerk::new(&node).await;
     clerk.upload("namn.csv", "Efternamn, förnamn\nProv, Eva\nTest, Bo\n").await;
-    clerk.correct(&[("do", "letters"), ("encoding", "utf-8"), ("delimiter", "none")]).await;
-    assert_has(&clerk.corrections("").await, &["Prov, Eva</td>", "value=\"none\" selected"]);
+    clerk.correct(&[("encoding", "utf-8"), ("delimiter", "none")]).await;
+    assert_has(
+        &clerk.corrections("&view=layout").await,
+        &["Prov, Eva</td>", "value=\"none\" selected"],
+    );
 
     let lists = r#"{"falt": [{"namn": "a", "typ": "x"}, {"namn": "b", "typ": "y"},
         {"namn": "c", "typ": "z"}], "bad": [{"Bad": "Åviken", "Djup": 12}, {"Bad": "Alsjön", "Djup": 4}]}"#;
     assert_lacks(&clerk.upload("bad.json", lists).await, &["Åviken</td>"]);
-    assert_has(&clerk.correct(&[("do", "table"), ("table", "1")]).await, &["Åviken</td>"]);
+    assert_has(&clerk.correct(&[("table", "1")]).await, &["Åviken</td>"]);
     clerk.accept().await;
     assert_eq!(clerk.csv().await, "Bad,Djup\nÅviken,12\nAlsjön,4\n");
     assert_has(&clerk.public("/table", "&_table=1").await, &[INFERRED]);
@@ -169,14 +178,17 @@ async fn an_ambiguous_column_keeps_its_warning_until_a_reading_is_chosen() {
     assert_has(&clerk.upload("prov.csv", file).await, &["Please note"]);
     let form = clerk.corrections("").await;
     assert_has(&form, &["value=\"date-day\"", "value=\"date-month\""]);
-    assert_lacks(&form, &["value=\"date-day\" checked", "value=\"date-month\" checked"]);
+    assert_lacks(&form, &["value=\"date-day\" selected", "value=\"date-month\" selected"]);
     clerk.accept().await;
     for page in ["", "/table"] {
         assert_has(&clerk.public(page, "").await, &["Please note"]);
     }
 
-    assert_has(&clerk.correct(&[("do", "begin"), ("name", "prov.csv")]).await, &["already shared"]);
-    clerk.correct(&[("do", "columns"), ("c1-name", "Provdag"), ("c1-kind", "date-month")]).await;
+    assert_has(
+        &clerk.correct(&[("do", "begin"), ("name", "prov.csv")]).await,
+        &["already published"],
+    );
+    clerk.correct(&[("c1-name", "Provdag"), ("c1-kind", "date-month")]).await;
     assert_has(&clerk.public("", "").await, &["Please note"]);
     clerk.accept().await;
     let march = clerk.public("/table", "&Provdag=2025-03").await;
@@ -193,7 +205,6 @@ async fn a_sum_is_drawn_once_it_is_chosen_and_leaves_out_the_total() {
                 Nämnden;Mat;311\nNämnden;Bok;22\n";
     clerk.upload("inkop.csv", file).await;
     let columns = [
-        ("do", "columns"),
         ("c0-name", "Skola"),
         ("c0-total", "nämnden"),
         ("c2-name", "Belopp"),
@@ -205,7 +216,7 @@ async fn a_sum_is_drawn_once_it_is_chosen_and_leaves_out_the_total() {
     assert_has(&clerk.correct(&chart).await, &["The chosen chart cannot be drawn."]);
     let page = clerk.correct(&[chart[0], chart[1], chart[2], ("operation", "sum")]).await;
     assert_has(&page, &[">111<", ">222<"]);
-    clerk.correct(&[("do", "columns"), ("c2-name", "Kostnad")]).await;
+    clerk.correct(&[("c2-name", "Kostnad")]).await;
     clerk.accept().await;
     let page = clerk.public("", "").await;
     assert_has(&page, &[">111<", ">222<", "Kostnad", "(kr)"]);
@@ -224,9 +235,9 @@ async fn a_wide_table_is_corrected_some_columns_at_a_time() {
     }
     clerk.upload("bred.csv", &rows.join("\n")).await;
     let form = clerk.corrections("&from=240").await;
-    assert_has(&form, &["name=\"c249-name\"", "241–250"]);
-    assert_lacks(&form, &["name=\"c239-name\""]);
-    let names = [("do", "columns"), ("from", "240"), ("c248-name", "Bad"), ("c249-name", "Sist")];
+    assert_has(&form, &["name=\"c249-name\"", "201–250"]);
+    assert_lacks(&form, &["name=\"c199-name\""]);
+    let names = [("at", "from=240"), ("c248-name", "Bad"), ("c249-name", "Sist")];
     assert_has(&clerk.correct(&names).await, &["Two columns cannot have the same name"]);
     clerk.accept().await;
     assert_has(&clerk.csv().await, &[",Mått 248,Sist\n"]);
@@ -242,7 +253,7 @@ async fn a_file_with_another_name_waits_for_the_answer_whether_it_replaces_one()
     let page = clerk.upload("bad_2024_12.csv", corrected).await;
     let place = |name: &str| page.find(&format!("Yes, it replaces {name}")).unwrap();
     assert!(place("bad_2024_11.csv") < place("schema.csv"));
-    assert_lacks(&page, &[" checked", "Accept and share"]);
+    assert_lacks(&page, &[" checked", PUBLISH]);
     assert_has(&clerk.submit(SHARE, &[]).await, &["Choose one of the answers."]);
 
     let counts = "1 row changed, 1 row added, 1 row removed";
@@ -283,11 +294,11 @@ async fn a_new_edition_that_no_longer_fits_is_accepted_only_with_its_new_reading
     clerk.share("bad.csv", VISITS).await;
     let page = clerk.upload("bad.csv", &VISITS.replace("Besök", "Antal gäster")).await;
     assert_has(&page, &["The file replaces bad.csv", "does not fit the settings", "New columns:"]);
-    assert_lacks(&page, &["Accept and share", CHART]);
+    assert_lacks(&page, &[PUBLISH, CHART]);
     assert_has(&clerk.submit(SHARE, &[]).await, &["does not fit the settings"]);
     assert_eq!(clerk.files().await, [("bad.csv".to_owned(), 1)]);
 
-    assert_has(&clerk.correct(&[("do", "reread")]).await, &["Accept and share", CHART]);
+    assert_has(&clerk.correct(&[("do", "reread")]).await, &[PUBLISH, CHART]);
     clerk.accept().await;
     let page = clerk.public("", "").await;
     assert_has(&page, &[CONFIRMED, CHART, "Antal gäster"]);
@@ -300,20 +311,15 @@ async fn the_file_of_a_new_dataset_is_corrected_without_losing_the_form() {
     let clerk = Clerk::new(&node).await;
     let browser = &clerk.browser;
     let form = clerk.page(&browser.begin_with_file("", "bad.csv", VISITS).await).await;
-    assert_has(&form, &[CHART, "Rätta tabellen eller diagrammet"]);
+    assert_has(&form, &[CHART]);
     let draft = hidden_field(&form, "draft");
     let mut fields = cycles();
     fields.retain(|(name, _)| !name.starts_with("d0.") && *name != "do");
-    fields.extend([("draft", draft.as_str()), ("do", "correct")]);
-    let page = clerk.page(&browser.post("/share/dataset?lang=sv", &fields).await).await;
-    assert_has(&page, &["Rubriker och rader"]);
-    let rename = [("draft", draft.as_str()), ("do", "columns"), ("c1-name", "Gäster")];
-    clerk.page(&browser.post(REVIEW, &rename).await).await;
+    fields.extend([("draft", draft.as_str()), ("c1-name", "Gäster"), ("do", "go:view=layout")]);
+    let page = clerk.page(&browser.post(REVIEW, &fields).await).await;
+    assert_has(&page, &["name=\"header\"", "Räknade cyklar", "Gäster"]);
 
-    let preview =
-        browser.get(&format!("/share/dataset/preview?lang=sv&draft={draft}")).await.text();
-    assert_has(&preview, &["Räknade cyklar", "Gäster"]);
-    let shown = hidden_field(&preview, "shown");
+    let shown = hidden_field(&page, "shown");
     let publish = [("draft", draft.as_str()), ("shown", &shown)];
     clerk.page(&browser.post("/share/dataset/publish?lang=sv", &publish).await).await;
     let page = get(&node, &format!("/dataset/{}?lang=en", id_of(&node, "cyklar").await)).await;
@@ -353,17 +359,17 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
     assert_has(&clerk.upload("bad.csv", &old).await, &["<li>Vaktmästaren sjukskriven</li>"]);
     clerk.accept().await;
     let review = clerk.upload("bad.csv", &new).await;
-    assert_has(&review, &["New column", "<li>Bo &lt;b&gt;</li>", "1 of 150", "&amp;rows=0"]);
+    assert_has(&review, &["New column", "<li>Bo &lt;b&gt;</li>", "1 of 150", "go:filled=2"]);
     assert_lacks(&review, &["more text than is shown", "<li>Strand"]);
 
     let first = clerk.corrections("&rows=0").await;
-    assert_has(&first, &[">Strand 1<", ">Strand 100<", "rows=0&amp;after=100", "filled=2"]);
-    assert_lacks(&first, &[">Strand 101<", "rel=\"prev\""]);
+    assert_has(&first, &[">Strand 1<", ">Strand 100<", "go:after=100"]);
+    assert_lacks(&first, &[">Strand 101<", ">Previous"]);
     let last = clerk.corrections("&rows=0&after=100").await;
     assert_has(&last, &[">Strand 101<", ">Strand 150<", "101–150 of 150", "Bo &lt;b&gt;"]);
-    assert_lacks(&last, &["rel=\"next\""]);
+    assert_lacks(&last, &[">Next"]);
     assert_has(&clerk.corrections("&rows=0&filled=2").await, &[">Strand 140<", "1–1 of 1"]);
-    assert_has(&clerk.corrections("&rows=7").await, &["could not be shown"]);
+    assert_has(&clerk.corrections("&rows=7").await, &[">Strand 1<"]);
     assert_eq!(clerk.files().await, [("bad.csv".to_owned(), 1)]);
 }
 
@@ -378,10 +384,10 @@ async fn a_chart_that_needs_a_choice_is_offered_to_the_publisher() {
     };
     assert_has(
         &clerk.upload("folk.csv", &file(2024)).await,
-        &["No chart is shown.", "Use this chart", "Show no chart"],
+        &["No chart is shown.", "name=\"candidate\" value=\"0\""],
     );
-    let review = clerk.correct(&[("do", "candidate"), ("candidate", "0")]).await;
-    assert_lacks(&review, &["No chart is shown.", "Use this chart"]);
+    let review = clerk.correct(&[("candidate", "0")]).await;
+    assert_lacks(&review, &["No chart is shown."]);
     clerk.accept().await;
     clerk.put("folk.csv", &file(2025)).await;
     assert_eq!(clerk.public("/chart.csv", "").await, "Ort,Sum of Antal\r\nBeby,43\r\nAby,11\r\n");
@@ -394,7 +400,7 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
     let clerk = Clerk::new(&node).await;
     let file = "Nämnd;Hus;Belopp\nSkola;Ek;100\n;Al;200\nOmsorg;Bok;400\n;Lind;700\n";
     assert_has(&clerk.upload("a.csv", file).await, &["may also hold for the empty cells"]);
-    let form = clerk.corrections("").await;
+    let form = clerk.corrections("&view=column-1").await;
     assert_has(
         &form,
         &["name=\"c1-ordinary-0\"", "Lind <span class=\"quiet\">(looks like a total)"],
@@ -402,7 +408,6 @@ async fn a_stated_convention_and_a_denied_total_hold_for_the_next_edition() {
     assert_lacks(&form, &["value=\"yes\" checked"]);
     clerk
         .correct(&[
-            ("do", "columns"),
             ("c0-name", "Nämnd"),
             ("c0-convention", "fill-down"),
             ("c1-name", "Hus"),
@@ -423,9 +428,9 @@ async fn a_range_and_a_title_hold_for_the_next_edition() {
     let clerk = Clerk::new(&node).await;
     let file = "Skola;Elever;;Förskola;Barn\nNorr;320;;Ekorren;45\nSöder;410;;Myran;38\n";
     assert_has(&clerk.upload("skolor.csv", file).await, &["In column D, another table"]);
-    let refused = clerk.correct(&[("do", "range"), ("range", "D1")]).await;
+    let refused = clerk.correct(&[("range", "D1")]).await;
     assert_has(&refused, &["Write the cells as"]);
-    let picked = clerk.correct(&[("do", "range"), ("range", "d1:e3")]).await;
+    let picked = clerk.correct(&[("at", "view=layout"), ("range", "d1:e3")]).await;
     assert_has(&picked, &["<td class=\"picked\">Myran</td>", "<td>Söder</td>"]);
     clerk
         .correct(&[
@@ -470,8 +475,8 @@ async fn every_table_is_listed_and_keeps_its_correction() {
     let table = "<table><tr><th>Bad<th>Besök<tr><td>Åviken<td>120\
         <tr><td>Alsjön<td>45<tr><td>Rest<td>8</table>";
     clerk.upload("bad.xls", &format!("<html><body>{}</body></html>", table.repeat(12))).await;
-    clerk.correct(&[("do", "range"), ("range", "A1:B3")]).await;
-    clerk.correct(&[("do", "table"), ("table", "1")]).await;
+    clerk.correct(&[("range", "A1:B3")]).await;
+    clerk.correct(&[("table", "1")]).await;
     clerk.accept().await;
     assert_has(&clerk.public("", "").await, &["Tables in the file (12)", "_table=11"]);
     let corrected = clerk.public("/table", "&_table=1").await;

@@ -284,7 +284,7 @@ async fn a_replacement_that_also_covers_another_file_has_a_warning() {
     update(&clerk, "may.csv", &month(5), "").await;
     let both = month(4) + month(5).split_once('\n').unwrap().1;
     clerk.send_file(&id, "may.csv", &both).await;
-    let review = clerk.get(&format!("/share/files?lang=en&dataset={id}")).await.text();
+    let review = clerk.get(&format!("/share/files/review?lang=en&dataset={id}")).await.text();
     assert_has(&review, &["rows for the same period in april.csv"]);
 }
 

@@ -328,11 +328,12 @@ async fn forms_of_other_pages_change_nothing() {
     for answer in refused {
         assert_eq!(answer.status, StatusCode::FORBIDDEN, "{}", answer.text());
     }
-    assert_eq!(node.withdrawals.list(), []);
+    let status = async || get(&node, &format!("/api/v1/datasets/{id}")).await.status;
+    assert_eq!(status().await, StatusCode::OK);
     let own = [("origin", "http://localhost:4800"), ("sec-fetch-site", "same-origin")];
     let answer = browser.post_bare("/share/withdraw", &with_secret, &own).await;
     assert_eq!(answer.status, StatusCode::SEE_OTHER);
-    assert_eq!(node.withdrawals.list().len(), 1);
+    assert_eq!(status().await, StatusCode::GONE);
     // The sign-in form must also be submitted from the same origin.
     let pairs = [("token", TOKEN)];
     let request = post("/share/sign-in").header("origin", "https://evil.example");
@@ -368,9 +369,9 @@ async fn a_dataset_is_filled_in_previewed_published_and_found() {
     // The publisher's details are prefilled from now on.
     let next = browser.get("/share/dataset?lang=sv").await.text();
     assert!(next.contains("value=\"LocalAuthority\" selected"), "{next}");
-    // The same preview cannot be published twice, because its draft is gone.
+    // A second click on the same preview leads to the same confirmation.
     let twice = browser.post("/share/dataset/publish", &[("draft", &draft)]).await;
-    assert_eq!(twice.status, StatusCode::NOT_FOUND);
+    assert!(twice.header("location").contains(&format!("done=published&id={id}")));
 }
 
 #[tokio::test]
@@ -384,7 +385,7 @@ async fn typed_values_are_kept_beside_their_errors() {
     let sent = browser.post("/share/dataset?lang=en", &fields).await;
     assert!(sent.header("location").ends_with("#errors"), "{}", sent.header("location"));
     let page = browser.follow(&sent).await.text();
-    assert!(page.contains("<title>Error: New dataset"), "{page}");
+    assert!(page.contains("<title>Error: Describe data"), "{page}");
     assert!(page.contains("href=\"#title_en\">Enter a title</a>"), "{page}");
     assert!(page.contains("aria-describedby=\"title_en-hint title_en-error\""), "{page}");
     assert!(page.contains("href=\"#d0.access_url\""), "{page}");
@@ -456,7 +457,7 @@ pub(super) fn untouched(page: &str) -> Vec<(String, String)> {
         let text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&quot;", "\"");
         text.replace("&amp;", "&")
     };
-    let (_, form) = page.split_once("<form class=\"dataset-form\"").expect("the page has the form");
+    let (_, form) = page.split_once("dataset-form\"").expect("the page has the form");
     let form = form.split("</form>").next().unwrap();
     let mut fields = Vec::new();
     let mut listed = String::new();
@@ -578,49 +579,31 @@ async fn the_form_writes_the_language_of_its_page_and_proposes_the_licence_used_
 }
 
 #[tokio::test]
-async fn a_withdrawal_waits_can_be_undone_and_survives_a_restart_unsigned() {
+async fn a_withdrawal_that_an_earlier_release_postponed_waits_for_a_decision() {
     let node = node();
     let browser = Browser::sign_in(&node).await;
     let id = id_of(&node, "badplatser").await;
-    let later = |waited: Duration| {
-        let asked = node.withdrawals.list().first().map(|one| one.asked_at);
-        asked.unwrap_or(Timestamp::from_millis(0)).after(waited)
+    let postpone = || {
+        let asked = Timestamp::from_millis(1_000);
+        node.withdrawals.postpone(id.parse().unwrap(), "Titel", "Ersatt", asked).unwrap();
     };
-    let is_there = async || {
-        let found: SearchPage = get(&node, "/api/v1/datasets?q=badplatser").await.json();
-        found.total == 1
-    };
-    let page = browser.get(&format!("/share/withdraw?id={id}&lang=sv")).await.text();
-    assert!(page.contains("30 sekunder") && page.contains("Badplatser"), "{page}");
-    let fields = [("id", id.as_str()), ("reason", "Ersatt")];
-    browser.post("/share/withdraw", &fields).await;
+    postpone();
     let page = browser.get("/share/datasets?lang=sv").await.text();
-    assert!(page.contains("Väntar på att återkallas") && page.contains("Ångra"), "{page}");
-    node.withdrawals.carry_out_due(later(UNDO_WITHIN.saturating_sub(Duration::from_secs(1)))).await;
-    assert!(is_there().await);
-    let undone = browser.post("/share/undo?lang=sv", &[("id", &id)]).await;
-    assert!(browser.follow(&undone).await.text().contains("Ångrat."));
-    node.withdrawals.carry_out_due(later(UNDO_WITHIN * 2)).await;
-    assert!(is_there().await);
-    // The withdrawal is requested again, and the node restarts before it is signed.
-    browser.post("/share/withdraw", &fields).await;
+    assert!(page.contains("/share/resume") && page.contains("/share/undo"), "{page}");
+    browser.follow(&browser.post("/share/undo?lang=sv", &[("id", &id)]).await).await;
+    assert_eq!(node.withdrawals.list(), []);
+    assert_eq!(get(&node, &format!("/api/v1/datasets/{id}")).await.status, StatusCode::OK);
+
+    postpone();
+    // After a restart, nothing is withdrawn silently, and nothing is forgotten.
     let again = node.withdrawals_again();
-    let due = later(UNDO_WITHIN);
-    again.carry_out_due(due).await;
-    assert!(is_there().await, "nothing is withdrawn silently");
-    assert_eq!(again.list().len(), 1, "and nothing is forgotten");
-    again.resume(&id.parse().unwrap(), due).unwrap();
-    again.carry_out_due(due).await;
-    assert!(is_there().await, "there is time to undo it once more");
-    again.carry_out_due(due.after(UNDO_WITHIN)).await;
-    assert!(!is_there().await);
-    assert_eq!(again.list(), []);
+    again.carry_out_due(Timestamp::from_millis(1_000).after(UNDO_WITHIN * 2)).await;
+    assert_eq!(again.list().len(), 1);
+    browser.post("/share/resume", &[("id", &id)]).await;
+    assert_eq!(node.withdrawals.list(), []);
     let response = get(&node, &format!("/api/v1/datasets/{id}")).await;
     assert_eq!(response.status, StatusCode::GONE);
     assert!(response.text().contains("Ersatt"), "{}", response.text());
-    let late = browser.post("/share/undo", &[("id", &id)]).await;
-    // The original node was not really restarted, so its in-memory list still has the withdrawal.
-    assert_eq!(late.status, StatusCode::SEE_OTHER);
 }
 
 /// A mock clock that returns these times in order and then repeats the last. A test can wait until

@@ -28,13 +28,14 @@ pub(super) fn unfolded(page: &str) -> String {
     shown
 }
 
-/// Returns the names of the fields that a clerk sees.
+/// Returns the names of the fields of the description that a clerk sees.
 fn visible_fields(page: &str) -> Vec<String> {
     let shown = unfolded(page);
-    let (_, form) = shown.split_once("<form class=\"dataset-form\"").unwrap();
+    let (_, form) = shown.split_once("<div class=\"describe\"").unwrap();
     let tags = form.split("</form>").next().unwrap().split('<');
     let tags = tags.filter(|tag| !tag.starts_with("button") && !tag.contains("type=\"hidden\""));
     let names = tags.filter_map(|tag| tag.split_once(" name=\"")?.1.split('"').next());
+    let names = names.filter(|name| !["candidate", "chart_title"].contains(name));
     let mut names: Vec<String> = names.map(str::to_owned).collect();
     names.dedup();
     names
@@ -76,15 +77,18 @@ async fn a_file_needs_three_fields_and_the_publisher_can_be_completed_later() {
     );
     let preview = submit(&browser, &form, &[("publisher_number", "")]).await;
     let shown = unfolded(&preview);
-    assert!(shown.contains("Utgivaren saknar typ") && shown.contains("CC BY 4.0"), "{preview}");
+    assert!(shown.contains("value=\"CC-BY-4.0\" checked"), "{preview}");
     let draft = hidden_field(&preview, "draft");
-    assert!(preview.contains("open=publisher_number#publisher_number"), "{preview}");
     let linked = browser.get(&format!("/share/dataset?draft={draft}&open=period_start")).await;
     assert!(visible_fields(&linked.text()).contains(&"period_start".to_owned()));
     assert!(publish(&browser, &preview).await.header("location").contains("done=published"));
     let id = id_of(&node, "besök").await;
     let page = get(&node, &format!("/dataset/{id}?lang=en")).await.text();
     assert!(page.contains("has confirmed") && page.contains("<figure class=\"chart\""), "{page}");
+
+    let page = browser.get(&format!("/share/files?dataset={id}&lang=sv")).await.text();
+    assert!(page.contains("Utgivaren saknar typ"), "{page}");
+    assert!(page.contains("open=publisher_number#publisher_number"), "{page}");
 
     // The number and the type that were skipped are still there when the dataset is edited.
     let form = browser.get(&format!("/share/dataset?of={id}&lang=sv")).await.text();
@@ -115,9 +119,9 @@ async fn privacy_findings_the_access_rule_and_missing_answers_are_never_folded()
     // An agency without a name is prompted for one.
     assert!(visible_fields(&form).contains(&"publisher_name".to_owned()));
     let form = submit(&browser, &form, &[("access_rights", "NON_PUBLIC")]).await;
-    for text in
-        ["Skriv organisationens namn", "En delad fil är öppen för alla", "\"access_rights\""]
-    {
+    assert!(unfolded(&form).contains("Skriv organisationens namn"), "{form}");
+    let form = submit(&browser, &form, &[("publisher_name", "Ekby")]).await;
+    for text in ["En publicerad fil är öppen för alla", "\"access_rights\""] {
         assert!(unfolded(&form).contains(text), "{text}: {form}");
     }
     let typed = [("publisher_name", "Ekby"), ("access_rights", "PUBLIC"), ("licence", "")];

@@ -139,7 +139,7 @@ async fn a_new_agency_gets_suggestions_that_only_publishers_can_dismiss() {
     )
     .await;
     let reader = Browser::sign_in_with(&node, &token.json::<MadeToken>().token).await;
-    let (fields, title) = ([("suggestion", "first-dataset")], "Share a list");
+    let (fields, title) = ([("suggestion", "first-dataset")], "Publish a list");
     assert_eq!(reader.post(DISMISS, &fields).await.status, StatusCode::FORBIDDEN);
     assert_eq!(browser.post_bare(DISMISS, &fields, &[]).await.status, StatusCode::FORBIDDEN);
     assert_eq!((count(&reader, title).await, count(&reader, "<form").await), (1, 0));

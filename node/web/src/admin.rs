@@ -1,4 +1,4 @@
-//! The admin pages ("Share data"). Agency staff sign in with a token to add, edit, import and
+//! The pages for staff. Agency staff sign in with a token to add, edit, import and
 //! withdraw datasets, manage sources and govern the federation.
 //!
 //! Invariants:
@@ -13,12 +13,13 @@ use axum::Router;
 use axum::extract::DefaultBodyLimit;
 use axum::response::Response;
 use axum::routing::{get, post};
+pub(super) use dataset_page::offer;
 use dela_http::app::App;
 use dela_http::middleware::security_headers::PrivatePage;
 use dela_http::session::SessionKey;
 use dela_protocol::api::{ListingSettings, PublisherCount};
+use dela_protocol::id::EntityId;
 use dela_protocol::limits::FILE_BYTES_MAX;
-pub(super) use files::offer;
 
 use super::i18n::language::Language;
 
@@ -29,9 +30,11 @@ mod confirm;
 mod contract;
 mod dataset;
 mod dataset_form;
+mod dataset_page;
 mod datasets;
 mod draft;
 mod editions;
+mod entrance;
 mod field;
 mod files;
 mod findings;
@@ -80,6 +83,8 @@ const TYPED_CHARS_MAX: usize = 2_000;
 #[derive(Debug, Default)]
 struct Workspace {
     drafts: draft::SavedDrafts,
+    /// The id of the draft that was published last, and its dataset.
+    published: Option<(String, EntityId)>,
     import: Option<import::StagedImport>,
     /// The files under review for published datasets, the latest first, each after its dataset's
     /// name in URLs.
@@ -171,14 +176,13 @@ pub(crate) fn routes() -> Router<App> {
         .route(unpublished::DISCARD_PATH, post(unpublished::discard))
         .merge(sign_in::routes())
         .route(setup::DISMISS_PATH, post(setup::dismiss))
-        .route("/share/dataset", get(dataset::form).post(dataset::submit))
+        .route(entrance::PATH, get(entrance::page))
         .route("/share/dataset/check", post(dataset::check))
-        .route("/share/dataset/preview", get(dataset::preview))
         .route("/share/datasets", get(datasets::list))
         .route("/share/withdraw", get(datasets::confirm).post(datasets::withdraw))
         .route("/share/undo", post(datasets::undo))
         .route("/share/resume", post(datasets::resume))
-        .route(files::PATH, get(files::page))
+        .route(files::PATH, get(dataset_page::page))
         .route(removal::PATH, get(removal::next_steps).post(removal::remove))
         .route(removal::RESUME_PATH, post(removal::resume))
         .route(joining::membership::JOIN_PATH, post(joining::membership::join))
@@ -240,8 +244,10 @@ pub(crate) fn slow_routes() -> Router<App> {
         .merge(series_rules::routes())
         .merge(multi_file::routes())
         .route(health::MAIL_PATH, post(health::test_mail))
-        .route("/share/dataset/publish", post(dataset::publish))
-        .route(review::PATH, get(review::page).post(review::change))
+        .route("/share/dataset", get(dataset::form).post(dataset::submit))
+        .route("/share/dataset/preview", get(dataset::preview))
+        .route(dataset::PUBLISH_PATH, post(dataset::publish))
+        .route(review::PATH, get(review::show).post(review::change))
         .route(joining::page::PATH, get(joining::page::show).post(joining::page::change))
         .route(joining::page::SAVE_PATH, post(joining::page::save))
         .merge(specifications::slow_routes())
@@ -251,7 +257,7 @@ pub(crate) fn slow_routes() -> Router<App> {
             // No body limit is needed here, because uploads are streamed to disk and limited there.
             Router::new()
                 .route("/share/files/send", post(files::send))
-                .route("/share/files/share", post(files::share))
+                .route(files::PUBLISH_PATH, post(files::share))
                 .layer(DefaultBodyLimit::disable()),
         )
 }

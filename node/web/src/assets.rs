@@ -3,7 +3,7 @@
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use dela_core::site::Accent;
+use dela_core::site::Site;
 use dela_http::app::App;
 
 use crate::page::{PageRequest, not_found};
@@ -38,15 +38,33 @@ pub(crate) async fn script() -> Response {
     cacheable("text/javascript; charset=utf-8", SCRIPT)
 }
 
+/// Returns a path that changes with the agency's colour, because browsers cache the assets.
+fn in_colour(path: &str, site: &Site) -> String {
+    let colour = site.accent.map(|accent| accent.colour().to_string().replace('#', "?v="));
+    format!("{path}{}", colour.unwrap_or_default())
+}
+
+pub(crate) fn style_path(site: &Site) -> String {
+    in_colour("/style.css", site)
+}
+
+pub(crate) fn icon_path(site: &Site) -> String {
+    in_colour("/icon.svg", site)
+}
+
 /// Serves the style sheet, with the agency's accent colour.
 pub(crate) async fn style(app: App) -> Response {
-    let own = app.site.accent.map(Accent::style).unwrap_or_default();
-    cacheable("text/css; charset=utf-8", format!("{STYLE}{own}"))
+    let site = app.current_site();
+    let own = site.accent.map(|accent| {
+        let (colours, icon) = (accent.style(), icon_path(&site));
+        format!("{colours}:root {{ --chart-1: var(--link); }}\n.mark {{ background-image: url(\"{icon}\"); }}\n")
+    });
+    cacheable("text/css; charset=utf-8", format!("{STYLE}{}", own.unwrap_or_default()))
 }
 
 /// Serves the favicon, in the agency's accent colour.
 pub(crate) async fn icon(app: App) -> Response {
-    let colour = app.site.accent.map(|accent| accent.colour().to_string());
+    let colour = app.current_site().accent.map(|accent| accent.colour().to_string());
     cacheable("image/svg+xml", ICON.replace(ICON_COLOUR, colour.as_deref().unwrap_or(ICON_COLOUR)))
 }
 

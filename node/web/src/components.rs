@@ -10,4 +10,5 @@ pub(crate) mod map;
 pub(crate) mod ranking;
 pub(crate) mod text;
 pub(crate) mod theme_icon;
+pub(crate) mod time;
 pub(crate) mod visualisation;

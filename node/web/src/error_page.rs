@@ -9,6 +9,7 @@
 
 mod content;
 
+use axum::http::Uri;
 use core::net::Ipv4Addr;
 use std::sync::Arc;
 
@@ -92,6 +93,12 @@ pub(crate) async fn render(State(app): State<App>, http_request: Request, next: 
     response.headers_mut().remove(CONTENT_LENGTH);
     mark_as_html(&mut response);
     if is_staff { admin::mark_private(response) } else { response }
+}
+
+/// Explains an error above the form that caused it.
+pub(crate) fn above_form(language: Language, error: &ApiError) -> Markup {
+    let (error, uri) = (error.clone(), Uri::default());
+    Failure { error, language, uri, can_repeat: false, request_id: None }.in_short()
 }
 
 /// Returns whether a request is for an admin page, or is a browser's visit to a public page or to

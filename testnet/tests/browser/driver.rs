@@ -221,12 +221,12 @@ impl Browser {
 
     /// Chooses a file to upload, and submits it. With scripts, the page submits it by itself.
     pub(crate) fn choose_file(&self, path: &Path) {
-        let choose = || self.type_into("form[data-drop] input[type=file]", path.to_str().unwrap());
+        let choose = || self.type_into("#file", path.to_str().unwrap());
         if self.has_scripts {
             self.leave(choose);
         } else {
             choose();
-            self.follow("form[data-drop] button");
+            self.follow("#upload");
         }
     }
 

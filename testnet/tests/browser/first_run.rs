@@ -173,8 +173,7 @@ impl Clerk {
         let script = "return [document.documentElement.scrollWidth, innerWidth]";
         let widths = self.browser.run(script, &[]);
         assert!(widths[0].as_u64() <= widths[1].as_u64(), "{url}: {widths}");
-        // "Delad" is also Swedish for "shared".
-        let text = self.browser.text("main").replace("inte delad ", "");
+        let text = self.browser.text("main");
         for command in ["delad ", "dela federation", "dela import", "dela put"] {
             assert!(!text.contains(command), "{url} shows {command:?}: {text}");
         }
@@ -197,16 +196,17 @@ fn publish(clerk: &Clerk, link: &str) -> String {
     let title = clerk.browser.attribute("#title_sv", "value");
     assert!(title.to_lowercase().contains("bibliotek"), "{title}");
     clerk.click("input[name=licence][value='CC0-1.0']");
-    clerk.follow(".dataset-form .buttons button");
-    clerk.expect(".preview figure.chart", "Besök");
-    clerk.follow("form[action^='/share/dataset/publish'] button");
+    clerk.expect("#chart figure.chart", "Besök");
+    clerk.follow("#publish");
     clerk.follow("p.done a");
 
     clerk.expect("h1", &title);
     clerk.expect("figure.chart", "Besök");
-    for text in [CONFIRMED, AGENCY, "CC0", "data@havsvik.example"] {
+    for text in [AGENCY, "CC0", "data@havsvik.example"] {
         clerk.expect("main", text);
     }
+    clerk.browser.click("#technical > summary");
+    clerk.expect("#technical", CONFIRMED);
     let clicks = clerk.clicks.get();
     assert!(clicks <= CLICKS_MAX, "it took {clicks} clicks");
     title
@@ -265,7 +265,8 @@ fn first_day(reader: Reader) {
     let dataset = format!("{}{}", colleague.http, clerk.browser.attribute(".hit h3 a", "href"));
     clerk.wait_for(&dataset, "main:has(figure.chart) p.good.rests");
     clerk.expect("h1", &title);
-    clerk.expect("main", CONFIRMED);
+    clerk.browser.click("#technical > summary");
+    clerk.expect("#technical", CONFIRMED);
     clerk.expect("main", "Stadsbiblioteket");
     assert_eq!(clerk.browser.console(), [] as [&str; 0]);
 }
@@ -326,9 +327,8 @@ fn a_clerk_schedules_a_dataset_from_a_configured_source() {
         sleep(POLL);
     }
     clerk.click("input[name=licence][value='CC0-1.0']");
-    clerk.follow(".dataset-form .buttons button");
     clerk.expect("main", "varje morgon");
-    clerk.follow("form[action^='/share/dataset/publish'] button");
+    clerk.follow("#publish");
     assert!(clerk.clicks.get() <= CLICKS_MAX, "it took {} clicks", clerk.clicks.get());
 
     clerk.wait_for(&format!("{}/share/jobs", node.http), "ul.own");
@@ -352,12 +352,11 @@ fn next_months_file_is_published_with_two_clicks_after_it_is_dropped() {
         clerk.choose_file(&path);
     };
     drop_file("bad okt.csv", 10);
-    clerk.follow(".dataset-form .buttons button");
-    clerk.follow("form[action^='/share/dataset/publish'] button");
+    clerk.follow("#publish");
 
     drop_file("bad nov.csv", 11);
     clerk.follow("button[name=replaces][value='bad okt.csv']");
-    clerk.follow("form[action^='/share/files/share'] .buttons button");
+    clerk.follow("#publish");
     assert!(clerk.browser.has("p.done"), "{}", clerk.browser.text("main"));
     clerk.expect("main", "Bad nov");
 }
@@ -375,11 +374,10 @@ fn a_clerk_adds_a_month_to_a_table_and_can_undo_that() {
         clerk.choose_file(&path);
     };
     drop_month(10);
-    clerk.follow(".dataset-form .buttons button");
-    clerk.follow("form[action^='/share/dataset/publish'] button");
+    clerk.follow("#publish");
     drop_month(11);
     clerk.follow("button[name=joins]");
-    clerk.follow("form[action^='/share/files/share'] .buttons button");
+    clerk.follow("#publish");
 
     clerk.follow("#tables");
     clerk.follow("button[value=dissolve]");

@@ -36,7 +36,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     let file = site.cluster.folder().join("stränder.csv");
     fs::write(&file, content.replace("jetty", "pier")).unwrap();
     browser.go(&format!("{}/share?lang=sv", site.first()));
-    assert!(check().contains("Dela ”Badplatser”"));
+    assert!(check().contains("Publicera ”Badplatser”"));
     browser.follow("#suggestions a[href^='/share/suggestions/start']");
     assert!(check().contains("Fyll i mallen"));
     browser.choose_file(&file);
@@ -47,8 +47,7 @@ fn a_clerk_publishes_a_specification_and_follows_it() {
     assert!(result.contains("Kopplade kolumner: 9 av 9."), "{result}");
     assert!(result.contains("vänds rätt på kartan: 8."), "{result}");
     browser.follow("button[value=follow]");
-    browser.follow(".dataset-form .buttons button");
-    browser.follow("form[action^='/share/dataset/publish'] button");
+    browser.follow("#publish");
     browser.follow("main a[href^='/specification/']");
     assert!(browser.text("main").contains("Sälhällan"), "{}", browser.text("main"));
 
@@ -95,8 +94,7 @@ fn a_clerk_joins_a_campaign_in_seven_clicks() {
     browser.choose_file(&file);
 
     browser.follow("button[value=follow]");
-    browser.follow(".dataset-form .buttons button");
-    browser.follow("form[action^='/share/dataset/publish'] button");
+    browser.follow("#publish");
     check();
     browser.follow("main a[href^='/campaign/']");
     assert!(check().contains("Habo: Deltar"));

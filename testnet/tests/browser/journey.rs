@@ -29,13 +29,13 @@ fn find(reader: Reader) {
     assert!(browser.text("#found").contains("1 träff "), "{}", browser.text("#found"));
     browser.follow(".hit h3 a");
     assert_eq!(browser.text("h1"), "Badplatser i Vikby");
-    assert!(browser.text("main").contains("Verifierad avsändare"));
+    assert!(!browser.text("main").contains("erifierad"));
     // The structured data for search engines has the same title.
     let read = "return JSON.parse(document.querySelector('script[type=\"application/ld+json\"]').text).name";
     assert_eq!(browser.run(read, &[]), "Badplatser i Vikby");
     browser.follow_text("In English");
     assert_eq!(browser.attribute("html", "lang"), "en");
-    assert!(browser.text("main").contains("Verified source"));
+    assert!(browser.text("main").contains("Technical details"));
     assert_eq!(browser.attribute(".distribution a.button", "rel"), "external noopener");
     assert_eq!(browser.console(), [] as [&str; 0]);
     browser.follow(".distribution a.button");
@@ -69,7 +69,7 @@ fn from_the_start_page_to_a_value_in_two_clicks() {
 }
 
 /// Signs in, fills in the form, previews and publishes the dataset, and finds it on the other node.
-/// Then withdraws it and undoes the withdrawal.
+/// Then withdraws it.
 fn share(reader: Reader) {
     let mut site = Site::with_catalogue(CATALOGUE);
     let browser = Browser::of(reader);
@@ -93,15 +93,13 @@ fn share(reader: Reader) {
     browser.go(&format!("{}/search?lang=sv&q=isläget", site.second()));
     assert_eq!(browser.text(".hit h3"), "Isläget på Storsjöns vikar");
     browser.follow(".hit h3 a");
-    assert!(browser.text("main").contains("Verifierad avsändare"));
     assert!(browser.text("main").contains("CC0"));
 
     let id = site.id_of("isläget");
     browser.go(&format!("{}/share/withdraw?lang=sv&id={id}", site.first()));
     browser.follow("form[action^='/share/withdraw'] button");
-    assert!(browser.has(".pending"), "{}", browser.text("main"));
-    browser.follow(".pending form button");
-    assert!(!browser.has(".pending"), "{}", browser.text("main"));
+    assert!(browser.has("p.done"), "{}", browser.text("main"));
+    assert!(site.cluster.members[0].client.dataset(&id).is_err());
     assert_eq!(browser.console(), [] as [&str; 0]);
 }
 
@@ -140,16 +138,13 @@ fn share_a_spreadsheet(reader: Reader) {
     } else {
         browser.choose_file(&workbook);
     }
-    // The file supplies the title and the description, which leaves only the licence.
+    // The file supplies the title, and the node writes no description.
     assert_eq!(browser.attribute("#title_sv", "value"), "Badplatser");
-    assert!(browser.text("#description_sv").contains("Kommun"), "{}", browser.text("main"));
-    assert!(browser.text("main").contains("Löner"), "the hidden sheet is not folded away");
+    assert_eq!(browser.text("#description_sv"), "");
+    assert!(browser.text("#findings").contains("Löner"), "a sheet is hidden in it");
     assert!(!browser.has(".fold[open]"), "{}", browser.text("main"));
     browser.click("input[name='licence'][value='CC0-1.0']");
-    browser.follow(".dataset-form .buttons button");
-    let preview = browser.text("main");
-    assert!(preview.contains("Löner"), "a sheet is hidden in it: {preview}");
-    let publish = "form[action^='/share/dataset/publish'] button";
+    let publish = "#publish";
     browser.follow(publish);
     assert!(browser.has("#anyway-error"), "{}", browser.text("main"));
     browser.click("#anyway");
@@ -171,9 +166,9 @@ fn share_a_spreadsheet(reader: Reader) {
         browser.click(".offer summary");
         browser.choose_file(&list);
     }
-    assert!(browser.text("#waiting").contains("Alsjön"), "{}", browser.text("main"));
-    browser.follow("#waiting button[value='give-up']");
-    assert!(!browser.has("#waiting") && !browser.text("main").contains("lista.csv"));
+    assert!(browser.text("#sheet").contains("Alsjön"), "{}", browser.text("main"));
+    browser.follow("#cancel");
+    assert!(!browser.has("#sheet") && !browser.text("main").contains("lista.csv"));
     assert_eq!(browser.console(), [] as [&str; 0]);
 }
 

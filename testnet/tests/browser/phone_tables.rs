@@ -19,22 +19,23 @@ const WIDE: &str = "Badplats;Kommunkod;Provdatum;Besökare;Kostnad (kr);Vattente
     Klippan;0114;2025-06-03;1036;-250,00;9,7;3,4;;;;12;414;Tjänligt med anmärkning\n\
     Sandudden;0115;2025-06-04;414;99000,25;21,0;1,8;Liten strand.;;Ingen;0;70;Otjänligt\n";
 
-/// Lists the values that cross an edge of their table or of the window, the numbers that wrap, and
-/// the rows that are taller than their visible cells need.
+/// Lists the tables that cross an edge of the window or are not laid out as tables, the values that
+/// are away from their headings, the numbers that wrap, and the rows that are taller than they need.
 const FAULTS: &str = "
     const faults = [], range = document.createRange();
     for (const region of document.querySelectorAll('.rows')) {
         const edge = region.getBoundingClientRect();
-        if (region.scrollWidth > region.clientWidth || edge.left < 0 || edge.right > innerWidth)
-            faults.push('scrolls');
+        if (edge.left < 0 || edge.right > innerWidth) faults.push('too wide');
+        const headings = [...region.querySelectorAll('thead th')];
         for (const row of region.querySelectorAll('tbody tr')) {
             const outer = row.getBoundingClientRect();
             let bottom = outer.top;
             for (const cell of [...row.cells].filter((it) => it.textContent && outer.height > 0)) {
                 range.selectNodeContents(cell);
                 const box = range.getBoundingClientRect();
-                if (box.width === 0 || box.left < edge.left || box.right > edge.right)
-                    faults.push('cut: ' + cell.textContent);
+                const heading = headings[cell.cellIndex].getBoundingClientRect();
+                if (box.width === 0 || box.left < heading.left || box.right > heading.right)
+                    faults.push('not under its heading: ' + cell.textContent);
                 if (cell.matches('.amount, .brief') && range.getClientRects().length > 1)
                     faults.push('wraps: ' + cell.textContent);
                 bottom = Math.max(bottom, box.bottom);
@@ -54,9 +55,10 @@ fn start() -> (Site, String) {
     (site, dataset)
 }
 
-fn has_cards(browser: &Browser) -> bool {
-    let script = "return getComputedStyle(document.querySelector('.rows tbody tr')).display";
-    browser.run(script, &[]) == "grid"
+fn scrolls_sideways(browser: &Browser) -> bool {
+    let script = "const region = document.querySelector('.rows');
+        return region.scrollWidth > region.clientWidth";
+    browser.run(script, &[]) == true
 }
 
 fn assert_whole(browser: &Browser) {
@@ -71,11 +73,15 @@ fn assert_at_the_rows(browser: &Browser) {
 }
 
 #[test]
-fn a_phone_without_scripts_shows_every_value_and_sorts_cards() {
+fn a_phone_without_scripts_shows_rows_as_a_table_and_sorts_it() {
     let (_site, dataset) = start();
     let browser = Browser::of(Reader { scripts: false, ..PHONE });
+    browser.go(&format!("{dataset}?lang=sv"));
+    let lowest = "return Math.max(...['h1', '.description', '.toolbar a.main']
+        .map((part) => document.querySelector(part).getBoundingClientRect().top))";
+    assert!(browser.run(lowest, &[]).as_f64().unwrap() < f64::from(PHONE.window.1 - 50));
     let samples = "/table?lang=sv&_file=badvattenprover.csv";
-    for (path, are_cards) in [
+    for (path, scrolls) in [
         ("?lang=sv".to_owned(), true),
         (format!("{samples}&Badplats__groupby&__count"), false),
         (samples.to_owned(), true),
@@ -83,16 +89,12 @@ fn a_phone_without_scripts_shows_every_value_and_sorts_cards() {
     ] {
         browser.go(&format!("{dataset}{path}"));
         assert_whole(&browser);
-        assert_eq!(has_cards(&browser), are_cards, "{path}");
+        assert_eq!(scrolls_sideways(&browser), scrolls, "{path}");
     }
-    let label = "return getComputedStyle(document.querySelector('#rows td.amount'), '::before')
-        .content";
-    assert!(browser.run(label, &[]).as_str().unwrap().contains("Besökare"));
 
-    browser.click(".sorting summary");
-    browser.click("#group_sort option[value='Besökare']");
-    browser.click("#group_order option[value=desc]");
-    browser.follow(".sorting button");
+    for _ascending_then_descending in 0..2 {
+        browser.follow("#rows thead th:nth-child(4) a");
+    }
     assert_eq!(browser.text("#rows tbody td"), "Klippan");
     assert_at_the_rows(&browser);
 
@@ -101,7 +103,7 @@ fn a_phone_without_scripts_shows_every_value_and_sorts_cards() {
     browser.click(".column-choice input[name=_col][value=Badplats]");
     browser.click(".column-choice input[name=_col][value='Besökare']");
     browser.follow(".column-choice button");
-    assert!(!has_cards(&browser));
+    assert!(!scrolls_sideways(&browser));
     assert_whole(&browser);
     assert_eq!(browser.text("#rows tbody td"), "Klippan");
 }
@@ -114,22 +116,16 @@ fn a_laptop_keeps_tables_that_fit_and_can_scroll_the_others() {
     assert_whole(&browser);
     browser.go(&format!("{dataset}/table?lang=en&_file=badvattenprover.csv"));
     browser.follow("a[rel=next]");
-    assert!(!has_cards(&browser));
+    assert!(!scrolls_sideways(&browser));
     assert_whole(&browser);
     assert_at_the_rows(&browser);
 
     browser.go(&format!("{dataset}/table?lang=en&_file=bred.csv"));
-    assert!(has_cards(&browser));
+    assert!(scrolls_sideways(&browser));
     assert_whole(&browser);
     browser.run("document.querySelectorAll('details').forEach((it) => { it.open = true })", &[]);
     assert_eq!(violations(&browser, &axe), [] as [&str; 0]);
 
-    browser.click("button[data-layout]");
-    browser.follow("#rows thead a");
-    assert!(!has_cards(&browser), "the choice outlasts sorting");
-    let tallest = "return Math.max(...[...document.querySelectorAll('#rows tbody tr')]
-        .map((row) => row.offsetHeight))";
-    assert!(browser.run(tallest, &[]).as_u64().unwrap() < 45);
     let cell = "document.querySelector('#rows td:nth-child(5)')";
     let scroll = |beyond_edge: i32| {
         let script = format!(

@@ -84,7 +84,7 @@ fn the_main_pages_show_their_content() {
                 &browser,
                 "share",
                 &url("/share"),
-                ["Att göra", "Publicera eller uppdatera en fil"],
+                ["Att göra", "Publicera eller uppdatera data"],
             );
         }
     }
@@ -100,7 +100,7 @@ fn the_combined_pages_show_their_content() {
     let comparison = url(&format!("{ledger}/compare?leverantor=Skolmat+Nord+AB"));
     check(&browser, "comparison", &comparison, ["Leverantörsreskontra", "(kr) per kommun"]);
     check(&browser, "sql", &url(&super::combined::sql_path(&ledger)), ["SQL", "1–5 av 5"]);
-    check(&browser, "start", site.first(), ["Havsviks kommun", "Nyligen delade tabeller"]);
+    check(&browser, "start", site.first(), ["Havsviks kommun", "Våra senaste data"]);
     assert!(browser.text("#specifications").contains("Badplatser"));
 }
 
@@ -113,5 +113,5 @@ fn the_pages_of_a_new_node_show_their_content() {
     browser.type_into("#agency-name", &agency_details());
     browser.follow("#save-agency");
     browser.choose_file(&workbook());
-    check_open(&browser, "share-form", ["Ny datamängd", "biblioteksbesok-2025.xlsx"]);
+    check_open(&browser, "review", ["Granska biblioteksbesok-2025.xlsx", "Stadsbiblioteket"]);
 }

@@ -76,31 +76,26 @@ fn set_up(browser: &Browser, check: impl Fn() -> String) {
     browser.follow("a[href^='/share/jobs/new']");
     browser.type_into("#from", "fakturor.csv");
     browser.follow("form[action^='/share/jobs/new'] button");
-    browser.wait_until("document.querySelector('#mask-identities') !== null");
+    browser.wait_until("document.querySelector('#persons') !== null");
     assert!(check().contains("200"));
+    browser.click("th input[value=anteckning]");
     browser.follow("main button[value=redact-identities]");
-    browser.click("input[name=dropped][value=anteckning]");
-    browser.follow("button[value=redact-parts]");
     assert_clean(check().as_bytes());
-    browser.follow("main .buttons a");
     browser.click("input[name=licence][value='CC0-1.0']");
-    browser.follow(".dataset-form .buttons button");
-    assert!(!browser.has("#anyway") && !browser.text(".description").contains("anteckning"));
-    browser.follow("form[action^='/share/dataset/publish'] button");
+    assert!(!browser.has("#anyway"));
+    browser.follow("#publish");
 }
 
 /// Moves the mask to the renamed column, and publishes the held edition.
 fn follow_new_name(browser: &Browser, check: impl Fn() -> String) {
     browser.follow("button[formaction^='/share/held/review']");
     assert_clean(check().as_bytes());
-    browser.follow("#misfit a");
     browser.click("input[name=personal][value=leverantör]");
     browser.click("input[name=personal][value=firma]");
     browser.follow("button[value=redact-identities]");
-    browser.follow("main .buttons a");
     browser.follow("button[value=reread]");
     assert_clean(check().as_bytes());
-    browser.follow("form[action^='/share/files/share'] button");
+    browser.follow("#publish");
     browser.go(&browser
         .address()
         .replace("/share/files?", "/share/files/contract?name=fakturor.csv&"));

@@ -33,7 +33,7 @@ fn publisher_and_holder() -> (Cluster, String) {
 }
 
 #[test]
-fn a_pin_is_seen_by_visitors_and_a_removal_is_confirmed() {
+fn a_pin_is_seen_by_the_publisher_and_a_removal_is_confirmed() {
     let (mut cluster, dataset) = publisher_and_holder();
     let [publisher, holder] = [0, 1].map(|index| cluster.members[index].http.clone());
     let [asks_publisher, asks_holder] = [0, 1].map(|index| cluster.members[index].client.clone());
@@ -43,7 +43,8 @@ fn a_pin_is_seen_by_visitors_and_a_removal_is_confirmed() {
         browser.go(address);
         check()
     };
-    let page = format!("{publisher}/dataset/{dataset}?lang=en");
+    let page = format!("{publisher}/share/files?dataset={dataset}&lang=en");
+    sign_in_at(&browser, &cluster.members[0]);
     assert!(open(&page).contains("No other agency keeps a copy of this file yet."));
 
     sign_in_at(&browser, &cluster.members[1]);
@@ -57,10 +58,12 @@ fn a_pin_is_seen_by_visitors_and_a_removal_is_confirmed() {
     assert!(check().contains("The rule has been saved."));
     let all_held = |_: &_| asks_publisher.replicas().unwrap().value.own.without_replica == 0;
     cluster.wait_for(0, "the pinned files to be audited", all_held).unwrap();
+    sign_in_at(&browser, &cluster.members[0]);
     let text = open(&page);
     assert!(text.contains("Kept by 1 other agency, checked"), "{text}");
     assert!(browser.text("details.holders").contains(&sample::agencies(2)[1].name));
 
+    sign_in_at(&browser, &cluster.members[1]);
     open(&format!("{holder}/share/replicas?lang=sv"));
     open(&format!("{holder}/share/replicas/copies?lang=en"));
     let held = asks_holder.replicas().unwrap().value.files;
@@ -69,7 +72,7 @@ fn a_pin_is_seen_by_visitors_and_a_removal_is_confirmed() {
     assert!(asks_holder.replicas().unwrap().value.files < held);
 
     sign_in_at(&browser, &cluster.members[0]);
-    assert!(open(&format!("{publisher}/share/files?dataset={dataset}&lang=en")).contains("0.1.0"));
+    assert!(open(&page).contains("This cannot be undone"));
     browser.follow("form[action^='/share/files/take-back'] button");
     let is_confirmed = |_: &_| {
         let removals = asks_publisher.replica_removals(&[]).unwrap().value.removals;

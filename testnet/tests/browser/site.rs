@@ -150,13 +150,14 @@ impl Site {
 }
 
 /// The paths of the signed-in pages.
-const TASKS: [&str; 22] = [
+const TASKS: [&str; 23] = [
     "/share",
     "/share/jobs",
     "/share/campaigns",
     "/share/setup",
     "/share/federation/invite",
     "/share/dataset",
+    "/share/dataset/new",
     "/share/import",
     "/share/sources",
     "/share/datasets",
@@ -193,9 +194,10 @@ pub(crate) fn closed_pages(browser: &Browser, site: &Site) -> Vec<String> {
         .unwrap();
     browser.go(&format!("{}/share?lang=sv", site.first()));
     browser.choose_file(&file);
-    paths.push(path_of(browser, site, "/share/dataset"));
-    browser.follow(".dataset-form .buttons button");
-    paths.push(path_of(browser, site, "/share/dataset"));
+    let review = path_of(browser, site, "/share/files/review");
+    paths.extend(
+        ["layout", "redaction", "column-0", "chart"].map(|it| format!("{review}&view={it}")),
+    );
     browser.go(&format!("{}/share/files?lang=sv&dataset={}", site.first(), site.id_of("")));
     browser.choose_file(&file);
     paths.push(format!("/share/files/review?dataset={}", site.id_of("")));

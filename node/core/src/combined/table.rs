@@ -176,7 +176,7 @@ impl Absence {
     pub fn message(self) -> Sentence {
         let (swedish, english) = match self {
             Self::NoFile => (
-                "Datamängden har ingen delad fil med en tabell.",
+                "Datamängden har ingen publicerad fil med en tabell.",
                 "The dataset shares no file with a table.",
             ),
             Self::LinkedOnly => (

@@ -90,9 +90,14 @@ impl OwnDetails {
     pub fn open(config: &Config, configured: Site, council: Council) -> Self {
         let folder = config.data.clone();
         let state = State::new(&configured, Details::load(&folder), details::load_logo(&folder));
+        let mut fixed = config.fixed_details();
+        if let Some(tiles) = configured.tiles() {
+            fixed.set(Field::Tiles, Some(tiles.template().to_owned()));
+            fixed.set(Field::TilesCredit, Some(tiles.attribution().to_owned()));
+        }
         Self(Arc::new(Shared {
             folder,
-            fixed: config.fixed_details(),
+            fixed,
             configured,
             council,
             state: Mutex::new(state),
@@ -206,6 +211,9 @@ impl OwnDetails {
                 (None, Ok(value)) => saved.set(field, value),
                 (None, Err(fault)) => faults.push((field, fault)),
             }
+        }
+        if saved.get(Field::Tiles).is_some() && saved.get(Field::TilesCredit).is_none() {
+            faults.push((Field::TilesCredit, Fault::Missing));
         }
         if saved.get(Field::Kind).is_none() {
             saved.set(Field::Kind, fixed.over(&saved).implied_kind().map(str::to_owned));

@@ -490,8 +490,8 @@ impl Examined<'_> {
             return (HealthState::Good, text, None);
         }
         let hint = say.of(
-            "Se Frågor och önskemål under Dela data; att ni undersöker saken är också ett svar.",
-            "See Questions and requests under Share data. Replying that you are looking into it \
+            "Logga in och se Frågor och önskemål; att ni undersöker saken är också ett svar.",
+            "Sign in and see Questions and requests. Replying that you are looking into it \
              also counts.",
         );
         (HealthState::Warning, text, Some(hint))
@@ -516,8 +516,8 @@ impl Examined<'_> {
             ),
         );
         let hint = say.of(
-            "Se `dela federation motions`, eller sidan Nätverket under Dela data.",
-            "See `dela federation motions`, or the Federation page under Share data.",
+            "Se `dela federation motions`, eller logga in och se sidan Nätverket.",
+            "See `dela federation motions`, or sign in and see the page Network.",
         );
         (HealthState::Warning, text, Some(hint))
     }

@@ -1,7 +1,7 @@
 //! Publishing and withdrawing the descriptions of datasets.
 //!
 //! `plan` compares an import with the published entries, `shrink` and `strict` may refuse it, and
-//! `postponed` lets a person undo a withdrawal. `write` changes one entry.
+//! `postponed` keeps withdrawals that are not signed yet. `write` changes one entry.
 
 pub(crate) mod filled_in;
 pub mod identity_numbers;

@@ -47,6 +47,14 @@ impl Index {
         self.parts.reader.catalogues().into_iter().filter(is_shown).collect()
     }
 
+    /// Returns whether this node knows no other agency.
+    #[doc(hidden)]
+    pub fn is_alone(&self) -> bool {
+        let own = self.own();
+        self.live_federation().members().all(|(agency, _)| *agency == own)
+            && self.catalogues().iter().all(|catalogue| catalogue.id() == own)
+    }
+
     /// Returns whether an agency and its records are visible on this node.
     fn is_shown(&self, agency: &AgencyId, council: &Federation, policy: &Policy) -> bool {
         let is_hidden = matches!(council.admittance(agency), Admittance::Hidden | Admittance::None);

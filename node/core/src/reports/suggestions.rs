@@ -382,7 +382,10 @@ fn first_datasets(say: Localiser) -> Vec<Suggestion> {
         Suggestion::new(
             "first-dataset".to_owned(),
             Action::Share,
-            say.of("Dela en lista som ni ofta lämnar ut", "Share a list that people often ask for"),
+            say.of(
+                "Publicera en lista som ni ofta lämnar ut",
+                "Publish a list that people often ask for",
+            ),
             say.of(
                 "Då kan ni besvara nästa begäran med en länk.",
                 "You can then answer the next request with a link.",

@@ -18,7 +18,8 @@ use serde::{Deserialize, Serialize};
 
 use super::national::{CC0, NO_PORTAL};
 use super::{
-    LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, image_media_type, is_email, is_page, read_logo,
+    Accent, Colour, LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, image_media_type, is_email, is_page,
+    read_logo, tiles,
 };
 use crate::membership::CardTexts;
 
@@ -47,11 +48,17 @@ pub enum Field {
     Licence,
     /// Its logo, which is saved in a file of its own.
     Logo,
+    /// The colour of its site's links and buttons.
+    Accent,
+    /// The URL of the tiles behind its site's maps.
+    Tiles,
+    /// The credit that is shown with those tiles.
+    TilesCredit,
 }
 
 impl Field {
     /// The fields whose values are text.
-    pub const TEXTS: [Self; 7] = [
+    pub const TEXTS: [Self; 10] = [
         Self::Name,
         Self::OrganisationNumber,
         Self::Email,
@@ -59,6 +66,9 @@ impl Field {
         Self::Contact,
         Self::Domain,
         Self::Licence,
+        Self::Accent,
+        Self::Tiles,
+        Self::TilesCredit,
     ];
 
     /// Returns the field's name in forms and in the file.
@@ -72,6 +82,9 @@ impl Field {
             Self::Domain => "domain",
             Self::Licence => "licence",
             Self::Logo => "logo",
+            Self::Accent => "accent",
+            Self::Tiles => "tiles",
+            Self::TilesCredit => "attribution",
         }
     }
 
@@ -85,6 +98,9 @@ impl Field {
             Self::Contact => Some("site.contact"),
             Self::Domain => Some("domain"),
             Self::Logo => Some("site.logo"),
+            Self::Accent => Some("site.accent"),
+            Self::Tiles => Some("map.tiles"),
+            Self::TilesCredit => Some("map.attribution"),
         }
     }
 
@@ -97,7 +113,7 @@ impl Field {
             return if self == Self::Name { Err(Fault::Missing) } else { Ok(None) };
         }
         let value = match self {
-            Self::Name => Some(text),
+            Self::Name | Self::TilesCredit => Some(text),
             Self::OrganisationNumber => Some(organisation_number(&text)?),
             Self::Email => email(&text),
             Self::Kind => vocabulary::publisher_type_iri(&text).map(|_| text),
@@ -105,6 +121,8 @@ impl Field {
             Self::Domain => domain(&text),
             Self::Licence => Some(text).filter(|it| [CC0, NO_PORTAL].contains(&&**it)),
             Self::Logo => None,
+            Self::Accent => Some(accent(&text)?),
+            Self::Tiles => Some(text).filter(|text| tiles::origin(text).is_some()),
         };
         let value =
             value.filter(|value| !value.contains(char::is_control)).ok_or(Fault::Invalid)?;
@@ -126,6 +144,8 @@ pub enum Fault {
     Invalid,
     /// Ten digits with a wrong check digit, or a personal identity number.
     NoSuchNumber,
+    /// Text in this colour would be hard to read.
+    TooPale,
     /// A setting gives the field another value.
     Fixed,
 }
@@ -237,6 +257,13 @@ fn organisation_number(text: &str) -> Result<String, Fault> {
     Ok(number)
 }
 
+/// Reads a colour, with or without its `#`.
+fn accent(text: &str) -> Result<String, Fault> {
+    let colour =
+        Colour::parse(&format!("#{}", text.trim_start_matches('#'))).ok_or(Fault::Invalid)?;
+    Accent::of(colour).map(|_| colour.to_string()).map_err(|_| Fault::TooPale)
+}
+
 /// Reads an address, also as mail programs copy it: `Name <address>` or `mailto:address`.
 fn email(text: &str) -> Option<String> {
     let bracketed = text.strip_suffix('>').and_then(|rest| rest.split_once('<'));
@@ -286,6 +313,7 @@ mod tests {
             (Field::Email, "mailto:data@havsvik.example", "data@havsvik.example"),
             (Field::Contact, "www.havsvik.example/data", "https://www.havsvik.example/data"),
             (Field::Domain, "https://Havsvik.example/start", "havsvik.example"),
+            (Field::Accent, "8B1A2B", "#8b1a2b"),
         ] {
             assert_eq!(field.read(typed), Ok(Some(value.to_owned())), "{typed}");
         }
@@ -308,6 +336,9 @@ mod tests {
             (Field::Contact, "data@havsvik.example", Fault::Invalid),
             (Field::Domain, "havsvik", Fault::Invalid),
             (Field::Kind, "Club", Fault::Invalid),
+            (Field::Accent, "red", Fault::Invalid),
+            (Field::Accent, "#ffcc00", Fault::TooPale),
+            (Field::Tiles, "https://a.example; script-src */{z}/{x}/{y}.png", Fault::Invalid),
         ] {
             assert_eq!(field.read(typed), Err(fault), "{typed}");
         }

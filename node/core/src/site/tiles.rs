@@ -1,4 +1,4 @@
-//! The tile server that an operator may configure as the background of maps.
+//! The tile server that an agency may set as the background of maps.
 //!
 //! Invariant: every tile's URL has the one origin that the content security policy allows, and that
 //! origin has no character that could alter the policy.
@@ -78,7 +78,7 @@ impl MapSettings {
 }
 
 /// Returns the scheme, host and port of a valid template.
-fn origin(template: &str) -> Option<&str> {
+pub(super) fn origin(template: &str) -> Option<&str> {
     let rest = template.strip_prefix("https://").or_else(|| template.strip_prefix("http://"))?;
     let (authority, path) = rest.split_at(rest.find('/')?);
     let (host, port) = authority.split_once(':').unwrap_or((authority, "1"));
@@ -96,6 +96,11 @@ fn origin(template: &str) -> Option<&str> {
 }
 
 impl Tiles {
+    /// Returns the URL with its placeholders.
+    pub(crate) fn template(&self) -> &str {
+        &self.template
+    }
+
     /// Returns the scheme, host and port of every tile.
     pub fn origin(&self) -> &str {
         &self.origin
@@ -125,7 +130,7 @@ impl Site {
         Self { tiles, ..self }
     }
 
-    /// Returns the tile server of its maps, if the operator has configured one.
+    /// Returns the tile server of its maps, if one is set.
     pub const fn tiles(&self) -> Option<&Tiles> {
         self.tiles.as_ref()
     }

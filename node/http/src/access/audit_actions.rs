@@ -52,23 +52,23 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (&["PATCH /api/v1/datasets/{id}"], "ändrade|ändra {dataset}", "edited|edit {dataset}"),
     (
-        &["DELETE /api/v1/datasets/{id}"],
-        "återkallade|återkalla {dataset}",
+        &["DELETE /api/v1/datasets/{id}", "POST /share/withdraw done", "POST /share/resume done"],
+        "avpublicerade|avpublicera {dataset}",
         "withdrew|withdraw {dataset}",
     ),
     (
         &["POST /share/withdraw", "POST /share/resume"],
-        "begärde|begära att {dataset} återkallas",
+        "begärde|begära att {dataset} avpubliceras",
         "requested|request the withdrawal of {dataset}",
     ),
     (
         &["POST /share/undo"],
-        "ångrade|ångra återkallandet av {dataset}",
+        "ångrade|ångra avpubliceringen av {dataset}",
         "cancelled|cancel the withdrawal of {dataset}",
     ),
     (
         &["POST /api/v1/withdrawals"],
-        "återkallade|återkalla allt som organisationen har publicerat",
+        "avpublicerade|avpublicera allt som organisationen har publicerat",
         "withdrew|withdraw everything that the agency has published",
     ),
     (
@@ -79,22 +79,22 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     // Files
     (
         &["POST /share/files/share", "POST /api/v1/datasets/{id}/files"],
-        "delade|dela {file} i {dataset}",
+        "publicerade|publicera {file} i {dataset}",
         "shared|share {file} in {dataset}",
     ),
     (
         &["POST /share/files/share give-up"],
-        "avstod|avstå från att dela {file} i {dataset}",
+        "avstod|avstå från att publicera {file} i {dataset}",
         "chose|choose not to share {file} in {dataset}",
     ),
     (
         &["POST /share/files/take-back", "DELETE /api/v1/datasets/{id}/files"],
-        "tog|ta bort {file} från {dataset}",
+        "raderade|radera {file} från {dataset}",
         "removed|remove {file} from {dataset}",
     ),
     (
         &["POST /share/files/take-back personal", "DELETE /api/v1/datasets/{id}/files personal"],
-        "tog|ta bort personuppgifter i {file} från {dataset}",
+        "raderade|radera personuppgifter i {file} från {dataset}",
         "removed|remove personal data in {file} from {dataset}",
     ),
     (
@@ -104,7 +104,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/files/take-back edition", "DELETE /api/v1/datasets/{id}/files edition"],
-        "tog|ta bort en utgåva av {file} från {dataset}",
+        "raderade|radera en utgåva av {file} från {dataset}",
         "removed|remove an edition of {file} from {dataset}",
     ),
     (
@@ -187,7 +187,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/specifications/withdraw", "DELETE /api/v1/specifications/{id}"],
-        "återkallade|återkalla {specification}",
+        "avpublicerade|avpublicera {specification}",
         "withdrew|withdraw {specification}",
     ),
     (
@@ -233,7 +233,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/sources/accept", "POST /api/v1/sources/{id}/accept"],
-        "godkände|godkänna att det som saknas i {source} återkallas",
+        "godkände|godkänna att det som saknas i {source} avpubliceras",
         "confirmed|confirm the withdrawal of the datasets that are missing from {source}",
     ),
     (
@@ -336,7 +336,11 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "answered|answer a submission",
     ),
     (&["POST /share/note/edit"], "ändrade|ändra ett inlägg", "edited|edit a note"),
-    (&["POST /share/note/withdraw"], "tog|ta bort ett inlägg", "withdrew|withdraw a note"),
+    (
+        &["POST /share/note/withdraw"],
+        "avpublicerade|avpublicera ett inlägg",
+        "withdrew|withdraw a note",
+    ),
     (
         &["POST /share/notes pass"],
         "avböjde|avböja ett inkommet meddelande",
@@ -407,7 +411,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/campaigns/withdraw", "DELETE /api/v1/campaigns/{id}"],
-        "återkallade|återkalla en kampanj",
+        "avpublicerade|avpublicera en kampanj",
         "withdrew|withdraw a campaign",
     ),
     (
@@ -417,7 +421,7 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["POST /share/files/discard"],
-        "tog|ta bort en opublicerad fil",
+        "raderade|radera en opublicerad fil",
         "discarded|discard an unpublished file",
     ),
     (

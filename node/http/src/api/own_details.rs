@@ -113,12 +113,12 @@ fn explain((field, fault): (Field, Fault)) -> String {
         Field::Contact => "a URL such as https://provby.example/kontakt",
         Field::Domain => "a name such as provby.example",
         Field::Licence => "CC0-1.0 or none",
-        Field::Name | Field::Logo => "one line of text",
+        _ => "one line of text",
     };
     match fault {
         Fault::Missing => format!("{name} is required"),
         Fault::TooLong => format!("{name} is too long"),
-        Fault::Invalid => format!("{name} is invalid: expected {example}"),
+        Fault::Invalid | Fault::TooPale => format!("{name} is invalid: expected {example}"),
         Fault::NoSuchNumber => format!("{name} is not a valid organisation number"),
         Fault::Fixed => {
             let setting = field.setting().unwrap_or(name);

@@ -102,6 +102,8 @@ impl About {
             "/share/files/share" if field("do") == "give-up" => "give-up",
             "/share/federation/{deed}" if !field("motion").is_empty() => yes_or_no("for"),
             "/share/links" => yes_or_no("is_on"),
+            // In entries of releases up to 0.4.0, these forms only requested a withdrawal.
+            "/share/withdraw" | "/share/resume" => "done",
             "/share/notes" => match field("deed") {
                 "delete" => "delete",
                 "pass" => "pass",

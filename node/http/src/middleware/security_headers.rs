@@ -53,8 +53,8 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
             set(header::X_FRAME_OPTIONS, "DENY");
             policy.push_str("; frame-ancestors 'none'");
         }
-        // The origin of the tiles was validated at startup.
-        if let Some(tiles) = app.site.tiles() {
+        // The origin of the tiles was validated when it was set.
+        if let Some(tiles) = app.current_site().tiles() {
             policy =
                 policy.replace("img-src 'self'", &format!("img-src 'self' {}", tiles.origin()));
         }

@@ -45,7 +45,7 @@ pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
             column: None,
             message: found_hidden(hidden, &title),
             remedy: say(
-                "Ta bort det som inte ska delas, eller visa det, och spara filen på nytt.",
+                "Ta bort det som inte ska publiceras, eller visa det, och spara filen på nytt.",
                 "Delete the hidden content, or unhide it if it should be shared, and save the \
                  file again.",
             ),

@@ -55,7 +55,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Vec<Table>, Refusal> {
     if database::uses_wal(bytes) {
         let message = say(
             "Filen kan ha kopierats medan den var öppen, och kan då sakna de senaste ändringarna. \
-             Stäng den i kartprogrammet innan den delas.",
+             Stäng den i kartprogrammet innan den publiceras.",
             "The file may have been copied while it was open (it is in WAL mode), and may then \
              lack the latest changes. Close it in the map program before you share it.",
         );

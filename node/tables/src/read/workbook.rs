@@ -246,7 +246,7 @@ pub(crate) fn all_hidden() -> Refusal {
             "the workbook has no visible data: all sheets with content are hidden",
         ),
         say(
-            "Ta bort de dolda bladen, eller visa det som ska delas.",
+            "Ta bort de dolda bladen, eller visa det som ska publiceras.",
             "delete the hidden sheets, or unhide the ones that should be shared",
         ),
     )

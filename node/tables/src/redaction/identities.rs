@@ -52,7 +52,8 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
 }
 
 /// Returns whether a table identifies several organisations by their numbers. One is only the buyer.
-pub(super) fn has_organisation_numbers(table: &Table) -> bool {
+#[doc(hidden)]
+pub fn has_organisation_numbers(table: &Table) -> bool {
     table.columns.iter().any(|column| {
         privacy::lists_legal_ids(header(column), column)
             && column.different().filter(|id| privacy::has_organisation_number(id)).nth(1).is_some()

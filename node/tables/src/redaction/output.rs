@@ -40,7 +40,7 @@ impl Format {
             "json" => Ok(Self::Json(FileFormat::Json)),
             "geojson" => Ok(Self::Json(FileFormat::GeoJson)),
             _ => Err(say(
-                "En maskerad fil skrivs som .csv, .xlsx, .json eller .geojson. Dela filen under ett \
+                "En maskerad fil skrivs som .csv, .xlsx, .json eller .geojson. Publicera filen under ett \
                  sådant namn, så omvandlas den.",
                 "A redacted file is written as .csv, .xlsx, .json or .geojson. Share the file under such \
                  a name, and it is converted.",
@@ -64,12 +64,12 @@ impl Format {
                 if tables.iter().any(|table| table.original.rows > workbook::ROWS_MAX) =>
             {
                 Err(say(
-                    "Tabellen har för många rader för en arbetsbok. Dela den som .csv.",
+                    "Tabellen har för många rader för en arbetsbok. Publicera den som .csv.",
                     "The table has too many rows for a workbook. Share it as .csv.",
                 ))
             }
             Self::Text(_) | Self::Json(_) if tables.len() > 1 => Err(say(
-                "Filen har flera tabeller. Utelämna alla utom en, eller dela den som .xlsx.",
+                "Filen har flera tabeller. Utelämna alla utom en, eller publicera den som .xlsx.",
                 "The file has several tables. Leave out all but one, or share it as .xlsx.",
             )),
             _ => Ok(()),

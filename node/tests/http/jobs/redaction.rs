@@ -225,7 +225,7 @@ async fn a_review_of_a_new_file_gets_the_rule_that_a_colleague_adds_meanwhile() 
     };
     browser.send_file(&dataset, "maj.csv", &ledger(41)).await;
     post("review", &[("do", "place"), ("placement", "adds")]).await;
-    post("review", &[("do", "redact-parts"), ("dropped", "notering"), ("dropped", "orgnr")]).await;
+    post("review", &[("do", "leave-out"), ("personal", "notering"), ("personal", "orgnr")]).await;
     expect(&steward.redact("", &without_social()).await, 200, "Social");
     expect(&post("share", &[("anyway", "yes")]).await, 200, "Leave out rows where enhet");
     post("share", &[("anyway", "yes")]).await;

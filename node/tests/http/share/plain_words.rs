@@ -98,12 +98,15 @@ async fn forms(node: &Node, browser: &Browser<'_>, language: &str) {
     let mut fields = cycles();
     fields.retain(|(name, _)| !name.starts_with("publisher_"));
     fields.extend([("draft", draft.as_str()), ("high_value", "c_ac64a52d")]);
+    check(language, browser.follow(&post("/share/dataset", &fields).await).await, &[]);
+    fields.retain(|(name, _)| *name != "draft");
     let preview = browser.follow(&post("/share/dataset", &fields).await).await;
     check(language, preview, &[["saknar organisationsnummer", "has no organisation number"]]);
     let (id, edited) = (id_of(node, "realtid").await, format!("/share/dataset?draft={draft}"));
     for path in [
         edited,
-        format!("/share/files/review?draft={draft}"),
+        format!("/share/files/review?draft={draft}&view=layout"),
+        format!("/share/files/review?draft={draft}&view=column-1"),
         format!("/share/dataset?of={id}"),
         format!("/share/files?dataset={id}"),
         format!("/share/withdraw?id={id}"),

@@ -33,10 +33,10 @@ use super::layout::redirect;
 use super::mark_private;
 use crate::components::layout::Frame;
 use crate::components::text::one_line;
+use crate::components::time;
 use crate::i18n::language::Language;
 use crate::i18n::notes::{HEADING_ANSWERS, ask as msg};
 use crate::page::{PageRequest, PageResult, PathId, with_status};
-use crate::public::dataset::date;
 use crate::public::notes::{follow, reply, standing, subject};
 use crate::public::organisations::publisher_notice;
 
@@ -237,7 +237,7 @@ fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Marku
     let main = html! {
         div.wide.narrow {
             h1 { (received.letter.title) }
-            p.quiet { (frame.text(event)) " " (date(&received.at.to_string())) }
+            p.quiet { (frame.text(event)) " " (time::day(received.at)) }
             @match &received.outcome {
                 None => p { (frame.text(msg::WAITS)) },
                 Some(Outcome::PassedOver(_)) => p { (frame.text(msg::PASSED_OVER)) },

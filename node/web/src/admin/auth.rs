@@ -35,8 +35,8 @@ use crate::page::{PageRequest, PageResult, Rejection};
 /// distributions.
 const FORM_BYTES_MAX: usize = 512 * 1024;
 
-/// The most fields a form has: every applicant ticked, and a few more.
-const FIELDS_MAX: usize = dela_protocol::limits::APPLICATIONS_MAX + 16;
+/// The most fields a form has: twice those of the largest review, or of every applicant ticked.
+const FIELDS_MAX: usize = 4_096;
 
 /// An extractor for a request from a signed-in user who has the role that the route requires.
 pub(super) struct SignedIn {
@@ -233,6 +233,16 @@ impl Fields {
     /// Returns the value of a field, trimmed and cut to `chars_max` characters.
     pub(super) fn trimmed(&self, name: &str, chars_max: usize) -> String {
         self.one(name).trim().chars().take(chars_max).collect()
+    }
+
+    /// Returns every value of a field.
+    pub(super) fn all(&self, name: &str) -> Vec<String> {
+        self.0.iter().filter(|(key, _)| key == name).map(|(_, value)| value.clone()).collect()
+    }
+
+    /// Returns the fields with these names.
+    pub(super) fn only(&self, names: &[String]) -> Self {
+        Self(self.0.iter().filter(|(key, _)| names.contains(key)).cloned().collect())
     }
 
     /// Returns all fields.

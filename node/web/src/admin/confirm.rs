@@ -12,6 +12,7 @@ use dela_core::publish::in_language;
 use dela_core::query::{DatasetName, IndexError};
 use dela_core::reports::notices::motion_name;
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_http::request::Segment;
 use dela_os::clock::now;
 use dela_protocol::api::{
@@ -22,7 +23,7 @@ use dela_protocol::federation::decision::Disposition;
 use maud::{Markup, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
-use super::govern::{PATH, invite, join};
+use super::govern::{self, PATH, invite, join};
 use super::layout::redirect;
 use super::{AdminUi, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
@@ -172,9 +173,17 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
         Action::Join(text) => join::accept(&app, signed, text).await?.0,
         _ => signed,
     };
+    let of = council.clone();
+    let impact = match run_blocking(move || Ok(action.predict(&of).map_err(ApiError::from))).await?
+    {
+        // The forms with a reason have fields to correct.
+        Err(error) if error.status().is_client_error() && fields.sent("reason").is_some() => {
+            return Ok(govern::refused(app, signed, council, (name, fields), error).await);
+        }
+        impact => impact?,
+    };
     let of = app.clone();
     let make = move |_: &_, ui: &AdminUi<'_>| {
-        let impact = action.predict(&council)?;
         let before = council.report().charter;
         let mut preview = match &impact {
             Impact::Moved(to, _) if council.way_back().is_some_and(|back| back == *to) => Preview {

@@ -8,16 +8,15 @@ use dela_catalogue::compose::draft::{
 };
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::is_restricted;
-use dela_core::files::uploads::UploadError;
-use dela_core::publish::{
-    EditionPlan, EntryChange, Precondition, PublishError, WriteOptions, title_of,
-};
+use dela_core::publish::descriptions::identity_numbers;
+use dela_core::publish::{EntryChange, Precondition, WriteOptions, title_of};
 use dela_core::query::Index;
 use dela_core::tasks::spawn_blocking;
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
 use dela_protocol::api::DatasetFiles;
+use dela_protocol::dcat::Resource;
 use dela_protocol::description::Description;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::RecordKind;
@@ -29,14 +28,71 @@ use super::draft::{BaseRevision, Outcome, ReadOnlyFields, SavedDraft, own_datase
 use super::field::Fields as FormFields;
 use super::files::Chosen;
 use super::findings::Form;
-use super::joining::{self, Following};
 use super::layout::{fragment, redirect, reject_with};
-use super::waiting::{Acceptance, WaitingFile};
+use super::waiting::WaitingFile;
 use super::{AdminUi, dataset_form, findings, preview, review};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
 use crate::i18n::admin::form as msg;
+use crate::i18n::files;
 use crate::page::{PageResult, Rejection};
+
+pub(super) const PUBLISH_PATH: &str = "/share/dataset/publish";
+
+/// The field that names a caution which the page has shown.
+const CAUTIONED: &str = "cautioned";
+
+/// A fact about a valid description that the publisher must see before it is published.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Caution {
+    IdentityNumber,
+    NoLicence,
+    /// Access is restricted, so the dataset can have no file.
+    Restricted,
+}
+
+impl Caution {
+    pub(super) fn all(description: &Description, language: Language) -> Vec<Self> {
+        let resource = Resource::of(description);
+        let has_no_licence = resource.license.is_empty()
+            && resource.distribution.iter().all(|it| it.license.is_empty());
+        let all = [
+            (Self::IdentityNumber, identity_numbers::warning(description, language).is_some()),
+            (Self::NoLicence, has_no_licence && !is_restricted(description)),
+            (Self::Restricted, is_restricted(description)),
+        ];
+        all.into_iter().filter_map(|(caution, applies)| applies.then_some(caution)).collect()
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::IdentityNumber => "identity-number",
+            Self::NoLicence => "no-licence",
+            Self::Restricted => "restricted",
+        }
+    }
+}
+
+/// Shows cautions within a form. `form` is the URL of the description's fields, if they are on
+/// another page.
+pub(super) fn cautions(ui: &AdminUi<'_>, cautions: &[Caution], form: &str) -> Markup {
+    html! {
+        div #cautions tabindex="-1" { @for caution in cautions {
+            input type="hidden" name=(CAUTIONED) value=(caution.name());
+            @match caution {
+                Caution::IdentityNumber => (findings::identity_number(ui.language())),
+                Caution::NoLicence => p.warning #no-licence {
+                    (ui.text(msg::LICENCE_MISSING)) " "
+                    a href={ (form) "#licence" } { (ui.text(msg::CHOOSE_LICENCE)) }
+                },
+                Caution::Restricted => div.errors role="alert" {
+                    h2 { (ui.text(files::NOT_PUBLIC)) }
+                    p { a href="#access_rights" { (ui.text(files::NOT_PUBLIC_TEXT)) } }
+                },
+            }
+        } }
+    }
+}
 
 impl SavedDraft {
     /// Parses a draft from the fields of its form.
@@ -57,13 +113,12 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
     let (draft, of) = (signed.param("draft"), signed.param("of"));
     let is_checked = !signed.param("check").is_empty();
     let kept = find_draft(&app, &signed, &draft);
-    if kept.is_none() && !draft.is_empty() {
-        return Err(gone(signed.language()));
+    match &kept {
+        None if !draft.is_empty() => return Err(gone(&app, &signed, &draft)),
+        Some(saved) if saved.file.is_some() => return Box::pin(review::show(app, signed)).await,
+        _ => {}
     }
-    let file = kept.as_ref().and_then(|kept| kept.file.as_ref());
-    let following = Following::load(&app, &signed, Chosen::Draft(&draft), file).await?;
     let shares = app.publisher.shares().clone();
-    let uploads = app.publisher.uploads().clone();
     let linked = signed.param("open");
     let make = move |index: &Index, ui: &AdminUi<'_>| {
         let (saved, existing) = match (kept, of.parse().ok()) {
@@ -76,7 +131,11 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
                 let of = Some(BaseRevision { id, record: described.record.id() });
                 let mut draft = existing.draft().clone();
                 PublisherFields::of(&described.description).unwrap_or_default().fill(&mut draft);
-                (SavedDraft { draft, of, ..SavedDraft::default() }, Some((described, existing)))
+                let mut saved = SavedDraft { draft, of, ..SavedDraft::default() };
+                if !saved.files(index)?.is_empty() {
+                    saved.clear_repeated_titles();
+                }
+                (saved, Some((described, existing)))
             }
             (None, None) => (SavedDraft::blank(index, ui.frame.site())?, None),
         };
@@ -87,7 +146,6 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
         };
         let existing = existing.as_ref();
         let kept = existing.map(|(_, one)| one.kept(&saved.draft)).unwrap_or_default();
-        let upload = saved.file.as_ref().and_then(WaitingFile::upload);
         Ok(dataset_form::page(
             ui,
             &FormView {
@@ -98,19 +156,26 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
                 has_fixed_publisher: existing
                     .is_some_and(|(one, _)| PublisherFields::of(&one.description).is_none()),
                 kept: &kept,
-                following: &following,
                 is_from_source: saved.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
-                lacks_file: upload.is_some_and(|upload| uploads.arrived(upload).is_err()),
             },
         ))
     };
     Ok(signed.show(app, make).await)
 }
 
-/// Saves the form as a draft, and redirects according to the button that was pressed.
-pub(super) async fn submit(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let language = signed.language();
-    let mut saved = SavedDraft::from_fields(&fields);
+/// Returns whether a form has the fields of a description.
+pub(super) fn has_description(fields: &Fields) -> bool {
+    fields.sent("title_sv").or(fields.sent("title_en")).is_some()
+}
+
+/// Saves a form's description as a draft. Returns the draft's id, and the id of the part of the form
+/// in which the button has added or removed a distribution.
+pub(super) fn save_fields(
+    app: &App,
+    signed: &SignedIn,
+    fields: &Fields,
+) -> PageResult<(String, Option<String>)> {
+    let mut saved = SavedDraft::from_fields(fields);
     let wanted = fields.one("do");
     let parts = &mut saved.draft.distributions;
     let mut place = None;
@@ -124,15 +189,18 @@ pub(super) async fn submit(app: App, Submitted { signed, fields }: Submitted) ->
         let previous = format!("d{}", usize::saturating_sub(number, 1));
         place = Some(if parts.is_empty() { "where".to_owned() } else { previous });
     }
-    let id = save_draft(&app, &signed, saved.clone())?.ok_or_else(|| gone(language))?;
-    if wanted == "correct" {
-        return redirect(language, review::PATH, [("draft", id.as_str())], "");
+    let id = save_draft(app, signed, saved)?;
+    Ok((id.ok_or_else(|| gone(app, signed, ""))?, place))
+}
+
+/// Saves the form as a draft, and redirects according to the button that was pressed.
+pub(super) async fn submit(app: App, submitted: Submitted) -> PageResult {
+    let Submitted { signed, fields } = &submitted;
+    if review::find(&app, signed, Chosen::Draft(fields.one("draft"))).is_some() {
+        return Box::pin(review::change(app, submitted)).await;
     }
-    let chosen = (wanted == "specification").then(|| fields.one("specification"));
-    if let Some(chosen) = chosen.or(wanted.strip_prefix("specification:")) {
-        let pairs = [("draft", id.as_str()), ("specification", chosen)];
-        return redirect(language, joining::page::PATH, pairs, "");
-    }
+    let language = signed.language();
+    let (id, place) = save_fields(&app, signed, fields)?;
     if let Some(place) = place {
         return redirect(
             language,
@@ -141,6 +209,7 @@ pub(super) async fn submit(app: App, Submitted { signed, fields }: Submitted) ->
             &place,
         );
     }
+    let saved = find_draft(&app, signed, &id).ok_or_else(|| gone(&app, signed, &id))?;
     validate(&app, saved, &id, language).await?;
     redirect(language, "/share/dataset/preview", [("draft", id.as_str())], "")
 }
@@ -165,8 +234,19 @@ async fn validate(
     }
 }
 
-fn gone(language: Language) -> Rejection {
-    reject_with(language, StatusCode::NOT_FOUND, msg::GONE, msg::GONE_TEXT)
+/// Returns the page for a draft that the session no longer has. If it was published, that is the
+/// confirmation.
+pub(super) fn gone(app: &App, signed: &SignedIn, draft: &str) -> Rejection {
+    let language = signed.language();
+    let published = app.with_workspace(&signed.key, |workspace| workspace.published.clone());
+    match published.flatten().filter(|(id, _)| id == draft) {
+        Some((_, dataset)) => Rejection::with(confirmation(language, "published", dataset)),
+        None => reject_with(language, StatusCode::NOT_FOUND, msg::GONE, msg::GONE_TEXT),
+    }
+}
+
+fn confirmation(language: Language, done: &str, dataset: EntityId) -> PageResult {
+    redirect(language, "/share/datasets", [("done", done), ("id", &dataset.to_string())], "")
 }
 
 /// Validates the form while the user types, and responds with an HTML fragment.
@@ -196,40 +276,56 @@ pub(super) async fn check(app: App, Submitted { signed, fields }: Submitted) -> 
 /// Shows a draft as the public will see it.
 pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
     let language = signed.language();
-    let (draft, fault) = (signed.param("draft"), signed.param("fault"));
-    let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+    let draft = signed.param("draft");
+    let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(&app, &signed, &draft))?;
+    if saved.file.is_some() {
+        return Box::pin(review::show(app, signed)).await;
+    }
     let (description, read_only) = validate(&app, saved.clone(), &draft, language).await?;
-    let following =
-        Following::load(&app, &signed, Chosen::Draft(&draft), saved.file.as_ref()).await?;
     let own_files = app.publisher.own_files().clone();
     let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Markup, ApiError> {
         let id = EntityId::of(&index.own(), description.iri());
         let named = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
         let trashed = Some(named).filter(|it| !it.files.is_empty() && is_restricted(&description));
-        let file = saved.file.as_ref().map(|file| (file, fault.as_str(), &following));
         // A restricted dataset is shown and scored without files.
         let files = if is_restricted(&description) { Vec::new() } else { saved.files(index)? };
         let trashed = trashed.as_slice();
-        Ok(preview::page(ui, &draft, &description, read_only, file, &files, trashed))
+        Ok(preview::page(ui, &draft, &description, read_only, &files, trashed))
     };
     Ok(Box::pin(signed.show(app, make)).await)
 }
 
-/// Publishes the previewed draft.
-pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let language = signed.language();
-    let draft = fields.one("draft").to_owned();
-    let saved = find_draft(&app, &signed, &draft).ok_or_else(|| gone(language))?;
+/// Publishes a draft, with the file under review if it has one.
+pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
+    let Submitted { signed, fields } = &submitted;
+    let (language, draft) = (signed.language(), fields.one("draft").to_owned());
+    let (target, wants_file) = (Chosen::Draft(&draft), fields.one("without_file") != "yes");
+    let mut file = None;
+    if wants_file && review::find(&app, signed, target).is_some() {
+        file = Some(Box::pin(review::save_to_publish(&app, &submitted, target)).await?);
+    } else if has_description(fields) && find_draft(&app, signed, &draft).is_some() {
+        save_fields(&app, signed, fields)?;
+    }
+    let unpublished = |rejection| {
+        signed.about.changed_nothing();
+        rejection
+    };
+    let saved = find_draft(&app, signed, &draft);
+    let saved = saved.ok_or_else(|| unpublished(gone(&app, signed, &draft)))?;
     let upload = saved.file.as_ref().and_then(WaitingFile::upload).cloned();
-    let file = saved.file.clone().filter(|_| fields.one("without_file") != "yes");
     let precondition = Precondition::unchanged(saved.of.map(|edited| edited.record));
-    let (description, _) = validate(&app, saved, &draft, language).await?;
+    let (description, _) = validate(&app, saved, &draft, language).await.map_err(unpublished)?;
+    let cautioned = fields.all(CAUTIONED);
+    let is_new = |caution: &Caution| !cautioned.iter().any(|name| name == caution.name());
+    if has_description(fields) && Caution::all(&description, language).iter().any(is_new) {
+        return Err(unpublished(review::send_back(language, target, "", "cautions")));
+    }
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));
     }
     let job = file.as_ref().and_then(WaitingFile::planned_job);
     let file = match file {
-        Some(file) => Some(Box::pin(accept(&app, &signed, &fields, file)).await?),
+        Some(file) => Some(Box::pin(review::accept(&app, &submitted, target, &file)).await?),
         None => None,
     };
     // Publishing continues even if the client disconnects.
@@ -247,45 +343,17 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
         super::unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     })
     .await?;
-    app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(&draft));
+    app.with_workspace(&signed.key, |workspace| {
+        workspace.drafts.forget(&draft);
+        workspace.published = Some((draft.clone(), report.id));
+    });
     wait_until_searchable(&app).await;
-    let done = if report.change.is_some() { "published" } else { "unchanged" };
-    let id = report.id.to_string();
-    signed.about.set_target(&id);
-    redirect(language, "/share/datasets", [("done", done), ("id", id.as_str())], "")
-}
-
-/// Reads a draft's file by its confirmed schema, or returns the response that explains why not.
-async fn accept(
-    app: &App,
-    signed: &SignedIn,
-    fields: &Fields,
-    file: WaitingFile,
-) -> PageResult<EditionPlan> {
-    let (language, draft) = (signed.language(), fields.one("draft"));
-    let back = |fault, place| {
-        let pairs = [("draft", draft), ("fault", fault)];
-        Rejection::with(redirect(language, "/share/dataset/preview", pairs, place))
-    };
-    if file.is_misfit() {
-        return Err(back("misfit", "misfit"));
-    }
-    if !review::is_current(&file, fields.one("shown")) {
-        return Err(back("look-again", ""));
-    }
-    match file.accept(&app.publisher, fields.one("anyway") == "yes", language).await {
-        Ok(Acceptance::Ready(plan)) if plan.verdict().is_ok() => Ok(*plan),
-        Ok(Acceptance::Ready(_)) => Err(back("unsaid", "anyway")),
-        Ok(Acceptance::Changed(file)) => {
-            review::store(app, signed, Chosen::Draft(draft), *file);
-            Err(back("look-again", ""))
-        }
-        // The form reports that the upload has expired, and offers to choose the file again.
-        Err(PublishError::Upload(UploadError::NotFound)) => {
-            Err(Rejection::with(redirect(language, "/share/dataset", [("draft", draft)], "file")))
-        }
-        Err(error) => Err(error.into()),
-    }
+    signed.about.set_target(report.id);
+    confirmation(
+        language,
+        if report.change.is_some() { "published" } else { "unchanged" },
+        report.id,
+    )
 }
 
 /// Waits briefly for the search index, so that the next page lists the newly published entry. A

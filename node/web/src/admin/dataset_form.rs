@@ -6,7 +6,6 @@
 //! - Every field is in the page, so a folded value is submitted like any other.
 //! - A section is open if one of its fields has a fault, is the target of a link, or is required
 //!   and empty.
-//! - A file's privacy findings, and who will be able to download it, are never folded.
 
 use dela_catalogue::compose::draft::{Draft, Fault, FieldFault, Kept, OTHER_LICENCE};
 use dela_catalogue::language::{Language, Words};
@@ -14,16 +13,12 @@ use dela_catalogue::vocabulary;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
+use super::AdminUi;
 use super::draft::SavedDraft;
 use super::field::{Fields, Line};
-use super::files::{Chosen, chooser};
-use super::joining::Following;
-use super::waiting::WaitingFile;
-use super::{AdminUi, review};
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{admin, files, general, review as correct};
-use crate::public::dataset::files::rows;
+use crate::i18n::{admin, files, general};
 use crate::public::table::cut;
 
 mod distributions;
@@ -45,19 +40,36 @@ pub(super) struct FormView<'a> {
     pub(super) kept: &'a [Kept],
     /// Whether the dataset comes from a source.
     pub(super) is_from_source: bool,
-    /// Whether its upload has expired.
-    pub(super) lacks_file: bool,
-    /// The specifications that concern its file.
-    pub(super) following: &'a Following,
 }
 
-/// Returns the page with the form.
+impl<'a> FormView<'a> {
+    /// Returns the view of a new dataset.
+    pub(super) const fn new(
+        saved: &'a SavedDraft,
+        faults: &'a [FieldFault],
+        linked: &'a str,
+        files: &'a [DataFile],
+    ) -> Self {
+        Self {
+            saved,
+            faults,
+            linked,
+            files,
+            has_fixed_publisher: false,
+            kept: &[],
+            is_from_source: false,
+        }
+    }
+
+    fn fields(&self, ui: &AdminUi<'_>) -> Fields<'a> {
+        Fields { language: ui.language(), faults: self.faults, kept: self.kept }
+    }
+}
+
+/// Returns the page that edits a description without a file under review.
 pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
-    let FormView { saved, faults, .. } = shown;
-    let fields = Fields { language: ui.language(), faults, kept: shown.kept };
-    let (draft, file) = (&saved.draft, saved.file.as_ref());
-    let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { general::NEW_DATASET });
-    let language = saved.main_language(ui.language());
+    let (saved, fields) = (shown.saved, shown.fields(ui));
+    let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { files::DESCRIBE_ONLY });
     let buttons = html! {
         p.buttons {
             button.button type="submit" name="do" value="preview" { (ui.text(msg::PREVIEW)) }
@@ -67,10 +79,13 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
     let main = html! {
         h1 { (heading) }
         @if shown.is_from_source { p.warning { (ui.text(admin::KEPT_BY_SOURCE)) } }
-        @if !faults.is_empty() { (summary(&fields, draft)) }
-        @if let Some(file) = file { (file_notices(ui, shown, file)) } @else { p { (ui.text(msg::LEAD)) } }
+        (summary(ui, shown))
+        p {
+            (ui.text(msg::LEAD))
+            @if saved.of.is_none() { " " a href=(ui.path(super::entrance::PATH)) { (ui.text(msg::HAS_FILE)) } }
+        }
         form.dataset-form #dataset-form method="post" action=(ui.path("/share/dataset"))
-            data-live=(ui.path("/share/dataset/check")) data-live-target="#check" data-short[file.is_some()] {
+            data-live=(ui.path("/share/dataset/check")) data-live-target="#check" {
             (ui.csrf_field())
             input type="hidden" name="draft" value=(saved.id);
             @if let Some(of) = saved.of {
@@ -81,98 +96,51 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
             button.hidden type="submit" name="do" value="preview" tabindex="-1" aria-hidden="true" {
                 (ui.text(msg::PREVIEW))
             }
-            div.essentials {
-                div #what { (texts(&fields, draft, language, true, file.is_none())) }
-                div #use { (licence(&fields, saved)) }
-            }
+            (essentials(ui, shown))
             @if shown.files.is_empty() {
                 section #where {
                     h2 { (ui.text(msg::WHERE)) }
-                    (distributions::show(&fields, draft, &[], shown.linked))
+                    (distributions::show(&fields, &saved.draft, &[], shown.linked))
                 }
             } @else {
-                (access_rule(ui, draft, file.is_some()))
+                @if is_restricted(&saved.draft) {
+                    p.warning #access-rule { a href="#access_rights" { (ui.text(files::NOT_PUBLIC_TEXT)) } }
+                }
                 (buttons)
             }
-            h2 { (ui.text(general::MORE_DETAILS)) }
-            (folded_sections(&fields, shown, language))
-            (sections::unchanged(&fields))
+            (more(ui, shown))
             div #check {}
             (buttons)
         }
-        @if let Some(file) = file { (attached(ui, shown, file)) }
     };
-    let title = if faults.is_empty() {
-        heading.to_owned()
-    } else {
-        format!("{}{heading}", ui.text(msg::FAULTS_TITLE))
-    };
-    let here = if saved.of.is_some() { "/share/datasets" } else { "/share/dataset" };
-    ui.around(&title, here, &main)
+    let prefix = if shown.faults.is_empty() { "" } else { ui.text(msg::FAULTS_TITLE) };
+    let here = if saved.of.is_some() { "/share/datasets" } else { super::entrance::PATH };
+    ui.around(&format!("{prefix}{heading}"), here, &main)
 }
 
-/// Names the attached file, and shows everything about it that must not be missed.
-fn file_notices(ui: &AdminUi<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
+/// Shows the title, the description and the licence.
+pub(super) fn essentials(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+    let (fields, language) = (shown.fields(ui), shown.saved.main_language(ui.language()));
     html! {
-        p.attached {
-            (ui.text(msg::ATTACHED)) " " a href="#file-contents" { (file.name()) }
-            @if let Some(table) = file.read.edition.tables.first() { ", " (rows(ui.frame, table.rows)) }
+        div.essentials {
+            div #what { (texts(&fields, shown, language, true)) }
+            div #use { (licence(&fields, shown.saved)) }
         }
-        @if shown.lacks_file {
-            p.warning {
-                (ui.text(files::FILE_GONE)) ". " a href="#file" { (ui.text(files::FILE_GONE_TEXT)) }
-            }
-        }
-        (review::privacy_findings(ui, Chosen::Draft(&shown.saved.id), file))
-        (shown.following.notice(ui))
     }
 }
 
-/// Shows the attached file, with ways to correct how it is read or to choose another. Reads the
-/// disk.
-fn attached(ui: &AdminUi<'_>, shown: &FormView<'_>, file: &WaitingFile) -> Markup {
-    let (id, is_gone) = (shown.saved.id.as_str(), shown.lacks_file);
-    let has_table = !file.schemas.is_empty() && !is_gone;
+/// Shows the other fields, folded.
+pub(super) fn more(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
+    let fields = shown.fields(ui);
     html! {
-        section {
-            h2 { (ui.text(msg::THE_FILE)) }
-            @if has_table && !review::offered(file).is_empty() {
-                p { button.button.second type="submit" form="dataset-form" name="do" value="correct" { (ui.text(correct::CANDIDATES)) } }
-            }
-            details.fold #attached {
-                summary { (ui.text(msg::SHOW_FILE)) }
-                div.preview #file-contents {
-                    (review::contents(ui.frame, file, file.table().as_ref()))
-                    @if has_table {
-                        // A button, unlike a link, saves what has been typed in the form.
-                        p { button.button.second type="submit" form="dataset-form" name="do" value="correct" {
-                            (ui.text(correct::CORRECT))
-                        } }
-                    }
-                }
-            }
-            details.fold open[is_gone || shown.linked == "file"] {
-                summary { (ui.text(files::CHOOSE_OTHER)) }
-                (chooser(ui.frame, ui.csrf_token, Chosen::Draft(id), false))
-            }
-            @if has_table { (shown.following.panel(ui, Chosen::Draft(id), Some("dataset-form"))) }
-        }
+        h2 { (ui.text(general::MORE_DETAILS)) }
+        (folded_sections(&fields, shown, shown.saved.main_language(ui.language())))
+        (sections::unchanged(&fields))
     }
 }
 
 fn is_restricted(draft: &Draft) -> bool {
     matches!(draft.access_rights.as_str(), "RESTRICTED" | "NON_PUBLIC")
-}
-
-/// States who can download the dataset's files, or that the chosen access excludes files.
-fn access_rule(ui: &AdminUi<'_>, draft: &Draft, is_upload: bool) -> Markup {
-    html! {
-        @if is_restricted(draft) {
-            p.warning #access-rule { a href="#access_rights" { (ui.text(files::NOT_PUBLIC_TEXT)) } }
-        } @else if is_upload {
-            p #access-rule { (ui.text(msg::OPEN_TO_ALL)) }
-        }
-    }
 }
 
 /// Returns the id of the section that has a field. `main` is the language of the unfolded texts.
@@ -238,17 +206,19 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
         (fold("when", msg::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
         (fold("who", general::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
         (fold("issuer", general::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
-        (fold("translation", translation, &[texts_of(draft, other)[0]], texts(fields, draft, other, false, false)))
+        (fold("translation", translation, &[texts_of(draft, other)[0]], texts(fields, shown, other, false)))
         (fold("more", msg::MORE, &[], sections::more(fields, draft)))
     }
 }
 
-/// Lists the faults above the form.
-fn summary(fields: &Fields<'_>, draft: &Draft) -> Markup {
+/// Lists the faults above the form, if there are any.
+pub(super) fn summary(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Markup {
     html! {
-        div.errors #errors tabindex="-1" role="alert" aria-labelledby="errors-title" {
-            h2 #errors-title { (fields.text(msg::FAULTS)) }
-            (faults(fields, draft))
+        @if !shown.faults.is_empty() {
+            div.errors #errors tabindex="-1" role="alert" aria-labelledby="errors-title" {
+                h2 #errors-title { (ui.text(msg::FAULTS)) }
+                (faults(&shown.fields(ui), &shown.saved.draft))
+            }
         }
     }
 }
@@ -340,26 +310,24 @@ fn texts_of(draft: &Draft, language: Language) -> [&str; 2] {
 }
 
 /// Shows the title and the description in one language. The main ones are required unless the other
-/// language has them.
-fn texts(
-    fields: &Fields<'_>,
-    draft: &Draft,
-    language: Language,
-    is_main: bool,
-    has_hints: bool,
-) -> Markup {
+/// language has them. A dataset with files needs no description.
+fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main: bool) -> Markup {
+    let draft = &shown.saved.draft;
     let [title_name, description_name] =
         ["title", "description"].map(|name| format!("{name}_{}", language.tag()));
     let [title, description] = texts_of(draft, language);
     let [other_title, other_description] = texts_of(draft, language.other());
     let line = |name, text, hint, elsewhere: &str| Line {
-        hint: has_hints.then_some(hint),
+        hint: is_main.then_some(hint),
         required: is_main && elsewhere.trim().is_empty(),
         ..Line::new(name, label_of(name, false), text)
     };
+    let mut description =
+        line(&description_name, description, msg::DESCRIPTION_HINT, other_description);
+    description.required &= shown.files.is_empty();
     html! {
         (fields.line(line(&title_name, title, msg::TITLE_HINT, other_title)))
-        (fields.area(line(&description_name, description, msg::DESCRIPTION_HINT, other_description), 4))
+        (fields.area(description, 4))
     }
 }
 

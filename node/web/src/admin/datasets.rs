@@ -3,17 +3,16 @@
 use std::sync::Arc;
 
 use axum::response::Response;
-use dela_catalogue::language::Words;
-use dela_core::publish::Withdrawals;
+use dela_catalogue::language::{Language, Words};
 use dela_core::publish::descriptions::postponed::{Postponed, PostponedState};
+use dela_core::publish::{PublishError, Withdrawals};
 use dela_core::query::specifications::Specification;
 use dela_core::query::{DatasetName, IndexError, SearchRequest};
 use dela_http::App;
-use dela_http::error::{ApiError, Kind};
-use dela_os::clock::now;
+use dela_http::error::ApiError;
+use dela_http::request::run_to_completion;
 use dela_protocol::api::{DatasetKind, DatasetSummary, SearchPage, Sort};
 use dela_protocol::id::EntityId;
-use dela_protocol::time::Timestamp;
 use dela_search::{Filters, Matching, Term};
 use maud::{Markup, html};
 
@@ -35,7 +34,7 @@ const LISTED_MAX: usize = 50;
 /// The longest reason for a withdrawal: a few sentences, kept by every node.
 pub(super) const REASON_CHARS_MAX: usize = 1_000;
 
-/// Lists the agency's datasets and its pending withdrawals.
+/// Lists the agency's datasets, and the withdrawals that an earlier release left unsigned.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     if let Some((field, label)) = field_for(signed.language(), &signed.param("lacks")) {
         return lacking(app, signed, field, label).await;
@@ -137,6 +136,7 @@ fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Markup {
         "published" => msg::PUBLISHED,
         "unchanged" => msg::UNCHANGED,
         "undone" => msg::UNDONE,
+        "withdrawn" => msg::IS_WITHDRAWN,
         "too-late" => msg::TOO_LATE,
         _ => return html! {},
     };
@@ -183,7 +183,7 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Markup 
     }
 }
 
-/// Lists the pending withdrawals, with buttons to undo them.
+/// Lists the unsigned withdrawals, with buttons to confirm or cancel them.
 fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Markup {
     html! {
         @if !waiting.is_empty() {
@@ -201,40 +201,22 @@ fn pending(ui: &AdminUi<'_>, one: &Postponed) -> Markup {
             button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (one.title) } }
         })
     };
-    let stopped = html! {
-        (button("/share/undo", msg::KEEP, "button"))
-        (button("/share/resume", msg::WITHDRAW_AFTER_ALL, "button second"))
-    };
     html! {
         div {
             strong { (one.title) }
             div {
-                @match &one.state {
-                    PostponedState::Due(at) => {
-                        (ui.text(msg::DUE)) " " (remaining(*at)) " " (ui.text(msg::SECONDS)) ". "
-                        noscript { span.quiet { (ui.text(msg::DUE_HINT)) } }
-                    },
-                    PostponedState::Signing => (ui.text(msg::SIGNING)),
-                    PostponedState::Interrupted => (ui.text(msg::INTERRUPTED)),
-                    PostponedState::Failed(why) => {
-                        (ui.text(msg::FAILED)) (technical::english(ui.language(), [why.as_str()]))
-                    },
+                @if let PostponedState::Failed(why) = &one.state {
+                    (ui.text(msg::FAILED)) (technical::english(ui.language(), [why.as_str()]))
+                } @else {
+                    (ui.text(msg::INTERRUPTED))
                 }
             }
         }
         div.actions {
-            @match &one.state {
-                PostponedState::Due(_) => (button("/share/undo", msg::UNDO, "button")),
-                PostponedState::Signing => {},
-                PostponedState::Interrupted | PostponedState::Failed(_) => (stopped),
-            }
+            (button("/share/undo", msg::KEEP, "button"))
+            (button("/share/resume", msg::WITHDRAW, "button second"))
         }
     }
-}
-
-/// Shows the seconds until `at`. The page's script counts them down, and then shows the outcome.
-fn remaining(at: Timestamp) -> Markup {
-    html! { time datetime=(at) data-countdown { (at.since(now()).as_secs()) } }
 }
 
 /// Asks for confirmation of a withdrawal.
@@ -251,9 +233,10 @@ pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
                 h1 { (ui.text(msg::WITHDRAW_TITLE)) }
                 p { strong { (title) } }
                 p { (ui.text(msg::WITHDRAW_TEXT)) }
-                @if !uploaded.is_empty() {
-                    p.warning { (ui.text(files::FILES_WILL_BE_TRASHED)) }
+                @if uploaded.is_empty() { p.warning { (ui.text(msg::WITHDRAW_FINAL)) } } @else {
+                    p { (ui.text(files::FILES_WILL_BE_TRASHED)) }
                     ul { @for name in &uploaded { li { (name) } } }
+                    p { (ui.text(msg::WITHDRAW_RESTORE)) }
                 }
                 @if shared > uploaded.len() { p.warning { (ui.text(msg::WITHDRAW_LINKED)) } }
                 @if shared > 0 { p { (ui.text(msg::WITHDRAW_COPIES)) } }
@@ -263,7 +246,6 @@ pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
                         input #reason name="reason" autocomplete="off" maxlength=(REASON_CHARS_MAX)
                             aria-describedby="reason-hint";
                     }))
-                    p { (ui.text(msg::WITHDRAW_UNDO)) }
                     (ui.submit_or_cancel(msg::WITHDRAW, "/share/datasets"))
                 }))
             };
@@ -284,44 +266,53 @@ fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, S
     Ok((id, title))
 }
 
-/// Schedules a withdrawal, after a delay in which it can be undone.
+/// Withdraws a dataset.
 pub(super) async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let name = fields.one("id").to_owned();
-    let reason = fields.trimmed("reason", REASON_CHARS_MAX);
-    let postpone = move || {
-        let withdrawals = withdrawals(&app)?;
-        let (id, title) = own_entry(&app.index, &name)?;
-        Ok(withdrawals.postpone(id, &title, &reason, now())?)
-    };
-    run_blocking(postpone).await?;
-    redirect(signed.language(), "/share/datasets", [], "pending")
+    let (index, name) = (app.index.clone(), fields.one("id").to_owned());
+    let (id, _) = run_blocking(move || own_entry(&index, &name)).await?;
+    withdraw_now(app, id, fields.trimmed("reason", REASON_CHARS_MAX), signed.language()).await
 }
 
-/// Cancels a pending withdrawal.
-pub(super) async fn undo(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+/// Confirms an unsigned withdrawal.
+pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let id = id_of(fields.one("id"))?;
-    let is_undone = run_blocking(move || Ok(withdrawals(&app)?.undo(&id)?)).await?;
+    let mut waiting = app.withdrawals.iter().flat_map(Withdrawals::list);
+    let Some(pending) = waiting.find(|one| one.id == id) else {
+        return redirect(signed.language(), "/share/datasets", [("done", "unchanged")], "");
+    };
+    withdraw_now(app, id, pending.reason, signed.language()).await
+}
+
+async fn withdraw_now(app: App, id: EntityId, reason: String, language: Language) -> PageResult {
+    let node = app.clone();
+    // The withdrawal continues even if the client disconnects.
+    let withdraw = async move {
+        match node.publisher.withdraw(DatasetName::Id(id), reason, language).await {
+            Ok(_)
+            | Err(PublishError::Index(IndexError::Withdrawn { .. } | IndexError::NotFound(_))) => {}
+            Err(error) => return Err(ApiError::from(error)),
+        }
+        forget_pending(node, id).await
+    };
+    run_to_completion(withdraw).await?;
+    super::dataset::wait_until_searchable(&app).await;
+    redirect(language, "/share/datasets", [("done", "withdrawn")], "")
+}
+
+/// Cancels an unsigned withdrawal.
+pub(super) async fn undo(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+    let is_undone = forget_pending(app, id_of(fields.one("id"))?).await?;
     let done = if is_undone { "undone" } else { "too-late" };
     redirect(signed.language(), "/share/datasets", [("done", done)], "")
 }
 
-/// Retries a withdrawal that was interrupted or failed.
-pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let id = id_of(fields.one("id"))?;
-    run_blocking(move || Ok(withdrawals(&app)?.resume(&id, now())?)).await?;
-    redirect(signed.language(), "/share/datasets", [], "pending")
+/// Takes a dataset off the list of unsigned withdrawals, and returns whether it was there.
+async fn forget_pending(app: App, id: EntityId) -> Result<bool, ApiError> {
+    let has_it = |all: &Withdrawals| all.list().iter().any(|one| one.id == id);
+    let Some(withdrawals) = app.withdrawals.clone().filter(has_it) else { return Ok(false) };
+    run_blocking(move || Ok(withdrawals.undo(&id)?)).await
 }
 
 fn id_of(text: &str) -> Result<EntityId, ApiError> {
     text.parse().map_err(|_| IndexError::BadName(String::new()).into())
-}
-
-fn withdrawals(app: &App) -> Result<Withdrawals, ApiError> {
-    app.withdrawals.clone().ok_or_else(|| {
-        ApiError::new(
-            Kind::Unavailable,
-            "this node does not support withdrawing datasets in the web UI",
-            "use `dela withdraw`",
-        )
-    })
 }

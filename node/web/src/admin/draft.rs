@@ -19,7 +19,6 @@ use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, RecordId};
 use dela_protocol::record::RecordKind;
-use dela_tables::Sentence;
 
 use super::Workspaces as _;
 use super::auth::SignedIn;
@@ -70,6 +69,10 @@ pub(super) struct ReadOnlyFields {
 }
 
 impl ReadOnlyFields {
+    pub(super) fn new(description: &Description, kept: Vec<Kept>) -> Self {
+        Self { kept, has_fixed_publisher: PublisherFields::of(description).is_none() }
+    }
+
     /// Returns whether a field is read-only.
     pub(super) fn has(&self, field: &str) -> bool {
         let is_contact = field.starts_with("contact_");
@@ -174,14 +177,9 @@ impl SavedDraft {
         if about.is_swedish {
             draft.languages = vec!["SWE".to_owned()];
         }
-        let texts = if about.is_swedish || language == Language::Swedish {
-            (&mut draft.title_sv, &mut draft.description_sv, &about.description.swedish)
-        } else {
-            (&mut draft.title_en, &mut draft.description_en, &about.description.english)
-        };
-        let (title, description, suggested) = texts;
+        let is_swedish = about.is_swedish || language == Language::Swedish;
+        let title = if is_swedish { &mut draft.title_sv } else { &mut draft.title_en };
         title.clone_from(&about.title);
-        description.clone_from(suggested);
         if let Some((first, last)) = &about.period {
             (draft.period_start, draft.period_end) = (first.clone(), last.clone());
         }
@@ -189,44 +187,58 @@ impl SavedDraft {
         Ok(saved)
     }
 
-    /// Updates a suggested description that nobody has edited, after the file has lost columns.
-    pub(super) fn follow_file(&mut self, suggested_before: &Sentence) {
-        let Some(file) = &self.file else { return };
-        let suggested = &file.read.contents.about.description;
-        if suggested.english.is_empty() || suggested_before.english.is_empty() {
-            return;
+    /// Empties a description that only repeats the title, so that the form invites a real one.
+    pub(super) fn clear_repeated_titles(&mut self) {
+        let Draft { title_sv, title_en, description_sv, description_en, .. } = &mut self.draft;
+        for (title, description) in [(title_sv, description_sv), (title_en, description_en)] {
+            if title == description {
+                description.clear();
+            }
         }
-        if self.draft.description_sv == suggested_before.swedish {
-            self.draft.description_sv.clone_from(&suggested.swedish);
+    }
+
+    /// Returns the values to publish. DCAT-AP requires a description, so a dataset with files has
+    /// its title in that place until the publisher writes one. Reads the disk.
+    fn completed(&self, index: &Index) -> Result<Draft, ApiError> {
+        let mut draft = self.draft.clone();
+        let is_empty =
+            [&draft.description_sv, &draft.description_en].map(|it| it.trim().is_empty());
+        if is_empty == [true; 2] && !self.files(index)?.is_empty() {
+            draft.description_sv.clone_from(&draft.title_sv);
+            draft.description_en.clone_from(&draft.title_en);
         }
-        if self.draft.description_en == suggested_before.english {
-            self.draft.description_en.clone_from(&suggested.english);
-        }
+        Ok(draft)
     }
 
     /// Validates the draft and builds its description. Errors refer to the fields of a form in
     /// `language`. Reads the disk.
     pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
         let (own, language) = (index.own(), self.main_language(language));
-        let mut read_only = ReadOnlyFields::default();
+        let (draft, mut read_only) = (&self.completed(index)?, ReadOnlyFields::default());
         let made = if let Some(of) = self.of {
             let (described, existing) = own_dataset(index, of.id)?;
             if described.record.id() != of.record {
                 return Ok(Outcome::Moved);
             }
-            read_only.kept = existing.kept(&self.draft);
-            read_only.has_fixed_publisher = PublisherFields::of(&described.description).is_none();
-            existing.edited(&self.draft, None)
+            read_only = ReadOnlyFields::new(&described.description, existing.kept(draft));
+            existing.edited(draft, None)
         } else {
-            self.composed(index)?
+            Self::composed(index, draft)?
         };
-        let made = made.and_then(|made| with_publisher(made, &self.draft, &profile_iri(&own)));
+        let made = made.and_then(|made| with_publisher(made, draft, &profile_iri(&own)));
         match made {
             Ok(description) => {
                 let joins = Vec::from_iter(self.file.as_ref().and_then(|file| file.joins.clone()));
                 Ok(Outcome::Made(Box::new(with_conforms_to(description, &joins)?), read_only))
             }
-            Err(EditError::Fields(faults)) => Ok(Outcome::Faults(in_fields_of(language, faults))),
+            Err(EditError::Fields(mut faults)) => {
+                // A title would have served as the description.
+                let is_optional = !self.files(index)?.is_empty();
+                faults.retain(|it| {
+                    !(is_optional && it.field == "description" && it.fault == Fault::Missing)
+                });
+                Ok(Outcome::Faults(in_fields_of(language, faults)))
+            }
             Err(EditError::Description(_)) => {
                 let faults = vec![FieldFault::new("description", Fault::TooMuch)];
                 Ok(Outcome::Faults(in_fields_of(language, faults)))
@@ -240,17 +252,17 @@ impl SavedDraft {
     }
 
     /// Composes a new dataset with the agency's usual publisher. Reads the disk.
-    fn composed(&self, index: &Index) -> Result<Result<Description, EditError>, ApiError> {
-        let (own, issuer) = (index.own(), defaults::issuer(index, &self.draft)?);
+    fn composed(index: &Index, draft: &Draft) -> Result<Result<Description, EditError>, ApiError> {
+        let (own, issuer) = (index.own(), defaults::issuer(index, draft)?);
         let is_unknown = matches!(&issuer, Issuer::Known { triples, .. } if triples.is_empty());
-        let (made, mut faults) = match composed(&self.draft, &issuer, &own) {
+        let (made, mut faults) = match composed(draft, &issuer, &own) {
             Err(EditError::Fields(faults)) => (None, faults),
             made => (Some(made), Vec::new()),
         };
-        if made.is_some() && is_published(index, EntityId::of(&own, &iri_for(&self.draft, &own)))? {
+        if made.is_some() && is_published(index, EntityId::of(&own, &iri_for(draft, &own)))? {
             faults.push(FieldFault::new("title", Fault::Taken));
         }
-        if is_unknown && self.draft.publisher_name.trim().is_empty() {
+        if is_unknown && draft.publisher_name.trim().is_empty() {
             faults.push(FieldFault::new("publisher_name", Fault::Missing));
         }
         Ok(made.filter(|_| faults.is_empty()).unwrap_or(Err(EditError::Fields(faults))))

@@ -14,9 +14,9 @@ use super::AdminUi;
 use super::auth::{Submitted, csrf_failure};
 use super::files::{PATH, own_dataset};
 use super::layout::redirect;
+use crate::components::time::moment;
 use crate::page::PageResult;
 use crate::public::dataset::size;
-use crate::public::sources::moment;
 
 pub(super) const CURRENT_PATH: &str = "/share/files/current";
 

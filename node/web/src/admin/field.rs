@@ -11,6 +11,9 @@ use maud::{Markup, html};
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
 
+/// The pattern of a whole number. The browser refuses anything else, and so keeps the form.
+pub(super) const WHOLE_NUMBER: &str = r"[\d\s]*";
+
 /// Renders form fields in one language, each with its validation error.
 #[derive(Clone, Copy)]
 pub(super) struct Fields<'a> {
@@ -123,6 +126,7 @@ impl Fields<'_> {
         let name = line.name;
         let control = html! {
             input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
+                pattern=[(line.kind == "numeric").then_some(WHOLE_NUMBER)]
                 autocomplete=(line.autocomplete)
                 aria-required=[line.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]

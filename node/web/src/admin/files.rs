@@ -1,49 +1,44 @@
 //! File uploads in the web UI, either to an existing dataset or to start a new one.
 //!
-//! Invariant: nothing about a file is signed until the uploader has previewed what will be public.
+//! Invariant: nothing about a file is signed until the uploader has reviewed what will be public.
 //! Until then the file is only staged on this node, and discarding it leaves no trace.
 
 use axum::extract::Request;
+use axum::extract::multipart::Field;
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_LENGTH;
-use dela_catalogue::calendar::Day;
-use dela_catalogue::language::Words;
 use dela_core::files::uploads::UploadError;
-use dela_core::publish::follow_other_file;
-use dela_core::publish::{PublishError, Publisher, earlier_with_findings};
+use dela_core::publish::{PublishError, follow_other_file};
 use dela_core::query::{DatasetName, Index};
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::{run_to_completion, upload};
-use dela_http::session::Secret;
-use dela_os::clock::now;
-use dela_protocol::api::{DatasetFiles, DatasetView, NewJob};
-use dela_protocol::edition::DataFile;
-use dela_protocol::id::{EntityId, FileId};
-use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
-use maud::{Markup, html};
+use dela_http::url;
+use dela_protocol::api::NewJob;
+use dela_protocol::id::EntityId;
 
-use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure, run_blocking};
+use super::auth::{Fields, SignedIn, Submitted, begin_upload, csrf_failure, run_blocking};
 use super::draft::SavedDraft;
-use super::joining::membership::Membership;
-use super::joining::{Following, combined_link};
-use super::layout::{csrf_field, redirect, reject_with};
-use super::waiting::{Acceptance, Arrival, Placement, WaitingFile};
-use super::{AdminUi, held, jobs, placement, removal, review, updating};
-use super::{series_rules, unpublished};
+use super::layout::{redirect, reject_with};
+use super::waiting::{Arrival, Placement, WaitingFile};
+use super::{entrance, jobs, removal, review, unpublished, updating};
 use crate::admin::Workspaces as _;
 use crate::admin::draft::{find_draft, save_draft};
-use crate::components::layout::Frame;
 use crate::i18n::language::Language;
-use crate::i18n::{admin, files as msg, general, joining, listings, replicas, review as correct};
+use crate::i18n::{files as msg, general};
 use crate::page::{PageResult, Rejection};
-use crate::public::dataset::files::{self, rows};
-use crate::public::statistics::usage_link;
 
+/// The page of a dataset for staff.
 pub(super) const PATH: &str = "/share/files";
+
+/// The target of the button that publishes a file in an existing dataset.
+pub(super) const PUBLISH_PATH: &str = "/share/files/share";
 
 /// The most bytes that a browser adds to a file in the upload form: boundaries, fields and a name.
 const FORM_OVERHEAD_BYTES: u64 = 2 * 1024;
+
+/// How much of a text field in the upload form is read.
+const TEXT_BYTES_MAX: usize = 8 * 1024;
 
 /// The most datasets with a file under review in one session. An older file stays on the to-do list.
 const REVIEWS_MAX: usize = 4;
@@ -72,254 +67,6 @@ impl<'a> Chosen<'a> {
     }
 }
 
-/// Shows the upload form, which also accepts a file that is dropped on the page.
-pub(super) fn chooser(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, fault: bool) -> Markup {
-    chooser_for(frame, secret, chosen, None, fault)
-}
-
-/// Like [`chooser`], for a file that is to follow the specification with this id.
-pub(super) fn chooser_for(
-    frame: &Frame,
-    secret: &Secret,
-    chosen: Chosen<'_>,
-    specification: Option<&str>,
-    fault: bool,
-) -> Markup {
-    let (field, id) = chosen.pair();
-    let action = frame.url("/share/files/send", specification.map(|id| ("specification", id)));
-    html! {
-        form.drop method="post" enctype="multipart/form-data" action=(action)
-            data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(msg::TOO_LARGE_TEXT)) {
-            (csrf_field(secret))
-            input type="hidden" name=(field) value=(id);
-            div.field {
-                label for="file" { (frame.text(msg::CHOOSE_OR_DROP)) }
-                p.hint #file-hint { (frame.text(msg::FILE_HINT)) }
-                @if fault { p.error #file-error { "⚠ " (frame.text(msg::CHOOSE)) } }
-                input #file type="file" name="file" aria-invalid=[fault.then_some("true")]
-                    aria-describedby=(if fault { "file-hint file-error" } else { "file-hint" });
-            }
-            p.buttons {
-                button.button type="submit" { (frame.text(general::CONTINUE)) }
-                (jobs::connect::link(frame, chosen, specification))
-            }
-            p role="status" hidden {
-                progress aria-label=(frame.text(msg::IS_SENT)) {} " " (frame.text(msg::IS_SENT))
-            }
-        }
-    }
-}
-
-/// Lets a signed-in publisher update or edit a dataset from its public page.
-pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
-    let dataset = view.summary.id.to_string();
-    if frame.is_listed(&view.summary.agency, &view.summary.id) {
-        let href = frame.url(PATH, [("dataset", &*dataset)]);
-        return html! { p.actions { a.button.second href=(href) { (frame.text(listings::ATTACH_OR_MAP)) } } };
-    }
-    html! {
-        p.actions {
-            a.button.second href=(frame.url(PATH, [("dataset", &*dataset)])) { (frame.text(msg::UPDATE_DATA)) }
-            a.button.second href=(frame.url("/share/dataset", [("of", &*dataset)])) { (frame.text(msg::EDIT_DESCRIPTION)) }
-        }
-        details.offer {
-            summary { (frame.text(msg::SHARE_FILE)) }
-            (chooser(frame, secret, Chosen::Dataset(&dataset), false))
-        }
-    }
-}
-
-/// The file that a dataset's page asks about.
-#[derive(Clone, Copy)]
-struct UnderReview<'a> {
-    file: &'a WaitingFile,
-    following: &'a Following,
-    /// A notice that is shown if the replaced file has a job.
-    job_notice: Option<Words>,
-}
-
-/// Shows a dataset's page for staff, with its files, jobs, contracts and use.
-pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
-    let (dataset, done) = (signed.param("dataset"), signed.param("done"));
-    let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
-    let following =
-        Following::load(&app, &signed, Chosen::Dataset(&dataset), waiting.as_ref()).await?;
-    let publisher = app.publisher.clone();
-    let node = app.clone();
-    let node_jobs = app.jobs().ok();
-    let all_jobs = node_jobs.as_ref().map(|jobs| jobs.list().jobs).unwrap_or_default();
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
-        if ui.frame.is_listed(&view.summary.agency, &view.summary.id) {
-            return super::organisations::dataset_page(index, ui, &view, &done);
-        }
-        let is_from_source = publisher.shares().keeper(&view.summary.id).is_some();
-        let membership = Membership::load(index, &view, is_from_source)?;
-        let waiting = waiting.as_ref().map(|file| {
-            let replaced = file.upload().and(file.placement.replaced());
-            let job_notice = replaced.and_then(|name| {
-                updating::job_notice(node_jobs.as_ref(), file, view.summary.id, &name)
-            });
-            UnderReview { file, following: &following, job_notice }
-        });
-        let editions = held::of_dataset(ui, &publisher, &view)?;
-        let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
-        let id = view.summary.id;
-        let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
-        let main = html! {
-            (heading(ui, &view))
-            @if waiting.is_none() { (super::multi_file::summary(&node, ui, &view)?) }
-            (shown(ui, (&view, &membership, &editions), &done, waiting, &rule_alerts, &publisher))
-            @if waiting.is_none() {
-                (jobs::of_dataset(ui, &all_jobs, id))
-                (editions.guard)
-                (rule_links)
-                (membership.section(ui))
-                h2 { (ui.text(crate::i18n::uses::TITLE)) }
-                @if used.uses.total() == 0 { p { (ui.text(msg::NOT_USED)) } }
-                @else { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
-            }
-        };
-        Ok(ui.around(ui.frame.title(&view.summary.title).0, "/share/datasets", &main))
-    };
-    Ok(signed.show(app, make).await)
-}
-
-fn heading(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
-    let (title, lang) = ui.frame.title(&view.summary.title);
-    let id = view.summary.id.to_string();
-    html! {
-        h1 lang=[lang] { (title) }
-        p.actions {
-            a.button.second href=(ui.path_with("/share/dataset", [("of", &*id)])) { (ui.text(msg::EDIT_DESCRIPTION)) }
-            a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(msg::AS_VISITOR)) }
-            a.button.second href=(ui.path_with("/share/withdraw", [("id", &*id)])) { (ui.text(admin::WITHDRAW)) }
-        }
-    }
-}
-
-fn shown(
-    ui: &AdminUi<'_>,
-    (view, membership, editions): (&DatasetView, &Membership, &held::Sections),
-    done: &str,
-    waiting: Option<UnderReview<'_>>,
-    rule_alerts: &Markup,
-    publisher: &Publisher,
-) -> Markup {
-    let id = view.summary.id.to_string();
-    let address = ui.path(&format!("/dataset/{id}"));
-    let notice = match done {
-        "shared" | "corrected" => Some(msg::IS_SHARED),
-        "same" => Some(msg::IS_SAME),
-        "accepted" => Some(correct::IS_ACCEPTED),
-        "taken-back" => Some(msg::IS_TAKEN_BACK),
-        "edition-deleted" => Some(msg::EDITION_DELETED),
-        "given-up" => Some(msg::IS_GIVEN_UP),
-        "current" => Some(held::IS_CURRENT),
-        "tables" => Some(super::multi_file::SAVED),
-        "guard" => Some(held::GUARD_SAVED),
-        "joined" => Some(joining::IS_JOINED),
-        "left" => Some(joining::HAS_LEFT),
-        _ => None,
-    };
-    html! {
-    @if let Some(notice) = notice {
-        p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
-    }
-    @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
-        @for one in &membership.followed { p { (combined_link(ui, one)) } }
-    }
-    @if matches!(done, "taken-back" | "edition-deleted") {
-        p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
-    }
-    (removal::notices(ui, publisher, view, done))
-    @if done == "corrected" { (removal::offer_after_correction(ui, view)) }
-    @for file in &view.files {
-        @for edition in earlier_with_findings(publisher.files(), file) {
-            div.errors role="alert" {
-                p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
-                (take_back_form(ui, &id, file, Some(edition)))
-            }
-        }
-    }
-    @if let Some(file) = waiting { (decide(ui, (&id, &view.files), file, done)) }
-    @else { (rule_alerts) (editions.pending) }
-    section {
-        h2 { (ui.text(msg::UPDATE_DATA)) }
-        (chooser(ui.frame, ui.csrf_token, Chosen::Dataset(&id), done == "none"))
-    }
-    (list(ui, view))
-    }
-}
-
-/// Lists a dataset's files, with the buttons that review and remove them.
-pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
-    let id = view.summary.id.to_string();
-    html! {
-        h2 { (ui.text(general::FILES)) }
-        @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
-            ul.own { @for file in &view.files { li {
-                div {
-                    a href=(files::address(view, file)) { (file.name) }
-                    @if let Some(table) = file.newest().and_then(|edition| edition.tables.first()) {
-                        div.quiet { (rows(ui.frame, table.rows)) }
-                    }
-                }
-                (review_form(ui, &id, file))
-                (super::editions::earlier(ui, view, file))
-                details {
-                    summary { (ui.text(msg::TAKE_BACK)) span.hidden { " " (file.name) } }
-                    p { (ui.text(msg::TAKE_BACK_TEXT)) }
-                    (take_back_form(ui, &id, file, None))
-                }
-                (removal::editions(ui, view, file))
-                (removal::personal_data(ui, &id, &file.name))
-            } } }
-        }
-    }
-}
-
-/// The button that starts the review of a shared file, if it has a table.
-fn review_form(ui: &AdminUi<'_>, dataset: &str, file: &DataFile) -> Markup {
-    html! {
-        @if file.newest().is_some_and(|edition| !edition.tables.is_empty()) {
-            (ui.form(review::PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
-                button.button.second type="submit" name="do" value="begin" {
-                    (ui.text(correct::REVIEW)) span.hidden { " " (file.name) }
-                }
-            }))
-        }
-    }
-}
-
-/// The button that deletes a file, or one edition of it.
-fn take_back_form(
-    ui: &AdminUi<'_>,
-    dataset: &str,
-    file: &DataFile,
-    edition: Option<FileId>,
-) -> Markup {
-    let label = if edition.is_some() { msg::DELETE_EDITION } else { msg::TAKE_BACK_FOR_GOOD };
-    let content = html! {
-        @if let Some(edition) = edition { input type="hidden" name="edition" value=(edition); }
-        (ui.button(label, &file.name))
-    };
-    ui.form("/share/files/take-back", &[("dataset", &dataset), ("name", &file.name)], &content)
-}
-
-/// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.
-pub(super) fn by_dataset(ui: &AdminUi<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
-    html! {
-        @if !datasets.is_empty() {
-            p.warning { (ui.text(lead)) }
-            ul { @for dataset in datasets { li {
-                a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (dataset.title) }
-                ": " (dataset.files.join(", "))
-            } } }
-        }
-    }
-}
-
 /// Returns the id of one of the agency's datasets that may have files, or the page that refuses it.
 pub(super) async fn own_dataset(
     app: &App,
@@ -335,53 +82,26 @@ pub(super) fn not_public(language: Language) -> Rejection {
     reject_with(language, StatusCode::UNPROCESSABLE_ENTITY, msg::NOT_PUBLIC, msg::NOT_PUBLIC_TEXT)
 }
 
-/// Shows a file as the public will see it, with the buttons that accept, correct or discard it.
-/// `dataset` has the dataset's id and its shared files. Reads the disk.
-fn decide(
-    ui: &AdminUi<'_>,
-    dataset: (&str, &[DataFile]),
-    UnderReview { file, following, job_notice }: UnderReview<'_>,
-    done: &str,
-) -> Markup {
-    let (target, is_decided) = (Chosen::Dataset(dataset.0), file.placement != Placement::Undecided);
-    let (state, accept, discard) = match file.upload() {
-        None => (correct::IS_SHARED, correct::ACCEPT, admin::CANCEL),
-        Some(_) if file.schemas.is_empty() => (msg::NOT_YET, msg::SHARE_IT, msg::GIVE_UP),
-        Some(_) => (msg::NOT_YET, correct::ACCEPT_AND_SHARE, msg::GIVE_UP),
-    };
-    let can_accept = is_decided && !file.is_misfit();
-    html! {
-        section.preview #waiting tabindex="-1" {
-            p { strong { (ui.text(state)) } }
-            @if done == "look-again" { p.errors role="alert" { (ui.text(correct::LOOK_AGAIN)) } }
-            (placement::question(ui, dataset, file, done == "unanswered"))
-            @if let Some(notice) = job_notice { p { strong { (ui.text(notice)) } } }
-            p { (ui.text(msg::WILL_BE_SEEN)) }
-            (review::result(ui, target, file, file.table().as_ref()))
-            (review::misfit(ui, target, file))
-            (review::candidates(ui, target, file))
-            (following.panel(ui, target, None))
-            form method="post" action=(ui.path("/share/files/share")) {
-                (review::hidden_fields(ui, target, file))
-                @if can_accept { (review::consent(ui, file, done == "unsaid")) }
-                p.buttons {
-                    @if can_accept { button.button type="submit" { (ui.text(accept)) } }
-                    @if is_decided { (review::correct_link(ui, target, file)) }
-                    button.button.second type="submit" name="do" value="give-up" { (ui.text(discard)) }
-                }
-            }
-        }
+/// Reads the start of a text field. The body of an upload has no small limit of its own.
+async fn short_text(mut field: Field<'_>) -> String {
+    let mut bytes = Vec::new();
+    while bytes.len() < TEXT_BYTES_MAX
+        && let Ok(Some(chunk)) = field.chunk().await
+    {
+        bytes.extend_from_slice(&chunk);
     }
+    String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Receives and parses an upload, and redirects to its review.
+/// Receives and parses an upload, and redirects to its review. A form with an address instead of a
+/// file is treated as a request to fetch it.
 pub(super) async fn send(app: App, request: Request) -> PageResult {
     let length = upload::number(request.headers(), CONTENT_LENGTH).unwrap_or_default();
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let (is_draft, id) = match form.next_field().await {
         Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
-            (field.name() == Some("draft"), field.text().await.unwrap_or_default())
+            (field.name() == Some("draft"), short_text(field).await)
         }
         _ => return Err(csrf_failure(language)),
     };
@@ -389,6 +109,16 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     let name = field.file_name().unwrap_or_default().to_owned();
     let specification = signed.param("specification");
     if name.is_empty() {
+        drop(field);
+        let address = match form.next_field().await {
+            Ok(Some(field)) if field.name() == Some("address") => short_text(field).await,
+            _ => String::new(),
+        };
+        if !address.trim().is_empty() {
+            let target = if is_draft { "draft" } else { "dataset" };
+            let fields = Fields::from_query(&url::query([(target, &*id), ("address", &address)]));
+            return Box::pin(jobs::address::identify(app, Submitted { signed, fields })).await;
+        }
         return match (is_draft, id.as_str()) {
             _ if !specification.is_empty() => redirect(
                 language,
@@ -396,9 +126,8 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
                 [("id", &*specification), ("done", "none")],
                 "file",
             ),
-            (true, "") => redirect(language, "/share", [("done", "none")], "file"),
             (true, id) => {
-                redirect(language, "/share/dataset", [("draft", id), ("open", "file")], "file")
+                redirect(language, entrance::PATH, [("draft", id), ("done", "none")], "file")
             }
             (false, id) => redirect(language, PATH, [("dataset", id), ("done", "none")], "file"),
         };
@@ -448,13 +177,12 @@ pub(super) fn first_step(
 ) -> Result<Step, ApiError> {
     let (field, id) = target.pair();
     let mut query = vec![(field, id.to_owned())];
-    let path = match (index.specifications_claiming(file.joins.as_slice())?.first(), target) {
-        (Some(specification), _) => {
+    let path = match index.specifications_claiming(file.joins.as_slice())?.first() {
+        Some(specification) => {
             query.push(("specification", specification.id.to_string()));
             super::joining::page::PATH
         }
-        (None, Chosen::Dataset(_)) => PATH,
-        (None, Chosen::Draft(_)) => "/share/dataset",
+        None => review::PATH,
     };
     Ok((path, query))
 }
@@ -516,7 +244,7 @@ pub(super) async fn next_step(
 
 pub(super) fn redirect_to(language: Language, (path, query): &Step) -> PageResult {
     let query = query.iter().map(|(name, value)| (*name, value.as_str()));
-    redirect(language, path, query, if *path == PATH { "waiting" } else { "" })
+    redirect(language, path, query, "")
 }
 
 /// Returns the published dataset that an upload is for, and whether it adds or replaces a file.
@@ -585,44 +313,31 @@ pub(super) fn gone(language: Language) -> Rejection {
     reject_with(language, StatusCode::NOT_FOUND, msg::FILE_GONE, msg::FILE_GONE_TEXT)
 }
 
-/// Accepts the file under review, or discards it.
-pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
+/// Publishes the file under review in its dataset, or discards it.
+pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
+    let Submitted { signed, fields } = &submitted;
     let (language, dataset) = (signed.language(), fields.one("dataset"));
     let target = Chosen::Dataset(dataset);
-    let Some(file) = review::find(&app, &signed, target) else { return Err(gone(language)) };
-    signed.about.file(file.name());
-    let back =
-        |done, place| redirect(language, PATH, [("dataset", dataset), ("done", done)], place);
+    let waiting = review::find(&app, signed, target);
+    signed.about.file(waiting.as_ref().map_or("", WaitingFile::name));
     let finish = |done| {
         app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
-        back(done, "")
+        redirect(language, PATH, [("dataset", dataset), ("done", done)], "")
     };
     if fields.one("do") == "give-up" {
-        let Some(upload) = file.upload() else { return finish("") };
+        let Some(upload) = waiting.as_ref().and_then(WaitingFile::upload) else {
+            return finish("");
+        };
         app.publisher.uploads().forget(upload);
         unpublished::finish(&app, Some(upload)).await?;
         return finish("given-up");
     }
+    if waiting.is_none() {
+        return Err(gone(language));
+    }
     let id = own_dataset(&app, dataset, language).await?;
-    if file.placement == Placement::Undecided {
-        return back("unanswered", "waiting");
-    } else if file.is_misfit() {
-        return back("misfit", "misfit");
-    } else if !review::is_current(&file, fields.one("shown")) {
-        return back("look-again", "waiting");
-    }
-    let anyway = fields.one("anyway") == "yes";
-    let accepted = Box::pin(file.accept(&app.publisher, anyway, language)).await;
-    let plan = match accepted.map_err(|error| review_failed(error, language))? {
-        Acceptance::Ready(plan) => plan,
-        Acceptance::Changed(changed) => {
-            review::store(&app, &signed, target, *changed);
-            return back("look-again", "waiting");
-        }
-    };
-    if plan.verdict().is_err() {
-        return back("unsaid", "anyway");
-    }
+    let file = Box::pin(review::save_to_publish(&app, &submitted, target)).await?;
+    let plan = Box::pin(review::accept(&app, &submitted, target, &file)).await?;
     let node = app.clone();
     let job = file.planned_job();
     let former = file.placement.replaced();
@@ -633,7 +348,7 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
     // Publishing continues even if the client disconnects.
     let publish = async move {
-        let report = node.publisher.commit(*plan).await?;
+        let report = node.publisher.commit(plan).await?;
         jobs::connect::schedule(&node, job, id, former).await?;
         unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     };
@@ -645,10 +360,12 @@ pub(super) async fn share(app: App, Submitted { signed, fields }: Submitted) -> 
     }
 }
 
-/// Returns the page for an error in reading the file under review, whose upload may have expired.
+/// Returns whether an error means that the upload of the file under review has expired.
+pub(super) const fn is_expired(error: &PublishError) -> bool {
+    matches!(error, PublishError::Upload(UploadError::NotFound))
+}
+
+/// Returns the page for an error in reading the file under review.
 pub(super) fn review_failed(error: PublishError, language: Language) -> Rejection {
-    match error {
-        PublishError::Upload(UploadError::NotFound) => gone(language),
-        error => error.into(),
-    }
+    if is_expired(&error) { gone(language) } else { error.into() }
 }

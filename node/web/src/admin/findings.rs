@@ -78,6 +78,12 @@ pub(super) fn findings(language: Language, findings: &[Finding]) -> Markup {
     listed_by_severity(language, findings, None)
 }
 
+/// Lists the findings of a description that is already published.
+pub(super) fn published(language: Language, description: &Description, form: &Form<'_>) -> Markup {
+    let findings = check::description(RecordKind::Dataset, description, options(language));
+    html! { @if !findings.is_empty() { (listed_by_severity(language, &findings, Some(form))) } }
+}
+
 fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Form<'_>>) -> Markup {
     let of = |severity| {
         let of_severity = findings.iter().filter(|found| found.severity == severity);

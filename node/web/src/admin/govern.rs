@@ -1,11 +1,13 @@
 //! The admin page for federation governance: motions awaiting this agency's vote, and a form for
 //! each action. Each form leads to a confirmation page in [`confirm`](super::confirm).
 
+use axum::response::Response;
 use dela_catalogue::language::Words;
 use dela_core::federation::council::Council;
 use dela_core::query::{DatasetName, Index};
 use dela_core::reports::notices::motion_name;
 use dela_http::App;
+use dela_http::error::ApiError;
 use dela_os::clock::now;
 use dela_protocol::api::{
     ApplicationView, CharterView, CouncilReport, HiddenEntry, MemberView, MotionKind,
@@ -15,12 +17,15 @@ use dela_protocol::id::AgencyId;
 use maud::{Markup, html};
 
 use super::AdminUi;
-use super::auth::{SignedIn, Submitted, run_blocking};
+use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::confirm::{DISPOSITIONS, named};
+use super::field::WHOLE_NUMBER;
 use super::layout::redirect;
+use crate::error_page;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{council as msg, general};
 use crate::page::PageResult;
+use crate::page::with_status;
 use crate::public::council as shown;
 
 pub(super) mod applicants;
@@ -37,21 +42,55 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         // The browser still had another connection to the node that is stopping.
         return join::redirect_to_restarted(signed.language());
     }
-    let opened = signed.param("open");
-    let make =
-        move |index: &Index, ui: &AdminUi<'_>| Ok(all(ui, index, &council, &done, &fault, &opened));
-    Ok(signed.show(app, make).await)
+    let state = State { done, fault, opened: signed.param("open"), ..State::default() };
+    Ok(signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await)
 }
 
-/// Returns the page. `opened` is the short id of an agency whose forms a long list would leave out.
-fn all(
-    ui: &AdminUi<'_>,
-    index: &Index,
-    council: &Council,
-    done: &str,
-    fault: &str,
-    opened: &str,
-) -> Markup {
+/// Shows the page again with the reason that the form of an action was refused, and with what was
+/// entered in it.
+pub(super) async fn refused(
+    app: App,
+    signed: SignedIn,
+    council: Council,
+    (action, typed): (String, Fields),
+    error: ApiError,
+) -> Response {
+    let status = error.status();
+    let opened = typed.one("agency").parse::<AgencyId>().map(|it| it.short()).unwrap_or_default();
+    let state = State { opened, error: Some(error), action, typed, ..State::default() };
+    with_status(
+        signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await,
+        status,
+    )
+}
+
+/// What the page shows beside the council.
+#[derive(Default)]
+struct State {
+    done: String,
+    fault: String,
+    /// The short id of an agency whose forms are unfolded. A long list has no others.
+    opened: String,
+    error: Option<ApiError>,
+    /// The action that was refused, and the fields of its form.
+    action: String,
+    typed: Fields,
+}
+
+impl State {
+    /// Returns what was entered in the form of an action, if it was refused.
+    fn typed(&self, action: &str, agency: &str) -> Option<&Fields> {
+        Some(&self.typed).filter(|typed| self.action == action && typed.one("agency") == agency)
+    }
+}
+
+/// Returns what was entered in a field, or else `usual`.
+fn entered<'a>(typed: Option<&'a Fields>, name: &str, usual: &'a str) -> &'a str {
+    typed.map_or(usual, |typed| typed.one(name))
+}
+
+fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Markup {
+    let (done, fault, opened) = (&*state.done, &*state.fault, &*state.opened);
     let (text, report) = (|words| ui.text(words), &council.report());
     let open = report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
     let mut open: Vec<&MotionView> = open.collect();
@@ -69,6 +108,7 @@ fn all(
         @let is_known = report.is_open || report.charter.is_some();
         h1 { (text(general::FEDERATION)) @if is_known { ": " (report.federation.name) } }
         @if !done.is_empty() { p.done role="status" { "✓ " (self::done(ui, report, done)) } }
+        @if let Some(error) = &state.error { (error_page::above_form(ui.language(), error)) }
         @if fault == "number" { div.errors role="alert" { p { (text(msg::NUMBER_NEEDED)) } } }
         @if fault == "records" { div.errors role="alert" { p { (text(msg::CHOOSE_DISPOSITION)) } } }
         @if fault == "applicants" { div.errors role="alert" { p { (text(msg::SELECT_APPLICANTS)) } } }
@@ -93,15 +133,15 @@ fn all(
         @if may_move {
             section #members {
                 h2 { (text(msg::MEMBERS)) }
-                (members(ui, &report.members, opened))
+                (members(ui, &report.members, state))
             }
         }
         section.more-tasks {
             h2 { (text(msg::MORE_TASKS)) }
             @if let Some(charter) = report.charter.as_ref().filter(|_| may_move) {
-                (amend(ui, report, charter, amendments > 0))
+                (amend(ui, report, charter, amendments > 0, state.typed("amend", "")))
             }
-            (hiding(ui, &index.hidden().list().hidden))
+            (hiding(ui, &index.hidden().list().hidden, state.typed("hide", "")))
             (folded(ui, msg::KEY, &plain_action(ui, "key", msg::KEY_TEXT, msg::ROTATE)))
             (folded(ui, msg::ELSEWHERE, &join::form(ui, "", None)))
             @if !report.is_open && report.own.is_member {
@@ -251,10 +291,10 @@ fn anyway(ui: &AdminUi<'_>, id: &str) -> Markup {
     }
 }
 
-fn reason(ui: &AdminUi<'_>, id: &str) -> Markup {
+fn reason(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Markup {
     let field = format!("reason-{id}");
     let content = html! {
-        input #(field) type="text" name="reason" autocomplete="off" maxlength="500";
+        input #(field) type="text" name="reason" value=(entered(typed, "reason", "")) autocomplete="off" maxlength="500";
     };
     ui.field(&field, msg::REASON, None, &content)
 }
@@ -265,7 +305,7 @@ fn ask_domain(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Markup {
 }
 
 /// Shows the forms for each member, or in a large federation for the one that is chosen.
-fn members(ui: &AdminUi<'_>, members: &[MemberView], opened: &str) -> Markup {
+fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Markup {
     let is_few = members.len() <= shown::SHOWN_MAX;
     let names = members.iter().map(|one| (one.name.as_str(), one.agency));
     html! {
@@ -276,8 +316,8 @@ fn members(ui: &AdminUi<'_>, members: &[MemberView], opened: &str) -> Markup {
                 p { (button(ui, msg::MAKE_PROPOSAL, "", "button second")) }
             }
         }
-        @for one in members.iter().filter(|one| is_few || one.agency.short() == opened) {
-            (member(ui, one, !is_few))
+        @for one in members.iter().filter(|one| is_few || one.agency.short() == state.opened) {
+            (member(ui, one, state))
         }
     }
 }
@@ -293,13 +333,14 @@ fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId
     })
 }
 
-fn member(ui: &AdminUi<'_>, one: &MemberView, is_open: bool) -> Markup {
+fn member(ui: &AdminUi<'_>, one: &MemberView, state: &State) -> Markup {
     let id = one.agency.to_string();
     let text = |words| ui.text(words);
     let is_member = matches!(one.standing, StandingView::Member | StandingView::Suspended);
-    let readmit = html! { (reason(ui, &format!("admit-{id}"))) p { (button(ui, msg::ADMIT, &one.name, "button second")) } };
+    let typed = |action| state.typed(action, &id);
+    let readmit = html! { (reason(ui, &format!("admit-{id}"), typed("admit"))) p { (button(ui, msg::ADMIT, &one.name, "button second")) } };
     html! {
-        details open[is_open] {
+        details open[one.agency.short() == state.opened] {
             summary {
                 (one.name) " · " (shown::standing(ui.frame, one)) " "
                 span.quiet { code { (one.agency.short()) } } " "
@@ -310,48 +351,48 @@ fn member(ui: &AdminUi<'_>, one: &MemberView, is_open: bool) -> Markup {
             @if matches!(one.standing, StandingView::Suspended | StandingView::Revoked) {
                 (ask(ui, "admit", &[("agency", &id)], &readmit))
             }
-            @if one.standing == StandingView::Member { (suspend(ui, one, &id)) }
-            @if is_member { (quota(ui, one, &id)) (revoke(ui, one, &id)) }
+            @if one.standing == StandingView::Member { (suspend(ui, one, &id, typed("suspend"))) }
+            @if is_member { (quota(ui, one, &id, typed("quota"))) (revoke(ui, one, &id, typed("revoke"))) }
         }
     }
 }
 
-fn suspend(ui: &AdminUi<'_>, one: &MemberView, id: &str) -> Markup {
+fn suspend(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Markup {
     let inside = html! {
         h4 { (ui.text(msg::SUSPEND)) }
-        (reason(ui, &format!("suspend-{id}")))
+        (reason(ui, &format!("suspend-{id}"), typed))
         p { (button(ui, msg::SUSPEND, &one.name, "button second")) }
     };
     ask(ui, "suspend", &[("agency", id)], &inside)
 }
 
-fn quota(ui: &AdminUi<'_>, one: &MemberView, id: &str) -> Markup {
+fn quota(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Markup {
     let field = format!("records-{id}");
     let inside = html! {
         h4 { (ui.text(msg::MOST_RECORDS)) }
         (ui.field(&field, msg::MOST_RECORDS, None, &html! {
-            input.short #(field) name="records" inputmode="numeric" autocomplete="off"
-                value=(one.records_max);
+            input.short #(field) name="records" inputmode="numeric" pattern=(WHOLE_NUMBER) required
+                autocomplete="off" value=(entered(typed, "records", &one.records_max.to_string()));
         }))
-        (reason(ui, &format!("quota-{id}")))
+        (reason(ui, &format!("quota-{id}"), typed))
         p { (button(ui, msg::MOVE, &one.name, "button second")) }
     };
     ask(ui, "quota", &[("agency", id)], &inside)
 }
 
-fn revoke(ui: &AdminUi<'_>, one: &MemberView, id: &str) -> Markup {
+fn revoke(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Markup {
     let inside = html! {
         fieldset.field {
             legend { (ui.text(msg::REVOKE)) ": " (ui.text(msg::CHOOSE_DISPOSITION)) }
             @for (key, disposition) in DISPOSITIONS {
                 @let field = format!("{key}-{id}");
                 div.choice {
-                    input #(field) type="radio" name="records" value=(key) required;
+                    input #(field) type="radio" name="records" value=(key) required checked[entered(typed, "records", "") == key];
                     label for=(field) { (ui.text(shown::of_records(disposition))) }
                 }
             }
         }
-        (reason(ui, &format!("revoke-{id}")))
+        (reason(ui, &format!("revoke-{id}"), typed))
         p { (button(ui, msg::REVOKE, &one.name, "button second")) }
     };
     ask(ui, "revoke", &[("agency", id)], &inside)
@@ -362,19 +403,24 @@ fn amend(
     report: &CouncilReport,
     charter: &CharterView,
     has_rivals: bool,
+    typed: Option<&Fields>,
 ) -> Markup {
     let text = |words| ui.text(words);
     // Current seat holders are ticked, so they keep their seats by default.
     let sits = |one: &MemberView| charter.seats.iter().any(|seat| seat.agency == one.agency);
     let may_sit = |one: &&MemberView| one.standing == StandingView::Member || sits(one);
+    let seats = typed.map(|typed| typed.all("seat"));
+    let is_ticked = |one: &MemberView| {
+        seats.as_ref().map_or_else(|| sits(one), |seats| seats.contains(&one.agency.to_string()))
+    };
     let members = report.members.iter().filter(may_sit);
     let inside = html! {
         p { (text(msg::AMEND_TEXT)) }
         (ui.field("charter-name", general::FEDERATION_NAME, None, &html! {
-            input #charter-name type="text" name="name" value=(charter.name) autocomplete="off";
+            input #charter-name type="text" name="name" value=(entered(typed, "name", &charter.name)) autocomplete="off";
         }))
         (ui.field("charter-purpose", msg::PURPOSE, None, &html! {
-            input #charter-purpose type="text" name="purpose" value=(charter.purpose) autocomplete="off";
+            input #charter-purpose type="text" name="purpose" value=(entered(typed, "purpose", &charter.purpose)) autocomplete="off";
         }))
         fieldset.field {
             legend { (text(msg::SEATS)) }
@@ -382,34 +428,40 @@ fn amend(
                 @let field = format!("seat-{}", one.agency);
                 div.choice {
                     input #(field) type="checkbox" name="seat" value=(one.agency)
-                        checked[sits(one)];
+                        checked[is_ticked(one)];
                     label for=(field) { (one.name) " " span.quiet { code { (one.agency.short()) } } }
                 }
             }
         }
-        (reason(ui, "amend"))
+        (reason(ui, "amend", typed))
         @if has_rivals { (anyway(ui, "amendment")) }
         p { (button(ui, msg::MOVE, text(msg::AMEND_HEAD), "button")) }
     };
-    folded(ui, msg::AMEND_HEAD, &ask(ui, "amend", &[], &inside))
+    html! {
+        section { details open[typed.is_some()] {
+            summary { (text(msg::AMEND_HEAD)) }
+            (ask(ui, "amend", &[], &inside))
+        } }
+    }
 }
 
 /// Lists the entries that are hidden on this node, with the form that hides another.
-fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry]) -> Markup {
+fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> Markup {
     let text = |words| ui.text(words);
     let inside = html! {
         p { (text(msg::HIDE_ENTRY_MEANS)) }
         (ui.field("hide-dataset", msg::HIDE_WHICH, None, &html! {
-            input #hide-dataset type="text" name="dataset" autocomplete="off" required;
+            input #hide-dataset type="text" name="dataset" value=(entered(typed, "dataset", "")) autocomplete="off" required;
         }))
         (ui.field("hide-reason", msg::HIDE_REASON, None, &html! {
-            input #hide-reason type="text" name="reason" autocomplete="off" maxlength="500" required;
+            input #hide-reason type="text" name="reason" value=(entered(typed, "reason", ""))
+                autocomplete="off" maxlength="500" required;
         }))
         p { (button(ui, msg::HIDE_ENTRY, "", "button second")) }
     };
     html! {
         section #hidden {
-            details open[!hidden.is_empty()] {
+            details open[!hidden.is_empty() || typed.is_some()] {
                 summary { (text(msg::HIDE_HEAD)) }
                 @for one in hidden {
                     div.actions {

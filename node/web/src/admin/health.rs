@@ -152,7 +152,7 @@ fn state(state: HealthState) -> Words {
 fn title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
     match HealthPart::ALL.into_iter().find(|part| part.name() == check) {
         Some(part) => ui.text(name(part)),
-        None if check == "files" => ui.text(words("Delade filer", "Shared files")),
+        None if check == "files" => ui.text(words("Publicerade filer", "Shared files")),
         None if check == "trash" => ui.text(super::trash::NAME),
         None if check == "links" => ui.text(links::LINKS),
         None if check == "replicas" => ui.text(replicas::OURS),

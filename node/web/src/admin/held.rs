@@ -18,9 +18,9 @@ use super::contract;
 use super::files::{self, begin_review, own_dataset};
 use super::layout::redirect;
 use super::waiting::{Arrival, Placement, WaitingFile};
+use crate::components::time::moment;
 use crate::i18n::general;
 use crate::page::PageResult;
-use crate::public::sources::moment;
 
 pub(super) const PATH: &str = "/share/held";
 
@@ -243,7 +243,7 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     match Box::pin(open).await {
         Ok((dataset, file)) => {
             begin_review(&app, &signed, &dataset, &file);
-            redirect(language, files::PATH, [("dataset", dataset.as_str())], "waiting")
+            redirect(language, super::review::PATH, [("dataset", dataset.as_str())], "")
         }
         Err(error) => failed(&signed, error),
     }

@@ -28,7 +28,7 @@ use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure};
 use super::dataset::wait_until_searchable;
-use super::files::by_dataset;
+use super::dataset_page::by_dataset;
 use super::findings::technical;
 use super::layout::{redirect, reject_with};
 use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX, Workspace, findings, links};

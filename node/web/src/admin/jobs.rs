@@ -11,7 +11,6 @@ use dela_protocol::api::{
     Job, JobChange, JobFile, JobLog, JobOutcome, JobProgress, JobRun, JobState, NewJob,
 };
 use dela_protocol::id::EntityId;
-use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use super::auth::{self, SignedIn, Submitted, run_blocking};
@@ -21,6 +20,7 @@ use super::health::problems::plain;
 use super::layout::redirect;
 use super::{AdminUi, held};
 use crate::components::layout::Frame;
+use crate::components::time::moment;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, jobs as msg};
 use crate::page::{PageResult, with_status};
@@ -68,7 +68,9 @@ fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Markup {
     let next = first.saturating_add(LISTED);
     let main = html! {
         h1 { (ui.text(super::places::FETCHING)) }
-        @if ui.may_open(connect::PATH) { (address::form(ui)) }
+        @if ui.may_open(connect::PATH) {
+            p.buttons { a.button href=(ui.path(super::entrance::PATH)) { (ui.text(general::NEW_DATASET)) } }
+        }
         h2 { (ui.text(msg::NAME)) }
         p { (ui.text(msg::TEXT)) }
         @if jobs.is_empty() { p { (ui.text(msg::NONE)) } } @else {
@@ -100,10 +102,6 @@ pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Ma
     }
 }
 
-fn time(at: Timestamp) -> Markup {
-    html! { time datetime=(at) { (format!("{:.16} UTC", at.to_string().replace('T', " "))) } }
-}
-
 fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
     let dataset = &job.definition.dataset;
     let file = job.definition.label();
@@ -113,7 +111,7 @@ fn summary(ui: &AdminUi<'_>, job: &Job) -> Markup {
             strong.bad[job.is(JobState::Idle(JobOutcome::Failed))] { (ui.text(msg::state(job.known_state()))) }
             span.quiet {
                 " · " (interval(ui.frame, &job.definition))
-                @if let Some(at) = job.next_at { " · " (ui.text(msg::NEXT)) " " (time(at)) }
+                @if let Some(at) = job.next_at { " · " (ui.text(msg::NEXT)) " " (moment(at)) }
             }
         }
         @if let Some(so_far) = &job.progress { (progress(ui, so_far)) }
@@ -254,7 +252,7 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
         @if !log.runs.is_empty() {
             h2 { (ui.text(msg::LOG)) }
             ul { @for run in &log.runs { li {
-                (time(run.started_at)) ": " (ui.text(msg::state(run.known_outcome().map(JobState::Idle))))
+                (moment(run.started_at)) ": " (ui.text(msg::state(run.known_outcome().map(JobState::Idle))))
                 @if let Some(count) = run.rows { ", " (rows(ui.frame, count)) }
                 @if let Some(message) = &run.message { (technical::english(ui.language(), [&**message])) }
             } } }

@@ -16,10 +16,10 @@ use dela_http::error::ApiError;
 use dela_tables::schema::TableSchema;
 use maud::{Markup, html};
 
-use super::AdminUi;
 use super::auth::{SignedIn, run_blocking};
 use super::files::Chosen;
 use super::waiting::{Placement, WaitingFile};
+use super::{AdminUi, review};
 use crate::admin::draft::find_draft;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, joining as msg};
@@ -106,11 +106,10 @@ impl Candidates {
         }
     }
 
-    /// The list from which a specification is chosen by hand. `form` is the id of its form, if
-    /// the list is outside it.
-    fn list(&self, ui: &AdminUi<'_>, id: &str, form: Option<&str>) -> Markup {
+    /// The list from which a specification is chosen by hand.
+    fn list(&self, ui: &AdminUi<'_>, id: &str) -> Markup {
         let content = html! {
-            select id=(id) name="specification" form=[form] {
+            select id=(id) name="specification" {
                 @for one in &self.offered { option value=(one.id) { (label(one)) } }
             }
         };
@@ -131,11 +130,10 @@ impl Following {
         app: &App,
         signed: &SignedIn,
         target: Chosen<'_>,
-        file: Option<&WaitingFile>,
+        file: &WaitingFile,
     ) -> PageResult<Self> {
-        let file = file.filter(|file| file.placement != Placement::Undecided && !file.is_misfit());
-        let Some((file, table)) = file.and_then(|file| Some((file, file.schemas.first()?.clone())))
-        else {
+        let is_settled = file.placement != Placement::Undecided && !file.is_misfit();
+        let Some(table) = file.schemas.first().filter(|_| is_settled).cloned() else {
             return Ok(Self::default());
         };
         let mut specifications = stated(app, signed, target).await?;
@@ -174,22 +172,13 @@ impl Following {
         }
     }
 
-    /// Shows the checks and the suggestions. If `form` is the id of the dataset form, the controls
-    /// submit that form, so that nothing typed in it is lost.
-    pub(super) fn panel(&self, ui: &AdminUi<'_>, target: Chosen<'_>, form: Option<&str>) -> Markup {
+    /// Shows the checks and the suggestions, within the form of the review.
+    pub(super) fn panel(&self, ui: &AdminUi<'_>) -> Markup {
         let Self { followed, candidates } = self;
         let open = |one: &Specification, text: Words| {
-            let id = one.id.to_string();
             let text = html! { (ui.text(text)) span.hidden { " " (one.title) } };
-            html! { p {
-                @if let Some(form) = form {
-                    button.button.second type="submit" form=(form) name="do" value={ "specification:" (id) } { (text) }
-                } @else {
-                    a.button.second href=(ui.path_with(page::PATH, [target.pair(), ("specification", &id)])) { (text) }
-                }
-            } }
+            html! { p { (review::button(ui, "button second", &format!("specification:{}", one.id), &text)) } }
         };
-        let (field, id) = target.pair();
         html! {
             @if !followed.is_empty() || !candidates.offered.is_empty() {
                 div.following #following tabindex="-1" {
@@ -202,19 +191,8 @@ impl Following {
                     @if !candidates.offered.is_empty() {
                         details {
                             summary { (ui.text(msg::CHOOSE)) }
-                            @if form.is_some() {
-                                (candidates.list(ui, "specification", form))
-                                p { button.button.second type="submit" form=[form] name="do" value="specification" {
-                                    (ui.text(msg::SEE_FIT))
-                                } }
-                            } @else {
-                                form action=(page::PATH) {
-                                    input type="hidden" name=(field) value=(id);
-                                    input type="hidden" name="lang" value=(ui.language().tag());
-                                    (candidates.list(ui, "specification", None))
-                                    p { button.button.second type="submit" { (ui.text(msg::SEE_FIT)) } }
-                                }
-                            }
+                            (candidates.list(ui, "specification"))
+                            p { (review::button(ui, "button second", "specification", &ui.text(msg::SEE_FIT))) }
                         }
                     }
                 }

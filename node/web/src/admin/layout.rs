@@ -17,6 +17,7 @@ use super::{guide, places};
 use crate::components::layout;
 use crate::components::layout::Frame;
 use crate::i18n::admin as msg;
+use crate::i18n::errors::TO_OVERVIEW;
 use crate::i18n::language::Language;
 use crate::page::{PageResult, Rejection, respond};
 
@@ -107,6 +108,13 @@ impl AdminUi<'_> {
         }
     }
 
+    /// Like [`Self::button`], for deleting something for good.
+    pub(super) fn delete_button(&self, label: Words, subject: &impl Render) -> Markup {
+        html! {
+            button.button.danger type="submit" { (self.text(label)) span.hidden { " " (subject) } }
+        }
+    }
+
     /// Like [`Self::button`], as a link.
     pub(super) fn link_button(&self, href: &str, label: Words, subject: &impl Render) -> Markup {
         html! { a.button.second href=(href) { (self.text(label)) span.hidden { " " (subject) } } }
@@ -151,12 +159,7 @@ impl AdminUi<'_> {
                 (main)
             }
         };
-        let title = if here == "/share" {
-            title.to_owned()
-        } else {
-            format!("{title} – {}", self.text(msg::NAME))
-        };
-        self.frame.around(&title, &html! {}, &whole)
+        self.frame.around(title, &html! {}, &whole)
     }
 }
 
@@ -178,7 +181,7 @@ pub(super) fn reject_with(
             p { (text.text(language)) }
             p {
                 a.button href=(url::with_query("/share", [("lang", language.tag())])) {
-                    (msg::NAME.text(language))
+                    (TO_OVERVIEW.text(language))
                 }
             }
         }

@@ -16,10 +16,11 @@ use super::{AdminUi, held, organisations};
 use crate::components::external_link;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
+use crate::components::time;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, jobs, links as msg, listings};
 use crate::page::PageResult;
-use crate::public::dataset::{date, size};
+use crate::public::dataset::size;
 
 pub(super) const PATH: &str = "/share/links";
 pub(super) const FETCH_PATH: &str = "/share/links/fetch";
@@ -128,7 +129,7 @@ fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Markup {
                     td {
                         (text(msg::state(link.state)))
                         @if let Some(since) = link.failing_since {
-                            " " (text(general::SINCE)) " " (date(&since.to_string()))
+                            " " (text(general::SINCE)) " " (time::day(since))
                         }
                         @if let Some(reason) = &link.reason {
                             @if let Some(words) = technical::explanation(reason) { div.quiet { (text(words)) } }

@@ -300,7 +300,7 @@ pub(super) fn dataset_page(
         p { (ui.text(msg::BELONGS_TO)) " " strong { (view.summary.publisher_name()) } ". " (ui.text(msg::ONLY_LISTED)) }
         p.actions { a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(admin::VIEW)) } }
         (Membership::load(index, view, false)?.section(ui))
-        (files::list(ui, view))
+        (super::dataset_page::list(ui, view, &[]))
     };
     Ok(ui.around(title, PATH, &main))
 }

@@ -12,9 +12,9 @@ use dela_protocol::note::NoteKind;
 use maud::{Markup, html};
 
 use super::auth::SignedIn;
-use super::files::{Chosen, chooser};
-use super::unpublished;
+use super::files::Chosen;
 use super::{AdminUi, govern, health, notes, places, setup, sign_in, suggestions, tokens};
+use super::{entrance, unpublished};
 use crate::components::text::shorten_trimmed;
 
 use crate::i18n::notes::moderation;
@@ -59,7 +59,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
     let details = app.own_details.as_ref().filter(|_| ui.may_open(setup::PATH));
     let has_sources = app.reporter().sources_status().total > 0;
     let steps = details.and_then(|details| details.first_steps(has_sources));
-    let file = chooser(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
+    let file = entrance::form(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
     let problems = app.reporter().problems(ui.language()).ok().map(|found| found.list);
     let found = problems.as_deref().unwrap_or_default();
     let mut waiting = council
@@ -92,7 +92,7 @@ fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Markup>, done: &str) -> Ma
                 @if unanswered > shown {
                     p { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
                 }
-                (suggestions::first(app, ui, found, ROWS_MAX.saturating_sub(rows)))
+                (suggestions::first(app, ui, found, ROWS_MAX.saturating_sub(rows), is_new))
                 @if let Some((_, report)) = &council { (membership(ui, report)) }
             }
             @if !is_new { div {

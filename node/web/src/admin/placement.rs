@@ -14,7 +14,7 @@ use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use maud::{Markup, html};
 
-use super::files::Chosen;
+use super::auth::Fields;
 use super::waiting::{Placement, WaitingFile};
 use super::{AdminUi, review};
 use crate::i18n::{general, review as msg};
@@ -30,6 +30,21 @@ impl Placement {
         } else {
             Self::Undecided
         }
+    }
+
+    /// Returns the answer in a form, or `Undecided` if the publisher wants to answer again.
+    pub(super) fn from_answer(fields: &Fields) -> Option<Self> {
+        if fields.one("do") == "ask-again" {
+            return Some(Self::Undecided);
+        }
+        let answer = fields.one("placement");
+        Some(match answer.split_once(':').unwrap_or((answer, "")) {
+            ("replaces", name) => Self::Replaces(name.to_owned()),
+            ("adds", _) => Self::Adds(None),
+            ("separate", _) => Self::Adds(Some(Membership::Separate)),
+            ("joins", name) => Self::Adds(Some(Membership::PartOf(name.to_owned()))),
+            _ => return None,
+        })
     }
 
     /// Returns the placement of a file that can only replace one with its own name.
@@ -49,7 +64,7 @@ impl Placement {
 /// Asks the question, or states its answer.
 pub(super) fn question(
     ui: &AdminUi<'_>,
-    (dataset, others): (&str, &[DataFile]),
+    others: &[DataFile],
     file: &WaitingFile,
     is_unanswered: bool,
 ) -> Markup {
@@ -77,13 +92,8 @@ pub(super) fn question(
         }
     };
     html! {
-        form.placement method="post" action=(ui.path(review::PATH)) {
-            (review::hidden_fields(ui, Chosen::Dataset(dataset), file))
-            (answer)
-            @if can_change {
-                button.plain type="submit" name="do" value="ask-again" { (ui.text(msg::CHANGE_ANSWER)) }
-            }
-        }
+        (answer)
+        @if can_change { (review::button(ui, "plain", "ask-again", &ui.text(msg::CHANGE_ANSWER))) }
     }
 }
 
@@ -121,7 +131,7 @@ fn choices(
                 }
             }
         }
-        p { button.button type="submit" name="do" value="place" { (ui.text(general::CONTINUE)) } }
+        p { (review::button(ui, "button", "place", &ui.text(general::CONTINUE))) }
     }
 }
 

@@ -4,8 +4,8 @@ use dela_catalogue::language::{Words, words};
 use maud::{Markup, html};
 
 use super::{
-    AdminUi, campaigns, govern, health, held, jobs, links, notes, organisations, replicas, setup,
-    specifications, suggestions, tokens, trash,
+    AdminUi, campaigns, entrance, govern, health, held, jobs, links, notes, organisations,
+    replicas, setup, specifications, suggestions, tokens, trash,
 };
 use crate::i18n::{self, admin, general};
 
@@ -23,7 +23,7 @@ const PLACES: [(Words, &[Page]); 5] = [
         admin::OWN,
         &[
             ("/share/datasets", general::DATASETS),
-            ("/share/dataset", general::NEW_DATASET),
+            (entrance::PATH, general::NEW_DATASET),
             ("/share/import", admin::IMPORT),
             (trash::PATH, trash::NAME),
         ],

@@ -1,116 +1,50 @@
-//! The preview of a dataset before it is published.
+//! The preview of a description that is published without a new file.
 
 use dela_catalogue::language::Words;
 use dela_catalogue::vocabulary;
-use dela_core::publish::descriptions::identity_numbers;
 use dela_protocol::api::DatasetFiles;
 use dela_protocol::dcat::{Distribution, Period, Resource, Text};
 use dela_protocol::description::Description;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
+use super::dataset::{self, Caution};
+use super::dataset_page::by_dataset;
 use super::draft::ReadOnlyFields;
-use super::files::{Chosen, by_dataset};
 use super::findings::{Form, technical};
-use super::joining::Following;
-use super::waiting::WaitingFile;
-use super::{AdminUi, findings, review};
+use super::{AdminUi, findings};
 use crate::components::external_link;
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Language;
-use crate::i18n::{files, general, review as correct};
+use crate::i18n::{files, general};
 
-/// Returns the page. `file` comes with the reason that publishing was refused, if it was, and with
-/// its specifications.
+/// Returns the page. `trashed` has the files that publishing moves to the trash.
 pub(super) fn page(
     ui: &AdminUi<'_>,
     draft: &str,
     description: &Description,
     read_only: ReadOnlyFields,
-    file: Option<(&WaitingFile, &str, &Following)>,
     files: &[DataFile],
     trashed: &[DatasetFiles],
 ) -> Markup {
-    // A restricted dataset takes no file: it can be published only without it.
-    let drops_file = file.is_some() && vocabulary::is_restricted(description);
-    let following = file.map(|(.., following)| following);
-    let file = file.filter(|_| !drops_file).map(|(file, fault, _)| (file, fault));
-    let resource = Resource::of(description);
     let address = ui.path_with("/share/dataset", [("draft", draft)]);
-    let form = Form { address: &address, read_only, files };
-    let has_no_licence =
-        resource.license.is_empty() && resource.distribution.iter().all(|it| it.license.is_empty());
-    // Publishing confirms the file's table and findings, so the button comes after them.
-    let is_asked = file.is_some_and(|(file, _)| file.has_findings() || !file.schemas.is_empty());
+    let mut cautions = Caution::all(description, ui.language());
+    cautions.retain(|caution| *caution != Caution::Restricted);
     let main = html! {
         h1 { (ui.text(msg::PREVIEW_TITLE)) }
         p { (ui.text(msg::PREVIEW_LEAD)) }
-        @if identity_numbers::warning(description, ui.language()).is_some() {
-            (findings::identity_number(ui.language()))
-        }
-        @if drops_file {
-            div.errors role="alert" {
-                h2 { (ui.text(files::NOT_PUBLIC)) }
-                p { (ui.text(files::NOT_PUBLIC_TEXT)) }
-            }
-        }
         (by_dataset(ui, files::FILES_WILL_BE_TRASHED, trashed))
-        @if file.is_some_and(|(_, fault)| fault == "look-again") {
-            p.errors role="alert" { (ui.text(correct::LOOK_AGAIN)) }
-        }
-        @if has_no_licence && !vocabulary::is_restricted(description) {
-            p.warning #no-licence {
-                (ui.text(msg::LICENCE_MISSING)) " "
-                a href={ (address) "#licence" } { (ui.text(msg::CHOOSE_LICENCE)) }
-            }
-        }
-        @if !is_asked { (buttons(ui, draft, None, drops_file)) }
-        div.preview { (seen(ui.language(), &resource, !files.is_empty())) }
-        @if let Some((file, _)) = file {
-            div.preview {
-                (review::result(ui, Chosen::Draft(draft), file, file.table().as_ref()))
-                p { (review::correct_link(ui, Chosen::Draft(draft), file)) }
-                @if let Some(following) = following { (following.panel(ui, Chosen::Draft(draft), None)) }
-            }
-            (review::misfit(ui, Chosen::Draft(draft), file))
-            (review::candidates(ui, Chosen::Draft(draft), file))
-        }
-        (findings::dataset(ui.language(), description, &form))
-        (buttons(ui, draft, file, drops_file))
-    };
-    ui.around(ui.text(msg::PREVIEW_TITLE), "/share/dataset", &main)
-}
-
-fn buttons(
-    ui: &AdminUi<'_>,
-    draft: &str,
-    file: Option<(&WaitingFile, &str)>,
-    drops_file: bool,
-) -> Markup {
-    html! {
-        form method="post" action=(ui.path("/share/dataset/publish")) {
-            @if let Some((file, fault)) = file {
-                (review::hidden_fields(ui, Chosen::Draft(draft), file))
-                (review::consent(ui, file, fault == "unsaid"))
-            } @else {
-                (ui.csrf_field())
-                input type="hidden" name="draft" value=(draft);
-            }
+        (ui.form(dataset::PUBLISH_PATH, &[("draft", &draft)], &html! {
+            (dataset::cautions(ui, &cautions, &address))
             p.buttons {
-                @if drops_file {
-                    button.button type="submit" name="without_file" value="yes" {
-                        (ui.text(files::PUBLISH_WITHOUT_FILE))
-                    }
-                } @else if !file.is_some_and(|(file, _)| file.is_misfit()) {
-                    button.button type="submit" { (ui.text(msg::PUBLISH)) }
-                }
-                " "
-                a.button.second href=(ui.path_with("/share/dataset", [("draft", draft)])) {
-                    (ui.text(msg::CHANGE))
-                }
+                button.button #publish type="submit" { (ui.text(msg::PUBLISH)) }
+                " " a.button.second href=(address) { (ui.text(msg::CHANGE)) }
             }
-        }
-    }
+        }))
+        div.preview { (seen(ui.language(), &Resource::of(description), !files.is_empty())) }
+        (findings::dataset(ui.language(), description, &Form { address: &address, read_only, files }))
+    };
+    ui.around(ui.text(msg::PREVIEW_TITLE), "/share/datasets", &main)
 }
 
 /// Shows the description as the public will see it.
@@ -124,7 +58,7 @@ fn seen(language: Language, resource: &Resource, has_file: bool) -> Markup {
     };
     html! {
         @for text in in_order(&resource.title) { h2 lang=[text.language.as_deref()] { (text.text) } }
-        @for text in in_order(&resource.description) {
+        @for text in in_order(&resource.description).iter().filter(|text| !resource.title.contains(text)) {
             div.description lang=[text.language.as_deref()] { (text.text) }
         }
         @if resource.distribution.is_empty() && !has_file {

@@ -16,11 +16,12 @@ use super::auth::{SignedIn, Submitted, csrf_failure};
 use super::layout::redirect;
 use super::{AdminUi, files, replicas};
 use crate::admin::Workspaces as _;
+use crate::components::time::moment;
 use crate::i18n::files as msg;
+use crate::i18n::general;
 use crate::i18n::replicas::FOLLOW_REMOVAL;
 use crate::page::PageResult;
 use crate::public::dataset::size;
-use crate::public::sources::moment;
 
 pub(super) const PATH: &str = "/share/files/take-back";
 pub(super) const RESUME_PATH: &str = "/share/files/resume-link";
@@ -64,13 +65,10 @@ const IS_PENDING: Words = words(
     "The file is no longer shown here, but the catalogue cannot be updated right now. That happens \
      automatically when it can. Until then, other agencies may still show the file.",
 );
-const ONE_EDITION: Words = words("Radera en utgåva", "Delete one edition");
-const ONE_EDITION_TEXT: Words = words(
-    "Utgåvan raderas här och hos andra organisationer. De övriga utgåvorna finns kvar. Det går inte \
-     att ångra.",
-    "The edition is deleted here and at other agencies. The other editions stay. This cannot be \
-     undone.",
-);
+const DELETE: Words = words("Radera", "Delete");
+const WHAT: Words = words("Vad ska raderas?", "What should be deleted?");
+const WHOLE_FILE: Words =
+    words("Hela filen, med alla utgåvor", "The whole file, with all its editions");
 const TEXT_REMAINS: Words = words(
     "Text som du tog bort finns kvar i den tidigare utgåvan, som alla kan ladda ner. Radera den om \
      texten inte ska vara offentlig.",
@@ -78,9 +76,13 @@ const TEXT_REMAINS: Words = words(
      edition if the text must not be public.",
 );
 const HAS_PERSONAL_DATA: Words =
-    words("Utgåvan innehåller personuppgifter", "This edition contains personal data");
+    words("Det innehåller personuppgifter", "It contains personal data");
+const HAS_PERSONAL_DATA_HINT: Words = words(
+    "Då raderas samma innehåll också i era andra datamängder och i papperskorgen.",
+    "The same content is then also deleted from your other datasets and from the trash.",
+);
 const IS_PAUSED: Words = words(
-    "Filen togs bort, så den hämtas inte längre från länken. Återuppta hämtningen när filen där är \
+    "Filen raderades, så den hämtas inte längre från länken. Återuppta hämtningen när filen där är \
      rättad.",
     "The file was removed, so it is no longer fetched from its link. Resume the link when the file \
      there is corrected.",
@@ -91,7 +93,7 @@ const IS_RESUMED: Words = words(
     "The link will be fetched again at its next check.",
 );
 
-/// The action that removes a file with personal data.
+/// The action that deletes a file with personal data which is in the trash.
 pub(super) fn personal_data(ui: &AdminUi<'_>, dataset: &str, name: &str) -> Markup {
     html! {
         details {
@@ -100,7 +102,7 @@ pub(super) fn personal_data(ui: &AdminUi<'_>, dataset: &str, name: &str) -> Mark
             (ui.form(
                 PATH,
                 &[("dataset", &dataset), ("name", &name), ("personal_data", &"yes")],
-                &ui.button(REMOVE_EVERYWHERE, &name),
+                &ui.delete_button(REMOVE_EVERYWHERE, &name),
             ))
         }
     }
@@ -118,42 +120,55 @@ pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Ma
     let latest = view.files.iter().max_by_key(|file| file.newest().map(|it| it.issued_at));
     html! {
         @if let Some(file) = latest.filter(|file| file.editions.len() > 1) {
-            div.warning { p { (ui.text(TEXT_REMAINS)) } (editions(ui, view, file)) }
+            div.warning { p { (ui.text(TEXT_REMAINS)) } (of_file(ui, view, file)) }
         }
     }
 }
 
-/// A control for each edition of a file that has several.
-pub(super) fn editions(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
-    let dataset = view.summary.id.to_string();
+/// The form that deletes a file, or one of its editions.
+pub(super) fn of_file(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
     let address = crate::public::dataset::files::address(view, file);
     html! {
-        @if file.editions.len() > 1 {
-            details {
-                summary { (ui.text(ONE_EDITION)) span.hidden { " " (file.name) } }
-                p { (ui.text(ONE_EDITION_TEXT)) }
-                ul.own { @for (age, edition) in file.editions.iter().enumerate() { li {
-                    (ui.form(PATH, &[("dataset", &dataset), ("name", &file.name)], &html! {
-                        input type="hidden" name="edition" value=(edition.file);
-                        p {
-                            a href={ (address) "?edition=" (edition.file) } {
-                                (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) " " (edition.file.short())
-                            }
-                            " · " (moment(edition.issued_at))
-                            @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { " · " (size) }
-                        }
+        details {
+            summary.bad { (ui.text(DELETE)) span.hidden { " " (file.name) } }
+            p { (ui.text(msg::DELETE_TEXT)) }
+            (ui.form(PATH, &[("dataset", &view.summary.id), ("name", &file.name)], &html! {
+                @if file.editions.len() > 1 { fieldset.field {
+                    legend { (ui.text(WHAT)) }
+                    @for (age, edition) in file.editions.iter().enumerate() { div.choice {
                         label.choice {
-                            input type="checkbox" name="personal_data" value="yes";
-                            " " (ui.text(HAS_PERSONAL_DATA))
+                            input type="radio" name="edition" value=(edition.file) required;
+                            span {
+                                (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (moment(edition.issued_at))
+                                @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { ", " (size) }
+                            }
                         }
-                        p { button.button.second type="submit" {
-                            (ui.text(msg::DELETE_EDITION)) span.hidden { " " (file.name) " " (edition.file.short()) }
-                        } }
-                    }))
-                } } }
-            }
+                        a href={ (address) "?edition=" (edition.file) } {
+                            (ui.text(general::DOWNLOAD)) span.hidden { " " (edition.file.short()) }
+                        }
+                    } }
+                    div.choice { label.choice { input type="radio" name="edition" value="" required; (ui.text(WHOLE_FILE)) } }
+                } }
+                label.choice { input type="checkbox" name="personal_data" value="yes"; (ui.text(HAS_PERSONAL_DATA)) }
+                p.hint { (ui.text(HAS_PERSONAL_DATA_HINT)) }
+                p { (ui.delete_button(DELETE, &file.name)) }
+            }))
         }
     }
+}
+
+/// The button that deletes one edition.
+pub(super) fn of_edition(
+    ui: &AdminUi<'_>,
+    view: &DatasetView,
+    file: &DataFile,
+    edition: FileId,
+) -> Markup {
+    ui.form(
+        PATH,
+        &[("dataset", &view.summary.id), ("name", &file.name), ("edition", &edition)],
+        &ui.delete_button(msg::DELETE_EDITION, &file.name),
+    )
 }
 
 /// The notices on a dataset's page of files: a removal that is pending, and the paused links.

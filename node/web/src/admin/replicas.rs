@@ -18,10 +18,10 @@ use maud::{Markup, html};
 use super::AdminUi;
 use super::auth::SignedIn;
 use super::findings::technical;
+use crate::components::time::moment;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{files, general, replicas as msg};
 use crate::public::dataset::{holders, size};
-use crate::public::sources::moment;
 
 pub(super) mod rules;
 

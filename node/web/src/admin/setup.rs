@@ -33,7 +33,7 @@ pub(super) const DONE: &str = "details";
 /// How much of a text field is kept: enough to show a value that is too long again.
 const TEXT_BYTES_MAX: usize = 4_096;
 
-/// The most parts that are read. The form has ten.
+/// The most parts that are read. The form has about a dozen.
 const PARTS_MAX: usize = 32;
 
 /// The contents of a submitted form.

@@ -11,11 +11,12 @@ use dela_protocol::api::{Extended, NewSource, Source, SourceChange, SourceError,
 use maud::{Markup, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
-use super::files::by_dataset;
+use super::dataset_page::by_dataset;
 use super::findings::technical;
 use super::layout::redirect;
 use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX};
 use crate::admin::Workspaces as _;
+use crate::components::time;
 use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::files::KEPT_FOR_FILES;
 use crate::i18n::language::Localised as _;
@@ -165,11 +166,11 @@ fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownS
                 div { dt { (text(general::RECORDS)) } dd { (language.number(source.records)) } }
                 div {
                     dt { (text(msg::LAST_READ)) }
-                    dd { @match source.succeeded_at { Some(at) => (shown::moment(at)), None => (text(msg::NEVER)) } }
+                    dd { @match source.succeeded_at { Some(at) => (time::moment(at)), None => (text(msg::NEVER)) } }
                 }
                 div {
                     dt { (text(msg::NEXT_READ)) }
-                    dd { @match source.next_run_at { Some(at) => (shown::moment(at)), None => (text(msg::BY_HAND)) } }
+                    dd { @match source.next_run_at { Some(at) => (time::moment(at)), None => (text(msg::BY_HAND)) } }
                 }
             }
             (listing::figures(ui, listing))
@@ -285,7 +286,7 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
         owner: typed("owner"),
         every: typed("every"),
         grace: typed("grace"),
-        listing: listing.clone(),
+        listing: listing::as_entered(&fields),
         others,
     };
     // The input is shown again only if it is rejected.

@@ -21,9 +21,9 @@ use super::datasets::REASON_CHARS_MAX;
 use super::joining::{combined_link, template_link};
 use super::layout::redirect;
 use super::{AdminUi, files};
+use crate::components::time::moment;
 use crate::i18n::{admin, joining, own_specifications as msg};
 use crate::page::PageResult;
-use crate::public::sources::moment;
 
 pub(super) mod draft;
 mod form;

@@ -12,7 +12,8 @@ use maud::{Markup, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
-use super::files::{self, Chosen, chooser_for};
+use super::entrance;
+use super::files::{self, Chosen};
 use super::health::problems;
 use super::joining::{combined_link, template_link};
 use super::layout::redirect;
@@ -52,19 +53,31 @@ pub(super) fn routes() -> Router<App> {
         .route(RESTORE_PATH, post(|app, form| set_dismissed(app, form, false)))
 }
 
-/// Shows the first suggestions, apart from those that the overview already lists as problems.
-pub(super) fn first(app: &App, ui: &AdminUi<'_>, problems: &[NodeProblem], room: usize) -> Markup {
+/// Shows the first suggestions, apart from those that the overview already has as problems, or as
+/// the first steps of a node without data.
+pub(super) fn first(
+    app: &App,
+    ui: &AdminUi<'_>,
+    problems: &[NodeProblem],
+    room: usize,
+    has_first_steps: bool,
+) -> Markup {
     // The page of all suggestions explains a failure.
     let all = app.reporter().suggestions(problems, ui.language()).unwrap_or_default();
+    let is_further = |one: &&Suggestion| {
+        !(has_first_steps && matches!(one.action, Action::Import | Action::Share))
+    };
     let is_listed =
         |id: &String| problems.iter().take(problems::ON_OVERVIEW_MAX).any(|it| it.id == *id);
     let open =
         all.iter().filter(|one| !one.is_dismissed && !one.problem.as_ref().is_some_and(is_listed));
     html! {
-        ul.own #suggestions {
-            @for suggestion in open.take(ON_OVERVIEW.min(room)) { (item(ui, suggestion, "/share")) }
+        @if all.iter().any(|one| is_further(&one)) {
+            ul.own #suggestions {
+                @for suggestion in open.take(ON_OVERVIEW.min(room)).filter(is_further) { (item(ui, suggestion, "/share")) }
+            }
+            p { a href=(ui.path(PATH)) { (ui.text(ALL)) } }
         }
-        p { a href=(ui.path(PATH)) { (ui.text(ALL)) } }
     }
 }
 
@@ -103,7 +116,7 @@ fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
     let (href, label) = match suggestion.action {
         Action::Follow(id) => (
             ui.path_with(START_PATH, [("id", &*id.to_string())]),
-            words("Börja dela", "Start sharing"),
+            words("Börja publicera", "Start publishing"),
         ),
         Action::Answer(id) => {
             (ui.path_with("/share/note", [("answers", &*id.to_string())]), moderation::ANSWER)
@@ -117,7 +130,7 @@ fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Markup {
         Action::ReadLinks => (ui.path(super::links::PATH), general::CONTINUE),
         Action::Deliver => (ui.path(super::setup::PATH), general::CONTINUE),
         Action::Import => (ui.path("/share/import"), admin::IMPORT),
-        _ => (ui.path("/share/dataset"), general::NEW_DATASET),
+        _ => (ui.path(entrance::PATH), general::NEW_DATASET),
     };
     let (path, change) =
         if suggestion.is_dismissed { (RESTORE_PATH, RESTORE) } else { (DISMISS_PATH, DISMISS) };
@@ -148,7 +161,7 @@ async fn start(app: App, signed: SignedIn) -> PageResult {
             h1 { (specification.title) }
             p { (ui.text(HOW)) }
             p { (template_link(ui, &specification)) " · " (combined_link(ui, &specification)) }
-            (chooser_for(ui.frame, ui.csrf_token, target, Some(&id), lacks_file))
+            (entrance::form_for(ui.frame, ui.csrf_token, target, Some(&id), lacks_file))
         };
         Ok(ui.around(&specification.title, PATH, &main))
     });

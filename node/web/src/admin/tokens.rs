@@ -20,10 +20,10 @@ use super::layout::redirect;
 use crate::admin::Workspaces as _;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
+use crate::components::time;
+use crate::components::time::moment;
 use crate::i18n::sign_in as msg;
 use crate::page::PageResult;
-use crate::public::dataset::date;
-use crate::public::sources::moment;
 
 mod audit_log;
 pub(super) mod users;
@@ -310,7 +310,7 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
                     th scope="row" { (one.name) }
                     td { (role_name(ui, one.role)) }
                     td {
-                        (date(&one.made_at.to_string()))
+                        (time::day(one.made_at))
                         @if let Some(who) = stored.made_by(&one.name) {
                             div.quiet { (text(msg::MADE_BY)) " " (audit_sentence::actor(&who, ui.language())) }
                         }

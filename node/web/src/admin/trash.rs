@@ -1,4 +1,4 @@
-//! The trash page, where users download, restore or delete files that are no longer shared.
+//! The trash page, where users download, restore or delete files that are no longer published.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -13,40 +13,40 @@ use maud::{Markup, html};
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
 use super::layout::redirect;
+use crate::components::time::moment;
 use crate::i18n::{files as msg, general};
 use crate::page::PageResult;
 use crate::public::dataset::size;
-use crate::public::sources::moment;
 
 pub(super) const PATH: &str = "/share/trash";
 
 pub(super) const NAME: Words = words("Papperskorg", "Trash");
 pub(super) const TEXT: Words = words(
-    "Uppladdade filer som inte längre delas. De ligger kvar tills någon raderar dem.",
-    "Uploaded files that are no longer shared. They are kept until someone deletes them.",
+    "Uppladdade filer som inte längre är publicerade. De ligger kvar tills någon raderar dem.",
+    "Uploaded files that are no longer published. They are kept until someone deletes them.",
 );
 const EMPTY: Words = words("Papperskorgen är tom.", "The trash is empty.");
 const UNNAMED: Words = words("Fil utan känt namn", "Unnamed file");
-const RESTORE: Words = words("Återställ och dela", "Restore and share");
+const RESTORE: Words = words("Publicera igen", "Publish again");
 const DELETE: Words = words("Radera", "Delete");
 const DELETE_FOR_GOOD: Words = words("Ja, radera för gott", "Yes, delete permanently");
 const DELETE_TEXT: Words = words(
     "Alla utgåvor raderas, och det går inte att ångra.",
     "All its editions will be deleted. This cannot be undone.",
 );
-const RESTORED: Words = words("Filen delas igen.", "The file is shared again.");
+const RESTORED: Words = words("Filen är publicerad igen.", "The file is published again.");
 const DELETED: Words = words("Filen är raderad.", "The file has been deleted.");
 const HAS_FINDINGS: Words = words(
     "Filen kan innehålla personnummer eller dolt innehåll. Ladda ner den och kontrollera den först.",
     "The file may contain personal identity numbers or hidden content. Download and check it first.",
 );
 const STILL_RESTRICTED: Words = words(
-    "Datamängden är inte offentlig. Ändra åtkomsten först, om filen ska delas med alla.",
+    "Datamängden är inte offentlig. Ändra åtkomsten först, om filen ska publiceras.",
     "The dataset is not public. To share the file with everyone, change who can access the dataset \
      first.",
 );
 const NAME_TAKEN: Words = words(
-    "Datamängden har redan en annan fil med det namnet. Ladda ner den här och dela den under ett \
+    "Datamängden har redan en annan fil med det namnet. Ladda ner den här och publicera den under ett \
      nytt namn.",
     "The dataset already has a file with that name. Download this one and share it under a new \
      name.",
@@ -77,7 +77,7 @@ fn page(ui: &AdminUi<'_>, files: &[TrashedFile], done: &str, id: &str) -> Markup
 fn reason(file: &TrashedFile) -> Words {
     match file.reason.as_str() {
         "withdrawn" => words(
-            "Datamängden återkallades. Den publiceras igen om filen återställs.",
+            "Datamängden avpublicerades. Den publiceras igen om filen återställs.",
             "Its dataset was withdrawn. Restoring the file publishes the dataset again.",
         ),
         "restricted" => words(
@@ -95,13 +95,13 @@ fn reason(file: &TrashedFile) -> Words {
              public.",
         ),
         "removed" => words(
-            "Filen togs bort eller ersattes efter att säkerhetskopian gjordes. Återställ den bara om \
-             den verkligen ska delas igen.",
+            "Filen raderades eller ersattes efter att säkerhetskopian gjordes. Återställ den bara om \
+             den verkligen ska publiceras igen.",
             "The file was removed or replaced after the backup was made. Restore it only if it \
              really should be shared again.",
         ),
         _ if file.dataset.is_none() => words(
-            "Webbplatsen vet inte vilken datamängd den hörde till. Ladda ner den och dela den på nytt.",
+            "Webbplatsen vet inte vilken datamängd den hörde till. Ladda ner den och publicera den på nytt.",
             "The node has no record of which dataset this file belonged to. Download it and share \
              it again.",
         ),
@@ -132,7 +132,7 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
             @if let Some(text) = failure_text { p.error role="alert" { "⚠ " (ui.text(text)) } }
             (ui.form("/share/trash/restore", &[("id", &file.id)], &html! {
                 @if failure == "findings" {
-                    (ui.checkbox("anyway", "anyway", msg::SHARE_ANYWAY, false))
+                    (ui.checkbox("anyway", "anyway", msg::PUBLISH_ANYWAY, false))
                 }
                 p.buttons {
                     @if file.dataset.is_some() {
@@ -146,7 +146,7 @@ fn entry(ui: &AdminUi<'_>, file: &TrashedFile, failure: &str) -> Markup {
                 summary { (ui.text(DELETE)) span.hidden { " " (name) } }
                 (ui.form("/share/trash/delete", &[("id", &file.id)], &html! {
                     p { (ui.text(DELETE_TEXT)) }
-                    p { button.button.second type="submit" { (ui.text(DELETE_FOR_GOOD)) } }
+                    p { (ui.delete_button(DELETE_FOR_GOOD, &name)) }
                 }))
             }
             @if let Some((dataset, name)) = file.dataset.zip(file.name.as_ref()) {

@@ -7,7 +7,7 @@ use dela_http::error::ApiError;
 use maud::{Markup, html};
 
 use super::auth::{SignedIn, Submitted, csrf_failure, run_blocking};
-use super::files::Chosen;
+use super::files;
 use super::layout::{AdminUi, redirect};
 use super::{Workspace, Workspaces as _, review, updating};
 use crate::i18n::general;
@@ -20,7 +20,7 @@ const LISTED: usize = 3;
 
 const UNPUBLISHED: Words = words("Inte publicerad", "Not published");
 const CHOOSE_AGAIN: Words = words("Välj filen igen", "Choose it again");
-const DISCARD: Words = words("Ta bort", "Discard");
+const DISCARD: Words = words("Radera", "Delete");
 const MORE: Words = words(
     "Fler opublicerade filer, som visas när de här är klara:",
     "More unpublished files, which are shown when these are done:",
@@ -55,8 +55,10 @@ pub(super) fn rows(
                 (ui.path_with(updating::PATH, [("draft", draft.as_str())]), general::CONTINUE)
             }
             _ if file.dataset.is_empty() => ("#file".to_owned(), CHOOSE_AGAIN),
-            Some(_) => (review::back(ui, Chosen::Dataset(&file.dataset)), general::CONTINUE),
-            None => (review::back(ui, Chosen::Dataset(&file.dataset)), CHOOSE_AGAIN),
+            Some(_) => {
+                (ui.path_with(review::PATH, [("dataset", &*file.dataset)]), general::CONTINUE)
+            }
+            None => (ui.path_with(files::PATH, [("dataset", &*file.dataset)]), CHOOSE_AGAIN),
         };
         rows.push(html! { li {
             div { span.tag { (ui.text(UNPUBLISHED)) } " " (file.name) }

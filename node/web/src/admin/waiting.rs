@@ -19,10 +19,11 @@ use dela_http::App;
 use dela_protocol::api::NewJob;
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::{EntityId, FileId};
-use dela_tables::redaction::{Rule, VisibleValues};
-use dela_tables::schema::{ChartChoice, Dialect, Status, TableSchema};
+use dela_tables::redaction::{self, Rule, SourceTable, VisibleValues};
+use dela_tables::schema::{ChartChoice, ColumnSchema, Dialect, Status, TableSchema};
 use dela_tables::{Chart, TableFile, WarningCode};
 
+use super::auth::Fields;
 use super::joining::check::ReportCache;
 
 /// Where the bytes of a file under review are.
@@ -86,6 +87,10 @@ pub(super) struct WaitingFile {
     /// The IRI of the specification that its dataset joins when the file is accepted.
     pub(super) joins: Option<String>,
     pub(super) reports: Arc<ReportCache>,
+    /// The fields of the review's last form that were not applied.
+    pub(super) unapplied: Fields,
+    /// Its name before it was given a format that a redacted file can have.
+    unconverted_name: Option<String>,
 }
 
 /// The result of accepting a file.
@@ -170,6 +175,8 @@ impl WaitingFile {
             is_corrected: false,
             joins: None,
             reports: Arc::default(),
+            unapplied: Fields::default(),
+            unconverted_name: None,
         })
     }
 
@@ -197,6 +204,19 @@ impl WaitingFile {
         is_new && (is_private || !self.concerns.is_empty())
     }
 
+    /// Returns whether the publisher has seen all its findings and concerns in an earlier reading.
+    pub(super) fn has_only_findings_of(&self, earlier: &Self) -> bool {
+        let seen = &earlier.read.contents.findings;
+        let mut findings = self.read.contents.findings.iter();
+        findings.all(|finding| seen.iter().any(|it| it.message == finding.message))
+            && self.concerns.iter().all(|concern| earlier.concerns.contains(concern))
+    }
+
+    /// Returns the redaction rules that it has once it is published.
+    pub(super) fn rules(&self) -> &[Rule] {
+        &self.read.redaction_rules().redaction.rules
+    }
+
     /// Returns the file as its dataset will list it.
     pub(super) fn listed(&self) -> DataFile {
         DataFile { name: self.name().to_owned(), editions: vec![self.read.edition.clone()] }
@@ -220,16 +240,16 @@ impl WaitingFile {
     /// Identifies the file and the way it is read, so that a form from an earlier view is noticed.
     pub(super) fn fingerprint(&self) -> String {
         let replaced = self.placement.replaced();
-        let rules = &self.read.redaction_rules().redaction.rules;
+        let rules = self.rules();
         let state =
             (rules, self.read.edition.file, self.name(), replaced, &self.schemas, &self.joins);
         blake3::hash(&serde_json::to_vec(&state).unwrap_or_default()).to_string()
     }
 
-    /// Returns the schema of the main table for the publisher to correct. Guesses that carry a
+    /// Returns the schema of a table for the publisher to correct. Guesses that carry a
     /// warning are left unstated, so that correcting one thing does not hide the other warnings.
-    pub(super) fn editable_schema(&self) -> Option<TableSchema> {
-        let read = self.schemas.first()?;
+    pub(super) fn editable_schema(&self, table: usize) -> Option<TableSchema> {
+        let read = self.schemas.get(table)?;
         let mut schema = read.clone();
         if !is_misfit(read) {
             let stated = self.corrections.iter().flatten().find(|one| one.source == read.source);
@@ -284,19 +304,50 @@ impl WaitingFile {
         Ok(Self { is_corrected: true, ..self.reread(publisher, Some(schemas)).await? })
     }
 
-    /// Reads the file again under other redaction rules.
-    pub(super) async fn redacted_by(
-        mut self,
+    /// Reads the file again by other schemas, other redaction rules, or both.
+    pub(super) async fn changed(
+        &self,
         publisher: &Publisher,
-        rules: Vec<Rule>,
+        schemas: Option<Vec<TableSchema>>,
+        rules: Option<Vec<Rule>>,
     ) -> Result<Self, PublishError> {
-        if rules.is_empty() && self.read.redacted().is_some() {
-            // They may describe the redacted file.
-            self.corrections = None;
+        let mut schemas = schemas.or_else(|| self.corrections.clone());
+        let mut file = Self { is_corrected: true, ..self.clone() };
+        if let Some(rules) = rules {
+            if self.read.redacted().is_some() {
+                let originals = self.read.source_tables();
+                for schema in schemas.iter_mut().flatten() {
+                    self.fit_to_original(schema, &originals, rules.is_empty());
+                }
+            }
+            file.redaction = Some(self.read.reviewed_under(rules));
         }
-        self.redaction = Some(self.read.reviewed_under(rules));
-        self.is_corrected = true;
-        self.reread(publisher, self.corrections.clone()).await
+        file.reread(publisher, schemas).await
+    }
+
+    /// Adapts a schema that may describe the redacted file, so that it holds when columns return.
+    fn fit_to_original(&self, schema: &mut TableSchema, originals: &[SourceTable], is_whole: bool) {
+        let named = originals.iter().find(|table| table.name == schema.source);
+        let original = named.or(originals.first().filter(|_| originals.len() == 1));
+        let headers = original.filter(|_| !schema.columns.is_empty()).map(|table| &table.columns);
+        let stated = SourceTable::from_schema(schema).columns;
+        for (place, header) in headers.into_iter().flatten().enumerate() {
+            if !stated.contains(header) {
+                let mut column = ColumnSchema::default();
+                column.name.clone_from(header);
+                schema.columns.insert(place.min(schema.columns.len()), column);
+            }
+        }
+        if is_whole {
+            schema.warnings.clear();
+            let mut redacted = self.schemas.iter();
+            if redacted.any(|it| it.source == schema.source && it.dialect == schema.dialect) {
+                schema.dialect = Dialect::default();
+            }
+            if let Some(original) = original {
+                schema.source.clone_from(&original.name);
+            }
+        }
     }
 
     /// Reads the file again if `map` changes the mapping of its main table's columns.
@@ -305,7 +356,7 @@ impl WaitingFile {
         publisher: &Publisher,
         map: impl FnOnce(&mut TableSchema),
     ) -> Result<Self, PublishError> {
-        let Some(before) = self.editable_schema() else { return Ok(self) };
+        let Some(before) = self.editable_schema(0) else { return Ok(self) };
         let mut main = before.clone();
         map(&mut main);
         if main == before {
@@ -360,7 +411,8 @@ impl WaitingFile {
         self.placement = placement;
         let mut options = self.options(self.corrections.clone(), Language::English);
         options.name = self.name_among(app, target, &files);
-        self.reviewing(self.prepare(&app.publisher, options).await?, self.corrections.clone()).await
+        self.unconverted_name = None;
+        self.read_by(&app.publisher, options).await
     }
 
     /// Returns its job, and whether that job's files are parts of one table.
@@ -438,9 +490,10 @@ impl WaitingFile {
     ) -> Result<Self, PublishError> {
         let (origin, placement) = (self.origin.clone(), self.placement.clone());
         let file = blocking(move || Self::new(origin, placement, corrections, read)).await?;
-        let rules = file.read.redaction_rules().redaction.rules.clone();
+        let rules = file.rules().to_vec();
         let redaction = self.redaction.as_ref().map(|_| file.read.reviewed_under(rules));
-        Ok(Self { redaction, is_corrected: self.is_corrected, joins: self.joins.clone(), ..file })
+        let Self { is_corrected, joins, unconverted_name, .. } = self.clone();
+        Ok(Self { redaction, is_corrected, joins, unconverted_name, ..file })
     }
 
     fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {
@@ -474,8 +527,34 @@ impl WaitingFile {
         publisher: &Publisher,
         schemas: Option<Vec<TableSchema>>,
     ) -> Result<Self, PublishError> {
-        let options = self.options(schemas.clone(), Language::English);
-        self.reviewing(self.prepare(publisher, options).await?, schemas).await
+        let mut options = self.options(schemas, Language::English);
+        options.name = self.unconverted_name.clone().unwrap_or(options.name);
+        self.read_by(publisher, options).await
+    }
+
+    /// Reads the file for review. An upload whose format cannot be redacted gets one that can, unless
+    /// it would then replace another file.
+    async fn read_by(
+        &self,
+        publisher: &Publisher,
+        options: EditionOptions,
+    ) -> Result<Self, PublishError> {
+        let schemas = options.file.schemas.clone();
+        let mut plan = self.prepare(publisher, options.clone()).await?;
+        let mut unconverted_name = None;
+        let may_convert = self.upload().is_some() && self.job().is_none();
+        if may_convert
+            && plan.file.redacted().is_some()
+            && redaction::media_type(&options.name).is_none()
+        {
+            let name = converted_name(&options.name, plan.file.source_tables().len());
+            let converted =
+                self.prepare(publisher, EditionOptions { name, ..options.clone() }).await?;
+            if converted.replaced_edition() == plan.replaced_edition() {
+                (plan, unconverted_name) = (converted, Some(options.name));
+            }
+        }
+        Ok(Self { unconverted_name, ..self.reviewing(plan, schemas).await? })
     }
 
     async fn prepare(
@@ -509,6 +588,13 @@ impl Placement {
             Self::Adds(_) | Self::Undecided => None,
         }
     }
+}
+
+/// Returns the name of a file with this many tables, in a format that can be redacted.
+fn converted_name(name: &str, tables: usize) -> String {
+    let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
+    let is_workbook = ["xls", "xlsb", "xlsm", "ods"].contains(&&*extension.to_lowercase());
+    format!("{stem}.{}", if is_workbook || tables > 1 { "xlsx" } else { "csv" })
 }
 
 /// Returns a schema that leaves the columns and the chart to inference.

@@ -135,7 +135,7 @@
         const error = Object.assign(document.createElement("p"), { id: "file-error", className: "error" });
         error.setAttribute("role", "alert");
         error.textContent = `⚠ ${form.dataset.tooLarge}`;
-        return input.before(error);
+        return input.parentElement.before(error);
       }
       const request = new XMLHttpRequest();
       request.upload.addEventListener("progress", ({ loaded, total }) => {
@@ -159,7 +159,7 @@
       event.preventDefault();
       send();
     };
-    form.addEventListener("submit", chosen);
+    form.addEventListener("submit", (event) => event.submitter?.hasAttribute("formaction") || chosen(event));
     input.addEventListener("change", chosen);
     for (const name of ["dragover", "dragleave", "drop"]) {
       addEventListener(name, (event) => {
@@ -176,21 +176,7 @@
     }
   };
 
-  // Seconds that run out: <time data-countdown>30</time>. Then the page shows how it
-  // went.
-  const countDown = () => {
-    const places = [...document.querySelectorAll("[data-countdown]")];
-    const ends = places.map((place) => Date.now() + 1000 * Number(place.textContent));
-    const tick = () => {
-      const left = ends.map((end) => Math.ceil((end - Date.now()) / 1000));
-      places.forEach((place, number) => (place.textContent = Math.max(0, left[number])));
-      if (left.some((seconds) => seconds < 0)) location.reload();
-      else setTimeout(tick, 1000);
-    };
-    if (places.length > 0) tick();
-  };
-
-  // Marks the numbers, dates and codes that an edge of a scrolling table cuts in two.
+// Marks the numbers, dates and codes that an edge of a scrolling table cuts in two.
   const markCutValues = () => {
     for (const region of document.querySelectorAll(".rows")) {
       const cells = [...region.querySelectorAll("td.amount, td.brief")];
@@ -217,31 +203,17 @@
     }
   };
 
-  // Switches a wide table between cards and a table that scrolls sideways:
-  // <button hidden data-layout="the other text">. The choice lasts while the tab is open.
-  const switchLayout = () => {
-    const button = document.querySelector(".records button[data-layout]");
-    if (!button) return;
-    const toggle = () => {
-      [button.textContent, button.dataset.layout] = [button.dataset.layout, button.textContent];
-      return button.closest(".records").classList.toggle("scrolls");
-    };
-    const withStorage = (use) => {
-      try {
-        use(sessionStorage);
-      } catch {
-        // If storage is blocked, the choice lasts for this page.
-      }
-    };
-    button.hidden = false;
-    withStorage((storage) => storage.getItem("wide-tables") && toggle());
-    button.addEventListener("click", () => {
-      const scrolls = toggle();
-      withStorage((storage) => (scrolls ? storage.setItem("wide-tables", "1") : storage.removeItem("wide-tables")));
+  // Greys out a column of the review as soon as it is unticked.
+  const markUnticked = () => {
+    const grid = document.querySelector(".grid table");
+    grid?.addEventListener("change", ({ target }) => {
+      if (target.type !== "checkbox") return;
+      const column = target.closest("th").cellIndex;
+      for (const row of grid.tBodies[0].rows) row.cells[column].classList.toggle("left-out", !target.checked);
     });
   };
 
-  // Buttons that copy: <button hidden data-copy="text">.
+// Buttons that copy: <button hidden data-copy="text">.
   const prepare = (part) => {
     if (!navigator.clipboard) return;
     for (const button of part.querySelectorAll("button[data-copy]")) {
@@ -293,8 +265,7 @@
   follow();
   check();
   drop();
-  countDown();
-  switchLayout();
+  markUnticked();
   markCutValues();
   prepare(document);
 })();

@@ -14,6 +14,7 @@ use maud::{Markup, html};
 
 use crate::components::text::shorten_trimmed;
 use crate::i18n::language::{Language, Localised as _};
+use crate::i18n::picture;
 
 /// The size of the SVG view box. The drawing is stretched, so its units are not square.
 const WIDTH: f64 = 2_000.0;
@@ -450,6 +451,19 @@ pub(crate) fn amount(language: Language, value: f64, decimals: usize) -> String 
     format!("{sign}{whole}{mark}{rest}")
 }
 
+/// Rounds a value for reading beside others of up to `largest`: to three digits from a million, and
+/// to a whole number among large amounts. Returns `None` if it needs no rounding.
+pub(crate) fn for_reading(language: Language, value: f64, largest: f64) -> Option<String> {
+    let (scaled, name) = match value.abs() {
+        999_500_000.0.. => (value / 1e9, picture::BILLIONS),
+        1e6.. => (value / 1e6, picture::MILLIONS),
+        100.0.. if largest >= 10_000.0 => return Some(amount(language, value, 0)),
+        _ => return None,
+    };
+    let decimals = usize::from(scaled.abs() < 99.95) + usize::from(scaled.abs() < 9.995);
+    Some(format!("{}\u{a0}{}", amount(language, scaled, decimals), name.text(language)))
+}
+
 /// The width of a full bar, in view box units.
 const BAR_WIDTH: f64 = 200.0;
 
@@ -457,17 +471,11 @@ const BAR_WIDTH: f64 = 200.0;
 pub(crate) fn bar(part: u64, whole: u64) -> Markup {
     #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
     let part = if whole == 0 { 0.0 } else { part as f64 / whole as f64 };
-    stretch(0.0, part)
-}
-
-/// Draws a bar between two fractions of the full width.
-pub(crate) fn stretch(from: f64, to: f64) -> Markup {
-    let [from, to] = [from.min(to), from.max(to)].map(|end| end.clamp(0.0, 1.0) * BAR_WIDTH);
-    let long = if to > from { (to - from).max(1.0) } else { 0.0 };
+    let long = if part > 0.0 { (part.min(1.0) * BAR_WIDTH).max(1.0) } else { 0.0 };
     html! {
         svg.bar viewBox=(format!("0 0 {BAR_WIDTH} 10")) preserveAspectRatio="none" aria-hidden="true" {
             rect.whole width=(BAR_WIDTH) height="10" {}
-            rect.part x=[(from > 0.0).then(|| format!("{from:.0}"))] width=(format!("{long:.0}")) height="10" {}
+            rect.part width=(format!("{long:.0}")) height="10" {}
         }
     }
 }
@@ -504,6 +512,20 @@ mod tests {
 
     fn series(values: &[f64]) -> Series<'static> {
         Series { label: "alla", values: values.iter().copied().map(Some).collect() }
+    }
+
+    #[test]
+    fn large_amounts_are_rounded_for_reading() {
+        for (value, largest, shown) in [
+            (12_345_678.9, 2e7, Some("12,3\u{a0}miljoner")),
+            (-1_004_999.0, 2e7, Some("−1,00\u{a0}miljoner")),
+            (999_700_000.0, 1e9, Some("1,00\u{a0}miljarder")),
+            (425_860.55, 2e7, Some("425\u{a0}861")),
+            (0.4, 2e7, None),
+            (1_234.5, 1_234.5, None),
+        ] {
+            assert_eq!(for_reading(Language::Swedish, value, largest).as_deref(), shown);
+        }
     }
 
     #[test]

@@ -19,6 +19,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_tables::Sentence;
 use maud::{DOCTYPE, Markup, Render, html};
 
+use crate::assets;
 use crate::components::text::{capitalised, shorten_trimmed};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{about, admin, general, specification, start};
@@ -26,15 +27,13 @@ use crate::page::PageRequest;
 use crate::public::dataset::reading;
 use crate::public::sources;
 
-/// The four places for the public: the path, the name, and the first segments of its pages' paths.
-const MENU: [(&str, Words, &[&str]); 4] = [
+/// The path of the combined tables, which the menu lacks until there are some.
+const COMPARISONS: &str = "/specifications";
+
+/// The places for the public: the path, the name, and the first segments of its pages' paths.
+const MENU: [(&str, Words, &[&str]); 3] = [
     ("/search", general::DATASETS_SHORT, &["search", "dataset", "sql"]),
-    ("/specifications", specification::TITLE, &["specifications", "specification", "campaign"]),
-    (
-        "/report",
-        general::NETWORK,
-        &["report", "agencies", "agency", "federation", "insight", "quality"],
-    ),
+    (COMPARISONS, specification::TITLE, &["specifications", "specification", "campaign"]),
     ("/notes", general::NOTES_SHORT, &["notes", "note", "ask"]),
 ];
 
@@ -87,6 +86,13 @@ struct LinkPreview {
     image: Option<String>,
 }
 
+/// The parts of the site that a lone node has nothing to show in.
+#[derive(Debug, Clone, Copy, Default)]
+struct Sections {
+    has_comparisons: bool,
+    has_network: bool,
+}
+
 /// The context for rendering a page: its language, and the data for the header and the footer.
 #[derive(Debug, Clone)]
 pub(crate) struct Frame {
@@ -98,6 +104,7 @@ pub(crate) struct Frame {
     sources: SourcesStatus,
     preview: LinkPreview,
     listers: Listers,
+    sections: Sections,
     /// The settings of SQL, on the pages that can link to it.
     pub(crate) sql: Option<SqlSettings>,
 }
@@ -117,6 +124,11 @@ impl Frame {
             sources: SourcesStatus::default(),
             preview: LinkPreview::default(),
             listers: index.listers()?,
+            sections: Sections {
+                // Their own page explains why they cannot be listed.
+                has_comparisons: !index.specifications().is_ok_and(|all| all.is_empty()),
+                has_network: !index.is_alone(),
+            },
             sql: None,
         })
     }
@@ -234,6 +246,7 @@ impl Frame {
             main,
             state: &state,
             preview: &self.preview,
+            sections: self.sections,
         })
     }
 }
@@ -248,6 +261,7 @@ struct PageParts<'a> {
     /// The warnings about the node's state, for the footer.
     state: &'a Markup,
     preview: &'a LinkPreview,
+    sections: Sections,
 }
 
 impl Masthead {
@@ -271,7 +285,7 @@ impl Masthead {
                     @if page.main.0.contains(RESULTS) {
                         a.skip href="#results" { (start::SKIP_TO_RESULTS.text(self.language)) }
                     }
-                    (self.header(page.name, page.main))
+                    (self.header(page))
                     main #main tabindex="-1" { (page.main) }
                     (self.footer(page))
                 }
@@ -319,16 +333,19 @@ impl Masthead {
                         }
                     }
                 }
-                link rel="stylesheet" href="/style.css";
+                link rel="stylesheet" href=(assets::style_path(&self.site));
                 script src="/script.js" defer {}
-                link rel="icon" href="/icon.svg" type="image/svg+xml";
+                link rel="icon" href=(assets::icon_path(&self.site)) type="image/svg+xml";
                 link rel="alternate" type="application/trig" href="/feed";
                 (page.head)
             }
         }
     }
 
-    fn header(&self, name: &str, main: &Markup) -> Markup {
+    fn header(&self, page: &PageParts<'_>) -> Markup {
+        let PageParts { name, main, sections, .. } = *page;
+        let menu =
+            MENU.iter().filter(|(path, ..)| *path != COMPARISONS || sections.has_comparisons);
         let has_search = !main.0.contains(SEARCH_FORM);
         let is_for_staff = main.0.starts_with(STAFF_MENU);
         let language = self.language;
@@ -356,7 +373,7 @@ impl Masthead {
                     }
                     @if !is_for_staff { div.menu {
                         nav aria-label=(general::MAIN_NAVIGATION.text(language)) {
-                            @for (path, name, sections) in MENU {
+                            @for (path, name, sections) in menu {
                                 a href=(self.path(path)) aria-current=[sections.contains(&section).then_some("true")] {
                                     (name.text(language))
                                 }
@@ -383,6 +400,9 @@ impl Masthead {
                     (page.state)
                     strong { (page.name) }
                     nav aria-label=(about::TITLE.text(self.language)) {
+                        @if page.sections.has_network {
+                            a href=(self.path("/report")) { (general::NETWORK.text(self.language)) }
+                        }
                         @for (path, name) in links {
                             a href=(self.path(path)) { (name.text(self.language)) }
                         }
@@ -416,6 +436,7 @@ pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Markup) ->
         main,
         state: &none,
         preview: &LinkPreview::default(),
+        sections: Sections::default(),
     })
 }
 

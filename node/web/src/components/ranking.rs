@@ -3,12 +3,12 @@
 use dela_tables::bars_shown;
 use maud::{Markup, html};
 
-use super::chart::stretch;
+use super::chart::for_reading;
 use crate::i18n::language::Language;
 use crate::i18n::{general, picture};
 
-/// A longer number beside a bar needs more than the usual room, in characters.
-const SHORT_NUMBER_CHARS_MAX: usize = 10;
+/// Values up to this length leave more of the width to the bars.
+const SHORT_VALUE_CHARS_MAX: usize = 6;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Bar {
@@ -56,21 +56,63 @@ impl Ranking {
         self.bars.iter().map(move |it| (it, part(0.0), part(it.value.unwrap_or_default())))
     }
 
-    /// Draws a table with a bar in each row.
-    pub(crate) fn show(&self) -> Markup {
-        let has_long_numbers =
-            self.bars.iter().any(|it| it.text.chars().count() > SHORT_NUMBER_CHARS_MAX);
+    /// Returns it with large amounts rounded for reading.
+    pub(crate) fn rounded(&self, language: Language) -> Self {
+        let largest =
+            self.bars.iter().filter_map(|it| it.value).fold(0.0, |most, it| it.abs().max(most));
+        let mut rounded = self.clone();
+        // A text with a unit, such as a percentage, is not a plain amount.
+        for bar in rounded
+            .bars
+            .iter_mut()
+            .filter(|it| it.text.ends_with(|last: char| last.is_ascii_digit()))
+        {
+            if let Some(text) = bar.value.and_then(|value| for_reading(language, value, largest)) {
+                bar.text = text;
+            }
+        }
+        rounded
+    }
+
+    /// Draws a table with a bar in each row, and lists the exact values if any is rounded.
+    pub(crate) fn show(&self, language: Language) -> Markup {
+        let rounded = self.rounded(language);
+        let is_rounded =
+            self.bars.iter().zip(&rounded.bars).any(|(exact, it)| exact.text != it.text);
+        let is_short =
+            rounded.bars.iter().all(|it| it.text.chars().count() <= SHORT_VALUE_CHARS_MAX);
+        let headings =
+            html! { tr { @for heading in &self.headings { th scope="col" { (heading) } } } };
         html! {
             figure.chart {
                 figcaption { (self.title) p.quiet.rests { (self.details) } }
-                table.values.bars.long[has_long_numbers] aria-label=(self.title) {
-                    thead.hidden { tr { @for heading in &self.headings { th scope="col" { (heading) } } } }
-                    tbody { @for (bar, from, to) in self.ends() { tr {
-                        th scope="row" { (bar.label) @if !bar.note.is_empty() { " " small.quiet { (bar.note) } } }
-                        td { (stretch(from, to)) span { (bar.text) } }
+                table class=(if is_short { "bars short" } else { "bars" }) aria-label=(self.title) {
+                    thead.hidden { (headings) }
+                    tbody { @for (one, from, to) in rounded.ends() { tr {
+                        th scope="row" { (one.label) @if !one.note.is_empty() { " " small.quiet { (one.note) } } }
+                        td { (bar(from, to)) span { (one.text) } }
                     } } }
                 }
             }
+            @if is_rounded { details.numbers {
+                summary { (picture::EXACT.text(language)) }
+                table.dense {
+                    thead { (headings) }
+                    tbody { @for bar in &self.bars { tr { th scope="row" { (bar.label) } td.number { (bar.text) } } } }
+                }
+            } }
+        }
+    }
+}
+
+/// Draws a bar between two fractions of the full width. It ends where the bar does, so that the
+/// value follows directly.
+pub(crate) fn bar(from: f64, to: f64) -> Markup {
+    let (from, to) = (from.min(to), from.max(to));
+    let percent = |part: f64| format!("{:.1}%", 100.0 * part);
+    html! {
+        svg width=(percent(to)) aria-hidden="true" {
+            rect x=[(from > 0.0).then(|| percent(from / to))] width="100%" height="100%" {}
         }
     }
 }

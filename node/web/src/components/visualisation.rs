@@ -61,8 +61,10 @@ impl Figure {
     /// Draws it for a page. With `links`, a map has controls.
     pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Markup {
         match self {
-            Self::Lines(caption) => lines(frame, caption),
-            Self::Bars(ranking) => ranking.largest(frame.language).show(),
+            Self::Lines(caption) => {
+                html! { (lines(frame, caption)) (listed_values(frame, caption)) }
+            }
+            Self::Bars(ranking) => ranking.largest(frame.language).show(frame.language),
             Self::Map(data) => map::figure(frame, data, links),
         }
     }
@@ -113,6 +115,17 @@ pub(crate) fn figure(frame: &Frame, chart: &Chart) -> Markup {
         .unwrap_or_default()
 }
 
+/// Draws a chart like [`figure`], but without the numbers of its lines, for a page that has the
+/// rows.
+pub(crate) fn figure_beside_rows(frame: &Frame, chart: &Chart) -> Markup {
+    let drawing = match Caption::new(frame.language, chart, None).map(Figure::from) {
+        Some(Figure::Lines(caption)) => lines(frame, &caption),
+        Some(figure) => figure.show(frame, None),
+        None => return html! {},
+    };
+    html! { (reading::warnings(frame, &chart.warnings)) (drawing) }
+}
+
 /// Prepares the lines of a chart for drawing. `names` has the name of each.
 fn line_chart<'a>(
     caption: &Caption,
@@ -156,7 +169,8 @@ fn last_value(caption: &Caption) -> Markup {
     let last = caption.chart.labels.iter().zip(&line.values).rfind(|(_, value)| value.is_some());
     html! {
         @if let Some((label, value)) = last {
-            p.last-value { (caption.label(label)) ": " strong { (caption.value(*value)) } }
+            @let rounded = value.and_then(|value| chart::for_reading(caption.language, value, value.abs()));
+            p.last-value { (caption.label(label)) ": " strong { (rounded.unwrap_or_else(|| caption.value(*value))) } }
         }
     }
 }
@@ -171,6 +185,16 @@ fn lines(frame: &Frame, caption: &Caption) -> Markup {
     let chart = &caption.chart;
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let drawing = line_chart(caption, id, title, &names);
+    html! {
+        (drawing.near_lines(&spacing(chart), details))
+        @if drawing.is_flat() { p.quiet.rests { (frame.text(msg::NOT_FROM_ZERO)) } }
+    }
+}
+
+/// Lists the latest values of a line chart, folded.
+fn listed_values(frame: &Frame, caption: &Caption) -> Markup {
+    let (chart, title) = (&caption.chart, caption.title());
+    let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
     let listed = NUMBERS_MAX / names.len().max(1);
     let spacing = spacing(chart);
     // The script shows the listed values at these positions.
@@ -178,8 +202,6 @@ fn lines(frame: &Frame, caption: &Caption) -> Markup {
         (0..chart.labels.len()).rev().take(listed).map(|it| format!("{:.0}", spacing.at(it) * 1e3));
     let places = places.collect::<Vec<_>>().join(" ");
     html! {
-        (drawing.near_lines(&spacing, details))
-        @if drawing.is_flat() { p.quiet.rests { (frame.text(msg::NOT_FROM_ZERO)) } }
         details.numbers data-places=(places) data-hint=(frame.text(msg::READ_POINTS)) {
             summary { (frame.text(msg::AS_TABLE)) }
             @if listed < chart.labels.len() { p.quiet.rests { (frame.text(msg::LATEST_LISTED)) } }

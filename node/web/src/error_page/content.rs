@@ -68,6 +68,18 @@ impl Failure {
         (self.text(text.title), main)
     }
 
+    /// Returns the explanation without its links to other pages.
+    pub(super) fn in_short(&self) -> Markup {
+        let cause = self.cause();
+        html! {
+            div.errors role="alert" {
+                h2 { (self.text(self.texts(cause.as_ref()).title)) }
+                @if let Some(cause) = &cause { (self.specifics(cause, None)) }
+                (self.technical_details())
+            }
+        }
+    }
+
     const fn text(&self, words: Words) -> &'static str {
         words.text(self.language)
     }

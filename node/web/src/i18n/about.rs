@@ -16,7 +16,7 @@ pub(crate) const AGENCY_UNNAMED: Words =
 
 pub(crate) const WHAT: Words = words(
     "Här hittar du öppna data från oss och från de organisationer som vi delar katalog med. Varje \
-     datamängd har en beskrivning. Delade filer kan du ladda ner direkt, och tabeller kan du \
+     datamängd har en beskrivning. Publicerade filer kan du ladda ner direkt, och tabeller kan du \
      läsa, filtrera och se som diagram eller karta. Andra data ligger hos den som publicerar dem, \
      och länkarna leder dit.",
     "Find open data from us and from any agencies that share a catalogue with us. Every dataset \
@@ -52,7 +52,7 @@ pub(crate) const COPIES_LONG: Words = words(
      served. A dataset's page shows how many other agencies hold its files.",
 );
 pub(crate) const COMBINED_LONG: Words = words(
-    "När flera organisationer delar samma slags uppgifter enligt en gemensam specifikation visas \
+    "När flera organisationer publicerar samma slags uppgifter enligt en gemensam specifikation visas \
      deras rader som en enda tabell. Varje rad länkar till sin källa, och tabellen talar om ifall \
      någons rader saknas.",
     "When several agencies share the same kind of data under one specification, their rows are \
@@ -60,8 +60,8 @@ pub(crate) const COMBINED_LONG: Words = words(
      agency's rows are missing.",
 );
 pub(crate) const API_LONG: Words = words(
-    "Alla beskrivningar och delade filer kan hämtas av program, utan nyckel och utan konto. Raderna \
-     i delade och gemensamma tabeller kan filtreras, summeras och hämtas som JSON, CSV, Excel eller \
+    "Alla beskrivningar och publicerade filer kan hämtas av program, utan nyckel och utan konto. Raderna \
+     i publicerade och gemensamma tabeller kan filtreras, summeras och hämtas som JSON, CSV, Excel eller \
      Parquet. Färdiga kodexempel finns vid varje tabell.",
     "You can get all descriptions and shared files through the API, without a key or an account. \
      You can filter and sum the rows of shared and combined tables, and download them as JSON, CSV, \
@@ -148,7 +148,7 @@ pub(crate) const SHORTCOMING_LANGUAGE: Words = words(
      state their language, so they may be mispronounced (WCAG 3.1.2).",
 );
 pub(crate) const SHORTCOMING_FILES: Words = words(
-    "Om du använder skärmläsare eller förstoring: delade filer, till exempel PDF och kalkylblad, \
+    "Om du använder skärmläsare eller förstoring: publicerade filer, till exempel PDF och kalkylblad, \
      lämnas ut som de är och kan sakna rubriker, struktur och textalternativ (WCAG 1.1.1 och \
      1.3.1). Tabeller som webbplatsen kan läsa finns också som webbsidor.",
     "If you use a screen reader or magnification: shared files, such as PDFs and spreadsheets, \
@@ -230,7 +230,7 @@ pub(crate) const PRIVACY_LEDE: Words = words(
 );
 pub(crate) const COOKIES: Words = words("Kakor", "Cookies");
 pub(crate) const COOKIES_LONG: Words = words(
-    "Webbplatsen sätter ingen kaka när du läser och söker. Den som loggar in för att dela data får \
+    "Webbplatsen sätter ingen kaka när du läser och söker. Den som loggar in för att publicera får \
      en kaka som behövs för inloggningen. Den försvinner vid utloggning eller när webbläsaren \
      stängs.",
     "This site does not set cookies when you browse or search. Staff who sign in to share data get \
@@ -328,7 +328,7 @@ pub(crate) const STAFF_SSO: Words = words(
 pub(crate) const NAMES: Words =
     words("Namn i beskrivningar och filer", "Names in descriptions and files");
 pub(crate) const NAMES_LONG: Words = words(
-    "En beskrivning eller en delad fil kan innehålla personuppgifter, till exempel namnet på en \
+    "En beskrivning eller en publicerad fil kan innehålla personuppgifter, till exempel namnet på en \
      kontaktperson. Den som publicerar ansvarar för uppgifterna och kan ändra eller ta bort dem. \
      Beskrivningar och de första raderna i varje tabell kopieras till alla organisationer i \
      nätverket, och de kan också ha kopior av hela filer. Kopiorna raderas när de får veta att \

@@ -10,8 +10,8 @@ pub(crate) mod form;
 
 // Menu and frame
 
-pub(crate) const NAME: Words = words("Dela data", "Share data");
-pub(crate) const MENU: Words = words("Meny för Dela data", "Share data menu");
+pub(crate) const NAME: Words = words("Logga in", "Sign in");
+pub(crate) const MENU: Words = words("Meny för personal", "Staff menu");
 pub(crate) const OWN: Words = words("Våra data", "Our data");
 pub(crate) const IMPORT: Words = words("Läs in en katalog", "Import a catalogue");
 pub(crate) const SOURCES: Words = words("Källor", "Sources");
@@ -55,7 +55,7 @@ pub(crate) const NONE_OWN: Words = words(
     "Your agency has not published anything yet.",
 );
 pub(crate) const CHANGE: Words = words("Ändra", "Edit");
-pub(crate) const WITHDRAW: Words = words("Återkalla", "Withdraw");
+pub(crate) const WITHDRAW: Words = words("Avpublicera", "Withdraw");
 pub(crate) const FOUND: Words = words("Antal:", "Total:");
 pub(crate) const PUBLISHED: Words = words(
     "Publicerad. Det brukar ta några sekunder innan den syns hos andra i nätverket.",
@@ -75,15 +75,23 @@ pub(crate) const KEPT_BY_SOURCE: Words = words(
 
 // Withdrawing
 
-pub(crate) const WITHDRAW_TITLE: Words = words("Återkalla datamängden?", "Withdraw the dataset?");
+pub(crate) const WITHDRAW_TITLE: Words = words("Avpublicera datamängden?", "Withdraw the dataset?");
 pub(crate) const WITHDRAW_TEXT: Words = words(
-    "Datamängden tas bort från den här webbplatsen och från de andra i nätverket. En \
-     återkallelse går inte att ta tillbaka, men du kan publicera datamängden på nytt.",
-    "The dataset will be removed from this site and from the others in the federation. You \
-     cannot reverse a withdrawal, but you can publish the dataset again.",
+    "Datamängden slutar genast visas här och hos de andra i nätverket.",
+    "The dataset will at once disappear from this site and from the others in the federation.",
 );
+pub(crate) const WITHDRAW_RESTORE: Words = words(
+    "Därifrån kan du publicera dem igen, tillsammans med beskrivningen.",
+    "From there you can publish them again, together with the description.",
+);
+pub(crate) const WITHDRAW_FINAL: Words = words(
+    "Beskrivningen sparas inte. Om du ångrar dig måste du skriva den på nytt.",
+    "The description is not kept. If you change your mind, you must enter it again.",
+);
+pub(crate) const IS_WITHDRAWN: Words =
+    words("Datamängden är avpublicerad.", "The dataset has been withdrawn.");
 pub(crate) const WITHDRAW_LINKED: Words = words(
-    "Filer som har hämtats från datamängdens länkar slutar delas här. Originalen påverkas \
+    "Filer som har hämtats från datamängdens länkar avpubliceras här. Originalen påverkas \
      inte.",
     "Files that were fetched from the dataset's links will no longer be shared here. The \
      originals are not affected.",
@@ -96,38 +104,29 @@ pub(crate) const WITHDRAW_COPIES: Words = words(
      copies when they learn of the withdrawal. Copies that people have already downloaded \
      cannot be recalled.",
 );
-pub(crate) const WITHDRAW_UNDO: Words =
-    words("Du kan ångra dig i 30 sekunder.", "You will have 30 seconds to undo this.");
 pub(crate) const REASON: Words = words("Orsak (frivilligt)", "Reason (optional)");
 pub(crate) const REASON_HINT: Words = words(
     "Visas för den som letar efter datamängden. Till exempel: Ersatt av nya mätningar.",
     "Shown to anyone who looks for the dataset. For example: Replaced by new measurements.",
 );
-pub(crate) const PENDING: Words = words("Väntar på att återkallas", "Waiting to be withdrawn");
-pub(crate) const DUE: Words = words("Tas bort om", "Will be withdrawn in");
-pub(crate) const SECONDS: Words = words("sekunder", "seconds");
-pub(crate) const DUE_HINT: Words =
-    words("Ladda om sidan för att se hur det gick.", "Reload the page to see the result.");
-pub(crate) const SIGNING: Words = words("Återkallas just nu.", "Being withdrawn now.");
+pub(crate) const PENDING: Words = words("Väntar på att avpubliceras", "Waiting to be withdrawn");
 pub(crate) const INTERRUPTED: Words = words(
-    "Webbplatsen startades om innan återkallelsen hann gå ut. Datamängden är fortfarande \
-     publicerad. Välj om du vill behålla eller återkalla den.",
+    "Webbplatsen startades om innan avpubliceringn hann gå ut. Datamängden är fortfarande \
+     publicerad. Välj om du vill behålla eller avpublicera den.",
     "The node restarted before the withdrawal was sent. The dataset is still published. Choose \
      whether to keep it or withdraw it.",
 );
 pub(crate) const FAILED: Words = words(
-    "Det gick inte att återkalla datamängden. Den är fortfarande publicerad.",
+    "Det gick inte att avpublicera datamängden. Den är fortfarande publicerad.",
     "The dataset could not be withdrawn. It is still published.",
 );
-pub(crate) const UNDO: Words = words("Ångra", "Undo");
 pub(crate) const KEEP: Words = words("Behåll den", "Keep it");
-pub(crate) const WITHDRAW_AFTER_ALL: Words = words("Återkalla ändå", "Withdraw anyway");
 pub(crate) const UNDONE: Words = words(
     "Ångrat. Datamängden är fortfarande publicerad.",
     "Withdrawal cancelled. The dataset is still published.",
 );
 pub(crate) const TOO_LATE: Words = words(
-    "För sent: återkallelsen har redan gått ut. Du kan publicera datamängden igen.",
+    "För sent: avpubliceringn har redan gått ut. Du kan publicera datamängden igen.",
     "The withdrawal has already been sent and cannot be cancelled. You can publish the dataset \
      again.",
 );
@@ -136,7 +135,7 @@ pub(crate) const TOO_LATE: Words = words(
 
 pub(crate) const IMPORT_LEAD: Words = words(
     "Katalogen jämförs med det ni har publicerat. Ingenting ändras förrän du har sett skillnaden \
-     och bekräftat den. Sedan väljer du om det som saknas i den nya katalogen ska återkallas eller \
+     och bekräftat den. Sedan väljer du om det som saknas i den nya katalogen ska avpubliceras eller \
      ligga kvar. Det som kommer från en källa ligger alltid kvar.",
     "The catalogue is compared with your published datasets. Nothing changes until you have \
      reviewed and confirmed the differences. You then choose whether to withdraw or keep anything \
@@ -168,7 +167,7 @@ pub(crate) const DIFFERENCE: Words = words("Det här skulle ändras", "What woul
 pub(crate) const READ_FROM: Words = words("Inläst från", "Read from");
 pub(crate) const CREATED: Words = words("Nya", "New");
 pub(crate) const CHANGED: Words = words("Ändrade", "Changed");
-pub(crate) const WITHDRAWN: Words = words("Återkallade", "Withdrawn");
+pub(crate) const WITHDRAWN: Words = words("Avpublicerade", "Withdrawn");
 pub(crate) const SAME: Words = words("Oförändrade", "Unchanged");
 pub(crate) const NOTHING_DIFFERS: Words = words(
     "Allt stämmer redan med katalogen. Inget behöver ändras.",
@@ -183,13 +182,13 @@ pub(crate) const NOT_CARRIED_TEXT: Words = words(
     "It does not belong to any dataset or service in the catalogue.",
 );
 pub(crate) const SHRINKS: Words =
-    words("Mycket skulle återkallas", "This would withdraw a large part of your catalogue");
+    words("Mycket skulle avpubliceras", "This would withdraw a large part of your catalogue");
 pub(crate) const SHRINKS_TEXT: Words = words(
     "Katalogen kanske inte är fullständig. Kontrollera listan noga.",
     "The catalogue may not be complete. Check the list carefully.",
 );
 pub(crate) const SHRINK_MEANT: Words = words(
-    "Ja, katalogen är fullständig. Återkalla allt som står under Återkallade.",
+    "Ja, katalogen är fullständig. Avpublicera allt som står under Avpublicerade.",
     "Yes, the catalogue is complete. Withdraw everything listed under Withdrawn.",
 );
 pub(crate) const SHRINK_NEEDED: Words = words(
@@ -198,7 +197,7 @@ pub(crate) const SHRINK_NEEDED: Words = words(
 );
 pub(crate) const DO_IT: Words = words("Genomför ändringarna", "Apply the changes");
 pub(crate) const ADD_ONLY: Words = words(
-    "Lägg till och ändra, men återkalla inget",
+    "Lägg till och ändra, men avpublicera inget",
     "Add and update only, without withdrawing anything",
 );
 pub(crate) const IMPORT_KEPT: Words = words(
@@ -223,7 +222,7 @@ pub(crate) const IMPORT_DONE: Words =
 
 pub(crate) const SOURCES_LEAD: Words = words(
     "En källa är en adress som webbplatsen läser regelbundet. Det som är nytt där publiceras. \
-     Det som försvinner därifrån återkallas först efter en tid, så att ett tillfälligt fel inte \
+     Det som försvinner därifrån avpubliceras först efter en tid, så att ett tillfälligt fel inte \
      tömmer katalogen.",
     "A source is a web address that the node reads regularly. New entries in the source are \
      published. Entries that disappear are only withdrawn after a delay, so that a temporary fault \
@@ -244,7 +243,7 @@ pub(crate) const SOURCE_ALL_OWNERS: Words = words(
      agencies' records, remove the source and add it again with an owner.",
 );
 pub(crate) const SOURCE_INCOMPLETE: Words = words(
-    "Källan lämnade inte ut alla sina poster. Inget återkallas förrän den gör det. Be den som \
+    "Källan lämnade inte ut alla sina poster. Inget avpubliceras förrän den gör det. Be den som \
      sköter katalogen att rätta posterna.",
     "The source did not deliver all its records. Nothing is withdrawn until it does. Ask the \
      catalogue's operator to repair the records.",
@@ -263,12 +262,12 @@ pub(crate) const GRACE_UNIT: Words =
     words("0 till 2 160. 72 är tre dygn.", "0 to 2,160. 72 is three days.");
 pub(crate) const RUN: Words = words("Läs nu", "Read now");
 pub(crate) const ACCEPT: Words =
-    words("Ja, ta bort det som saknas i källan", "Yes, withdraw the missing entries");
+    words("Ja, avpublicera det som saknas i källan", "Yes, withdraw the missing entries");
 pub(crate) const PAUSED: Words =
     words("Läs inte källan automatiskt", "Do not read the source automatically");
 pub(crate) const REMOVE: Words = words("Ta bort källan", "Remove the source");
 pub(crate) const REMOVE_TEXT: Words = words(
-    "Det som har kommit från källan ligger kvar, om du inte återkallar det.",
+    "Det som har kommit från källan ligger kvar, om du inte avpublicerar det.",
     "Datasets from this source will stay published, unless you withdraw them.",
 );
 pub(crate) const REMOVE_SURE: Words = words("Ja, ta bort den", "Yes, remove it");
@@ -282,7 +281,7 @@ pub(crate) const SOURCE_RUNS: Words = words(
 );
 pub(crate) const SOURCE_SAVED: Words = words("Sparat.", "Saved.");
 pub(crate) const WITHDRAW_TOO: Words = words(
-    "Återkalla också källans datamängder. Filer som ni har laddat upp till dem hamnar i \
+    "Avpublicera också källans datamängder. Filer som ni har laddat upp till dem hamnar i \
      papperskorgen.",
     "Withdraw its datasets too. Files that you have uploaded to them go to the trash.",
 );
@@ -315,7 +314,7 @@ pub(crate) const TO_IMPROVE: Words = words("Kan bli bättre", "Suggested improve
 pub(crate) const SCORE: Words = words("Beskrivningens kvalitet", "Quality of the description");
 pub(crate) const GAINS: Words = words("Det här ger mest", "What would improve it most");
 pub(crate) const OTHER_FORMAT: Words = words(
-    "Dela också uppgifterna i ett öppet tabellformat, till exempel CSV.",
+    "Publicera också uppgifterna i ett öppet tabellformat, till exempel CSV.",
     "Also share the data in an open format for tables, such as CSV.",
 );
 pub(crate) const UNCHECKED: Words = words(

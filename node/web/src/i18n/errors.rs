@@ -115,7 +115,7 @@ texts! {
             "Det här kan bara organisationens personal göra.",
             "Only the agency's staff can do this.",
         ),
-        words("Logga in under Dela data och försök igen.", "Sign in under Share data and try again.");
+        words("Logga in och försök igen.", "Sign in and try again.");
     FORBIDDEN:
         words("Det här är inte tillåtet", "This is not allowed"),
         words(
@@ -190,7 +190,7 @@ texts! {
     BUSY:
         words("Ett annat arbete pågår", "Another task is in progress"),
         words(
-            "En hämtning eller återkallelse måste bli klar först.",
+            "En hämtning eller avpublicering måste bli klar först.",
             "A harvest or a withdrawal has to finish first.",
         ),
         WAIT;
@@ -422,12 +422,12 @@ texts! {
             "None of the agencies that hold the file can be reached.",
         ),
         words(
-            "Försök igen senare, eller fråga organisationen som delar filen.",
+            "Försök igen senare, eller fråga organisationen som publicerar filen.",
             "Try again later, or ask the agency that shares the file.",
         );
     FILE_REMOVED:
-        words("Filen är borttagen", "The file has been removed"),
-        words("Organisationen delar inte filen längre.", "The agency no longer shares this file."),
+        words("Filen är raderad", "The file has been deleted"),
+        words("Organisationen publicerar inte filen längre.", "The agency no longer shares this file."),
         SEE_DATASET;
     EDITION_REMOVED:
         words("Utgåvan finns inte kvar", "This edition is no longer available"),
@@ -462,10 +462,10 @@ pub(crate) const MUST_BE_UP_TO: Words =
 pub(crate) const LIMIT_IS: Words = words("Gränsen är", "The limit is");
 
 pub(crate) const DATASET_WITHDRAWN: Words =
-    words("Datamängden är återkallad", "This dataset has been withdrawn");
-pub(crate) const WITHDRAWN: Words = words("Det här är återkallat", "This has been withdrawn");
+    words("Datamängden är avpublicerad", "This dataset has been withdrawn");
+pub(crate) const WITHDRAWN: Words = words("Det här är avpublicerat", "This has been withdrawn");
 pub(crate) const THE_AGENCY: Words = words("Organisationen", "The agency");
-pub(crate) const WITHDREW: Words = words("återkallade", "withdrew");
+pub(crate) const WITHDREW: Words = words("avpublicerade", "withdrew");
 pub(crate) const THE_DATASET: Words = words("datamängden", "this dataset");
 pub(crate) const THIS: Words = words("det här", "this");
 pub(crate) const ON: Words = words("den", "on");
@@ -479,7 +479,7 @@ pub(crate) const WITHOUT_OPTION: Words = words("Visa sidan utan valet", "Show th
 pub(crate) const TO_DATASET: Words = words("Till datamängden", "Go to the dataset");
 pub(crate) const TO_AGENCY: Words =
     words("Organisationens data och kontakt", "The agency's data and contact details");
-pub(crate) const TO_OVERVIEW: Words = words("Till Dela data", "Go to Share data");
+pub(crate) const TO_OVERVIEW: Words = words("Till Att göra", "Go to To do");
 pub(crate) const TO_START: Words = words("Till startsidan", "Go to the home page");
 pub(crate) const CONTACT_US: Words = words("Kontakta oss", "Contact us");
 

@@ -90,7 +90,7 @@ pub(crate) const ROOT_LABEL: Words = words("Indexets rot", "Index root");
 pub(crate) const ACTIVITY: Words = words("Senaste ändringarna", "Latest changes");
 pub(crate) const NO_ACTIVITY: Words = words("Inga ändringar än.", "No changes yet.");
 pub(crate) const CREATED: Words = words("Ny", "New");
-pub(crate) const WITHDRAWN: Words = words("Återkallad", "Withdrawn");
+pub(crate) const WITHDRAWN: Words = words("Avpublicerad", "Withdrawn");
 pub(crate) const FOLLOW: Words =
     words("Följ ändringarna som flöde (Atom)", "Follow changes as a feed (Atom)");
 pub(crate) const AS_EVENTS: Words = words("som händelser (SSE)", "as events (SSE)");
@@ -123,7 +123,7 @@ pub(crate) const LATELY_UNKNOWN: Words = words(
 );
 pub(crate) const RECORDS_NEW: Words = words("nya poster", "new records");
 pub(crate) const RECORDS_CHANGED: Words = words("ändrade", "changed");
-pub(crate) const RECORDS_WITHDRAWN: Words = words("återkallade", "withdrawn");
+pub(crate) const RECORDS_WITHDRAWN: Words = words("avpublicerade", "withdrawn");
 
 pub(crate) const NO_CONTACT: Words = words(
     "Katalogen har ingen angiven kontakt. Se kontakten för varje datamängd.",

@@ -2,11 +2,9 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const IN_SHORT: Words = words("Data i korthet", "The data at a glance");
 pub(crate) const FIRST_ROWS: Words = words("De första raderna i", "The first rows of");
 pub(crate) const SHOW_ALL: Words =
     words("Visa och filtrera alla rader", "Show and filter all rows");
-pub(crate) const SHARED: Words = words("Delad", "Shared");
 pub(crate) const EDITIONS: Words = words("Utgåvor och hänvisningar", "Editions and citations");
 pub(crate) const NEWEST: Words = words("Senaste utgåvan", "Newest edition");
 pub(crate) const EARLIER: Words = words("Tidigare utgåva", "Earlier edition");
@@ -48,24 +46,42 @@ pub(crate) const CODE: Words = words("kod", "code");
 pub(crate) const BOOLEAN: Words = words("ja eller nej", "yes or no");
 pub(crate) const GEOMETRY: Words = words("plats", "location");
 
-// The admin pages
+// The pages for staff
 
 pub(crate) const NO_FILES: Words = words(
-    "Datamängden delar inga filer än. Beskrivningen säger var data finns.",
-    "This dataset has no shared files yet. Its description says where to find the data.",
+    "Datamängden har inga filer här. Beskrivningen säger var data finns.",
+    "This dataset has no files here. Its description says where to find the data.",
 );
 pub(crate) const I_HAVE_A_FILE: Words =
-    words("Publicera eller uppdatera en fil", "Publish or update a file");
-pub(crate) const SHARE_FILE: Words = words("Dela en fil", "Share a file");
+    words("Publicera eller uppdatera data", "Publish or update data");
+pub(crate) const PUBLISH_FILE: Words = words("Publicera en fil", "Publish a file");
 pub(crate) const CHOOSE_OR_DROP: Words =
     words("Välj en fil, eller släpp den här", "Choose a file, or drop it here");
 pub(crate) const FILE_HINT: Words = words(
-    "Du får förhandsgranska filen. Ingen annan ser den förrän du delar den. CSV, Excel, \
-     OpenDocument, JSON, Parquet, PC-Axis, GeoJSON, GeoPackage och zippade shapefiler visas som \
-     tabell; andra filer går att ladda ner. En fil får vara högst 1 GB.",
-    "You will see a preview of the file. Nobody else can see it until you share it. CSV, Excel, \
-     OpenDocument, JSON, Parquet, PC-Axis, GeoJSON and GeoPackage files and zipped shapefiles are \
-     shown as tables. Other files are offered as downloads. A file can be up to 1 GiB.",
+    "Till exempel Excel, CSV eller en kartfil, på högst 1 GB. Du granskar filen innan någon \
+     annan ser den.",
+    "For example Excel, CSV or a map file, of up to 1 GiB. You review the file before anybody \
+     else sees it.",
+);
+pub(crate) const OR_ADDRESS: Words = words("Eller ange en webbadress", "Or enter a web address");
+pub(crate) const ADDRESS_HINT: Words = words(
+    "En fil, ett API eller en hel katalog. Webbplatsen håller sedan uppgifterna aktuella.",
+    "A file, an API or a whole catalogue. The site then keeps the data up to date.",
+);
+pub(crate) const FETCH: Words = words("Hämta", "Fetch");
+pub(crate) const OTHER_SOURCES: Words = words(
+    "Databas, mapp eller eget schema", // typos: svenska
+    "Database, folder or your own schedule",
+);
+pub(crate) const DESCRIBE_ONLY: Words =
+    words("Beskriv data som finns någon annanstans", "Describe data that is kept elsewhere");
+pub(crate) const WAITS: Words = words(
+    "väntar på granskning, och är inte publicerad.",
+    "is waiting for review, and has not been published.",
+);
+pub(crate) const NO_REVIEW: Words = words(
+    "Granskningen är avslutad. Här ser du vad som är publicerat.",
+    "The review has ended. This page shows what is published.",
 );
 pub(crate) const TOO_LARGE_TEXT: Words = words(
     "Filen är större än 1 GB, som är gränsen. Dela upp den i flera filer, till exempel en per \
@@ -76,52 +92,42 @@ pub(crate) const TOO_LARGE_TEXT: Words = words(
 pub(crate) const IS_SENT: Words =
     words("Filen skickas och läses", "Uploading and reading the file");
 pub(crate) const CHOOSE_OTHER: Words = words("Välj en annan fil", "Choose another file");
-pub(crate) const NOT_YET: Words =
-    words("Filen är inte delad än.", "The file has not been shared yet.");
-pub(crate) const WILL_BE_SEEN: Words =
-    words("Det här är vad alla får se:", "This is what everyone will see:");
-pub(crate) const READ_AS: Words = words("Kolumnerna läses som", "The columns are read as");
 pub(crate) const CAN_BE_DOWNLOADED: Words =
     words("Den går att ladda ner som den är.", "People will be able to download it as it is.");
-pub(crate) const SHARE_IT: Words = words("Dela filen", "Share the file");
-pub(crate) const GIVE_UP: Words = words("Dela inte filen", "Discard the file");
 pub(crate) const IS_GIVEN_UP: Words = words(
-    "Filen är borttagen. Ingen annan har sett den.",
+    "Filen publicerades inte. Ingen annan har sett den.",
     "The file has been discarded. Nobody else has seen it.",
 );
 pub(crate) const FILE_GONE: Words =
     words("Den uppladdade filen finns inte kvar", "The uploaded file has expired");
 pub(crate) const FILE_GONE_TEXT: Words = words(
-    "En fil som inte delas ligger kvar i högst ett dygn. Välj den igen.",
-    "Files that have not been shared are kept for up to 24 hours. Upload the file again.",
+    "En fil som inte publiceras ligger kvar i högst ett dygn. Välj den igen.",
+    "Files that have not been published are kept for up to 24 hours. Upload the file again.",
 );
 pub(crate) const YES_NEEDED: Words = words(
-    "Kryssa i att det ska delas, eller välj en annan fil.",
-    "Tick the box to confirm that you want to share this, or choose another file.",
+    "Inget är publicerat. Åtgärda det som varningen gäller, eller kryssa i rutan.",
+    "Nothing has been published. Deal with the warning, or tick the box.",
 );
 pub(crate) const CHOOSE: Words = words("Välj en fil.", "Choose a file.");
-pub(crate) const IS_SHARED: Words = words("Filen är delad.", "The file has been shared.");
+pub(crate) const IS_PUBLISHED: Words =
+    words("Filen är publicerad.", "The file has been published.");
 pub(crate) const IS_SAME: Words = words(
-    "Filen är redan delad och har inte ändrats.",
-    "This file is already shared and has not changed.",
+    "Filen är redan publicerad och har inte ändrats.",
+    "This file is already published and has not changed.",
 );
-pub(crate) const IS_TAKEN_BACK: Words = words("Filen är borttagen.", "The file has been removed.");
-pub(crate) const TAKE_BACK: Words = words("Ta bort", "Remove");
+pub(crate) const IS_DELETED: Words = words("Filen är raderad.", "The file has been deleted.");
 pub(crate) const LOOK_FIRST: Words =
-    words("Titta på det här innan filen delas", "Check this before you share the file");
-pub(crate) const SHARE_ANYWAY: Words = words("Ja, det ska delas", "Yes, I want to share this");
-pub(crate) const TAKE_BACK_TEXT: Words = words(
-    "Filen och alla dess utgåvor raderas direkt här. Ladda ner den först om ni saknar en egen \
-     kopia. Andra organisationer raderar sina kopior när de får veta det, och under Kopior av \
-     filer ser du vilka som har bekräftat. Webbplatser med version 0.1.0 kan inte bekräfta, och \
-     det som någon redan har laddat ner går inte att ta tillbaka.",
-    "The file and all its editions will be deleted from this node immediately. Download it first if \
-     you do not have another copy. Other agencies delete their copies when they learn of the \
-     removal, and Copies of files shows who has confirmed. Nodes of version 0.1.0 cannot confirm, \
-     and copies that people have already downloaded cannot be recalled.",
+    words("Titta på det här innan du publicerar", "Check this before you publish");
+pub(crate) const PUBLISH_ANYWAY: Words =
+    words("Ja, publicera filen trots varningen", "Yes, publish the file despite the warning");
+pub(crate) const DELETE_TEXT: Words = words(
+    "Det går inte att ångra, så ladda ner filen först om ni saknar en egen kopia. Andra \
+     organisationer raderar sina kopior när de får veta det, och under Kopior av filer ser du \
+     vilka som har bekräftat. Det som någon redan har laddat ner går inte att ta tillbaka.",
+    "This cannot be undone, so download the file first if you do not have another copy. Other \
+     agencies delete their copies when they learn of it, and Copies of files shows who has \
+     confirmed. Copies that people have already downloaded cannot be recalled.",
 );
-pub(crate) const TAKE_BACK_FOR_GOOD: Words =
-    words("Ja, ta bort och radera", "Yes, remove and delete");
 pub(crate) const EARLIER_HAS_FINDINGS: Words = words(
     "En tidigare utgåva innehöll personnummer eller dolt innehåll, och går fortfarande att ladda ner.",
     "An earlier edition contains personal identity numbers or hidden content, and can still be \
@@ -130,18 +136,19 @@ pub(crate) const EARLIER_HAS_FINDINGS: Words = words(
 pub(crate) const DELETE_EDITION: Words = words("Radera den utgåvan", "Delete that edition");
 pub(crate) const EDITION_DELETED: Words =
     words("Utgåvan är raderad.", "The edition has been deleted.");
-pub(crate) const NOT_PUBLIC: Words = words("Filen kan inte delas", "The file cannot be shared");
+pub(crate) const NOT_PUBLIC: Words =
+    words("Filen kan inte publiceras", "The file cannot be published");
 pub(crate) const NOT_PUBLIC_TEXT: Words = words(
-    "En delad fil är öppen för alla, men den här datamängden är bara för behöriga. Ändra åtkomsten \
+    "En publicerad fil är öppen för alla, men den här datamängden är bara för behöriga. Ändra åtkomsten \
      om uppgifterna är öppna.",
-    "Anyone can download a shared file, but access to this dataset is restricted. If the data is \
+    "Anyone can download a published file, but access to this dataset is restricted. If the data is \
      open, change who can access it.",
 );
 pub(crate) const PUBLISH_WITHOUT_FILE: Words =
     words("Publicera beskrivningen utan filen", "Publish the description without the file");
 pub(crate) const FILES_WILL_BE_TRASHED: Words = words(
-    "De här filerna slutar delas och flyttas till papperskorgen:",
-    "These files will no longer be shared and will move to the trash:",
+    "De här filerna avpubliceras och flyttas till papperskorgen:",
+    "These files will no longer be published and will move to the trash:",
 );
 pub(crate) const KEPT_FOR_FILES: Words = words(
     "De här datamängderna saknas i katalogen men behålls, eftersom de har uppladdade filer:",

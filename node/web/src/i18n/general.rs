@@ -76,12 +76,11 @@ pub(crate) const PERIOD: Words = words("Tidsperiod", "Time period");
 pub(crate) const PLACE: Words = words("Område", "Area");
 pub(crate) const IDENTIFIER: Words = words("Identifierare", "Identifier");
 pub(crate) const TRUST: Words = words("Vem står bakom?", "Who is behind this?");
-pub(crate) const VERIFIED: Words = words("Verifierad avsändare", "Verified source");
-pub(crate) const VERIFIED_LONG: Words = words(
-    "Organisationen har signerat beskrivningen, och den är oförändrad. Den här webbplatsen har \
-     kontrollerat signaturen.",
-    "The agency signed this description and it has not been altered. This site has checked the \
-     signature.",
+pub(crate) const SIGNATURE_MEANS: Words = words(
+    "Den här webbplatsen har kontrollerat att texten är signerad med organisationens nyckel och \
+     är oförändrad. Namnet har organisationen själv angett.",
+    "This site has checked that the text was signed with the agency's key and has not been altered. \
+     The agency has stated its own name.",
 );
 pub(crate) const SIGNED_BY: Words = words("Signerad av", "Signed by");
 pub(crate) const SIGNED_AT: Words = words("Signerad", "Signed on");

@@ -2,7 +2,7 @@
 
 use dela_catalogue::language::{Words, words};
 
-pub(crate) const TITLE: Words = words("Så delar du data", "How to share data");
+pub(crate) const TITLE: Words = words("Så publicerar du data", "How to publish data");
 pub(crate) const LEAD: Words = words(
     "Börja på sidan Att göra. Där står allt som väntar på er, och varje rad leder dit där du \
      gör klart det.",
@@ -21,14 +21,18 @@ pub(crate) const TASKS: &[(Words, &[Words])] = &[
                 "Drop the file on the page To do. Nobody else can see it yet.",
             ),
             words(
-                "Kontrollera titeln, beskrivningen och licensen.",
-                "Check the title, the description and the licence.",
+                "Läs igenom tabellen, och kryssa ur de kolumner och blad som inte ska bli \
+                 offentliga. Personnummer ger en varning, men namn och adresser måste du leta \
+                 efter själv.",
+                "Read the table, and untick the columns and sheets that must not be public. \
+                 Identity numbers give a warning, but you must look for names and addresses \
+                 yourself.",
             ),
             words(
-                "Läs förhandsgranskningen och publicera. Personnummer ger en varning, men \
-                 namn och adresser måste du leta efter själv.",
-                "Read the preview, and publish. Identity numbers give a warning, but you must \
-                 look for names and addresses yourself.",
+                "Skriv en titel och några meningar om uppgifterna, välj ett diagram och tryck på \
+                 Publicera.",
+                "Write a title and a few sentences about the data, choose a chart, and press \
+                 Publish.",
             ),
         ],
     ),
@@ -42,7 +46,7 @@ pub(crate) const TASKS: &[(Words, &[Words])] = &[
                 "Replace the published file if the new one has the earlier rows too. \
                  Otherwise add it.",
             ),
-            words("Kontrollera vad som ändras, och godkänn.", "Check what changes, and accept it."),
+            words("Kontrollera vad som ändras, och publicera.", "Check what changes, and publish."),
         ],
     ),
     (
@@ -56,10 +60,10 @@ pub(crate) const TASKS: &[(Words, &[Words])] = &[
                  under Earlier editions.",
             ),
             words(
-                "Personuppgifter: ta bort filen med valet för personuppgifter, och kontakta \
+                "Personuppgifter: välj Radera och kryssa i rutan för personuppgifter, och kontakta \
                  ert dataskyddsombud samma dag. Det räcker inte att ersätta filen, eftersom \
                  tidigare utgåvor är offentliga.",
-                "For personal data, remove the file with the option for personal data, and \
+                "For personal data, choose Delete and tick the box for personal data, and \
                  contact your data protection officer the same day. Replacing the file is not \
                  enough, because earlier editions are public.",
             ),
@@ -86,9 +90,9 @@ pub(crate) const TASKS: &[(Words, &[Words])] = &[
         words("Slipp ladda upp för hand", "Stop uploading by hand"),
         &[
             words(
-                "Öppna Hämta automatiskt och klistra in webbadressen. Databaser och mappar \
+                "Klistra in webbadressen på sidan Att göra. Databaser och mappar \
                  ställer IT in åt er.",
-                "Open Automatic fetching and paste the URL. IT sets up databases and folders \
+                "Paste the URL on the page To do. IT sets up databases and folders \
                  for you.",
             ),
             words(
@@ -128,10 +132,17 @@ pub(crate) const TERMS: &[(Words, Words)] = &[
         ),
     ),
     (
-        words("Återkalla", "Withdraw"),
+        words("Avpublicera", "Withdraw"),
         words(
-            "Sluta visa en datamängd. Filerna hamnar i papperskorgen.",
-            "To stop showing a dataset. Its files move to the trash.",
+            "Sluta visa en datamängd. Filerna hamnar i papperskorgen, och kan publiceras igen.",
+            "To stop showing a dataset. Its files move to the trash, and can be published again.",
+        ),
+    ),
+    (
+        words("Radera", "Delete"),
+        words(
+            "Förstöra en fil eller en utgåva, här och hos de andra. Det går inte att ångra.",
+            "To destroy a file or an edition, here and at the other agencies. It cannot be undone.",
         ),
     ),
 ];

@@ -54,7 +54,7 @@ pub(crate) const CHURN_NOTE: Words = words(
 pub(crate) const CHART_DATASETS: Words = words("Antal datamängder", "Number of datasets");
 pub(crate) const CHART_RECORDS: Words = words("Antal poster", "Number of records");
 pub(crate) const CHART_CHURN: Words =
-    words("Nya, ändrade och återkallade poster", "New, changed and withdrawn records");
+    words("Nya, ändrade och avpublicerade poster", "New, changed and withdrawn records");
 pub(crate) const CHART_OPEN: Words = words(
     "Datamängder med öppen licens och utan angiven licens",
     "Datasets with an open licence and with no licence stated",
@@ -65,7 +65,7 @@ pub(crate) const CHART_POINTS: Words =
     words("Kvalitet på beskrivningar, poäng av 405", "Quality of descriptions, points out of 405");
 pub(crate) const CREATED: Words = words("Nya", "New");
 pub(crate) const CHANGED: Words = words("Ändrade", "Changed");
-pub(crate) const WITHDRAWN: Words = words("Återkallade", "Withdrawn");
+pub(crate) const WITHDRAWN: Words = words("Avpublicerade", "Withdrawn");
 pub(crate) const WITHOUT_LICENCE: Words = words("Utan angiven licens", "No licence stated");
 pub(crate) const AS_TABLE: Words =
     words("Visa siffrorna som tabell", "Show the figures as a table");
@@ -124,7 +124,7 @@ pub(crate) const BY_HIGH_VALUE: Words =
     words("Flest värdefulla datamängder", "Most high-value datasets");
 pub(crate) const BY_CHANGES: Words = words("Flest ändringar", "Most changes");
 pub(crate) const COMPARISON_NOTE: Words = words(
-    "Jämför med försiktighet: organisationer har olika mycket att dela, och poängen mäter \
+    "Jämför med försiktighet: organisationer har olika mycket att publicera, och poängen mäter \
      beskrivningarna, inte datamängderna.",
     "Take care when comparing agencies. They have different amounts of data to share, and the \
      score measures the descriptions, not the data itself.",

@@ -142,7 +142,7 @@ pub(crate) const FOLLOWS_NONE: Words = words(
     "The dataset follows no specification, so it is not part of any combined table.",
 );
 pub(crate) const NO_TABLE_YET: Words = words(
-    "Datamängden har ingen tabell ännu. Tills ni delar en fil står den som saknad i den gemensamma \
+    "Datamängden har ingen tabell ännu. Tills ni publicerar en fil står den som saknad i den gemensamma \
      tabellen.",
     "The dataset has no table yet. Until you share a file, the combined table lists it as \
      missing.",

@@ -6,7 +6,7 @@ use dela_protocol::api::LinkState;
 pub(crate) const LINKS: Words = words("Länkar", "Links");
 pub(crate) const LEAD: Words = words(
     "Webbplatsen kan en gång om dagen läsa det som era datamängder länkar till. Filer och \
-     tabeller delas då så att alla ser vad som står i dem. Personnummer och dolt innehåll delas \
+     tabeller publiceras då så att alla ser vad som står i dem. Personnummer och dolt innehåll publiceras \
      aldrig.",
     "The node can check the links in your datasets once a day. It then shares the files and tables \
      it finds, so that everyone can see their contents. It never shares personal identity numbers \
@@ -18,7 +18,7 @@ pub(crate) const TURN_ON: Words = words("Läs länkarna", "Turn on link checking
 pub(crate) const AGAIN: Words = words("Läs om dem nu", "Check the links again now");
 pub(crate) const TURN_OFF: Words = words("Sluta läsa länkarna", "Turn off link checking");
 pub(crate) const OFF_TEXT: Words = words(
-    "Filerna som webbplatsen har läst flyttas då till papperskorgen. Filer som ni själva har delat ligger kvar.",
+    "Filerna som webbplatsen har läst flyttas då till papperskorgen. Filer som ni själva har publicerat ligger kvar.",
     "This moves the files that the node has fetched to the trash. Files you uploaded yourselves are kept.",
 );
 pub(crate) const ROOM: Words = words("Plats på disken", "Disk space");
@@ -79,18 +79,18 @@ pub(crate) const fn state(state: LinkState) -> Words {
     match state {
         LinkState::Gone => words("Trasig", "Broken"),
         LinkState::Sensitive => words(
-            "Delas inte: innehållet behöver granskas först",
+            "Publiceras inte: innehållet behöver granskas först",
             "Not shared: contains something that needs a manual review",
         ),
         LinkState::Failing => words("Svarar inte", "Not responding"),
         LinkState::Refused => words("Kan inte läsas", "Cannot be read"),
         LinkState::NoRoom => words("Får inte plats", "Not enough space"),
-        LinkState::TooLarge => words("För stor för att delas", "Too large to share"),
+        LinkState::TooLarge => words("För stor för att publiceras", "Too large to share"),
         LinkState::ByHand => words(
-            "Läses inte: ni har delat en annan fil med det namnet, eller tagit tillbaka filen",
+            "Läses inte: ni har publicerat en annan fil med det namnet, eller raderat filen",
             "Not fetched: you removed the file or shared another with the same name",
         ),
-        LinkState::Shared => words("Delas", "Shared"),
+        LinkState::Shared => words("Publicerad", "Published"),
         LinkState::Page => words("Webbsida, ingen fil", "Web page, not a file"),
         LinkState::Service => words("Tjänst, läses inte", "Service, not fetched"),
         LinkState::New => words("Inte läst än", "Not checked yet"),

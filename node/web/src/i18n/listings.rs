@@ -98,7 +98,7 @@ pub(crate) const ORGANISATIONS: Words = words("Organisationer", "Organisations")
 pub(crate) const OF_MEMBERS: Words = words("Publiceras av medlemmar", "Published by members");
 pub(crate) const LEFT_OUT: Words = words("Bortvalda", "Excluded");
 pub(crate) const REMOVE_TEXT: Words = words(
-    "De listade datamängderna och deras kopierade filer återkallas.",
+    "De listade datamängderna och deras kopierade filer avpubliceras.",
     "The listed datasets and their copied files will be withdrawn.",
 );
 
@@ -180,7 +180,7 @@ pub(crate) const SPLIT: Words = words("Skilj dem åt", "Separate them");
 pub(crate) const EXCLUDE: Words =
     words("Sluta lista en organisation", "Stop listing an organisation");
 pub(crate) const EXCLUDE_HINT: Words = words(
-    "Namn eller organisationsnummer. Dess datamängder återkallas, och hämtas inte igen förrän du tar \
+    "Namn eller organisationsnummer. Dess datamängder avpubliceras, och hämtas inte igen förrän du tar \
      bort namnet ur källans inställningar.",
     "Its name or organisation number. Its datasets are withdrawn, and are not harvested again until \
      you remove the name from the source's settings.",

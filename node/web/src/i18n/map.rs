@@ -128,3 +128,7 @@ pub(crate) const NOT_PLACED: Words = words("Visas inte på kartan:", "Not on the
 pub(crate) const VALUES: Words = words("Kartans siffror", "Show the map data");
 pub(crate) const STREET_MAP: Words =
     words("Visa på gatukarta (OpenStreetMap)", "Show on a street map (OpenStreetMap)");
+pub(crate) const ON_STREET_MAP: Words = words("Gatukarta", "Street map");
+pub(crate) const NOT_LISTED: Words = words("till finns i tabellen.", "more in the table.");
+pub(crate) const SHOW_SKETCH: Words =
+    words("Visa hur platserna ligger", "Show how the places are spread");

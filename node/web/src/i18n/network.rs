@@ -28,7 +28,7 @@ pub(crate) const UNANSWERED: Words =
 pub(crate) const CAMPAIGNS: Words = words("Kampanjer", "Campaigns");
 pub(crate) const CAMPAIGN: Words = words("Kampanj", "Campaign");
 pub(crate) const CAMPAIGNS_TEXT: Words = words(
-    "I en kampanj ber en medlem de andra att dela samma slags data senast ett visst datum.",
+    "I en kampanj ber en medlem de andra att publicera samma slags data senast ett visst datum.",
     "In a campaign, a member asks the others to share the same kind of data by a date.",
 );
 pub(crate) const ANNOUNCE: Words = words("Utlys en kampanj", "Announce a campaign");
@@ -45,7 +45,7 @@ pub(crate) const FOR_ALL: Words = words("Gäller alla medlemmar", "For all membe
 pub(crate) const JOIN: Words = words("Gå med (för personal)", "Join (for staff)");
 pub(crate) const JOINED: Words = words("Deltar", "Joined");
 pub(crate) const JOINED_TEXT: Words = words(
-    "Den som delar en tabell enligt specifikationen deltar. Månaden är den första som \
+    "Den som publicerar en tabell enligt specifikationen deltar. Månaden är den första som \
      datamängden är känd från.",
     "To join is to share a table that follows the specification. The month is the first in \
      which the dataset is known.",
@@ -74,12 +74,12 @@ pub(crate) const NEEDS_SPECIFICATION: Words = words(
 pub(crate) const TITLE: Words = words("Titel", "Title");
 pub(crate) const WHY: Words = words("Varför behövs dessa data?", "Why are the data wanted?");
 pub(crate) const EDIT: Words = words("Ändra", "Edit");
-pub(crate) const WITHDRAW: Words = words("Återkalla", "Withdraw");
+pub(crate) const WITHDRAW: Words = words("Avpublicera", "Withdraw");
 pub(crate) const NOT_ANNOUNCED: Words =
     words("Kampanjen utlystes inte", "The campaign was not announced");
 pub(crate) const CHART_VALUES: Words = words("Diagrammets siffror", "The chart's figures");
 pub(crate) const DESCRIBING: Words =
-    words("Har en beskrivning, men delar inga rader än", "Described, but sharing no rows yet");
+    words("Har en beskrivning, men publicerar inga rader än", "Described, but sharing no rows yet");
 pub(crate) const CARRIED: Words = words("från en tidigare månad", "from an earlier month");
 pub(crate) const REPORT_SHORT: Words = words("Rapport", "Report");
 pub(crate) const MEMBERS: Words = words("Medlemmar", "Members");

@@ -19,8 +19,8 @@ pub(crate) const NOBODY_WAITS: Words =
     words("Ingen väntar på svar just nu.", "Nothing is waiting for an answer.");
 pub(crate) const SHOW_ALL: Words = words("Visa alla", "Show all");
 pub(crate) const NONE: Words = words(
-    "Här finns inga inlägg än. Den som delar data skriver dem under Dela data.",
-    "Nothing has been posted yet. Agency staff can write notes under Share data.",
+    "Här finns inga inlägg än. Personalen skriver dem efter inloggning.",
+    "Nothing has been posted yet. Agency staff can write notes after signing in.",
 );
 pub(crate) const NOT_FOUND: Words = words(
     "Inga träffar. Pröva färre ord, eller visa allt.",
@@ -318,8 +318,8 @@ pub(crate) mod moderation {
     );
     pub(crate) const MAY_BE_PUBLIC: Words =
         words("Uppgifterna får vara offentliga", "These details may be public");
-    pub(crate) const EDIT: Words = words("Ändra eller ta bort", "Edit or take down");
-    pub(crate) const TAKE_DOWN: Words = words("Ta bort inlägget", "Take down the note");
+    pub(crate) const EDIT: Words = words("Ändra eller avpublicera", "Edit or take down");
+    pub(crate) const TAKE_DOWN: Words = words("Avpublicera inlägget", "Take down the note");
     pub(crate) const TAKE_DOWN_TEXT: Words = words(
         "Inlägget och era svar på det slutar att visas, här och hos de andra i nätverket. Det \
          går inte att ångra. Den som redan har sparat texten har den kvar.",
@@ -327,7 +327,7 @@ pub(crate) mod moderation {
          This cannot be undone. Anyone who has already saved the text still has it.",
     );
     pub(crate) const IS_TAKEN_DOWN: Words = words(
-        "Inlägget är borttaget. Om det kom från allmänheten kan du svara avsändaren under \
+        "Inlägget är avpublicerat. Om det kom från allmänheten kan du svara avsändaren under \
          Hanterade meddelanden.",
         "The note has been taken down. If it came from the public, you can answer the sender \
          under Handled messages.",

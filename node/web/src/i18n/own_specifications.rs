@@ -15,7 +15,7 @@ pub(crate) const SEE_ALL: Words = words("Se alla specifikationer", "See all spec
 pub(crate) const FOLLOWED: Words =
     words("Specifikationer som ni följer", "Specifications that you follow");
 pub(crate) const NONE_FOLLOWED: Words = words(
-    "Ni följer ingen ännu. När ni delar en fil som liknar en specifikation får ni den som \
+    "Ni följer ingen ännu. När ni publicerar en fil som liknar en specifikation får ni den som \
      förslag. För en publicerad datamängd väljer ni på sidan med dess filer.",
     "You follow none yet. When you share a file that resembles a specification, it is suggested \
      to you. For a published dataset, choose one on the page with its files.",
@@ -31,7 +31,7 @@ pub(crate) const IS_PUBLISHED: Words =
 pub(crate) const IS_UNCHANGED: Words =
     words("Specifikationen är oförändrad.", "The specification is unchanged.");
 pub(crate) const IS_WITHDRAWN: Words =
-    words("Specifikationen är återkallad.", "The specification has been withdrawn.");
+    words("Specifikationen är avpublicerad.", "The specification has been withdrawn.");
 
 // The form
 
@@ -159,7 +159,7 @@ pub(crate) const LOST_ALIASES_TEXT: Words = words(
 // Withdrawal
 
 pub(crate) const WITHDRAW_TITLE: Words =
-    words("Återkalla specifikationen?", "Withdraw the specification?");
+    words("Avpublicera specifikationen?", "Withdraw the specification?");
 pub(crate) const WITHDRAW_TEXT: Words = words(
     "Den gemensamma tabellen, kartan och mallen försvinner direkt för alla, och länkar till dem \
      slutar fungera. Ingen datamängd eller fil påverkas. Om någon senare ger ut en specifikation \

@@ -99,3 +99,6 @@ pub(crate) const SUM: Words = words("summa", "sum");
 pub(crate) const MEAN: Words = words("medelvärde", "mean");
 pub(crate) const MEDIAN: Words = words("median", "median");
 pub(crate) const DRAW: Words = words("Rita", "Update chart");
+pub(crate) const EXACT: Words = words("Exakta värden", "Exact values");
+pub(crate) const MILLIONS: Words = words("miljoner", "million");
+pub(crate) const BILLIONS: Words = words("miljarder", "billion");

@@ -40,7 +40,6 @@ pub(crate) const CHANGES: Words = words("Ändringar i", "Changes in");
 pub(crate) const SINCE_PREVIOUS: Words =
     words("Jämfört med föregående utgåva:", "Compared with the previous edition:");
 pub(crate) const SHOW_CHANGES: Words = words("Visa ändringarna", "Show the changes");
-pub(crate) const SHOW_EXAMPLES: Words = words("Visa vilka rader", "Show which rows");
 pub(crate) const NEW_EDITION: Words = words("Utgåvan från", "The edition of");
 pub(crate) const OLD_EDITION: Words = words("jämförd med den från", "compared with that of");
 pub(crate) const ONE_CHANGED: Words = words("rad ändrad", "row changed");

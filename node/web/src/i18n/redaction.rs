@@ -17,21 +17,43 @@ pub(crate) const MISFIT: Words = words(
     "Filen kan inte publiceras med de här reglerna",
     "The file cannot be published with these rules",
 );
-pub(crate) const ORIGINAL_HAS: Words = words("Originalets kolumner:", "Columns of the original:");
 pub(crate) const CHANGE: Words = words("Ändra reglerna", "Change the rules");
-pub(crate) const IDENTITIES: Words =
-    words("Maskera rader med personnummer", "Mask rows with identity numbers");
-pub(crate) const IDENTITIES_HINT: Words = words(
-    "Raderna och beloppen finns kvar, men de valda kolumnerna visar ***. Välj alla kolumner som kan \
-     avslöja vem personen är.",
-    "The rows and their amounts stay, but the chosen columns show ***. Choose every column that can \
-     reveal who the person is.",
+pub(crate) const PERSONAL_COLUMNS: Words = words(
+    "Vilka kolumner kan avslöja vem en person är?",
+    "Which columns can reveal who a person is?",
 );
+pub(crate) const LEAVE_OUT: Words = words("Utelämna kolumnerna helt", "Leave out these columns");
+pub(crate) const LEAVE_OUT_NAMED: Words = words("Utelämna", "Leave out");
+pub(crate) const UNTICK_OTHERS: Words = words(
+    "Kryssa också ur namn, telefonnummer och annat som avslöjar personen.",
+    "Also untick names, telephone numbers and anything else that reveals the person.",
+);
+pub(crate) const LEAVE_OUT_HINT: Words =
+    words("De försvinner från alla rader.", "They disappear from all rows.");
+pub(crate) const MASK_PERSONS: Words =
+    words("Maskera bara personernas rader", "Mask only the rows of persons");
+pub(crate) const MASK_PERSONS_HINT: Words = words(
+    "Företagen syns som vanligt. På rader om personer står *** i kolumnerna.",
+    "Companies are shown as usual. In rows about persons, the columns show ***.",
+);
+pub(crate) const PENDING: Words = words(
+    "Inget är publicerat än. Du har kryssat i kolumner som kan avslöja en person. Välj vad som \
+     ska hända med dem, eller kryssa ur dem.",
+    "Nothing has been published yet. You have ticked columns that can reveal a person. Choose \
+     what should happen to them, or untick them.",
+);
+pub(crate) const IDENTITIES: Words = words("Rader med personnummer", "Rows with identity numbers");
 pub(crate) const MASKED_COLUMNS: Words = words("Kolumner att maskera", "Columns to mask");
-pub(crate) const MASK_ROWS: Words = words("Maskera raderna", "Mask these rows");
-pub(crate) const DROP: Words = words("Utelämna kolumner eller blad", "Leave out columns or sheets");
-pub(crate) const DROPPED_COLUMNS: Words = words("Kolumner att utelämna", "Columns to leave out");
-pub(crate) const DROPPED_SHEETS: Words = words("Blad att utelämna", "Sheets to leave out");
+pub(crate) const EFFECT: Words =
+    words("Vad ska hända med de raderna?", "What should happen to these rows?");
+pub(crate) const MASK_ROWS_HINT: Words = words(
+    "Raderna och beloppen finns kvar, men de valda kolumnerna visar ***.",
+    "The rows and their amounts stay, but the chosen columns show ***.",
+);
+pub(crate) const DROP_ROWS_HINT: Words =
+    words("Raderna försvinner, också ur summor.", "The rows disappear, also from sums.");
+pub(crate) const MASK_ROWS: Words =
+    words("Maskera vissa kolumner på raderna", "Mask some columns in these rows");
 pub(crate) const FILTER: Words =
     words("Maskera eller utelämna vissa rader", "Mask or leave out certain rows");
 pub(crate) const COLUMN: Words = words("Rader där kolumnen", "Rows where the column");
@@ -39,12 +61,20 @@ pub(crate) const COMPARISON: Words = words("Villkor", "Condition");
 pub(crate) const VALUE: Words = words("Värde", "Value");
 pub(crate) const DROP_ROWS: Words = words("Utelämna raderna helt", "Leave out these rows entirely");
 pub(crate) const INVALID: Words = words(
-    "Ingenting ändrades. Välj minst en kolumn att maskera, och ange ett värde som inte är ett personnummer.",
-    "Nothing was changed. Choose at least one column to mask, and give a value that is not an identity number.",
+    "Regeln är inte färdig. Välj vad som ska hända och vilka kolumner det gäller. Ett villkor \
+     behöver ett värde som inte är ett personnummer.",
+    "The rule is not complete. Choose what should happen, and to which columns. A condition \
+     needs a value that is not an identity number.",
+);
+pub(crate) const TOO_MANY: Words = words(
+    "Inget utelämnades. En fil kan ha högst 200 regler, och de får inte innehålla personnummer. \
+     Ta bort kolumnerna i själva filen i stället.",
+    "Nothing was left out. A file can have at most 200 rules, and they must not contain an \
+     identity number. Remove the columns in the file itself instead.",
 );
 pub(crate) const LAYOUT_FIXED: Words = words(
-    "Tabellens plats och tecken kan bara rättas när filen saknar regler för maskering.",
-    "The table's position and letters can be corrected only while the file has no redaction rules.",
+    "Rubriker, rader och tecken kan bara rättas när inget är utelämnat eller maskerat.",
+    "Headers, rows and characters can be corrected only while nothing is left out or masked.",
 );
 pub(crate) const STILL_SHOWN: Words =
     words("Värden som fortfarande syns i", "Values that are still shown in");

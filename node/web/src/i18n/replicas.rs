@@ -32,8 +32,8 @@ pub(crate) const MORE: Words = words("till", "more");
 // The admin pages
 
 pub(crate) const OURS: Words = words("Era filer hos andra", "Your files at other agencies");
-pub(crate) const NO_FILES: Words = words("Ni delar inga filer.", "You share no files.");
-pub(crate) const EDITIONS: Words = words("Delade utgåvor", "Shared editions");
+pub(crate) const NO_FILES: Words = words("Ni publicerar inga filer.", "You publish no files.");
+pub(crate) const EDITIONS: Words = words("Publicerade utgåvor", "Published editions");
 pub(crate) const TARGET: Words = words("Mål, antal kopior", "Target number of copies");
 pub(crate) const BELOW: Words = words("Under målet", "Below the target");
 pub(crate) const WITHOUT: Words = words("Utan bekräftad kopia", "Without a confirmed copy");
@@ -48,7 +48,7 @@ pub(crate) const ASK_TO_KEEP: Words = words(
     "Keep your own backups of the files, or ask other agencies to keep them.",
 );
 pub(crate) const ASK_FOR_SPACE: Words = words(
-    "Be andra organisationer att erbjuda mer utrymme, eller ta bort gamla utgåvor.",
+    "Be andra organisationer att erbjuda mer utrymme, eller radera gamla utgåvor.",
     "Ask other agencies to offer more space, or remove old editions.",
 );
 pub(crate) const CONTACT_UNREACHABLE: Words = words(
@@ -58,11 +58,11 @@ pub(crate) const CONTACT_UNREACHABLE: Words = words(
      the connections.",
 );
 
-pub(crate) const REMOVALS: Words = words("Borttagna filer", "Removed files");
+pub(crate) const REMOVALS: Words = words("Raderade filer", "Removed files");
 pub(crate) const NO_REMOVALS: Words =
     words("Ni har inte tagit bort någon fil nyligen.", "You have not removed any files recently.");
 pub(crate) const REMOVALS_TEXT: Words = words(
-    "Andra webbplatser raderar sina kopior när de får veta att en fil är borttagen, och \
+    "Andra webbplatser raderar sina kopior när de får veta att en fil är raderad, och \
      bekräftar det. Webbplatser med version 0.1.0 kan inte bekräfta, och webbplatser med 0.2.0 \
      behåller de första raderna utan att visa dem. Det som besökare har laddat ner finns kvar \
      hos dem.",
@@ -72,11 +72,11 @@ pub(crate) const REMOVALS_TEXT: Words = words(
 );
 pub(crate) const FOLLOW_REMOVAL: Words =
     words("Se vilka som har raderat sina kopior", "See who has deleted their copies");
-pub(crate) const REMOVED: Words = words("Borttagen", "Removed");
+pub(crate) const REMOVED: Words = words("Raderad", "Removed");
 pub(crate) const CONFIRMED: Words = words("Har bekräftat", "Confirmed");
 pub(crate) const UNCONFIRMED: Words = words("Har inte bekräftat än", "Not confirmed yet");
 pub(crate) const STILL_KEPT: Words = words(
-    "Har kvar samma innehåll, till exempel för att någon annan också delar det",
+    "Har kvar samma innehåll, till exempel för att någon annan också publicerar det",
     "Still has the same content, for example because someone else shares it too",
 );
 pub(crate) const NOBODY_TO_ASK: Words =

@@ -4,36 +4,52 @@ use dela_catalogue::language::{Words, words};
 
 // The review
 
-pub(crate) const REVIEW: Words = words("Granska tabellen", "Review the table");
-pub(crate) const IS_SHARED: Words = words(
-    "Filen är redan delad. Inget ändras förrän du godkänner.",
-    "The file is already shared. Nothing changes until you accept.",
+pub(crate) const REVIEW_OF: Words = words("Granska", "Review");
+pub(crate) const LEAD: Words = words(
+    "Inget är publicerat än. Kryssa ur de kolumner som inte ska bli offentliga.",
+    "Nothing has been published yet. Untick the columns that must not be public.",
+);
+pub(crate) const LEAD_SHEETS: Words = words(
+    "Inget är publicerat än. Titta på varje blad, och kryssa ur det som inte ska bli \
+     offentligt. En urkryssad kolumn utelämnas i alla blad.",
+    "Nothing has been published yet. Look at each sheet, and untick what must not be public. An \
+     unticked column is left out of all sheets.",
+);
+pub(crate) const REVIEW: Words =
+    words("Granska och rätta tabellen", "Review and correct the table");
+pub(crate) const IS_PUBLISHED: Words = words(
+    "Filen är redan publicerad. Inget ändras förrän du publicerar igen.",
+    "The file is already published. Nothing changes until you publish again.",
 );
 pub(crate) const CONFIRMS: Words = words(
-    "Du bekräftar att tabellen och diagrammet stämmer. Varningar om gissade rubriker, enheter och \
-     tecken försvinner då. Övriga varningar ser alla.",
-    "You confirm that the table and the chart are right. Warnings about guessed headers, units and \
-     characters then disappear. Everyone sees the other warnings.",
+    "När du publicerar bekräftar du att tabellen och diagrammet stämmer.",
+    "By publishing, you confirm that the table and the chart are right.",
 );
-pub(crate) const ACCEPT_AND_SHARE: Words =
-    words("Godkänn och dela filen", "Accept and share the file");
-pub(crate) const ACCEPT: Words = words("Godkänn", "Accept");
-pub(crate) const IS_ACCEPTED: Words = words("Tabellen är godkänd.", "The table has been accepted.");
+pub(crate) const IS_ACCEPTED: Words =
+    words("Ändringarna är publicerade.", "The changes have been published.");
 pub(crate) const CORRECT: Words =
-    words("Rätta tabellen eller diagrammet", "Correct the table or the chart");
+    words("Rätta rubriker, rader eller tecken", "Correct headers, rows or characters");
 pub(crate) const NO_CHART: Words = words("Inget diagram visas.", "No chart is shown.");
 pub(crate) const NOT_COMPARED: Words = words(
     "Tabellen är för stor för att jämföras med förra utgåvan, så ändrade rader visas inte.",
     "The table is too large to compare with the previous edition, so changed rows are not shown.",
 );
-pub(crate) const OTHER_TABLES: Words = words("Fler tabeller i filen:", "Other tables in the file:");
+pub(crate) const SEE_RESULT: Words = words(
+    "Inget är publicerat än. Dina ändringar är sparade, så kontrollera resultatet och publicera \
+     igen.",
+    "Nothing has been published yet. Your changes are saved, so check the result and publish \
+     again.",
+);
+pub(crate) const DESCRIBE: Words = words("Beskriv datamängden", "Describe the dataset");
+pub(crate) const SHOW_IN_TABLE: Words = words("Visa i tabellen", "Show in the table");
+pub(crate) const READ_FINDINGS: Words = words("Läs varningen igen", "Read the warning again");
 pub(crate) const MISFIT: Words =
     words("Filen passar inte inställningarna", "The file does not fit the settings");
 pub(crate) const MISFIT_TEXT: Words = words(
-    "Filen kan inte läsas så som ni har angett eller tidigare godkänt. Tabellen visar hur den \
-     läses i stället. Rätta den, eller välj att läsa filen så. Sedan kan du godkänna.",
-    "The file cannot be read in the way that you specified or accepted earlier. The table shows \
-     how it is read instead. Correct it, or choose to read the file that way. You can then accept.",
+    "Filen kan inte läsas så som ni har angett tidigare. Tabellen visar hur den läses i \
+     stället. Rätta den, eller välj att läsa filen så. Sedan kan du publicera.",
+    "The file cannot be read in the way that you specified earlier. The table shows how it is \
+     read instead. Correct it, or choose to read the file that way. You can then publish.",
 );
 pub(crate) const USE_NEW_READING: Words =
     words("Läs filen så som den visas", "Read the file as it is shown");
@@ -42,17 +58,21 @@ pub(crate) const LOOK_AGAIN: Words = words(
     "The table or the chart has changed since you saw it. Check it again before you continue.",
 );
 
-// Reading every row
+// The spreadsheet
 
-pub(crate) const READ_ALL: Words = words("Läs alla rader", "Read all rows");
-pub(crate) const ALL_ROWS: Words = words("Alla rader", "All rows");
-pub(crate) const ONLY_FILLED: Words =
-    words("Bara rader med värde i:", "Only rows with a value in:");
+pub(crate) const SHEETS: Words = words("Blad att publicera", "Sheets to publish");
+pub(crate) const SHEET_LEFT_OUT: Words =
+    words("Det här bladet utelämnas.", "This sheet is left out.");
+pub(crate) const LEFT_OUT: Words = words("Utelämnas", "Left out");
+pub(crate) const SKIP: Words = words("Hoppa över tabellen", "Skip the table");
+pub(crate) const IDENTITY_NUMBER: Words = words("personnummer", "identity number");
+pub(crate) const WITH_VALUE_IN: Words = words("med värde i", "with a value in");
+pub(crate) const SHOW_ROWS: Words = words("Visa raderna", "Show the rows");
+pub(crate) const ALL_ROWS: Words = words("Visa alla rader", "Show all rows");
 pub(crate) const ROW_NUMBER: Words = words("Nr", "No.");
-pub(crate) const BACK_TO_REVIEW: Words = words("Tillbaka till granskningen", "Back to the review");
 pub(crate) const ROWS_UNREADABLE: Words = words(
-    "Raderna gick inte att visa. Läs igenom själva filen innan du delar den.",
-    "The rows could not be shown. Read the file itself before you share it.",
+    "Raderna gick inte att visa. Läs igenom själva filen innan du publicerar den.",
+    "The rows could not be shown. Read the file itself before you publish it.",
 );
 pub(crate) const NOTABLE: Words =
     words("Text i nya och glest ifyllda kolumner", "Text in new and mostly empty columns");
@@ -62,13 +82,10 @@ pub(crate) const NOTABLE_LEAD: Words = words(
 );
 pub(crate) const NEW_COLUMN: Words = words("Ny kolumn", "New column");
 pub(crate) const ROWS_WITH_VALUE: Words = words("Rader med värde:", "Rows with a value:");
-pub(crate) const MORE_VALUES: Words = words(
-    "Kolumnen har mer text än som visas här. Välj Läs alla rader innan du delar filen.",
-    "The column has more text than is shown here. Choose Read all rows before you share the file.",
-);
+pub(crate) const MORE_VALUES: Words = words("… och fler", "… and more");
 pub(crate) const MORE_SUCH_COLUMNS: Words = words(
-    "Fler sådana kolumner, som du ser under Läs alla rader:",
-    "Further such columns, which you can see under Read all rows:",
+    "Fler sådana kolumner, som du ser i tabellen:",
+    "Further such columns, which you can see in the table:",
 );
 
 // Replacing a file
@@ -104,18 +121,12 @@ pub(crate) const CHANGE_ANSWER: Words = words("Ändra svaret", "Change the answe
 
 // Corrections
 
-pub(crate) const LEAD: Words = words(
-    "Själva filen ändras inte, bara hur den visas. Efter varje rättelse ser du resultatet.",
-    "The file itself does not change, only the way it is shown. You see the result after each \
-     correction.",
-);
-pub(crate) const DONE: Words = words("Klar, gå tillbaka", "Done, go back");
-pub(crate) const IS_CORRECTED: Words =
-    words("Filen är omläst. Så här blir det:", "The file has been read again. This is the result:");
+pub(crate) const DONE: Words = words("Klar", "Done");
+pub(crate) const IS_SAVED: Words = words("Ändringarna är sparade.", "Your changes are saved.");
 pub(crate) const SHOW_RESULT: Words = words("Visa resultatet", "Show the result");
 pub(crate) const NO_TABLE_LEFT: Words = words(
-    "Med de valen går det inte att läsa någon tabell, så inget ändrades.",
-    "No table can be read with those choices, so nothing was changed.",
+    "Med de valen går det inte att läsa någon tabell, så de används inte.",
+    "No table can be read with those choices, so they were not applied.",
 );
 pub(crate) const NAME_TAKEN: Words = words(
     "Två kolumner kan inte heta samma sak, så det namnet ändrades inte.",
@@ -124,11 +135,9 @@ pub(crate) const NAME_TAKEN: Words = words(
 pub(crate) const START_OVER: Words =
     words("Börja om från den automatiska läsningen", "Start again from the automatic reading");
 
-pub(crate) const WHICH_TABLE: Words = words("Blad eller lista", "Sheet or list");
 pub(crate) const MAIN_TABLE: Words =
     words("Vilken tabell ska visas först?", "Which table is shown first?");
 
-pub(crate) const LETTERS: Words = words("Bokstäver och skiljetecken", "Letters and separators");
 pub(crate) const ENCODING: Words = words("Hur är texten sparad?", "How is the text saved?");
 pub(crate) const ENCODING_HINT: Words = words(
     "Prova ett annat val om å, ä och ö ser fel ut.",
@@ -153,13 +162,11 @@ pub(crate) const ONE_COLUMN: Words =
     words("Inget: filen har en kolumn", "Nothing: there is one column");
 pub(crate) const AS_NOW: Words = words("Som nu", "As now");
 
-pub(crate) const LAYOUT: Words = words("Rubriker och rader", "Headers and rows");
 pub(crate) const LAYOUT_HINT: Words = words(
     "Rätta det här först: en ändring här återställer kolumnerna och diagrammet.",
     "Correct this first: a change here resets the columns and the chart.",
 );
 pub(crate) const FILE_BEGINS: Words = words("Så här börjar filen", "The beginning of the file");
-pub(crate) const WHICH_CELLS: Words = words("Tabellens celler", "The cells of the table");
 pub(crate) const RANGE: Words = words(
     "Vilka celler är tabellen, med rubrikerna?",
     "Which cells are the table, with its header?",
@@ -180,8 +187,8 @@ pub(crate) const BAD_RANGE: Words = words(
 );
 pub(crate) const CHART_TITLE: Words = words("Diagrammets rubrik", "Title of the chart");
 pub(crate) const CHART_TITLE_HINT: Words = words(
-    "Den används också för senare utgåvor, om den saknar årtal. Lämna tomt för en automatisk rubrik.",
-    "Later editions use it too, unless it has a year. Leave it empty for an automatic title.",
+    "Till exempel Arbetslöshet i procent. En rubrik med årtal gäller bara den här utgåvan.",
+    "For example, Unemployment in per cent. A title with a year applies only to this edition.",
 );
 pub(crate) const HEADER_ROW: Words =
     words("På vilken rad står kolumnernas namn?", "Which row has the column names?");
@@ -206,42 +213,27 @@ pub(crate) const FOOTER_HINT: Words = words(
 pub(crate) const LAST_ROW: Words =
     words("Tabellens sista rad är nu:", "The table's last row is now:");
 
-pub(crate) const MORE_COLUMNS: Words = words("Fler kolumner", "More columns");
-pub(crate) const EXAMPLES: Words = words("Exempel:", "Examples:");
+pub(crate) const MORE_COLUMNS: Words = words(
+    "Tabellen har fler kolumner än en sida rymmer. Titta på alla:",
+    "The table has more columns than one page holds. Look at all of them:",
+);
+pub(crate) const COLUMN_COUNT: [Words; 2] =
+    [words("kolumn", "column"), words("kolumner", "columns")];
+pub(crate) const MORE: Words = words("Mer", "More");
+pub(crate) const MORE_ABOUT: Words = words("Mer om kolumnen", "More about the column");
 pub(crate) const NAME: Words = words("Namn", "Name");
-pub(crate) const KIND: Words = words("Vad innehåller kolumnen?", "What does the column contain?");
+pub(crate) const KIND: Words = words("Typ", "Type");
 pub(crate) const TEXT: Words = words("Text", "Text");
-pub(crate) const NUMBER: Words = words("Tal", "Numbers");
-pub(crate) const DECIMAL_COMMA: Words =
-    words("Tal med decimalkomma", "Numbers with a decimal comma");
-pub(crate) const DECIMAL_COMMA_HINT: Words = words(
-    "1,250 är drygt ett, och 1.250 är över tusen.",
-    "1,250 is a little over one, and 1.250 is over a thousand.",
-);
-pub(crate) const DECIMAL_POINT: Words =
-    words("Tal med decimalpunkt", "Numbers with a decimal point");
-pub(crate) const DECIMAL_POINT_HINT: Words = words(
-    "1.250 är drygt ett, och 1,250 är över tusen.",
-    "1.250 is a little over one, and 1,250 is over a thousand.",
-);
-pub(crate) const DATE: Words = words("Datum eller perioder", "Dates or periods");
-pub(crate) const DAY_FIRST: Words = words("Datum med dagen först", "Dates with the day first");
-pub(crate) const DAY_FIRST_HINT: Words =
-    words("01/02/2025 är den 1 februari.", "01/02/2025 is 1 February.");
-pub(crate) const MONTH_FIRST: Words =
-    words("Datum med månaden först", "Dates with the month first");
-pub(crate) const MONTH_FIRST_HINT: Words =
-    words("01/02/2025 är den 2 januari.", "01/02/2025 is 2 January.");
-pub(crate) const CODE: Words = words("Koder", "Codes");
-pub(crate) const CODE_HINT: Words = words(
-    "Siffror som man inte räknar med, till exempel kommunkoder.",
-    "Digits that are not quantities, such as municipality codes.",
-);
+pub(crate) const NUMBER: Words = words("Tal", "Number");
+pub(crate) const DECIMAL_COMMA: Words = words("Tal (1,5)", "Number (1,5)");
+pub(crate) const DECIMAL_POINT: Words = words("Tal (1.5)", "Number (1.5)");
+pub(crate) const DATE: Words = words("Datum", "Date");
+pub(crate) const DAY_FIRST: Words = words("Datum (31/12)", "Date (31/12)");
+pub(crate) const MONTH_FIRST: Words = words("Datum (12/31)", "Date (12/31)");
+pub(crate) const CODE: Words = words("Kod", "Code");
 pub(crate) const BOOLEAN: Words = words("Ja eller nej", "Yes or no");
-pub(crate) const GEOMETRY: Words = words("Platser på en karta", "Locations on a map");
+pub(crate) const GEOMETRY: Words = words("Plats", "Location");
 pub(crate) const UNIT: Words = words("Enhet", "Unit");
-pub(crate) const UNIT_HINT: Words =
-    words("Till exempel kr, % eller km.", "For example SEK, % or km.");
 pub(crate) const SUMMING: Words = words("Får talen läggas ihop?", "May the numbers be added up?");
 pub(crate) const UNSTATED: Words = words("Inte angivet", "Not stated");
 pub(crate) const UNSTATED_HINT: Words = words(
@@ -254,6 +246,7 @@ pub(crate) const NOT_TOTALS: Words = words(
 );
 pub(crate) const ABOUT_SUMS: Words =
     words("Den som summerar tabellen får se detta:", "Readers who add up the table will see this:");
+pub(crate) const SETTLE_SUMS: Words = words("Ange hur det ligger till", "State what applies");
 pub(crate) const NEVER: Words = words("Nej, aldrig", "No, never");
 pub(crate) const NEVER_HINT: Words = words(
     "Som andelar, medelvärden och temperaturer.",
@@ -286,6 +279,11 @@ pub(crate) const UNKNOWN_TOTAL: Words = words(
     "The value that you typed is not in the column, so it was not marked as a total.",
 );
 
+pub(crate) const SHOW_CHART: Words = words("Visa diagrammet", "Show the chart");
+pub(crate) const OWN_CHART: Words = words("Gör ett eget diagram", "Make your own chart");
+pub(crate) const KEEP_CHART: Words = words("Det som visas ovan", "The one shown above");
+pub(crate) const NOTHING_TO_DRAW: Words =
+    words("Tabellen har ingen kolumn att jämföra efter.", "The table has no column to compare by.");
 pub(crate) const ALONG: Words = words("Vad ska jämföras?", "What is compared?");
 pub(crate) const ALONG_HINT: Words = words(
     "Tid ger en linje, annat ger staplar.",
@@ -301,9 +299,9 @@ pub(crate) const MEAN: Words = words("Medelvärde", "Mean");
 pub(crate) const MEDIAN: Words = words("Median", "Median");
 pub(crate) const ONLY: Words = words("Visa bara ett värde av", "Show only one value of");
 pub(crate) const ONLY_IF_NEEDED: Words = words("Bara om det behövs", "Only if necessary");
-pub(crate) const DRAW: Words = words("Rita diagrammet", "Draw the chart");
-pub(crate) const SUGGEST: Words = words("Föreslå ett diagram", "Suggest a chart");
-pub(crate) const HIDE_CHART: Words = words("Visa inget diagram", "Show no chart");
+pub(crate) const SUGGEST: Words =
+    words("Återgå till det automatiska diagrammet", "Go back to the automatic chart");
+pub(crate) const HIDE_CHART: Words = words("Inget diagram", "No chart");
 pub(crate) const NOT_DRAWN: Words = words(
     "Det valda diagrammet går inte att rita. Det behövs minst två tal att jämföra. Om flera rader \
      hör till samma stapel eller tidpunkt måste du välja hur talen ska räknas.",
@@ -319,15 +317,6 @@ pub(crate) const CRS_AUTOMATIC: Words =
     words("Automatiskt: WGS 84 eller SWEREF 99 TM", "Automatic: WGS 84 or SWEREF 99 TM");
 pub(crate) const LATEST: Words = words("Den senaste perioden", "The latest period");
 pub(crate) const CANDIDATES: Words = words("Välj ett diagram", "Choose a chart");
-pub(crate) const CANDIDATES_HINT: Words = words(
-    "Tabellen kan ritas på flera sätt. Väljer du inget visas bara tabellen.",
-    "The table can be drawn in several ways. If you choose none, only the table is shown.",
-);
-pub(crate) const USE_CHART: Words = words("Använd det här diagrammet", "Use this chart");
-pub(crate) const OTHER_CANDIDATES_HINT: Words = words(
-    "Tabellen har ett automatiskt diagram. Du kan välja ett annat.",
-    "The table has an automatic chart. You can choose another one.",
-);
 pub(crate) const CONVENTION: Words =
     words("Hur ska cellerna läsas?", "How should the cells be read?");
 pub(crate) const AS_WRITTEN: Words = words("Som de står", "As they are written");

@@ -8,7 +8,7 @@ pub(crate) const FIRST_STEPS: Words = words("Kom igång", "Get started");
 pub(crate) const FIRST_STEPS_TEXT: Words =
     words("Tre steg, i vilken ordning du vill.", "Three steps, in any order.");
 pub(crate) const STEP_AGENCY: Words = words("Berätta vilka ni är", "Name your agency");
-pub(crate) const STEP_DATA: Words = words("Dela era första data", "Share your first data");
+pub(crate) const STEP_DATA: Words = words("Publicera era första data", "Publish your first data");
 pub(crate) const STEP_COLLEAGUES: Words = words("Samarbeta med andra", "Work with others");
 pub(crate) const IS_DONE: Words = words("Klart", "Done");
 pub(crate) const EDIT: Words =
@@ -17,9 +17,6 @@ pub(crate) const DATA_TEXT: Words = words(
     "Börja med en fil som ni redan har. Du får granska allt innan något publiceras.",
     "Start with a file you already have. You can review everything before it is published.",
 );
-pub(crate) const HAS_CATALOGUE: Words =
-    words("Har ni redan en katalog med öppna data?", "Do you already have an open data catalogue?");
-pub(crate) const CONNECT: Words = words("Anslut katalogen", "Connect your catalogue");
 pub(crate) const SEE_DATASETS: Words = words("Visa era datamängder", "Show your datasets");
 pub(crate) const COLLEAGUES_TEXT: Words = words(
     "I ett nätverk syns era data på de andras webbplatser, och deras hos er. Gå med i ett som \
@@ -168,3 +165,41 @@ pub(crate) const NO_PORTAL: Words = words(
 pub(crate) const LICENCE_INVALID: Words =
     words("Välj ett av alternativen.", "Choose one of the options.");
 pub(crate) const UNDECIDED: Words = words("Inte bestämt än", "Not decided yet");
+
+// The look of the site
+
+pub(crate) const LOOK: Words = words("Webbplatsens utseende", "The look of the site");
+pub(crate) const ACCENT: Words = words("Färg", "Colour");
+pub(crate) const ACCENT_HINT: Words = words(
+    "Färgen på knappar, länkar och diagram. Skriv koden från er grafiska profil, till exempel #8b1a2b.",
+    "The colour of buttons, links and charts. Enter its code from your visual identity, such as #8b1a2b.",
+);
+pub(crate) const ACCENT_INVALID: Words = words(
+    "Skriv färgens kod med sex tecken, till exempel #8b1a2b",
+    "Enter the colour's code with six characters, such as #8b1a2b",
+);
+pub(crate) const ACCENT_PALE: Words = words(
+    "Färgen är för ljus för att text ska gå att läsa. Välj en mörkare",
+    "The colour is too light for text to be readable. Choose a darker one",
+);
+pub(crate) const TILES: Words = words("Bakgrundskarta", "Background map");
+pub(crate) const TILES_HINT: Words = words(
+    "Ger kartorna gator och stränder. Be er GIS-enhet om adressen till kartrutor (XYZ), till exempel \
+     https://karta.kommun.example/{z}/{x}/{y}.png. Den servern ser besökarnas IP-adresser.",
+    "Gives maps streets and shores. Ask your GIS team for the URL of map tiles (XYZ), such as \
+     https://maps.agency.example/{z}/{x}/{y}.png. That server sees the visitors' IP addresses.",
+);
+pub(crate) const TILES_INVALID: Words = words(
+    "Skriv en adress som börjar med https:// och innehåller {z}, {x} och {y}, men inga andra klamrar",
+    "Enter a URL that begins with https:// and contains {z}, {x} and {y}, but no other braces",
+);
+pub(crate) const TILES_CREDIT: Words =
+    words("Bakgrundskartans källa", "Source of the background map");
+pub(crate) const TILES_CREDIT_HINT: Words = words(
+    "Visas vid varje karta, och behövs om ni har en bakgrundskarta.",
+    "It is shown with each map, and is needed if you have a background map.",
+);
+pub(crate) const TILES_CREDIT_NEEDED: Words = words(
+    "Skriv vem som står bakom bakgrundskartan, till exempel © Sjöviks kommun",
+    "Enter who provides the background map, such as © Sjöviks kommun",
+);

@@ -239,13 +239,13 @@ pub(crate) const JOIN_FILE: Words = words(
     "Fill in the template, or use a file that you already have. The columns may be in any order.",
 );
 pub(crate) const JOIN_SHARE: Words = words(
-    "Dela filen under Dela data på er egen webbplats, och välj den här specifikationen när den \
+    "Publicera filen på er egen webbplats, och välj den här specifikationen när den \
      föreslås. Ni får se vad som avviker innan ni publicerar.",
-    "Share the file under Share data on your own site, and choose this specification when it is \
+    "Publish the file on your own site, and choose this specification when it is \
      suggested. You will see any deviations before you publish.",
 );
 pub(crate) const JOIN_RESULT: Words = words(
-    "Raderna kommer med här, och följer med när ni delar en ny utgåva.",
+    "Raderna kommer med här, och följer med när ni publicerar en ny utgåva.",
     "Your rows appear here, and are updated whenever you share a new edition.",
 );
 pub(crate) const OWN_CATALOGUE: Words =

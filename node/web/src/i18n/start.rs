@@ -12,19 +12,23 @@ pub(crate) const LEDE: Words = words(
 );
 pub(crate) const COME_BACK: Words = words("Välkommen tillbaka senare.", "Please come back later.");
 pub(crate) const FOR_STAFF: Words = words(
-    "Arbetar du på organisationen? Logga in för att dela er första fil eller koppla en katalog.",
-    "Do you work at this agency? Sign in to share your first file or connect a catalogue.",
+    "Arbetar du på organisationen? Logga in för att publicera er första fil eller koppla en katalog.",
+    "Do you work at this agency? Sign in to publish your first file or connect a catalogue.",
 );
-pub(crate) const GET_STARTED: Words = words("Börja dela data", "Start sharing data");
+pub(crate) const GET_STARTED: Words = words("Logga in", "Sign in");
 
-pub(crate) const AGENCY_SHARES: Words = words("organisation delar data", "agency shares data");
-pub(crate) const AGENCIES_SHARE: Words = words("organisationer delar data", "agencies share data");
+pub(crate) const AGENCIES_PUBLISH: Words =
+    words("organisationer publicerar data", "agencies publish data");
 pub(crate) const WITH_TABLE: Words = words("datamängd med tabell", "dataset with a table");
 pub(crate) const WITH_TABLES: Words = words("datamängder med tabell", "datasets with a table");
 pub(crate) const COMBINED_TABLE: Words = words("gemensam tabell", "combined table");
 pub(crate) const COMBINED_TABLES: Words = words("gemensamma tabeller", "combined tables");
 
-pub(crate) const RECENT_TABLES: Words = words("Nyligen delade tabeller", "Recently shared tables");
+pub(crate) const OWN_DATA: Words = words("Våra senaste data", "Our newest data");
+pub(crate) const ALL_OWN: Words = words("Visa alla våra datamängder", "Show all our datasets");
+pub(crate) const OTHER_TABLES: Words = words("Tabeller från nätverket", "Tables from the network");
+pub(crate) const RECENT_TABLES: Words =
+    words("Nyligen publicerade tabeller", "Recently published tables");
 pub(crate) const FIRST_ROWS: Words = words("De första raderna", "The first rows");
 pub(crate) const COLUMNS: Words = words("kolumner", "columns");
 pub(crate) const WHOLE_TABLE: Words = words("Utforska hela tabellen", "Explore the whole table");
@@ -53,24 +57,6 @@ pub(crate) const NEWS_NOTE: Words = words(
     "These dates are provided by the agencies.",
 );
 pub(crate) const ALL_NEWS: Words = words("Visa det senast ändrade", "Show the most recent changes");
-
-pub(crate) const MORE: Words = words("Mer på webbplatsen", "More on this site");
-pub(crate) const SHARE_LONG: Words = words(
-    "För dig som arbetar med öppna data hos oss.",
-    "For staff who work with open data at this agency.",
-);
-pub(crate) const API_LONG: Words = words(
-    "Hämta allt med egna program, utan nyckel eller konto.",
-    "Get all the data from your own software. You do not need a key or an account.",
-);
-pub(crate) const ABOUT_LONG: Words = words(
-    "Vem som ansvarar, och hur det fungerar.",
-    "Who is responsible for this site and how it works.",
-);
-pub(crate) const ACCESSIBILITY_LONG: Words = words(
-    "Hur tillgänglig webbplatsen är, och vilka brister vi känner till.",
-    "How accessible this site is, and the problems we know about.",
-);
 pub(crate) const ABOUT_FIGURE: Words =
     words("Om urvalet och siffrorna", "About the selection and the figures");
 pub(crate) const WARNING: Words = words("varning", "warning");

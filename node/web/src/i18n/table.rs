@@ -6,11 +6,6 @@ pub(crate) const SORT: Words = words("Sortera", "Sort");
 pub(crate) const ORDER: Words = words("Ordning", "Order");
 pub(crate) const ASCENDING: Words = words("Stigande", "Ascending");
 pub(crate) const DESCENDING: Words = words("Fallande", "Descending");
-pub(crate) const UNSORTED: Words = words("Ursprunglig ordning", "Original order");
-pub(crate) const AS_TABLE: Words = words("Visa som bred tabell", "Show as a wide table");
-pub(crate) const AS_CARDS: Words = words("Visa som kort", "Show as cards");
-pub(crate) const SCROLLS: Words =
-    words("Rulla i sidled för att se alla kolumner.", "Scroll sideways to see all columns.");
 pub(crate) const CHOOSE_COLUMNS: Words = words("Välj kolumner", "Choose columns");
 pub(crate) const CHOOSE_COLUMNS_HINT: Words =
     words("Visa och ladda ner bara de här kolumnerna:", "Show and download only these columns:");

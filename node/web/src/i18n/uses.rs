@@ -37,7 +37,7 @@ pub(crate) const NOTE: Words = words(
 
 pub(crate) const FAILED_SEARCHES: Words = words("Efterfrågat", "In demand");
 pub(crate) const FAILED_SEARCHES_TITLE: Words =
-    words("Det många söker och ingen delar", "Data people search for but cannot find");
+    words("Det många söker och ingen publicerar", "Data people search for but cannot find");
 pub(crate) const FAILED_SEARCHES_LEDE: Words = words(
     "Sökningar som inte hittar något, hos någon organisation. Har du sådana data? Då finns det de \
      som väntar på dem.",

@@ -12,7 +12,7 @@ pub(crate) const NUMBERS: Words = words("Siffrorna som CSV", "Figures as CSV");
 pub(crate) const THEMES: Words = words("Ämnena som CSV", "Themes as CSV");
 pub(crate) const PICTURE: Words = words("Bilden som SVG", "Chart as SVG");
 
-pub(crate) const SHARES: Words = words("delar", "shares");
+pub(crate) const SHARES: Words = words("publicerar", "publishes");
 pub(crate) const DATASET: Words =
     words("datamängd med alla som har nytta av den.", "dataset with anyone who can use it.");
 pub(crate) const DATASETS: Words =
@@ -22,7 +22,7 @@ pub(crate) const USED_ONE: Words = words("Den har använts minst", "It was used 
 pub(crate) const TIMES: Words = words("gånger på ett år", "times in a year");
 pub(crate) const ONCE: Words = words("gång på ett år", "time in a year");
 pub(crate) const NO_DATASETS: Words =
-    words("har inte delat några data än.", "has not shared any data yet.");
+    words("har inte publicerat några data än.", "has not published any data yet.");
 
 pub(crate) const FREE: Words = words("Fria att använda", "Free to use");
 pub(crate) const READABLE: Words = words("Läsbara för program", "Machine-readable");
@@ -64,8 +64,8 @@ pub(crate) const LICENCE_WHY: Words = words(
     "Few people will build on data without one.",
 );
 pub(crate) const FORMAT: Words = words(
-    "Dela uppgifterna som tabeller, inte bara som dokument",
-    "Share data as tables, not only as documents",
+    "Publicera uppgifterna som tabeller, inte bara som dokument",
+    "Publish data as tables, not only as documents",
 );
 pub(crate) const FORMAT_WHY: Words =
     words("Då går de att analysera direkt.", "People can then analyse it straight away.");
@@ -83,11 +83,11 @@ pub(crate) const TELL: Words =
 pub(crate) const TELL_WHY: Words =
     words("Varje exempel visar vad arbetet är värt.", "Each example shows the value of the work.");
 pub(crate) const FAILED_SEARCHES: Words =
-    words("Se vad folk söker och ingen delar", "See what people search for but cannot find");
+    words("Se vad folk söker och ingen publicerar", "See what people search for but cannot find");
 pub(crate) const FAILED_SEARCHES_WHY: Words =
     words("Kanske finns det redan hos oss.", "We may already hold it.");
 pub(crate) const MORE: Words =
-    words("Dela något som ofta efterfrågas", "Share data that people often ask for");
+    words("Publicera något som ofta efterfrågas", "Publish data that people often ask for");
 pub(crate) const MORE_WHY: Words = words(
     "Det som en person frågar efter vill ofta fler veta.",
     "If one person asks, others want to know too.",

@@ -16,6 +16,7 @@ use super::notes;
 use super::statistics::usage_link;
 use crate::components::external_link;
 use crate::components::layout::Frame;
+use crate::components::time::local_day;
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::notes::{BY_AGENCY, TO_AGENCY};
 use crate::i18n::{federation as msg, general, uses};
@@ -39,7 +40,7 @@ pub(crate) fn state(frame: &Frame, state: AgencyState) -> Markup {
 
 /// Shows the date of a timestamp in words: today, yesterday, 26 November 2026.
 pub(crate) fn when(language: Language, at: Timestamp, now: Timestamp) -> Markup {
-    html! { time datetime=(at) { (in_words(language, Day::of(at), Day::of(now))) } }
+    html! { time datetime=(at) { (in_words(language, local_day(at), local_day(now))) } }
 }
 
 /// Formats a date in words: today, yesterday, 26 November 2026.

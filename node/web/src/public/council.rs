@@ -1,6 +1,5 @@
 //! The public charter and council page: members, motions, votes and the invitation to join.
 
-use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::reports::notices::motion_name;
 use dela_protocol::api::{
@@ -17,6 +16,7 @@ use super::statistics::{View, tabs};
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
+use crate::components::time::local_day;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{council as msg, general};
 
@@ -343,7 +343,7 @@ pub(crate) fn invitation(frame: &Frame, text: &str, more: &Markup) -> Markup {
 
 /// Formats the date of a timestamp.
 pub(crate) fn day(frame: &Frame, at: Timestamp) -> String {
-    Day::of(at).long(frame.language)
+    local_day(at).long(frame.language)
 }
 
 /// Renders an invitation as an SVG QR code, in the black and white that scanners expect.

@@ -6,15 +6,16 @@ use dela_catalogue::vocabulary::{self, OTHER, Permission};
 use dela_core::ops::freshness::Freshness;
 use dela_core::query::UsageTotals;
 use dela_http::url;
-use dela_protocol::api::{DatasetKind, DatasetQuality, DatasetView};
+use dela_protocol::api::{DatasetKind, DatasetView};
 use dela_protocol::dcat::{Contact, Period, Resource, Text};
 use dela_protocol::time::Timestamp;
 use dela_search::Term;
 use maud::{Markup, PreEscaped, html};
 
+use super::schema_org;
 use super::statistics::usage_link;
-use super::{quality, schema_org};
 use crate::components::layout::Frame;
+use crate::components::time;
 use crate::components::{external_link, map};
 use crate::i18n::language::{Language, Localised as _};
 use crate::i18n::{dataset as msg, general, listings, uses};
@@ -39,12 +40,15 @@ pub(crate) use text::{beginning, prose};
 /// How many values of each property are shown. The RDF has all of them.
 const EACH_MAX: usize = 10;
 
+/// A longer description would push the links to the data off a phone's first screen.
+const SHORT_DESCRIPTION_CHARS_MAX: usize = 240;
+const SHORT_DESCRIPTION_LINES_MAX: usize = 3;
+
 /// Returns the page of an entry. `for_own` is shown only to its agency's staff, `same_data` links to
 /// other publishers' data, and `known` has the notes about it.
 pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
-    quality: Option<&DatasetQuality>,
     tables: &files::Tables,
     (for_own, same_data, known): (Option<&Markup>, &Markup, &Markup),
     used: UsageTotals,
@@ -54,6 +58,19 @@ pub(crate) fn page(
     let (title, lang) = frame.title(&summary.title);
     let description = frame.language.choose_text(&view.resource.description);
     let files = files::files(frame, view, tables);
+    let is_long = description.is_some_and(|(text, _)| {
+        text.chars().count() > SHORT_DESCRIPTION_CHARS_MAX
+            || text.lines().count() > SHORT_DESCRIPTION_LINES_MAX
+    });
+    let has_links = distributions::has_data(view);
+    let actions = html! {
+        (files.actions)
+        @if files.actions.0.is_empty() && is_long && (has_links || !view.files.is_empty()) {
+            div.toolbar {
+                a.main href=(if view.files.is_empty() { "#data" } else { "#files" }) { (frame.text(general::DISTRIBUTIONS)) }
+            }
+        }
+    };
     let main = html! {
         div.wide.dataset {
             article {
@@ -63,9 +80,6 @@ pub(crate) fn page(
                 }
                 h1 lang=[lang] { (title) }
                 p.tags {
-                    @if !frame.is_listed(&summary.agency, &summary.id) {
-                        span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
-                    }
                     @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
                     span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
                     (freshness_tag(frame, freshness))
@@ -73,26 +87,32 @@ pub(crate) fn page(
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (frame.text(general::STALE)) } ". " (frame.text(general::STALE_LONG)) }
                 }
-                (files.lead)
-                div.description lang=[description.and_then(|(_, lang)| lang)] {
-                    @match description {
-                        Some((text, _)) => (prose(text)),
-                        None => p.quiet { (frame.text(general::NO_DESCRIPTION)) },
-                    }
+                @if is_long { (actions) }
+                @match description {
+                    // The form fills in the title if the publisher writes no description.
+                    Some((text, _)) if text == title => {},
+                    Some((text, lang)) => div.description lang=[lang] { (prose(text)) },
+                    None => div.description { p.quiet { (frame.text(general::NO_DESCRIPTION)) } },
                 }
+                @if !is_long { (actions) }
+                (files.lead)
                 (same_data)
                 (files.list)
                 @if let Some(for_own) = for_own { (for_own) }
                 // A catalogue or a series has its data in its datasets.
-                @if distributions::has_data(view) { (distributions::distributions(frame, view)) }
+                @if has_links { (distributions::distributions(frame, view)) }
                 (relations::related(frame, view))
                 (known)
+                details.technical #technical {
+                    summary { (frame.text(general::TECHNICAL)) }
+                    (files.technical)
+                    (distributions::code(frame, view))
+                    (as_data(frame, view))
+                    (signature(frame, view))
+                }
             }
             aside aria-label=(frame.text(general::ABOUT)) {
                 (facts(frame, view, used))
-                (trust(frame, view))
-                @if let Some(quality) = quality { (quality::of_dataset(frame, quality)) }
-                (as_data(frame, view))
             }
         }
     };
@@ -141,8 +161,7 @@ fn dated(frame: &Frame, resource: &Resource) -> Markup {
 
 /// Marks a dataset that has not been updated as often as its description states.
 fn freshness_tag(frame: &Frame, freshness: Option<Freshness>) -> Markup {
-    let text =
-        |words: Words, at: Timestamp| html! { (frame.text(words)) " " (date(&at.to_string())) };
+    let text = |words: Words, at: Timestamp| html! { (frame.text(words)) " " (time::day(at)) };
     match freshness {
         Some(Freshness::Overdue(at)) => {
             html! { span.tag.stale #overdue { (text(msg::OVERDUE, at)) } }
@@ -372,23 +391,23 @@ fn period(one: &Period) -> Markup {
     html! { (part(&one.start)) " – " (part(&one.end)) }
 }
 
-/// Folds the signature, its key and its hashes behind one line.
-fn trust(frame: &Frame, view: &DatasetView) -> Markup {
+/// Shows the signature, its key and its hashes.
+fn signature(frame: &Frame, view: &DatasetView) -> Markup {
     let provenance = &view.summary.provenance;
     let id = view.summary.id;
     let (label, meaning) = if frame.is_listed(&view.summary.agency, &id) {
         (listings::LISTER, listings::LISTED_LONG)
     } else {
-        (general::VERIFIED, general::VERIFIED_LONG)
+        (general::SIGNED_BY, general::SIGNATURE_MEANS)
     };
     html! {
-        details.trust {
-            summary { strong { (frame.text(label)) } ": " (view.summary.agency_name) }
+        section.signature {
+            h3 { (frame.text(label)) ": " (view.summary.agency_name) }
             p { (frame.text(meaning)) }
             dl {
-                (frame.fact(general::SIGNED_AT, date(&provenance.issued_at.to_string())))
+                (frame.fact(general::SIGNED_AT, time::day(provenance.issued_at)))
                 @if let Some(at) = provenance.confirmed_at {
-                    (frame.fact(general::CONFIRMED, date(&at.to_string())))
+                    (frame.fact(general::CONFIRMED, time::day(at)))
                 }
                 (frame.fact(general::IDENTIFIER, external_link::address(&view.resource.iri)))
                 dt { (frame.text(general::KEY)) }
@@ -418,7 +437,7 @@ fn as_data(frame: &Frame, view: &DatasetView) -> Markup {
     let id = view.summary.id;
     html! {
         section {
-            h2 { (frame.text(general::AS_DATA)) }
+            h3 { (frame.text(general::AS_DATA)) }
             p {
                 @for (label, extension) in
                     [("Turtle", "ttl"), ("RDF/XML", "rdf"), ("JSON-LD", "jsonld"), ("N-Triples", "nt")]

@@ -1,7 +1,5 @@
 //! Request handlers for the public pages. Each parses the request, queries the index and renders.
 
-use core::time::Duration;
-
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -10,7 +8,6 @@ use dela_catalogue::rdf::Format;
 use dela_core::ops::freshness::Freshness;
 use dela_core::query::{DatasetName, Index, NotesRequest};
 use dela_core::reports::annual::AnnualReport;
-use dela_core::reports::replicas::Coverage;
 use dela_core::site::OwnPage;
 use dela_core::tables::{Tables, Target};
 use dela_core::usage::UsageKind;
@@ -53,10 +50,6 @@ const FORKS_SHOWN: usize = 20;
 
 /// How many notes are shown with a dataset or an agency.
 const NOTES_SHOWN: usize = 5;
-
-/// How long a dataset's page waits for the first check of its files' holders. Connected holders
-/// respond within this, and a visitor hardly notices it.
-const HOLDERS_WAIT: Duration = Duration::from_millis(250);
 
 /// Shows the start page, or search results for old URLs that have search parameters at `/`.
 pub(crate) async fn start(app: App, request: PageRequest) -> Response {
@@ -125,8 +118,6 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
     let secret = admin::csrf_token_of(&app, &request.headers);
     let is_private = secret.is_some();
     let (loader, usage) = (app.clone(), UsageRecorder::here());
-    // Its error is ignored, because rendering the page reports the same one.
-    let holders = app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT);
     let table = async {
         match app.select(name.clone(), &TableRequest::default(), Tables::select).await.ok()?.target
         {
@@ -134,9 +125,9 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
             Target::MultiFile(_) => None,
         }
     };
-    let (table, _) = futures::future::join(table, holders).await;
+    let table = table.await;
     let make = move |index: &Index, frame: &Frame| {
-        let (view, quality) = index.dataset_scored(&name, frame.language)?;
+        let view = index.dataset(&name)?;
         if view.summary.kind == DatasetKind::Note {
             return Ok(notes::page(frame, &index.note(&name)?, secret.map(|_| index.own())));
         }
@@ -154,14 +145,12 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same = related::same_data(&frame, index, &view, tables.main_schema(&view));
         let same = maud::html! { (dataset::succession::notices(&frame, index, &view)?) (same) (super::organisations::attachments(&frame, index, &view)?) };
-        // A score is advice to the agency, which cannot change a description that it only lists.
-        let quality = quality.filter(|_| !frame.is_listed(&view.summary.agency, &id));
         let parts = (offer.as_ref(), &same, &known);
         let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
-        Ok(dataset::page(&frame, &view, quality.as_ref(), &tables, parts, used, freshness))
+        Ok(dataset::page(&frame, &view, &tables, parts, used, freshness))
     };
     let mut response = request.show(app, make).await;
-    // The number of holders, and the word "today", change without any change to the dataset.
+    // Its use and its freshness change without any change to the dataset.
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     if is_private { admin::mark_private(response) } else { response }
 }

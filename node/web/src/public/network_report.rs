@@ -213,7 +213,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
     let columns = [(msg::MONTH, Flow::Brief), (msg::BASIS, Flow::Text)]
         .into_iter()
         .chain(amounts.map(|name| (name, Flow::Amount)));
-    let columns = columns.map(|(name, flow)| Column::new(frame.text(name).to_owned(), flow));
+    let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
     let rows = months.iter().zip(names).map(|(totals, name)| {
         let basis = frame.text(network::basis(totals));
         let basis = match totals.carried {
@@ -229,7 +229,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Markup {
             share(frame, totals.fresh, totals.scheduled),
             known(frame, totals.uses),
         ];
-        [Cell::plain(name).heading()].into_iter().chain(cells.map(Cell::plain)).collect()
+        [Cell::new(name).heading()].into_iter().chain(cells.map(Cell::new)).collect()
     });
     html! {
         @if months.len() > 1 { section {

@@ -14,10 +14,11 @@ use dela_protocol::note::{Benefit, NoteKind, RequestState};
 use dela_search::{Term, note_words};
 use maud::{Markup, html};
 
-use super::dataset::{date, prose};
+use super::dataset::prose;
 use crate::components::external_link;
 use crate::components::layout::Frame;
 use crate::components::text::{one_line, shorten_trimmed};
+use crate::components::time;
 use crate::i18n::language::Localised as _;
 use crate::i18n::notes::{ask, moderation};
 use crate::i18n::{general, notes as msg};
@@ -260,7 +261,7 @@ fn by(frame: &Frame, summary: &NoteSummary) -> Markup {
         p.by {
             (frame.text(note_words(summary.note.kind))) " · "
             (sender(frame, summary))
-            " · " (date(&summary.signed_at.to_string()))
+            " · " (time::day(summary.signed_at))
         }
     }
 }
@@ -292,7 +293,7 @@ fn state_tag(frame: &Frame, state: RequestState) -> Markup {
     let text = frame.text(msg::state(state));
     html! {
         @match state {
-            RequestState::Published => span.tag.verified { "✓ " (text) },
+            RequestState::Published => span.tag.good { "✓ " (text) },
             RequestState::Declined => span.tag.stale { (text) },
             RequestState::Seen | RequestState::Planned => span.tag.licence { (text) },
         }
@@ -367,7 +368,6 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
                 }
                 h1 lang=[lang] { (heading) }
                 p.tags {
-                    span.tag.verified { "✓ " (frame.text(general::VERIFIED)) }
                     (standing(frame, summary))
                 }
                 @if let Some((text, lang)) = text { div.description lang=[lang] { (prose(text)) } }
@@ -454,7 +454,7 @@ pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Markup {
     html! {
         article.hit id=(summary.id) {
             p.by {
-                (sender(frame, summary)) " · " (date(&summary.signed_at.to_string()))
+                (sender(frame, summary)) " · " (time::day(summary.signed_at))
                 @if let Some(state) = summary.note.state { " " (state_tag(frame, state)) }
             }
             @if let Some((text, lang)) = frame.language.choose_text(&summary.note.text) {
@@ -521,7 +521,7 @@ fn trust(frame: &Frame, summary: &NoteSummary) -> Markup {
             h2 { (frame.text(general::TRUST)) }
             dl {
                 (frame.fact(general::SIGNED_BY, &summary.agency_name))
-                (frame.fact(general::SIGNED_AT, date(&summary.signed_at.to_string())))
+                (frame.fact(general::SIGNED_AT, time::day(summary.signed_at)))
             }
             details.technical {
                 summary { (frame.text(general::TECHNICAL)) }

@@ -6,12 +6,12 @@
 
 use dela_catalogue::language::words;
 use dela_protocol::api::{Outcome, Source, SourceState, SourcesStatus, Suspicion, Waiting};
-use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
 use crate::components::headings::Heading::{Number, Optional, Plain};
 use crate::components::headings::scrolling_table;
 use crate::components::layout::Frame;
+use crate::components::time::moment;
 use crate::i18n::admin;
 use crate::i18n::language::{Language, Localised as _};
 
@@ -177,17 +177,10 @@ pub(crate) fn waiting(language: Language, waiting: &Waiting) -> Markup {
         " (" (moment(waiting.since)) "). "
         @match waiting.withdrawn_after {
             Some(at) => {
-                (pick(language, "De återkallas efter ", "They will be withdrawn after ")) (moment(at))
+                (pick(language, "De avpubliceras efter ", "They will be withdrawn after ")) (moment(at))
                 (pick(language, " om de inte kommer tillbaka.", " unless they come back."))
             },
             None => (pick(language, "De ligger kvar.", "They stay published.")),
         }
     }
-}
-
-/// Shows a timestamp to the minute, in UTC.
-pub(crate) fn moment(at: Timestamp) -> Markup {
-    let text = at.to_string();
-    let minute = text.get(..16).map_or(text.clone(), |minute| minute.replace('T', " "));
-    html! { time datetime=(text) { (minute) " UTC" } }
 }

@@ -1,4 +1,4 @@
-//! The home page: a search field, key figures, recent tables, combined tables, themes and updates.
+//! The home page: a search field, the agency's own data, themes, other tables and updates.
 //!
 //! Invariant: a visitor can verify every number on the page, and every date comes from an agency.
 
@@ -6,10 +6,11 @@ mod previews;
 
 use dela_catalogue::calendar::Day;
 use dela_catalogue::vocabulary;
-use dela_core::query::{AgencyNews, Index, IndexError, News, StartPage};
+use dela_core::query::{AgencyNews, Index, IndexError, News, SearchRequest, StartPage};
 use dela_core::tables::Tables;
 use dela_http::url;
-use dela_protocol::api::FacetValue;
+use dela_protocol::api::{FacetValue, Sort};
+use dela_search::{Filters, Term};
 use maud::{Markup, html};
 
 use self::previews::Previews;
@@ -18,10 +19,13 @@ use super::specification;
 use crate::components::layout::Frame;
 use crate::components::theme_icon;
 use crate::i18n::language::Localised as _;
-use crate::i18n::{about, admin, general, start as msg};
+use crate::i18n::{general, start as msg};
 
 /// How many agencies have a row in the news, so that it fits on a screen.
 const NEWS_SHOWN: usize = 6;
+
+/// How many of the agency's own datasets are named, beside those with a preview.
+const OWN_NAMED: usize = 6;
 
 /// Returns the start page.
 pub(crate) fn page(
@@ -38,7 +42,7 @@ pub(crate) fn page(
     });
     let rows: Vec<Markup> = rows.collect::<Result<_, IndexError>>()?;
     let specifications = specification::list::featured(frame, index)?;
-    let previews = Previews::find(frame, index, tables, today)?;
+    let previews = Previews::find(frame, index, tables, today, front.own > 0)?;
     let combined = index.specifications()?.len() as u64;
     let main = html! {
         div.front {
@@ -56,11 +60,11 @@ pub(crate) fn page(
             }
         }
         div.wide {
+            (own_data(frame, index, front, &previews)?)
+            (themes(frame, &front.themes))
             (recent_tables(frame, &previews))
             (specifications)
-            (themes(frame, &front.themes))
             (news(frame, &front.news, &rows))
-            (more(frame))
         }
     };
     let teaser = Some(description(frame, front)).filter(|_| front.datasets > 0);
@@ -107,9 +111,10 @@ pub(super) fn for_staff(frame: &Frame) -> Markup {
 
 /// Shows the totals that are not zero, each as a link to the list that it counts.
 fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Markup {
+    let agencies = if front.agencies > 1 { front.agencies } else { 0 };
     let figures = [
         (front.datasets, msg::DATASET, msg::DATASETS, "/search?kind=dataset"),
-        (front.agencies, msg::AGENCY_SHARES, msg::AGENCIES_SHARE, "/agencies"),
+        (agencies, msg::AGENCIES_PUBLISH, msg::AGENCIES_PUBLISH, "/agencies"),
         (tables, msg::WITH_TABLE, msg::WITH_TABLES, "/search?has_table=true"),
         (combined, msg::COMBINED_TABLE, msg::COMBINED_TABLES, "/specifications"),
     ];
@@ -127,12 +132,46 @@ fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> 
     }
 }
 
+/// Shows the newest datasets of the site's own agency.
+fn own_data(
+    frame: &Frame,
+    index: &Index,
+    front: &StartPage,
+    previews: &Previews,
+) -> Result<Markup, IndexError> {
+    if front.own == 0 {
+        return Ok(html! {});
+    }
+    let agency = front.agency.to_string();
+    let newest = index.search(&SearchRequest {
+        filters: Filters::default().with(Term::Agency, [agency.clone()]),
+        sort: Sort::Modified,
+        limit: OWN_NAMED + previews.own.len(),
+        ..SearchRequest::default()
+    })?;
+    let mut named = newest.datasets;
+    named.retain(|dataset| previews.own.iter().all(|(id, _)| *id != dataset.id));
+    named.truncate(OWN_NAMED);
+    Ok(html! {
+        section #own {
+            h2 { (frame.text(msg::OWN_DATA)) }
+            @if !previews.own.is_empty() { ul.previews { @for (_, card) in &previews.own { li { (card) } } } }
+            @if !named.is_empty() {
+                ul.named { @for dataset in &named { li { (frame.dataset_link(dataset.id, &dataset.title)) } } }
+            }
+            @if newest.total > (named.len() + previews.own.len()) as u64 {
+                p { a href=(of_agency(frame, &agency)) { (frame.text(msg::ALL_OWN)) " (" (frame.language.number(newest.total)) ")" } }
+            }
+        }
+    })
+}
+
 fn recent_tables(frame: &Frame, previews: &Previews) -> Markup {
     let all = url::in_language("/search?has_table=true&sort=modified", frame.language.tag());
     html! {
         @if !previews.cards.is_empty() {
             section #tables {
-                h2 { (frame.text(msg::RECENT_TABLES)) }
+                h2 { (frame.text(if previews.own.is_empty() { msg::RECENT_TABLES } else { msg::OTHER_TABLES })) }
                 ul.previews { @for card in &previews.cards { li { (card) } } }
                 p { a href=(all) { (frame.text(msg::ALL_TABLES)) } }
             }
@@ -245,25 +284,6 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
                 a href=(of_agency(frame, &news.agency.to_string())) {
                     @if is_cut { (frame.text(general::AT_LEAST)) " " }
                     (frame.language.number(others)) " " (frame.text(msg::OTHER))
-                }
-            }
-        }
-    }
-}
-
-/// Shows the row of links at the end of the page.
-fn more(frame: &Frame) -> Markup {
-    let links = [
-        ("/share", admin::NAME, msg::SHARE_LONG),
-        ("/about#api", about::API, msg::API_LONG),
-        ("/about", about::TITLE, msg::ABOUT_LONG),
-        ("/accessibility", about::ACCESSIBILITY, msg::ACCESSIBILITY_LONG),
-    ];
-    html! {
-        section aria-label=(frame.text(msg::MORE)) {
-            ul.more {
-                @for (path, name, text) in links {
-                    li { a href=(frame.path(path)) { (frame.text(name)) } p { (frame.text(text)) } }
                 }
             }
         }

@@ -110,8 +110,11 @@ pub(crate) fn page(
             (files)
             (above_table(frame, view, file, sheet.question.index()))
             (body(frame, sheet, contents))
-            (reading::status(frame, outline.status()))
             (reading::remarks(frame, outline))
+            details.technical {
+                summary { (frame.text(general::TECHNICAL)) }
+                (reading::status(frame, outline.status()))
+            }
             (related)
         }
     };

@@ -25,7 +25,7 @@ const CHANGES_MAX: usize = 1_000;
 
 static TIDYING: Work = Work {
     id: "file-cache",
-    what: words("radera återkallade filer ur cachen", "delete withdrawn files from the cache"),
+    what: words("radera avpublicerade filer ur cachen", "delete withdrawn files from the cache"),
     backoff: Backoff::new(BURST, Duration::from_secs(10 * 60)),
 };
 

@@ -43,7 +43,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
         let names: Vec<String> = check.bad.iter().take(NAMED_MAX).map(|it| name(it, say)).collect();
         let names = names.join("; ") + if bad > NAMED_MAX { "; …" } else { "" };
         let text = say.of(
-            format!("Delade filer som saknas eller är skadade: {bad} av {all}. {names}."),
+            format!("Publicerade filer som saknas eller är skadade: {bad} av {all}. {names}."),
             format!("Shared files that are missing or damaged: {bad} of {all}. {names}."),
         );
         let (recovery, hint) = recovery(&check.bad, is_recovering, say);
@@ -60,7 +60,7 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
     }
     if unchecked > 0 {
         return say.unknown(
-            format!("{unchecked} av {all} delade filer är inte kontrollerade än."),
+            format!("{unchecked} av {all} publicerade filer är inte kontrollerade än."),
             format!("{unchecked} of {all} shared files have not been checked yet."),
         );
     }
@@ -68,7 +68,9 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> PartStatus {
         say.of("Organisationen delar inga filer.", "The agency shares no files.")
     } else {
         say.of(
-            format!("Alla delade filer stämmer med sina signerade kontrollsummor. Utgåvor: {all}."),
+            format!(
+                "Alla publicerade filer stämmer med sina signerade kontrollsummor. Utgåvor: {all}."
+            ),
             format!("All shared files match their signed hashes. Editions: {all}."),
         )
     };
@@ -163,7 +165,7 @@ fn trash(check: &FileCheck, say: Localiser) -> PartStatus {
     }
     let (count, kilobytes) = (check.trashed, check.trashed_bytes.div_ceil(1_000));
     let text = say.of(
-        format!("Filer i papperskorgen, som inte delas: {count} ({kilobytes} kB)."),
+        format!("Filer i papperskorgen, som inte är publicerade: {count} ({kilobytes} kB)."),
         format!("Files in the trash, which are not served: {count} ({kilobytes} kB)."),
     );
     let hint = say.of(

@@ -58,7 +58,7 @@ pub const fn remedy(shortfall: Shortfall) -> Option<Words> {
              pin`.",
         ),
         Shortfall::NoRoom => words(
-            "Be andra organisationer höja `replicas.room_bytes`, eller ta bort gamla utgåvor.",
+            "Be andra organisationer höja `replicas.room_bytes`, eller radera gamla utgåvor.",
             "Ask other agencies to raise `replicas.room_bytes`, or remove old editions.",
         ),
         Shortfall::Declined => words(
@@ -106,7 +106,7 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> PartS
     if short == 0 {
         return say.good(
             format!(
-                "Varje delad fil finns hos minst {REPLICAS_TARGET} andra organisationer. Utgåvor: \
+                "Varje publicerad fil finns hos minst {REPLICAS_TARGET} andra organisationer. Utgåvor: \
                  {all}."
             ),
             format!(

@@ -60,7 +60,7 @@ pub(crate) fn find(roles: &NetworkRoles, unplaced: u64, say: Localiser) -> Vec<P
             ),
         );
         let remedy = say.of(
-            "Be ett nav om mer utrymme, eller ta bort gamla utgåvor. `dela replicas shortfalls` \
+            "Be ett nav om mer utrymme, eller radera gamla utgåvor. `dela replicas shortfalls` \
              visar filerna.",
             "Ask a hub for more room, or remove old editions. `dela replicas shortfalls` lists \
              the files.",

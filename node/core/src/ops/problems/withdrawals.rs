@@ -12,11 +12,11 @@ pub(crate) fn find(withdrawals: &Withdrawals, say: Localiser) -> Vec<Problem> {
     let problems = withdrawals.stopped().into_iter().map(|(stopped, error)| {
         let title = quoted(&stopped.title);
         let cause = say.of(
-            format!("”{title}” är fortfarande publicerad, eftersom återkallelsen inte blev klar."),
+            format!("”{title}” är fortfarande publicerad, eftersom avpubliceringen inte blev klar."),
             format!("\"{title}\" is still published, because its withdrawal was not completed."),
         );
         let remedy = say.of(
-            "Bekräfta eller ångra återkallelsen i listan över era datamängder. Se även `dela withdraw`.",
+            "Bekräfta eller ångra avpubliceringen i listan över era datamängder. Se även `dela withdraw`.",
             "Confirm or undo the withdrawal in the list of your datasets. See also `dela withdraw`.",
         );
         let problem = Problem::new(KIND, &stopped.id.to_string(), cause, remedy);

@@ -124,7 +124,7 @@ fn validate(
         .count();
     if others >= CAMPAIGNS_PER_AGENCY_MAX {
         return fail(
-            [&format!("ni har redan {others} kampanjer"), "återkalla en först"],
+            [&format!("ni har redan {others} kampanjer"), "avpublicera en först"],
             [&format!("the agency already has {others} campaigns"), "withdraw one first"],
         );
     }

@@ -298,7 +298,7 @@ fn rival(
         "both are shown, each with its own combined table",
     );
     let remedy = words(
-        "återkalla den ena om en räcker",
+        "avpublicera den ena om en räcker",
         "withdraw one of them if a single specification is enough",
     );
     Some(finding(rule, &body.title, message, why, remedy, language))

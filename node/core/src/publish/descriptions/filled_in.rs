@@ -74,6 +74,8 @@ fn marks(about: &About) -> FilledIn {
 fn follow_files(draft: &mut Draft, filled_in: &FilledIn, files: &About) -> FilledIn {
     let (start, end) = files.period.clone().unwrap_or_default();
     let mut next = FilledIn::new();
+    // A dataset without a description has its title in that place.
+    let repeats = [draft.description_sv == draft.title_sv, draft.description_en == draft.title_en];
     for (field, new, value) in [
         ("title", next_title(&draft.title_sv, &files.title), &mut draft.title_sv),
         ("title", next_title(&draft.title_en, &files.title), &mut draft.title_en),
@@ -89,6 +91,12 @@ fn follow_files(draft: &mut Draft, filled_in: &FilledIn, files: &About) -> Fille
             }
         }
     }
+    if let [true, _] = repeats {
+        draft.description_sv.clone_from(&draft.title_sv);
+    }
+    if let [_, true] = repeats {
+        draft.description_en.clone_from(&draft.title_en);
+    }
     next
 }
 
@@ -98,14 +106,9 @@ pub fn follow_other_file(draft: &mut Draft, before: &About, after: &About) {
     let [old, new] = [before, after].map(|about| about.period.clone().unwrap_or_default());
     follow(&mut draft.period_start, &old.0, &new.0);
     follow(&mut draft.period_end, &old.1, &new.1);
-    for (value, before, after) in [
-        (&mut draft.title_sv, &before.title, &after.title),
-        (&mut draft.title_en, &before.title, &after.title),
-        (&mut draft.description_sv, &before.description.swedish, &after.description.swedish),
-        (&mut draft.description_en, &before.description.english, &after.description.english),
-    ] {
-        if !value.is_empty() {
-            follow(value, before, after);
+    for title in [&mut draft.title_sv, &mut draft.title_en] {
+        if !title.is_empty() {
+            follow(title, &before.title, &after.title);
         }
     }
 }

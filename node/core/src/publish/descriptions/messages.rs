@@ -16,12 +16,12 @@ pub(crate) fn shrink(shrink: &PublishError, language: Language) -> Option<Findin
             language,
             format!(
                 "filen har {after} datamängder och {before} är publicerade: {withdrawn} skulle \
-                 återkallas, och importen skulle avvisas"
+                 avpubliceras, och importen skulle avvisas"
             ),
             format!("{shrink}: the import would be refused"),
         ),
         words(
-            "en källa som bara svarar med hälften ska inte återkalla den andra hälften",
+            "en källa som bara svarar med hälften ska inte avpublicera den andra hälften",
             "an incomplete export must not withdraw the datasets that it omits",
         ),
         words(

@@ -1,7 +1,7 @@
-//! Pending withdrawals: a withdrawal made in the web UI is delayed so that it can be undone.
+//! Pending withdrawals, which wait so that they can be undone.
 //!
-//! A signed withdrawal is replicated to every node and is irreversible. A withdrawal from the web
-//! UI therefore waits first, and the user sees it as pending.
+//! The web UI withdraws at once. A node only lists the withdrawals that a release up to 0.4.0 left
+//! unsigned, for staff to confirm or cancel. The rest of this module is released API.
 //!
 //! Invariants:
 //! - A pending withdrawal is saved to disk before it is reported as pending.

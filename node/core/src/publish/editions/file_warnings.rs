@@ -32,7 +32,7 @@ fn kept(dataset: &DatasetFiles, language: Language) -> Finding {
         ),
         words("en uppladdad fil kan vara den enda kopian", "an uploaded file may be the only copy"),
         words(
-            "återkalla datamängden för sig, eller importera med --withdraw-files",
+            "avpublicera datamängden för sig, eller importera med --withdraw-files",
             "withdraw the dataset by itself, or import with --withdraw-files",
         ),
         language,
@@ -95,7 +95,7 @@ pub(crate) fn unchecked(name: &str, warning: &Sentence, language: Language) -> F
         "file-unchecked",
         name,
         in_language(warning, language),
-        words("en delad fil är öppen för alla", "a shared file is public"),
+        words("en publicerad fil är öppen för alla", "a shared file is public"),
         words(
             "kontrollera själv att filen saknar personuppgifter",
             "check manually that the file contains no personal data",

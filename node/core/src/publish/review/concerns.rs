@@ -119,7 +119,10 @@ impl Concern {
         let (rule, remedy) = match self.kind {
             ConcernKind::Privacy => (
                 "file-content",
-                words("ta bort det som inte ska delas", "remove anything that must not be public"),
+                words(
+                    "ta bort det som inte ska publiceras",
+                    "remove anything that must not be public",
+                ),
             ),
             ConcernKind::FailedExport => (
                 "failed-export",
@@ -258,7 +261,7 @@ pub(crate) fn removed_before() -> dela_tables::Finding {
             "Samma fil har tidigare tagits bort eftersom den innehöll personuppgifter.",
             "The same file was removed earlier because it contained personal data.",
         ),
-        remedy: say("Dela en rättad fil i stället.", "Share a corrected file instead."),
+        remedy: say("Publicera en rättad fil i stället.", "Share a corrected file instead."),
     }
 }
 

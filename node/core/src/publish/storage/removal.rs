@@ -470,7 +470,7 @@ impl Storage {
 }
 
 impl PublishGuard {
-    /// Signs removals for editions that are no longer shared.
+    /// Signs removals for editions that are no longer published.
     pub(crate) async fn sign_removals(&self, deleted: Vec<Placed>) -> Result<(), PublishError> {
         if deleted.is_empty() {
             return Ok(());

@@ -64,7 +64,8 @@ pub(super) fn events(
             ),
         });
     }
-    if !report.new_members.is_empty() {
+    // An agency that is alone has joined nobody.
+    if !report.new_members.is_empty() && !index.is_alone() {
         let new = names(&report.new_members, say);
         sentences.push(
             say.of(format!("{new} gick med i nätverket."), format!("{new} joined the network.")),

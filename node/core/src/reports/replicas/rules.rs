@@ -43,7 +43,7 @@ const AGENCY_EXCLUDED: Words = words(
     "The dataset's publisher is excluded, so its files are not held.",
 );
 const SAME_BYTES: Words = words(
-    "Samma innehåll delas också i en annan datamängd, och finns kvar här för den.",
+    "Samma innehåll är också publicerat i en annan datamängd, och finns kvar här för den.",
     "Another dataset shares the same content, which this node still holds for that dataset.",
 );
 

@@ -2,6 +2,7 @@
 
 use dela_catalogue::compose::draft::{DISTRIBUTIONS_MAX, Draft, DraftDistribution};
 use dela_catalogue::language::Language;
+use dela_http::url;
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
@@ -52,12 +53,17 @@ pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linke
         }
         @if draft.distributions.len() < DISTRIBUTIONS_MAX {
             p {
-                button.button.second type="submit" name="do" value="add" {
+                button.button.second formaction=(saving_path(fields)) name="do" value="add" {
                     (fields.text(msg::ADD_DISTRIBUTION))
                 }
             }
         }
     }
+}
+
+/// Returns the target of the buttons, which save the form and publish nothing.
+fn saving_path(fields: &Fields<'_>) -> String {
+    url::in_language("/share/dataset", fields.language.tag())
 }
 
 /// Returns the title and the description of a distribution in a language.
@@ -92,7 +98,7 @@ fn distribution(
             (fields.line(Line::new(&name(&title), label_of(&title, true), text)))
             (more_of_distribution(fields, &name, one, is_linked))
             p {
-                button.plain type="submit" name="do" value=(format!("remove-{number}")) {
+                button.plain formaction=(saving_path(fields)) name="do" value=(format!("remove-{number}")) {
                     (fields.text(msg::REMOVE_DISTRIBUTION)) span.hidden { " " (heading) }
                 }
             }

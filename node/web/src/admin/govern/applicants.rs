@@ -45,7 +45,7 @@ pub(super) fn section(
     };
     let inside = html! {
         (scrolling_table(ui.frame, columns.map(Plain), &rows))
-        @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants")) }
+        @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants", None)) }
         p.buttons {
             @if may_move { (button(ui, msg::ADMIT_SELECTED, "", "button")) }
             @if may_move && all.len() > 1 {

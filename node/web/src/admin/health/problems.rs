@@ -8,9 +8,9 @@ use maud::{Markup, html};
 use super::{PATH, page_for};
 use crate::admin::findings::technical;
 use crate::admin::{AdminUi, files, govern, held, jobs, links, setup};
+use crate::components::time;
 use crate::i18n;
 use crate::i18n::admin::failures;
-use crate::public::dataset::date;
 
 /// The most problems on the overview, which must leave room for the tasks.
 pub(in crate::admin) const ON_OVERVIEW_MAX: usize = 3;
@@ -98,7 +98,7 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Markup {
             div {
                 p { span.tag.stale { (ui.text(if is_urgent { URGENT } else { PROBLEM })) } " " (cause) }
                 p.quiet {
-                    (ui.text(SINCE)) " " (date(&problem.since.to_string())) ". " (remedy)
+                    (ui.text(SINCE)) " " (time::day(problem.since)) ". " (remedy)
                     @if control.is_none() && !folded.is_empty() { " " (ui.text(failures::ASK_IT)) }
                 }
                 @if !folded.is_empty() || problem.detail.is_some() {

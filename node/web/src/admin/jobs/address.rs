@@ -1,28 +1,18 @@
-//! The one field for a URL, which leads on to a catalogue's source or to a job.
+//! Handles the entrance's field for a URL, which leads on to a catalogue's source or to a job.
 
 use dela_catalogue::compose::address_meant;
 use dela_catalogue::language::{Words, words};
 use dela_http::{App, url};
-use maud::{Markup, html};
+use maud::html;
 
-use super::{connect, controls};
+use super::connect;
 use crate::admin::auth::{Fields, Submitted};
-use crate::admin::field::Line;
-use crate::admin::{AdminUi, RejectedInput, sources};
+use crate::admin::{RejectedInput, sources};
 use crate::i18n::language::Localised as _;
-use crate::i18n::{general, jobs};
 use crate::page::PageResult;
 
 pub(in crate::admin) const PATH: &str = "/share/jobs/address";
 
-const HINT: Words = words(
-    "Klistra in adressen till en fil, ett API eller en katalog. Du får se vad som finns \
-     där innan något publiceras.",
-    "Paste the URL of a file, an API or a whole catalogue. You will see what is there before \
-     anything is published.",
-);
-const MORE: Words =
-    words("Databas, mapp eller eget schema", "Database, folder or your own schedule"); // typos: svenska
 const IS_CATALOGUE: Words = words("Adressen leder till en katalog", "The URL leads to a catalogue");
 const COUNT: Words = words("Antal datamängder:", "Number of datasets:");
 const EFFECT: Words = words(
@@ -32,30 +22,26 @@ const EFFECT: Words = words(
 const AS_FILE: Words =
     words("Det är ingen katalog, hämta som en fil", "It is no catalogue, fetch it as a file");
 
-pub(super) fn form(ui: &AdminUi<'_>) -> Markup {
-    ui.form(
-        PATH,
-        &[],
-        &html! {
-            (controls(ui).line(Line::new("address", jobs::URL, "").hint(HINT).kind("url")))
-            p.buttons {
-                button.button type="submit" { (ui.text(general::CONTINUE)) }
-                a href=(ui.path(connect::PATH)) { (ui.text(MORE)) }
-            }
-        },
-    )
-}
-
 /// Offers to harvest a catalogue. Anything else gets a job's first run, which explains any failure.
 pub(in crate::admin) async fn identify(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
     let address = address_meant(fields.sent("from").unwrap_or(fields.one("address")));
-    let Some(catalogue) = Box::pin(app.scheduler()?.find_catalogue(&address)).await? else {
-        let others = fields.pairs().filter(|(name, _)| !["source", "from"].contains(name));
-        let fields =
-            Fields::from_query(&url::query(others.chain([("source", ""), ("from", &address)])));
+    let specification = signed.param("specification");
+    // A URL that is meant for a certain dataset or specification is that of a file.
+    let is_placed = [fields.one("dataset"), fields.one("draft"), &specification] != [""; 3];
+    let mut catalogue = None;
+    if !is_placed && !address.is_empty() {
+        catalogue = Box::pin(app.scheduler()?.find_catalogue(&address)).await?;
+    }
+    let Some(catalogue) = catalogue else {
+        let others = fields.pairs().filter(|(name, _)| !["source", "from", "file"].contains(name));
+        // In the entrance, the field `file` has the name of a file that was chosen for upload.
+        let name = fields.sent("from").and(fields.sent("file")).unwrap_or_default();
+        let own =
+            [("source", ""), ("from", &address), ("file", name), ("specification", &specification)];
+        let fields = Fields::from_query(&url::query(own.into_iter().chain(others)));
         return Box::pin(connect::begin(app, Submitted { signed, fields })).await;
     };
     let others = catalogue.other_publishers.clone();

@@ -19,11 +19,10 @@ use crate::admin::files::{Chosen, destination, following, gone, show_review};
 use crate::admin::layout::redirect;
 use crate::admin::waiting::{Arrival, Placement, WaitingFile};
 use crate::admin::{AdminUi, Workspaces as _};
-use crate::components::layout::Frame;
 use crate::i18n::jobs as msg;
 use crate::page::{PageResult, with_status};
 
-pub(super) const PATH: &str = "/share/jobs/new";
+pub(in crate::admin) const PATH: &str = "/share/jobs/new";
 pub(super) const WAIT_PATH: &str = "/share/jobs/fetching";
 
 /// A run for review. It is cancelled when its last clone is dropped.
@@ -36,19 +35,6 @@ pub(in crate::admin) struct FirstRun {
 
 fn target(form: &Fields) -> Chosen<'_> {
     Chosen::from_fields(form.one("dataset"), form.one("draft"))
-}
-
-/// Links to the form, beside a file chooser.
-pub(in crate::admin) fn link(
-    frame: &Frame,
-    target: Chosen<'_>,
-    specification: Option<&str>,
-) -> Markup {
-    let href = frame.url(
-        PATH,
-        [target.pair()].into_iter().chain(specification.map(|id| ("specification", id))),
-    );
-    html! { a.button.second href=(href) { (frame.text(msg::CONNECT)) } }
 }
 
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {

@@ -140,7 +140,7 @@ impl Membership {
                             summary { (ui.text(msg::CHOOSE)) }
                             (ui.form(action, &[("dataset", &self.dataset)], &html! {
                                 input type="hidden" name="name" value=[first];
-                                (self.candidates.list(ui, "other-specification", None))
+                                (self.candidates.list(ui, "other-specification"))
                                 p { button.button.second type="submit" name="do" value="begin" { (ui.text(text)) } }
                             }))
                         }

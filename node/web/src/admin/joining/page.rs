@@ -137,8 +137,7 @@ fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Markup {
 
 /// Redirects to the page on which the file is reviewed.
 fn back(language: Language, target: Chosen<'_>) -> PageResult {
-    let path = if matches!(target, Chosen::Dataset(_)) { files::PATH } else { "/share/dataset" };
-    redirect(language, path, [target.pair()], "following")
+    redirect(language, review::PATH, [target.pair()], "following")
 }
 
 /// Returns the names of the dataset's other files with the same columns, if saving may change them.

@@ -19,9 +19,9 @@ use crate::admin::AdminUi;
 use crate::admin::auth::{SignedIn, Submitted, run_blocking};
 use crate::admin::layout::{redirect, reject_with};
 use crate::components::external_link;
+use crate::components::time;
 use crate::i18n::notes::moderation as msg;
 use crate::page::{PageResult, with_status};
-use crate::public::dataset::date;
 use crate::public::notes::{section, subject};
 
 /// How many entries each list has, so that the page stays below 100 kB.
@@ -82,7 +82,7 @@ fn answered(ui: &AdminUi<'_>, all: &[Received], from: usize) -> Markup {
         @if !all.is_empty() { section #answered {
             h2 { (ui.text(msg::ANSWERED)) }
             ul.own { @for Received { id, at, letter, .. } in all.iter().skip(from).take(ANSWERED_SHOWN) { li {
-                div { (letter.title) div.quiet { (date(&at.to_string())) } }
+                div { (letter.title) div.quiet { (time::day(*at)) } }
                 (ui.link_button(&ui.path_with(PATH, [("id", &**id)]), msg::CHANGE_ANSWER, &letter.title))
             } } }
             @if next < all.len() {
@@ -121,7 +121,7 @@ fn message(
     let field = format!("answer-{id}");
     Ok(html! {
         p.by {
-            (ui.text(note_words(letter.kind))) " · " (date(&at.to_string()))
+            (ui.text(note_words(letter.kind))) " · " (time::day(*at))
             @if !letter.creator.is_empty() { " · " (letter.creator) }
             @if let Some(about) = &about { " · " (subject(ui.frame, about)) }
         }

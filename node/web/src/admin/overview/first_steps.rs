@@ -36,7 +36,6 @@ pub(super) fn guide(
         } @else {
             p { (ui.text(msg::DATA_TEXT)) }
             (file)
-            p #connect-catalogue { (ui.text(msg::HAS_CATALOGUE)) " " (link("/share/jobs", msg::CONNECT)) }
         }
     };
     let colleagues = html! {

@@ -1,23 +1,25 @@
-//! The correction of a table's default chart: its axis, measure, operation and lines, or none.
+//! The chart of the review: its title, the charts to pick from, and the panel with its settings.
 
-use crate::admin::AdminUi;
-use crate::admin::files::Chosen;
-use crate::components::visualisation::thumbnail;
-use dela_tables::limits::CHART_TEXT_BYTES_MAX;
 use std::collections::BTreeMap;
 
 use dela_catalogue::language::Words;
+use dela_tables::limits::CHART_TEXT_BYTES_MAX;
 use dela_tables::schema::{ChartChoice, ChartSpec, ColumnRole, Operation, Status, TableSchema};
 use dela_tables::{Chart, Kind, Role, TableFile};
 use maud::{Markup, html};
 
-use super::corrections::Forms;
-use super::layout::select;
+use super::edits::Effect;
+use super::form::Form;
+use super::view::Panel;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::admin::waiting::WaitingFile;
+use crate::components::map;
+use crate::components::text::one_line;
+use crate::components::visualisation::{self, thumbnail};
 use crate::i18n::{general, review as msg};
 use crate::public::table::cut;
+use crate::public::table::picture::is_small;
 
 /// How many columns or values each list offers: more than there are municipalities.
 const OFFERED_MAX: usize = 400;
@@ -43,21 +45,58 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
     })
 }
 
-/// The form for the chart.
-pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
-    let spec = current(forms.file).unwrap_or_default();
-    let drawn = forms.table.map(TableFile::chart_columns).unwrap_or_default();
+/// Shows the chart and the map of the main table, with the fields that change the chart. Reads the
+/// disk.
+pub(super) fn section(form: &Form<'_>) -> Markup {
+    let (frame, file) = (form.ui.frame, form.file);
+    let Some(read) = file.schemas.first() else { return html! {} };
+    let loaded = form.main.filter(|table| is_small(table)).and_then(|table| table.load().ok());
+    let title = read.chart_title.as_deref().unwrap_or_default();
+    let is_open = form.view.panel == Some(Panel::Chart);
+    let candidates = candidates(form);
+    html! {
+        div #chart tabindex="-1" {
+            h2 { (form.text(general::CHART)) }
+            @if is_open || !candidates.0.is_empty() || !title.is_empty() {
+                (form.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
+            }
+            @match &file.chart {
+                Some(chart) => (visualisation::figure_beside_rows(frame, chart)),
+                None if matches!(read.chart, ChartChoice::Chosen(_)) => p.errors role="alert" { (form.text(msg::NOT_DRAWN)) },
+                None => p.quiet { (form.text(msg::NO_CHART)) },
+            }
+            (candidates)
+            @if is_open { (panel(form, read)) } @else { p.buttons {
+                @if !candidates.0.is_empty() { (form.button("show-chart", msg::SHOW_CHART)) }
+                (form.opener(Panel::Chart, msg::OWN_CHART))
+            } }
+            @if let Some(map) = loaded.and_then(|table| map::glance(frame, &table, None)) { (map) }
+        }
+    }
+}
+
+/// Returns a text that is the same for the same answers in the panel.
+fn answers<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
+    let names = ["along", "measure", "operation", "by"].map(str::to_owned).into_iter();
+    let names = names.chain((0..fixed).map(|number| format!("only-{number}")));
+    let values: Vec<String> = names.map(|name| one_line(answer(&name))).collect();
+    blake3::hash(values.join("\n").as_bytes()).to_string()
+}
+
+fn panel(form: &Form<'_>, read: &TableSchema) -> Markup {
+    let spec = current(form.file).unwrap_or_default();
+    let drawn = form.main.map(TableFile::chart_columns).unwrap_or_default();
     let derived = drawn.iter().filter(|(name, _)| read.columns.iter().all(|it| it.name != *name));
     let derived = derived
         .map(|(name, role)| (name, Some(*role), (*role == Role::Measure).then_some(Kind::Number)));
     let own = read.columns.iter().enumerate().map(|(place, it)| {
-        (&it.name, forms.table.and_then(|table| Some(table.fields().get(place)?.role())), it.kind)
+        (&it.name, form.main.and_then(|table| Some(table.fields().get(place)?.role())), it.kind)
     });
     let all: Vec<_> = derived.chain(own).collect();
     let list = |none: Option<Words>, is_offered: &dyn Fn(Option<Role>, Option<Kind>) -> bool| {
         let columns = all.iter().filter(|(_, role, kind)| is_offered(*role, *kind));
         let columns = columns.take(OFFERED_MAX).map(|(name, ..)| ((*name).clone(), cut(name)));
-        let none = none.map(|label| (String::new(), forms.text(label).to_owned()));
+        let none = none.map(|label| (String::new(), form.text(label).to_owned()));
         none.into_iter().chain(columns).collect::<Vec<_>>()
     };
     let axes = list(None, &|role, _| !matches!(role, Some(Role::Measure | Role::Other)));
@@ -65,45 +104,52 @@ pub(super) fn form(forms: &Forms<'_>, read: &TableSchema) -> Markup {
     let lines = list(Some(general::NO_BREAKDOWN), &|role, _| {
         role.is_none_or(|role| role == Role::Category)
     });
-    let Some((first_axis, _)) = axes.first() else { return html! {} };
+    let Some((first_axis, _)) = axes.first() else {
+        return html! { p #panel { (form.text(msg::NOTHING_TO_DRAW)) } };
+    };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
     let suggested = drawn.iter().find(|(_, role)| spec.along.is_empty() && *role == Role::Measure);
     let measure = spec.measure.as_deref().or(suggested.map(|it| &*it.0)).unwrap_or_default();
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
     let operation = operation.map_or("each", |(value, ..)| value);
-    let operations = OPERATIONS.map(|(value, _, label)| (value, forms.text(label)));
-    let title = read.chart_title.as_deref().unwrap_or_default();
-    let fields = html! {
-            (select(forms, Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
-            (select(forms, Line::new("measure", msg::MEASURE, measure), &measures))
-            (forms.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
-            (select(forms, Line::new("by", general::LINES, spec.by.as_deref().unwrap_or_default()), &lines))
-            @for (number, (name, value)) in spec.only.iter().enumerate() { (only(forms, number, name, value)) }
-    (forms.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
-            p.buttons {
-                button.button type="submit" name="do" value="chart" { (forms.text(msg::DRAW)) }
-                button.button.second type="submit" name="do" value="suggest-chart" { (forms.text(msg::SUGGEST)) }
-                button.button.second type="submit" name="do" value="no-chart" { (forms.text(msg::HIDE_CHART)) }
-            }
-        };
-    forms.section("default-chart", general::CHART, &fields)
+    let operations = OPERATIONS.map(|(value, _, label)| (value, form.text(label)));
+    let by = spec.by.as_deref().unwrap_or_default();
+    let shown = |name: &str| match name {
+        "along" => along.as_str(),
+        "measure" => measure,
+        "operation" => operation,
+        "by" => by,
+        _ => {
+            let number = name.strip_prefix("only-").and_then(|number| number.parse().ok());
+            number.and_then(|number| spec.only.values().nth(number)).map_or("", String::as_str)
+        }
+    };
+    form.panel(form.text(msg::OWN_CHART), "chart", &html! {
+        input type="hidden" name="chart_shown" value=(answers(shown, spec.only.len()));
+        (form.select(Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
+        (form.select(Line::new("measure", msg::MEASURE, measure), &measures))
+        (form.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
+        (form.select(Line::new("by", general::LINES, by), &lines))
+        @for (number, (name, value)) in spec.only.iter().enumerate() { (only(form, number, name, value)) }
+        p { (super::button(form.ui, "plain", "suggest-chart", &form.text(msg::SUGGEST))) }
+    })
 }
 
 /// The list that chooses the value at which a column is fixed.
-fn only(forms: &Forms<'_>, number: usize, name: &str, fixed: &str) -> Markup {
-    let values = forms.table.and_then(|table| table.values(name, OFFERED_MAX).ok());
+fn only(form: &Form<'_>, number: usize, name: &str, fixed: &str) -> Markup {
+    let values = form.main.and_then(|table| table.values(name, OFFERED_MAX).ok());
     let others = values.iter().flatten().map(String::as_str);
     let others = others.filter(|value| *value != fixed && !value.trim().is_empty());
     let id = format!("only-{number}");
     html! {
         div.field {
-            label for=(id) { (forms.text(msg::ONLY)) " " (cut(name)) }
+            label for=(id) { (form.text(msg::ONLY)) " " (cut(name)) }
             select id=(id) name=(id) {
                 @if fixed.is_empty() {
-                    option value="" selected { (forms.text(msg::LATEST)) }
+                    option value="" selected { (form.text(msg::LATEST)) }
                 } @else {
                     option value=(fixed) selected { (cut(fixed)) }
-                    option value="" { (forms.text(msg::ONLY_IF_NEEDED)) }
+                    option value="" { (form.text(msg::ONLY_IF_NEEDED)) }
                 }
                 @for value in others { option value=(value) { (cut(value)) } }
             }
@@ -111,17 +157,37 @@ fn only(forms: &Forms<'_>, number: usize, name: &str, fixed: &str) -> Markup {
     }
 }
 
-/// Applies the form to `schema`.
-pub(super) fn apply(schema: &mut TableSchema, file: &WaitingFile, fields: &Fields) {
-    // Arithmetic is drawn only for a confirmed schema, and the result must show it.
-    schema.status = Status::Confirmed;
-    schema.chart_title =
-        Some(fields.one("chart_title").to_owned()).filter(|_| fields.one("do") == "chart");
-    schema.chart = match fields.one("do") {
-        "no-chart" => ChartChoice::None,
-        "suggest-chart" => ChartChoice::Automatic,
-        _ => ChartChoice::Chosen(choose(schema, &current(file).unwrap_or_default(), fields)),
-    };
+/// Applies the fields of the chart to the main table's `schema`. Reads the disk.
+pub(super) fn apply(
+    schema: &mut TableSchema,
+    file: &WaitingFile,
+    fields: &Fields,
+    effect: &mut Effect,
+) {
+    let before = schema.clone();
+    if let Some(title) = fields.sent("chart_title").map(one_line)
+        && title != one_line(schema.chart_title.as_deref().unwrap_or_default())
+    {
+        schema.chart_title = Some(title).filter(|title| !title.is_empty());
+    }
+    let (spec, picked) = (current(file).unwrap_or_default(), fields.one("candidate"));
+    let has_new_settings = fields
+        .sent("chart_shown")
+        .is_some_and(|shown| shown != answers(|name| fields.one(name), spec.only.len()));
+    if fields.one("do") == "suggest-chart" {
+        schema.chart = ChartChoice::Automatic;
+    } else if has_new_settings || (fields.one("do") == "chart" && picked.is_empty()) {
+        schema.chart = ChartChoice::Chosen(choose(schema, &spec, fields));
+        effect.needs_look = true;
+    } else if !picked.is_empty() {
+        let offered = offered(file, file.table().as_ref());
+        let chosen = picked.parse().ok().and_then(|number: usize| offered.get(number));
+        schema.chart = chosen.map_or(ChartChoice::None, |chart| ChartChoice::Chosen(chart.spec()));
+    }
+    if *schema != before {
+        // Arithmetic is drawn only for a confirmed schema, and the result must show it.
+        schema.status = Status::Confirmed;
+    }
 }
 
 /// Returns the chosen chart, and marks its measure as one.
@@ -163,12 +229,9 @@ fn fixed_values(spec: &ChartSpec, before: &ChartSpec, fields: &Fields) -> BTreeM
     fixed.collect()
 }
 
-/// Computes the charts to pick from, if none has been chosen or refused. It reads the disk.
-pub(in crate::admin) fn offered(file: &WaitingFile) -> Vec<Chart> {
-    let is_open = !file.is_misfit()
-        && file.schemas.first().is_some_and(|it| it.chart == ChartChoice::Automatic);
-    let Some(table) = is_open.then(|| file.table()).flatten().filter(TableFile::fits_in_memory)
-    else {
+/// Computes the charts to pick from, other than the one that is shown. It reads the disk.
+fn offered(file: &WaitingFile, main: Option<&TableFile>) -> Vec<Chart> {
+    let Some(table) = main.filter(|table| !file.is_misfit() && table.fits_in_memory()) else {
         return Vec::new();
     };
     // A table that cannot be read has its own message on the page.
@@ -177,38 +240,23 @@ pub(in crate::admin) fn offered(file: &WaitingFile) -> Vec<Chart> {
     offers
 }
 
-/// Shows those charts, each with a button. None is chosen in advance.
-pub(in crate::admin) fn candidates(
-    ui: &AdminUi<'_>,
-    target: Chosen<'_>,
-    file: &WaitingFile,
-) -> Markup {
-    let charts = offered(file);
+/// Shows those charts as choices. The one in advance changes nothing.
+fn candidates(form: &Form<'_>) -> Markup {
+    let (charts, has_chart) = (offered(form.file, form.main), form.file.chart.is_some());
+    let choice = |value: &str, label: &Markup| {
+        html! { label { input type="radio" name="candidate" value=(value) checked[value.is_empty()]; (label) } }
+    };
+    let text = |words| html! { (form.text(words)) };
     html! {
-            @if !charts.is_empty() { form.candidates method="post" action=(ui.path(super::PATH)) {
-                (super::hidden_fields(ui, target, file))
-                input type="hidden" name="do" value="candidate";
-                h2 { (ui.text(msg::CANDIDATES)) }
-                p.hint { (ui.text(if file.chart.is_some() { msg::OTHER_CANDIDATES_HINT } else { msg::CANDIDATES_HINT })) }
-                div.offers { @for (number, chart) in charts.iter().enumerate() {
-                    button type="submit" name="candidate" value=(number) {
-                        span.hidden { (ui.text(msg::USE_CHART)) " (" (number + 1) "): " }
-                        (thumbnail::show(ui.frame.language, chart))
-                    }
-                } }
-    p { button.button.second type="submit" name="candidate" value="none" { (ui.text(msg::HIDE_CHART)) } }
-            } }
-        }
-}
-
-/// States one of those charts, or no chart. It reads the disk.
-pub(super) fn with_candidate(
-    mut schema: TableSchema,
-    file: &WaitingFile,
-    number: Option<usize>,
-) -> TableSchema {
-    let chosen = number.and_then(|number| offered(file).get(number).map(Chart::spec));
-    (schema.status, schema.chart) =
-        (Status::Confirmed, chosen.map_or(ChartChoice::None, ChartChoice::Chosen));
-    schema
+        @if has_chart || !charts.is_empty() { fieldset.field {
+            legend { (form.text(msg::CANDIDATES)) }
+            div.offers {
+                (choice("", &text(if has_chart { msg::KEEP_CHART } else { msg::HIDE_CHART })))
+                @for (number, chart) in charts.iter().enumerate() {
+                    (choice(&number.to_string(), &thumbnail::show(form.ui.language(), chart)))
+                }
+                @if has_chart { (choice("none", &text(msg::HIDE_CHART))) }
+            }
+        } }
+    }
 }

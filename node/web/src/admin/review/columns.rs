@@ -1,7 +1,10 @@
-//! The corrections of columns: name, type, unit, summing, totals, conventions and periods.
+//! The settings of a column: its name, type and unit above it, and in its panel the summing, the
+//! totals, the conventions and the periods.
 //!
-//! Invariant: a form covers a limited number of columns and refers to values by position, so it
-//! stays within the limits of a request however wide the table is.
+//! Invariant: the fields refer to columns and values by position, so the form stays within the
+//! limits of a request however long they are.
+
+use std::collections::BTreeSet;
 
 use dela_catalogue::language::Words;
 use dela_tables::schema::{
@@ -10,13 +13,14 @@ use dela_tables::schema::{
 use dela_tables::{Kind, TableFile};
 use maud::{Markup, html};
 
-use super::PATH;
-use super::corrections::Forms;
+use super::edits::Effect;
+use super::form::Form;
+use super::view::Panel;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::components::text::one_line;
-use crate::i18n::{general, review as msg};
-use crate::public::dataset::{files, reading};
+use crate::i18n::admin::form::NOT_STATED;
+use crate::i18n::review as msg;
 use crate::public::table::{cut, kind_name};
 
 /// The outcome of a correction that would give two columns one name.
@@ -25,14 +29,11 @@ pub(super) const NAME_TAKEN: &str = "name-taken";
 /// The outcome of a correction that names a total which its column lacks.
 pub(super) const UNKNOWN_TOTAL: &str = "unknown-total";
 
-/// How many columns one form has. With all their totals ticked, it has fewer than 1,000 fields.
-const COLUMNS_PER_FORM: usize = 20;
-
 /// How many values of a column can be ticked as totals. Any other can be typed.
 const TOTALS_OFFERED: usize = 30;
 
-/// How many values of a column are shown as examples.
-const EXAMPLES_SHOWN: usize = 3;
+/// The most characters that the field for a name is wide.
+const NAME_WIDTH_MAX: usize = 48;
 
 /// How many values are examined to decide whether two ways to write them must be offered.
 const VALUES_EXAMINED: usize = 1_000;
@@ -70,15 +71,15 @@ const PERIODS: &Choices<PeriodPart> = &[
 ];
 
 fn list<T: Copy + PartialEq>(
-    forms: &Forms<'_>,
+    form: &Form<'_>,
     (name, label): (&str, Words),
     choices: &Choices<T>,
     stated: Option<T>,
 ) -> Markup {
     let value = choices.iter().find(|it| it.1 == stated).map_or("", |it| it.0);
-    forms.fields().select(
+    form.fields().select(
         Line::new(name, label, value),
-        &choices.iter().map(|it| (it.0, forms.text(it.2))).collect::<Vec<_>>(),
+        &choices.iter().map(|it| (it.0, form.text(it.2))).collect::<Vec<_>>(),
     )
 }
 
@@ -94,24 +95,29 @@ struct ColumnView<'a> {
     table: Option<&'a TableFile>,
     /// Its first distinct values, unless the table cannot be read.
     values: Option<Vec<String>>,
-    /// Its values that are stated to be totals, or look like totals.
+    /// Its values that look like totals. Only its panel needs them.
     totals: Vec<String>,
     is_ambiguous: bool,
 }
 
 impl<'a> ColumnView<'a> {
-    /// Returns the columns of the form that begins at `from`. Reads the disk.
-    fn page(read: &'a TableSchema, table: Option<&'a TableFile>, from: usize) -> Vec<Self> {
-        let columns = read.columns.iter().enumerate().skip(from).take(COLUMNS_PER_FORM);
-        let shown = columns.map(|(place, schema)| Self {
+    /// Reads the disk.
+    fn new(read: &'a TableSchema, table: Option<&'a TableFile>, place: usize) -> Option<Self> {
+        let schema = read.columns.get(place)?;
+        Some(Self {
             place,
             schema,
             table,
             values: table.and_then(|table| table.values(&schema.name, VALUES_EXAMINED).ok()),
-            totals: table.and_then(|it| it.possible_totals(&schema.name).ok()).unwrap_or_default(),
+            totals: Vec::new(),
             is_ambiguous: is_ambiguous(read, schema),
-        });
-        shown.collect()
+        })
+    }
+
+    /// Reads the disk.
+    fn with_totals(self) -> Self {
+        let totals = self.table.and_then(|table| table.possible_totals(&self.schema.name).ok());
+        Self { totals: totals.unwrap_or_default(), ..self }
     }
 
     fn field(&self, part: &str) -> String {
@@ -157,27 +163,36 @@ impl<'a> ColumnView<'a> {
     }
 
     /// Returns the types to choose from.
-    fn kinds(&self) -> Vec<(&'static str, Words, Option<Words>)> {
-        let mut kinds = vec![("text", msg::TEXT, None)];
+    fn kinds(&self) -> Vec<(&'static str, Words)> {
+        let mut kinds = Vec::new();
+        kinds.extend(self.kind().is_empty().then_some(("", NOT_STATED)));
+        kinds.push(("text", msg::TEXT));
         if self.has_marks() {
-            kinds.push(("number-comma", msg::DECIMAL_COMMA, Some(msg::DECIMAL_COMMA_HINT)));
-            kinds.push(("number-point", msg::DECIMAL_POINT, Some(msg::DECIMAL_POINT_HINT)));
+            kinds.extend([
+                ("number-comma", msg::DECIMAL_COMMA),
+                ("number-point", msg::DECIMAL_POINT),
+            ]);
         } else {
-            kinds.push(("number", msg::NUMBER, None));
+            kinds.push(("number", msg::NUMBER));
         }
         if self.has_short_dates() {
-            kinds.push(("date-day", msg::DAY_FIRST, Some(msg::DAY_FIRST_HINT)));
-            kinds.push(("date-month", msg::MONTH_FIRST, Some(msg::MONTH_FIRST_HINT)));
+            kinds.extend([("date-day", msg::DAY_FIRST), ("date-month", msg::MONTH_FIRST)]);
         } else {
-            kinds.push(("date", msg::DATE, None));
+            kinds.push(("date", msg::DATE));
         }
-        kinds.extend([("code", msg::CODE, Some(msg::CODE_HINT)), ("boolean", msg::BOOLEAN, None)]);
+        kinds.extend([("code", msg::CODE), ("boolean", msg::BOOLEAN)]);
         if self.schema.kind == Some(Kind::Geometry)
             || self.any_value(|value| value.ends_with([')', '}']))
         {
-            kinds.push(("geometry", msg::GEOMETRY, None));
+            kinds.push(("geometry", msg::GEOMETRY));
         }
         kinds
+    }
+
+    /// Returns the answer on summing that the form starts with.
+    fn summing(&self, read: &TableSchema) -> &'static str {
+        let stated = self.schema.meaning.stated_summing(read.status);
+        SUMMINGS.iter().find(|(_, summing, ..)| *summing == stated).map_or("", |(value, ..)| value)
     }
 
     /// Returns the type that is chosen in the form: none if the publisher has to decide.
@@ -224,76 +239,58 @@ fn is_ambiguous(read: &TableSchema, column: &ColumnSchema) -> bool {
         && read.warnings.iter().any(|one| one.column.as_ref() == Some(&column.name))
 }
 
-/// The form for the columns from position `from`.
-pub(super) fn form(forms: &Forms<'_>, read: &TableSchema, from: usize) -> Markup {
-    let count = read.columns.len();
-    let from = from.min(count.saturating_sub(1)) / COLUMNS_PER_FORM * COLUMNS_PER_FORM;
-    let address = |start: usize| {
-        let start = start.to_string();
-        format!("{}#columns", forms.ui.path_with(PATH, [forms.target.pair(), ("from", &start)]))
-    };
-    let fields = html! {
-        input type="hidden" name="from" value=(from);
-        @if count > COLUMNS_PER_FORM {
-            nav.options aria-label=(forms.text(msg::MORE_COLUMNS)) {
-                @for (number, part) in read.columns.chunks(COLUMNS_PER_FORM).enumerate() {
-                    @let start = number * COLUMNS_PER_FORM;
-                    a href=(address(start)) aria-current=[(start == from).then_some("true")] {
-                        (start + 1) "–" (start + part.len())
-                        @if part.iter().any(|column| is_ambiguous(read, column)) { " ⚠" }
-                    }
-                }
-            }
-        }
-        @for shown in ColumnView::page(read, forms.table, from) { (column(forms, read, &shown)) }
-    };
-    forms.section("columns", general::COLUMNS, &fields)
+/// The controls above a column.
+pub(super) struct Controls {
+    pub(super) name: Markup,
+    /// Its type, its unit, and the button that opens its panel.
+    pub(super) reading: Markup,
 }
 
-fn column(forms: &Forms<'_>, read: &TableSchema, shown: &ColumnView<'_>) -> Markup {
-    let (fields, schema) = (forms.fields(), shown.schema);
-    let warnings = read.warnings.iter().filter(|one| one.column.as_ref() == Some(&schema.name));
-    let warnings: Vec<_> = warnings.cloned().collect();
-    let examples: Vec<String> = shown.different().take(EXAMPLES_SHOWN).map(cut).collect();
-    let is_number = schema.kind == Some(Kind::Number) || shown.is_ambiguous;
-    let summing = SUMMINGS
-        .iter()
-        .find(|(_, summing, ..)| *summing == schema.meaning.stated_summing(read.status));
-    let summing = summing.map_or("", |(value, ..)| value);
+/// Returns the controls of the column at a position in the table in view. Reads the disk.
+pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
+    let shown = ColumnView::new(form.schema()?, form.table, place)?;
+    let (name, field) = (shortened(&shown.schema.name), shown.field("name"));
+    let label = |words| format!("{}: {name}", form.text(words));
+    let unit = shortened(shown.schema.unit.as_deref().unwrap_or_default());
+    let more = html! { (form.text(msg::MORE)) span.hidden { " " (name) } };
+    Some(Controls {
+        name: html! {
+            input name=(field) value=(form.typed(&field, &name)) aria-label=(label(msg::NAME))
+                size=(name.chars().count().clamp(1, NAME_WIDTH_MAX));
+        },
+        reading: html! {
+            select name=(shown.field("kind")) aria-label=(label(msg::KIND)) {
+                @for (value, words) in shown.kinds() {
+                    option value=(value) selected[value == shown.kind()] { (form.text(words)) }
+                }
+            }
+            div {
+                input name=(shown.field("unit")) value=[Some(&unit).filter(|unit| !unit.is_empty())]
+                    placeholder=(form.text(msg::UNIT)) aria-label=(label(msg::UNIT));
+                (form.link(form.view.with_panel(Some(Panel::Column(place))), &more))
+            }
+        },
+    })
+}
+
+/// Shows the further settings of a column. Reads the disk.
+pub(super) fn panel(form: &Form<'_>, place: usize) -> Markup {
+    let Some(read) = form.schema() else { return html! {} };
+    let Some(shown) = ColumnView::new(read, form.table, place) else { return html! {} };
+    let shown = shown.with_totals();
+    let meaning = &shown.schema.meaning;
     let summings = SUMMINGS.map(|(value, _, label, hint)| (value, label, Some(hint)));
-    let unit = schema.unit.as_deref().unwrap_or_default();
-    html! {
-        details.column open[shown.is_ambiguous] {
-            summary {
-                @if !warnings.is_empty() { "⚠ " }
-                strong { (cut(&schema.name)) } " "
-                span.quiet {
-                    (forms.text(files::kind(schema.kind.map_or("", kind_name))))
-                    @if !unit.is_empty() { ", " (unit) }
-                }
-            }
-            fieldset {
-                legend.hidden { (cut(&schema.name)) }
-                (reading::warnings(forms.ui.frame, &warnings))
-                @if !examples.is_empty() { p.hint { (forms.text(msg::EXAMPLES)) " " (examples.join(" · ")) } }
-                (fields.line(Line::new(&shown.field("name"), msg::NAME, &shortened(&schema.name))))
-                (fields.radios(&shown.field("kind"), msg::KIND, None, shown.kind(), &shown.kinds()))
-                @if is_number || !unit.is_empty() {
-                    (fields.line(Line::new(&shown.field("unit"), msg::UNIT, &shortened(unit)).hint(msg::UNIT_HINT)))
-                }
-                @if is_number {
-                    (fields.radios(&shown.field("summing"), msg::SUMMING, None, summing, &summings))
-                }
-                (totals(forms, shown))
-                (list(forms, (&shown.field("convention"), msg::CONVENTION), CONVENTIONS, schema.meaning.convention))
-                (list(forms, (&shown.field("period"), msg::PERIOD), PERIODS, schema.meaning.period))
-                (forms.button("columns"))
-            }
+    form.panel(&format!("{} {}", form.text(msg::MORE_ABOUT), cut(&shown.schema.name)), "show", &html! {
+        @if shown.schema.kind == Some(Kind::Number) || shown.is_ambiguous {
+            (form.fields().radios(&shown.field("summing"), msg::SUMMING, None, shown.summing(read), &summings))
         }
-    }
+        (totals(form, &shown))
+        (list(form, (&shown.field("convention"), msg::CONVENTION), CONVENTIONS, meaning.convention))
+        (list(form, (&shown.field("period"), msg::PERIOD), PERIODS, meaning.period))
+    })
 }
 
-fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
+fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Markup {
     let values = shown.possible_totals();
     let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
     let is_likely = |value: &str| !is_stated(value) && shown.totals.iter().any(|it| it == value);
@@ -302,8 +299,8 @@ fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
         @if !values.is_empty() {
             @let name = shown.field("totals");
             fieldset.field aria-describedby=(format!("{name}-hint")) {
-                legend { (forms.text(msg::TOTALS)) }
-                (forms.fields().beside(&name, Some(msg::TOTALS_HINT)))
+                legend { (form.text(msg::TOTALS)) }
+                (form.fields().beside(&name, Some(msg::TOTALS_HINT)))
                 div.choices { @for (number, value) in values.iter().enumerate() {
                     @let id = format!("{name}-{number}");
                     div.choice {
@@ -311,7 +308,7 @@ fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
                             checked[is_stated(value)];
                         label for=(id) {
                             (cut(value))
-                            @if is_likely(value) { " " span.quiet { "(" (forms.text(msg::LIKELY_TOTAL)) ")" } }
+                            @if is_likely(value) { " " span.quiet { "(" (form.text(msg::LIKELY_TOTAL)) ")" } }
                         }
                     }
                 } }
@@ -319,7 +316,7 @@ fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
         }
         @if values.iter().any(|value| shown.is_suspected(value)) {
             fieldset.field {
-                legend { (forms.text(msg::NOT_TOTALS)) }
+                legend { (form.text(msg::NOT_TOTALS)) }
                 div.choices { @for (number, value) in values.iter().enumerate().filter(|(_, it)| shown.is_suspected(it)) {
                     @let id = shown.field(&format!("ordinary-{number}"));
                     div.choice {
@@ -331,7 +328,8 @@ fn totals(forms: &Forms<'_>, shown: &ColumnView<'_>) -> Markup {
             }
         }
         @if has_more {
-            (forms.fields().line(Line::new(&shown.field("total"), msg::OTHER_TOTAL, "").hint(msg::OTHER_TOTAL_HINT)))
+            @let name = shown.field("total");
+            (form.fields().line(Line::new(&name, msg::OTHER_TOTAL, form.typed(&name, "")).hint(msg::OTHER_TOTAL_HINT)))
         }
     }
 }
@@ -343,42 +341,69 @@ fn shortened(text: &str) -> String {
     beginning.trim_end().to_owned()
 }
 
-/// Applies the form to `schema`. Returns why one of its answers was not applied, if so.
+/// Applies the fields of the columns to `schema`. Reads the disk.
 pub(super) fn apply(
     schema: &mut TableSchema,
     read: &TableSchema,
     table: Option<&TableFile>,
     fields: &Fields,
-) -> Option<&'static str> {
-    let mut fault = None;
-    // Summing has an effect only in a confirmed schema, and the result must show it.
-    schema.status = Status::Confirmed;
-    for shown in ColumnView::page(read, table, fields.one("from").parse().unwrap_or_default()) {
-        let name = fields.sent(&shown.field("name"));
-        let Some((name, column)) = name.zip(schema.columns.get_mut(shown.place)) else { continue };
+    effect: &mut Effect,
+) {
+    let (mut places, mut with_panel) = (BTreeSet::new(), BTreeSet::new());
+    for (name, _) in fields.pairs() {
+        let Some((place, part)) = name.strip_prefix('c').and_then(|it| it.split_once('-')) else {
+            continue;
+        };
+        let Ok(place) = place.parse::<usize>() else { continue };
+        places.insert(place);
+        with_panel.extend((!matches!(part, "name" | "kind" | "unit")).then_some(place));
+    }
+    let before = schema.columns.clone();
+    for place in places {
+        let Some(shown) = ColumnView::new(read, table, place) else { continue };
+        let Some(column) = schema.columns.get_mut(place) else { continue };
+        let unchanged = column.clone();
         set_kind(column, &shown, fields.one(&shown.field("kind")));
-        set_arithmetic(column, &shown, fields);
-        let meaning = &mut column.meaning;
-        meaning.period = chosen(PERIODS, fields.sent(&shown.field("period")), meaning.period);
-        meaning.convention =
-            chosen(CONVENTIONS, fields.sent(&shown.field("convention")), meaning.convention);
-        if meaning.convention != shown.schema.meaning.convention && column.kind == shown.schema.kind
-        {
-            // Other cells may have another type.
-            column.kind = None;
+        let shown = if with_panel.contains(&place) { shown.with_totals() } else { shown };
+        set_summing(column, &shown, read, fields);
+        if with_panel.contains(&place) {
+            set_cells(column, &shown, fields);
+            set_totals(column, &shown, fields, effect);
         }
-        fault = set_totals(column, &shown, fields).or(fault);
-        let name = shortened(name);
+        effect.needs_look |= *column != unchanged;
+
+        let stated = shortened(column.unit.as_deref().unwrap_or_default());
+        let unit = fields.sent(&shown.field("unit")).map(shortened);
+        if let Some(unit) = unit.filter(|unit| *unit != stated) {
+            // An empty unit overrides the one in the file.
+            column.unit = Some(unit);
+        }
+        let name = shortened(fields.one(&shown.field("name")));
         if name.is_empty() || name == shortened(&shown.schema.name) {
             continue;
         }
         if schema.columns.iter().any(|other| other.name == name) {
-            fault = Some(NAME_TAKEN);
+            effect.refuse(NAME_TAKEN, &[&shown.field("name")]);
         } else {
-            rename(schema, shown.place, &name);
+            rename(schema, place, &name);
         }
     }
-    fault
+    if schema.columns != before {
+        // Summing has an effect only in a confirmed schema, and the result must show it.
+        schema.status = Status::Confirmed;
+    }
+}
+
+/// Sets the convention of the cells, and their part in the time axis.
+fn set_cells(column: &mut ColumnSchema, shown: &ColumnView<'_>, fields: &Fields) {
+    let meaning = &mut column.meaning;
+    meaning.period = chosen(PERIODS, fields.sent(&shown.field("period")), meaning.period);
+    meaning.convention =
+        chosen(CONVENTIONS, fields.sent(&shown.field("convention")), meaning.convention);
+    if meaning.convention != shown.schema.meaning.convention && column.kind == shown.schema.kind {
+        // Other cells may have another type.
+        column.kind = None;
+    }
 }
 
 fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
@@ -403,15 +428,18 @@ fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
         (Some(kind), decimal_comma, month_first);
 }
 
-/// Sets the unit, and whether the column may be summed.
-fn set_arithmetic(column: &mut ColumnSchema, shown: &ColumnView<'_>, fields: &Fields) {
-    let before = shortened(column.unit.as_deref().unwrap_or_default());
-    let unit = fields.sent(&shown.field("unit")).map(shortened);
-    if let Some(unit) = unit.filter(|unit| *unit != before) {
-        // An empty unit overrides the one in the file.
-        column.unit = Some(unit);
+/// Sets whether the column may be summed.
+fn set_summing(
+    column: &mut ColumnSchema,
+    shown: &ColumnView<'_>,
+    read: &TableSchema,
+    fields: &Fields,
+) {
+    let sent = fields.one(&shown.field("summing"));
+    if column.kind == shown.schema.kind && (sent.is_empty() || sent == shown.summing(read)) {
+        return;
     }
-    let chosen = SUMMINGS.iter().find(|(value, ..)| *value == fields.one(&shown.field("summing")));
+    let chosen = SUMMINGS.iter().find(|(value, ..)| *value == sent);
     let meaning = &mut column.meaning;
     if column.kind != Some(Kind::Number) {
         (meaning.summing, meaning.forbids_sums) = (Summing::Never, None);
@@ -419,7 +447,7 @@ fn set_arithmetic(column: &mut ColumnSchema, shown: &ColumnView<'_>, fields: &Fi
     {
         (meaning.summing, meaning.forbids_sums) = (*summing, None);
         meaning.role = Some(ColumnRole::Measure);
-    } else if chosen.is_some() || shown.schema.kind != column.kind {
+    } else {
         meaning.summing = Summing::Never;
         meaning.forbids_sums = Some(chosen.is_some_and(|(_, summing, ..)| summing.is_some()));
     }
@@ -429,7 +457,8 @@ fn set_totals(
     column: &mut ColumnSchema,
     shown: &ColumnView<'_>,
     fields: &Fields,
-) -> Option<&'static str> {
+    effect: &mut Effect,
+) {
     let (totals, offered) = (&mut column.meaning.totals, shown.possible_totals());
     totals.retain(|total| !offered.contains(&total.as_str()));
     let ticked = |list: &str| -> Vec<String> {
@@ -445,14 +474,13 @@ fn set_totals(
     denied.retain(|it| !totals.contains(it));
     let typed = fields.one(&shown.field("total")).trim();
     if typed.is_empty() {
-        return None;
+        return;
     }
-    let found = shown.table.and_then(|table| table.find_value(&shown.schema.name, typed).ok()?);
-    let Some(value) = found else { return Some(UNKNOWN_TOTAL) };
-    if !totals.contains(&value) {
-        totals.push(value);
+    match shown.table.and_then(|table| table.find_value(&shown.schema.name, typed).ok()?) {
+        Some(value) if totals.contains(&value) => {}
+        Some(value) => totals.push(value),
+        None => effect.refuse(UNKNOWN_TOTAL, &[&shown.field("total")]),
     }
-    None
 }
 
 /// Renames a column, also in the primary key and the chart.

@@ -1,35 +1,40 @@
-//! The form on which a publisher names the coordinate system of a file that states none.
+//! The field in which a publisher names the coordinate system of a file that states none.
 
 use dela_tables::Crs;
 use dela_tables::schema::TableSchema;
 use maud::{Markup, html};
 
-use super::corrections::Forms;
+use super::edits::Effect;
+use super::form::Form;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::i18n::review as msg;
 
-pub(super) fn form(forms: &Forms<'_>, schema: &TableSchema) -> Markup {
-    let columns = forms.table.map(|it| it.outline().columns_without_crs()).unwrap_or_default();
-    let stated = schema.columns.iter().find_map(|it| it.meaning.crs.as_deref()).unwrap_or_default();
-    let systems: Vec<_> = Crs::usual().map(|(crs, name)| (crs.to_string(), name)).collect();
-    let mut options = vec![("", forms.text(msg::CRS_AUTOMATIC))];
-    options.extend(systems.iter().map(|(code, name)| (&**code, &**name)));
+fn stated(schema: &TableSchema) -> &str {
+    schema.columns.iter().find_map(|it| it.meaning.crs.as_deref()).unwrap_or_default()
+}
+
+pub(super) fn field(form: &Form<'_>, schema: &TableSchema) -> Markup {
+    let columns = form.table.map(|it| it.outline().columns_without_crs()).unwrap_or_default();
+    let automatic = (String::new(), form.text(msg::CRS_AUTOMATIC).to_owned());
+    let systems = Crs::usual().map(|(crs, name)| (crs.to_string(), name));
+    let options: Vec<_> = [automatic].into_iter().chain(systems).collect();
     html! {
         @if !columns.is_empty() {
-            (forms.section("coordinates", msg::CRS, &html! {
-                @for name in columns { input type="hidden" name="located" value=(name); }
-                (forms.fields().select(Line::new("crs", msg::CRS, stated).hint(msg::CRS_HINT), &options))
-                (forms.button("crs"))
-            }))
+            @for name in columns { input type="hidden" name="located" value=(name); }
+            (form.select(Line::new("crs", msg::CRS, stated(schema)).hint(msg::CRS_HINT), &options))
         }
     }
 }
 
-pub(super) fn apply(schema: &mut TableSchema, fields: &Fields) {
-    let crs = Crs::parse(fields.one("crs")).map(|crs| crs.to_string());
+pub(super) fn apply(schema: &mut TableSchema, fields: &Fields, effect: &mut Effect) {
+    let Some(chosen) = fields.sent("crs").filter(|chosen| *chosen != stated(schema)) else {
+        return;
+    };
+    let crs = Crs::parse(chosen).map(|crs| crs.to_string());
     for column in &mut schema.columns {
         column.meaning.crs =
             crs.clone().filter(|_| fields.pairs().any(|it| it == ("located", &column.name)));
     }
+    effect.needs_look = true;
 }

@@ -7,16 +7,15 @@ use dela_tables::schema::{Dialect, TableSchema};
 use dela_tables::{HeadRow, Kind, TableFile};
 use maud::{Markup, html};
 
-use super::corrections::Forms;
+use super::edits::Effect;
+use super::form::Form;
+use super::{coordinates, range};
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
 use crate::admin::waiting::{WaitingFile, layout_only};
-
-use crate::components::layout::Frame;
 use crate::components::text::shorten;
-
+use crate::i18n::redaction::LAYOUT_FIXED;
 use crate::i18n::{general, review as msg};
-use crate::public::dataset::files;
 use crate::public::table::cut;
 
 /// The encodings that are offered, by their labels in a dialect.
@@ -47,51 +46,63 @@ const ROW_LABEL_CHARS_MAX: usize = 40;
 /// How many cells of the table's last row are quoted.
 const LAST_ROW_CELLS: usize = 4;
 
-/// Returns a name for one of a file's tables, with its number of rows if that is known.
-pub(super) fn table_name(frame: &Frame, file: &WaitingFile, index: usize) -> String {
-    let source = file.schemas.get(index).map_or("", |schema| schema.source.as_str());
-    let name = if source.is_empty() { (index + 1).to_string() } else { cut(source) };
-    match file.read.edition.tables.get(index) {
-        Some(outline) => format!("{name} ({})", files::rows(frame, outline.rows)),
-        None => name,
-    }
+/// Shows the fields that decide where the table in view is.
+pub(super) fn panel(form: &Form<'_>) -> Markup {
+    let Some(schema) = form.schema() else { return html! {} };
+    form.panel(form.text(msg::CORRECT), "show", &html! {
+        (main_table(form))
+        @if form.file.read.redacted().is_some() { p.quiet { (form.text(LAYOUT_FIXED)) } } @else {
+            p.hint { (form.text(msg::LAYOUT_HINT)) }
+            (letters(form, &schema.dialect))
+            (range::field(form, &schema.dialect))
+            (rows(form, &schema.dialect))
+        }
+        (coordinates::field(form, schema))
+        p { (super::button(form.ui, "plain", "start-over", &form.text(msg::START_OVER))) }
+    })
 }
 
-/// The form that chooses the main table of a file with several.
-pub(super) fn main_table(forms: &Forms<'_>) -> Markup {
-    let count = forms.file.schemas.len();
-    if count < 2 {
-        return html! {};
-    }
-    let name = |index: usize| (index.to_string(), table_name(forms.ui.frame, forms.file, index));
-    let tables: Vec<_> = (0..count).map(name).collect();
-    let fields = html! {
-        (select(forms, Line::new("table", msg::MAIN_TABLE, "0"), &tables))
-        (forms.button("table"))
-    };
-    forms.section("sheets", msg::WHICH_TABLE, &fields)
+/// Applies those fields. `read` is the dialect that the table was last read by.
+pub(super) fn apply(
+    schema: &mut TableSchema,
+    read: &Dialect,
+    table: Option<&TableFile>,
+    fields: &Fields,
+    effect: &mut Effect,
+) {
+    set_letters(schema, read, fields);
+    range::apply(schema, read, fields, effect);
+    set_rows(schema, read, table, fields);
 }
 
-/// Returns the schema of the chosen table, or `None` if that is the main table already.
-pub(super) fn choose_table(file: &WaitingFile, fields: &Fields) -> Option<TableSchema> {
+/// The list that chooses the main table of a file with several.
+fn main_table(form: &Form<'_>) -> Markup {
+    let sheets = form.sheets.iter().enumerate();
+    let tables: Vec<_> = sheets
+        .filter_map(|(at, sheet)| Some((sheet.table?.to_string(), sheet.label(at))))
+        .collect();
+    html! { @if tables.len() > 1 { (form.select(Line::new("table", msg::MAIN_TABLE, "0"), &tables)) } }
+}
+
+/// Returns the schema of the table that is chosen as the main one, unless it is that already.
+pub(super) fn chosen_main(file: &WaitingFile, fields: &Fields) -> Option<TableSchema> {
     let index = fields.one("table").parse().ok().filter(|index: &usize| *index > 0)?;
     file.schemas.get(index).map(|schema| file.stated_part(schema))
 }
 
-/// The form for the encoding and the delimiter of a text file.
-pub(super) fn letters(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
+/// The fields for the encoding and the delimiter of a text file.
+fn letters(form: &Form<'_>, dialect: &Dialect) -> Markup {
     if dialect.encoding.is_none() && dialect.delimiter.is_none() {
         return html! {};
     }
     let list = |line: Line<'_>, choices: &[(&str, Words)]| {
         let is_listed = choices.iter().any(|(value, _)| *value == line.value);
         let other = Some((line.value, msg::AS_NOW)).filter(|_| !is_listed);
-        let all = other.iter().chain(choices).map(|(value, label)| (*value, forms.text(*label)));
-        forms.fields().select(line, &all.collect::<Vec<_>>())
+        let all = other.iter().chain(choices).map(|(value, label)| (*value, form.text(*label)));
+        form.fields().select(line, &all.collect::<Vec<_>>())
     };
     let delimiter = DELIMITERS.iter().find(|(_, mark, _)| Some(*mark) == dialect.delimiter);
-    let fields = html! {
-        p.hint { (forms.text(msg::LAYOUT_HINT)) }
+    html! {
         @if let Some(encoding) = &dialect.encoding {
             (list(Line::new("encoding", msg::ENCODING, encoding).hint(msg::ENCODING_HINT), &ENCODINGS))
         }
@@ -99,13 +110,11 @@ pub(super) fn letters(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
             @let line = Line::new("delimiter", msg::DELIMITER, delimiter.map_or("", |(name, ..)| name));
             (list(line, &DELIMITERS.map(|(name, _, label)| (name, label))))
         }
-        (forms.button("letters"))
-    };
-    forms.section("letters", msg::LETTERS, &fields)
+    }
 }
 
-/// States the encoding and the delimiter. `read` is the dialect that the file was last read by.
-pub(super) fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
+/// States the encoding and the delimiter.
+fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
     let encoding = ENCODINGS.iter().find(|(label, _)| *label == fields.one("encoding"));
     let encoding = encoding.map(|(label, _)| (*label).to_owned()).or_else(|| read.encoding.clone());
     let delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.one("delimiter"));
@@ -115,6 +124,8 @@ pub(super) fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fie
         *schema = layout_only(&schema.source, Dialect::default());
     } else if encoding != read.encoding {
         *schema = layout_only(&schema.source, schema.dialect.clone());
+    } else {
+        return;
     }
     (schema.dialect.encoding, schema.dialect.delimiter) = (encoding, delimiter);
 }
@@ -167,33 +178,30 @@ impl RowChoices {
     }
 }
 
-/// The form for the header, the units, the first row of data and the notes below.
-pub(super) fn rows(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
-    let table = forms.table.filter(|table| !table.outline().head().is_empty());
+/// The fields for the header, the units, the first row of data and the notes below.
+fn rows(form: &Form<'_>, dialect: &Dialect) -> Markup {
+    let table = form.table.filter(|table| !table.outline().head().is_empty());
     let Some(table) = table else { return html! {} };
     let head = table.outline().head();
     let chosen = RowChoices::from_dialect(dialect, head);
     let text = |number: Option<usize>| number.map(|it| it.to_string()).unwrap_or_default();
     let list = |name, label, value, none: Words, prefix: Words| {
-        let row = |row: &HeadRow| (row.number.to_string(), row_label(forms.text(prefix), row));
-        let none = (String::new(), forms.text(none).to_owned());
+        let row = |row: &HeadRow| (row.number.to_string(), row_label(form.text(prefix), row));
+        let none = (String::new(), form.text(none).to_owned());
         let choices: Vec<_> = [none].into_iter().chain(head.iter().map(row)).collect();
-        select(forms, Line::new(name, label, &text(value)), &choices)
+        form.select(Line::new(name, label, &text(value)), &choices)
     };
     let last = table.last_row().unwrap_or_default();
     let last: Vec<String> = last.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
     let footer = text(chosen.footer);
-    let fields = html! {
-        p.hint { (forms.text(msg::LAYOUT_HINT)) }
+    html! {
         (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, general::ROW_HEADING))
         (list("header_end", msg::HEADER_END, chosen.header_end, msg::NO, msg::UP_TO_ROW))
         (list("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, general::ROW_HEADING))
         (list("first", msg::FIRST_ROW, chosen.first, msg::NEXT_ROW, general::ROW_HEADING))
-        (forms.fields().line(Line::new("footer", msg::FOOTER_ROWS, &footer).hint(msg::FOOTER_HINT).kind("numeric")))
-        p.hint { (forms.text(msg::LAST_ROW)) " " (last.join(" · ")) }
-        (forms.button("rows"))
-    };
-    forms.section("layout", msg::LAYOUT, &fields)
+        (form.fields().line(Line::new("footer", msg::FOOTER_ROWS, &footer).hint(msg::FOOTER_HINT).kind("numeric")))
+        p.hint { (form.text(msg::LAST_ROW)) " " (last.join(" · ")) }
+    }
 }
 
 fn row_label(prefix: &str, row: &HeadRow) -> String {
@@ -203,19 +211,17 @@ fn row_label(prefix: &str, row: &HeadRow) -> String {
 }
 
 /// States the rows of the header, the units, the data and the notes.
-pub(super) fn set_rows(
-    schema: &mut TableSchema,
-    read: &Dialect,
-    table: Option<&TableFile>,
-    fields: &Fields,
-) {
+fn set_rows(schema: &mut TableSchema, read: &Dialect, table: Option<&TableFile>, fields: &Fields) {
     let head = table.map(|table| table.outline().head()).unwrap_or_default();
     let before = RowChoices::from_dialect(read, head);
     let chosen = RowChoices::from_fields(fields, before);
-    if (RowChoices { footer: before.footer, first: before.first, ..chosen }) != before {
-        *schema = layout_only(&schema.source, schema.dialect.clone());
-    } else if chosen != before {
+    if fields.sent("header").is_none() || chosen == before {
+        return;
+    }
+    if (RowChoices { footer: before.footer, first: before.first, ..chosen }) == before {
         infer_texts_again(schema);
+    } else {
+        *schema = layout_only(&schema.source, schema.dialect.clone());
     }
     let dialect = &mut schema.dialect;
     let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
@@ -233,10 +239,4 @@ pub(super) fn infer_texts_again(schema: &mut TableSchema) {
         column.kind.take_if(|kind| *kind == Kind::Text);
         column.file_mark = None;
     }
-}
-
-/// A list of choices with owned texts.
-pub(super) fn select(forms: &Forms<'_>, line: Line<'_>, choices: &[(String, String)]) -> Markup {
-    let choices = choices.iter().map(|(value, label)| (value.as_str(), label.as_str()));
-    forms.fields().select(line, &choices.collect::<Vec<_>>())
 }

@@ -4,7 +4,8 @@ use dela_tables::schema::{Dialect, TableSchema};
 use dela_tables::{CellRange, HeadRow, column_letters};
 use maud::{Markup, html};
 
-use super::corrections::Forms;
+use super::edits::Effect;
+use super::form::Form;
 use super::layout::infer_texts_again;
 use crate::admin::auth::Fields;
 use crate::admin::field::Line;
@@ -14,31 +15,28 @@ use crate::i18n::{general, review as msg};
 /// The outcome of a form whose range cannot be read.
 pub(super) const BAD_RANGE: &str = "bad-range";
 
-pub(super) fn form(forms: &Forms<'_>, dialect: &Dialect) -> Markup {
-    let head = forms.table.map(|table| table.outline().head()).unwrap_or_default();
+pub(super) fn field(form: &Form<'_>, dialect: &Dialect) -> Markup {
+    let head = form.table.map(|table| table.outline().head()).unwrap_or_default();
     if head.is_empty() {
         return html! {};
     }
     let range = dialect.range.as_deref().unwrap_or_default();
-    let fields = html! {
-        p.hint { (forms.text(msg::LAYOUT_HINT)) }
-        p.hint.pick hidden { (forms.text(msg::PICK_CORNERS)) }
-        (grid(forms, head, CellRange::parse(range).as_ref()))
-        (forms.fields().line(Line::new("range", msg::RANGE, range).hint(msg::RANGE_HINT)))
-        (forms.button("range"))
-    };
-    forms.section("cells", msg::WHICH_CELLS, &fields)
+    html! {
+        p.hint.pick hidden { (form.text(msg::PICK_CORNERS)) }
+        (grid(form, head, CellRange::parse(range).as_ref()))
+        (form.fields().line(Line::new("range", msg::RANGE, form.typed("range", range)).hint(msg::RANGE_HINT)))
+    }
 }
 
 /// Shows the first rows of the sheet as a spreadsheet does.
-fn grid(forms: &Forms<'_>, head: &[HeadRow], range: Option<&CellRange>) -> Markup {
+fn grid(form: &Form<'_>, head: &[HeadRow], range: Option<&CellRange>) -> Markup {
     let width = head.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     html! {
-        div.sheet-grid role="region" tabindex="0" aria-label=(forms.text(msg::FILE_BEGINS)) {
+        div.sheet-grid role="region" tabindex="0" aria-label=(form.text(msg::FILE_BEGINS)) {
             table {
-                caption { (forms.text(msg::FILE_BEGINS)) }
+                caption { (form.text(msg::FILE_BEGINS)) }
                 thead { tr {
-                    th scope="col" { (forms.text(general::ROW_HEADING)) }
+                    th scope="col" { (form.text(general::ROW_HEADING)) }
                     @for column in 0..width { th scope="col" { (column_letters(column)) } }
                 } }
                 tbody { @for row in head { tr {
@@ -53,25 +51,27 @@ fn grid(forms: &Forms<'_>, head: &[HeadRow], range: Option<&CellRange>) -> Marku
     }
 }
 
-/// States the range, and leaves the rows within it to inference. Returns any fault in the form.
+/// States the range, and leaves the rows within it to inference.
 pub(super) fn apply(
     schema: &mut TableSchema,
     read: &Dialect,
     fields: &Fields,
-) -> Option<&'static str> {
-    let typed = fields.one("range").trim();
+    effect: &mut Effect,
+) {
+    let Some(typed) = fields.sent("range").map(str::trim) else { return };
     let range = CellRange::parse(typed).map(|range| range.to_string());
     if range.is_none() && !typed.is_empty() {
-        return Some(BAD_RANGE);
+        return effect.refuse(BAD_RANGE, &["range"]);
+    }
+    if range == read.range {
+        return;
     }
     let top = |range: Option<&str>| Some(range?.trim_end_matches(char::is_numeric).to_owned());
     if top(range.as_deref()) == top(read.range.as_deref()) {
-        if range != read.range {
-            infer_texts_again(schema);
-            schema.dialect.range = range;
-            schema.dialect.label_below_range = None;
-            schema.dialect.footer_rows = None;
-        }
+        infer_texts_again(schema);
+        schema.dialect.range = range;
+        schema.dialect.label_below_range = None;
+        schema.dialect.footer_rows = None;
     } else {
         let mut dialect = Dialect::default();
         dialect.encoding = schema.dialect.encoding.take();
@@ -79,5 +79,4 @@ pub(super) fn apply(
         dialect.range = range;
         *schema = layout_only(&schema.source, dialect);
     }
-    None
 }

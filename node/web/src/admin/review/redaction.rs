@@ -1,33 +1,43 @@
-//! The forms on which a publisher masks and leaves out parts of the file under review.
+//! The parts of the review that hide personal data in some rows, and the list of the file's rules.
+//! Whole columns and sheets are left out by their ticks.
 
 use std::collections::BTreeSet;
 
 use dela_catalogue::language::Words;
 use dela_core::publish::in_language;
-use dela_http::App;
 use dela_tables::Comparison;
-use dela_tables::redaction::{Action, Redaction, Rule, suggested_mask};
+use dela_tables::redaction::{Action, Redaction, Rule, has_organisation_numbers, suggested_mask};
 use maud::{Markup, html};
 
-use super::corrections::Forms;
-use super::{PATH, hidden_fields, is_current, store};
-use crate::admin::AdminUi;
-use crate::admin::auth::{Fields, Submitted};
-use crate::admin::draft::{find_draft, save_draft};
+use super::edits::Effect;
+use super::form::{Form, button};
+use super::sheets;
+use crate::admin::auth::Fields;
 use crate::admin::field::Line;
-use crate::admin::files::{self, Chosen};
-use crate::admin::layout::redirect;
 use crate::admin::waiting::WaitingFile;
-use crate::components::layout::Frame;
-use crate::i18n::{redaction as msg, review};
-use crate::page::PageResult;
+use crate::i18n::redaction as msg;
 use crate::public::dataset::files::rows;
+use crate::public::table::cut;
 
-/// The parameter that selects this page among those of the review.
-pub(super) const VIEW: (&str, &str) = ("view", "redaction");
+/// The outcomes of an incomplete rule, of too many rules, and of publishing with ticks in the offer
+/// that have not been applied.
+pub(super) const INVALID: &str = "invalid";
+pub(super) const TOO_MANY: &str = "too-many-rules";
+pub(super) const PENDING: &str = "pending";
 
-/// The beginning of the names of its actions.
-pub(super) const ACTIONS: &str = "redact-";
+/// The actions of the offer's buttons.
+const LEAVE_OUT: &str = "leave-out";
+const MASK_PERSONS: &str = "redact-identities";
+
+/// The start of the action that removes a rule. Its position follows.
+const REMOVE: &str = "remove-rule:";
+
+/// The offer's boxes, and the field that shows that the form has them.
+const PERSONAL: &str = "personal";
+const HAS_OFFER: &str = "offer";
+
+/// The fields of a new rule for rows.
+const RULE_FIELDS: [&str; 5] = ["column", "comparison", "value", "effect", "masked"];
 
 /// How many columns a form lists, beside those that are chosen.
 pub(in crate::admin) const COLUMNS_LISTED: usize = 200;
@@ -45,21 +55,8 @@ pub(in crate::admin) const COMPARISONS: [(&str, Comparison); 7] = [
     ("__isnotnull", Comparison::IsNotNull),
 ];
 
-fn rules(file: &WaitingFile) -> &[Rule] {
-    &file.read.redaction_rules().redaction.rules
-}
-
-fn masks_identities(rule: &Rule) -> bool {
+fn masks_persons(rule: &Rule) -> bool {
     rule.action == Action::Mask && rule.filter.is_empty() && rule.sheet.is_none()
-}
-
-fn drops_parts(rule: &Rule) -> bool {
-    rule.action == Action::DropSheet || (rule.action == Action::DropColumns && rule.sheet.is_none())
-}
-
-/// Returns the columns of the rules of one kind.
-fn chosen_columns(file: &WaitingFile, is_kind: fn(&Rule) -> bool) -> Vec<String> {
-    rules(file).iter().filter(|rule| is_kind(rule)).flat_map(|rule| rule.columns.clone()).collect()
 }
 
 fn column_names(file: &WaitingFile) -> Vec<String> {
@@ -68,229 +65,221 @@ fn column_names(file: &WaitingFile) -> Vec<String> {
     names.filter(|name| seen.insert(name.to_lowercase())).take(COLUMNS_LISTED).collect()
 }
 
-pub(super) fn link(ui: &AdminUi<'_>, target: Chosen<'_>) -> Markup {
-    html! { a.button.second href=(ui.path_with(PATH, [target.pair(), VIEW])) { (ui.text(msg::TITLE)) } }
-}
-
-/// Returns a rule in words, with the number of rows that it has selected.
-fn described(frame: &Frame, file: &WaitingFile, index: usize, rule: &Rule) -> Markup {
-    let count = file.read.redacted().and_then(|redacted| *redacted.report.rows.get(index)?);
+/// Lists the rules under which the file was read, each with the number of rows that it selects.
+pub(super) fn rules(form: &Form<'_>) -> Markup {
+    let (frame, file) = (form.ui.frame, form.file);
+    let redacted = file.read.redacted();
     html! {
-        (in_language(&rule.describe(), frame.language))
-        @if let Some(count) = count { " " span.tag { (rows(frame, count as u64)) } }
-    }
-}
-
-/// Lists the rules under which the file was read.
-pub(super) fn summary(frame: &Frame, file: &WaitingFile) -> Markup {
-    html! {
-        @if !rules(file).is_empty() {
-            h3 { (frame.text(msg::RULES)) }
-            @if let Some(name) = file.read.redacted().and_then(|redacted| redacted.inherited_from.as_ref()) {
-                p { (frame.text(msg::INHERITED)) " " (name) "." }
+        @if !file.rules().is_empty() { section #rules tabindex="-1" {
+            h2 { (form.text(msg::RULES)) }
+            p.hint {
+                (form.text(msg::LEAD))
+                @if let Some(name) = redacted.and_then(|redacted| redacted.inherited_from.as_ref()) {
+                    " " (form.text(msg::INHERITED)) " " (name) "."
+                }
             }
-            ul { @for (index, rule) in rules(file).iter().enumerate() { li { (described(frame, file, index, rule)) } } }
+            ul.own { @for (index, rule) in file.rules().iter().enumerate() { li {
+                div {
+                    (in_language(&rule.describe(), frame.language))
+                    @if let Some(count) = redacted.and_then(|redacted| *redacted.report.rows.get(index)?) {
+                        " " span.tag { (rows(frame, count as u64)) }
+                    }
+                }
+                (button(form.ui, "plain", &format!("{REMOVE}{index}"), &html! {
+                    (form.text(msg::REMOVE)) span.hidden { " " (index + 1) }
+                }))
+            } } }
             @for detail in file.read.redaction_details() { p.warning { (in_language(detail, frame.language)) } }
             @for visible in &file.visible_values {
                 details {
-                    summary { (frame.text(msg::STILL_SHOWN)) " " (visible.column) }
+                    summary { (form.text(msg::STILL_SHOWN)) " " (visible.column) }
                     p {
                         (visible.values[..visible.values.len().min(VALUES_LISTED)].join(" · "))
                         @if visible.has_more || visible.values.len() > VALUES_LISTED { " …" }
                     }
                 }
             }
-        }
+        } }
     }
 }
 
 /// Explains why the file cannot be redacted.
-pub(super) fn misfit(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
-    let names = column_names(file);
+pub(super) fn misfit(form: &Form<'_>) -> Markup {
+    let file = form.file;
     html! {
-        div.errors #misfit tabindex="-1" role="alert" {
-            h2 { (ui.text(msg::MISFIT)) }
-            @for concern in &file.concerns { p { (in_language(&concern.message, ui.language())) } }
-            @if !names.is_empty() { p { (ui.text(msg::ORIGINAL_HAS)) " " (names.join(", ")) } }
-            p { a href={ (ui.path_with(PATH, [target.pair(), VIEW])) "#rules" } { (ui.text(msg::CHANGE)) } }
+        div.errors #misfit tabindex="-1" {
+            div role="alert" {
+                h2 { (form.text(msg::MISFIT)) }
+                @for concern in &file.concerns { p { (in_language(&concern.message, form.ui.language())) } }
+            }
+            @if form.is_editable() { p { a href="#rules" { (form.text(msg::CHANGE)) } } }
+            @if file.rules().iter().any(masks_persons) { (offer(form)) }
         }
     }
 }
 
-/// Offers to mask the rows in which the privacy check has found identity numbers.
-pub(super) fn offer(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Markup {
+pub(super) fn has_identity_numbers(file: &WaitingFile) -> bool {
+    file.has_findings() && file.read.contents.findings.iter().any(|it| it.column.is_some())
+}
+
+/// Returns the columns that the offer starts with: those that are masked, and those that seem to
+/// identify a person.
+fn suggested(file: &WaitingFile) -> Vec<String> {
+    let masks = file.rules().iter().filter(|rule| masks_persons(rule));
+    let mut names: Vec<String> = masks.flat_map(|rule| rule.columns.clone()).collect();
+    names.extend(suggested_mask(&file.schemas, &file.read.contents.findings));
+    names
+}
+
+fn has_name(list: &[String], name: &str) -> bool {
+    let plain = |name: &str| name.split_whitespace().collect::<String>().to_lowercase();
+    list.iter().any(|listed| plain(listed) == plain(name))
+}
+
+/// Returns whether the publisher has ticked further columns in the offer, and not yet chosen what
+/// should happen to them.
+pub(super) fn is_offer_pending(file: &WaitingFile) -> bool {
+    let suggested = suggested(file);
+    let is_shown = has_identity_numbers(file) || file.rules().iter().any(masks_persons);
+    let is_open = |name: &String| {
+        let is_dropped =
+            |rule: &Rule| rule.action == Action::DropColumns && rule.names_column(name);
+        !has_name(&suggested, name) && !file.rules().iter().any(is_dropped)
+    };
+    is_shown && file.unapplied.all(PERSONAL).iter().any(is_open)
+}
+
+/// Returns whether a table lists organisations by their numbers, so that only its sole traders need
+/// to be hidden. Reads the disk.
+fn has_sole_traders(file: &WaitingFile) -> bool {
+    let tables: BTreeSet<usize> = file.read.contents.findings.iter().map(|it| it.table).collect();
+    let mut tables = tables.into_iter().filter_map(|table| file.read.table(table).ok().flatten());
+    tables.any(|table| has_organisation_numbers(&table))
+}
+
+/// Offers to leave out the columns that identify a person. In a table of organisations, it also
+/// offers to mask them in the rows about persons. Reads the disk.
+pub(super) fn offer(form: &Form<'_>) -> Markup {
+    let file = form.file;
+    let typed = file.unapplied.sent(HAS_OFFER).map(|_| file.unapplied.all(PERSONAL));
+    let chosen = typed.unwrap_or_else(|| suggested(file));
+    let may_mask = file.rules().iter().any(masks_persons) || has_sole_traders(file);
+    let choice = |action, label, hint| {
+        html! { div { (form.button(action, label)) p.hint { (form.text(hint)) } } }
+    };
     html! {
-        @if file.read.contents.findings.iter().any(|finding| finding.column.is_some()) {
-            (identities(&Forms { ui, target, file, table: None }))
-        }
+        @if form.is_editable() && may_mask { div.offer #persons {
+            input type="hidden" name=(HAS_OFFER) value="yes";
+            (checkboxes(form, PERSONAL, msg::PERSONAL_COLUMNS, &chosen))
+            div.pair {
+                (choice(LEAVE_OUT, msg::LEAVE_OUT, msg::LEAVE_OUT_HINT))
+                (choice(MASK_PERSONS, msg::MASK_PERSONS, msg::MASK_PERSONS_HINT))
+            }
+        } } @else if form.is_editable() { p.buttons #persons {
+            // The ticks above the columns choose further ones.
+            @for name in &chosen { input type="hidden" name=(PERSONAL) value=(name); }
+            (button(form.ui, "button second", LEAVE_OUT, &html! { (form.text(msg::LEAVE_OUT_NAMED)) " " (cut(&chosen.join(", "))) }))
+            span { (form.text(msg::UNTICK_OTHERS)) }
+        } }
     }
 }
 
-/// Returns a box for each name. Chosen names that the file lacks are listed too, so that no rule
+/// Returns a box for each column. Chosen names that the file lacks are listed too, so that no rule
 /// disappears unseen.
-fn checkboxes(
-    forms: &Forms<'_>,
-    field: &str,
-    legend: Words,
-    names: &[String],
-    chosen: &[String],
-) -> Markup {
-    let has = |list: &[String], name: &str| {
-        list.iter().any(|listed| listed.to_lowercase() == name.to_lowercase())
-    };
+fn checkboxes(form: &Form<'_>, field: &str, legend: Words, chosen: &[String]) -> Markup {
+    let names = column_names(form.file);
+    let lacking = chosen.iter().filter(|name| !has_name(&names, name));
     html! {
-        fieldset {
-            legend { (forms.text(legend)) }
-            div.choices {
-                @for (number, name) in names.iter().chain(chosen.iter().filter(|name| !has(names, name))).enumerate() {
-                    div.choice {
-                        input id={ (field) "-" (number) } type="checkbox" name=(field) value=(name) checked[has(chosen, name)];
-                        label for={ (field) "-" (number) } { (name) }
-                    }
-                }
+        fieldset.names {
+            legend { (form.text(legend)) }
+            @for name in names.iter().chain(lacking) {
+                label { input type="checkbox" name=(field) value=(name) checked[has_name(chosen, name)]; (cut(name)) }
             }
         }
     }
 }
 
-fn identities(forms: &Forms<'_>) -> Markup {
-    let file = forms.file;
-    let mut chosen = chosen_columns(file, masks_identities);
-    chosen.extend(suggested_mask(&file.schemas, &file.read.contents.findings));
-    forms.section("mask-identities", msg::IDENTITIES, &html! {
-        p { (forms.text(msg::IDENTITIES_HINT)) }
-        (checkboxes(forms, "personal", msg::MASKED_COLUMNS, &column_names(file), &chosen))
-        p { button.button type="submit" name="do" value="redact-identities" { (forms.text(msg::MASK_ROWS)) } }
-    })
-}
-
-fn parts(forms: &Forms<'_>) -> Markup {
-    let file = forms.file;
-    let sheets: Vec<_> = file.read.source_tables().into_iter().map(|table| table.name).collect();
-    let dropped: Vec<_> = rules(file)
-        .iter()
-        .filter(|rule| drops_parts(rule))
-        .filter_map(|rule| rule.sheet.clone())
-        .collect();
-    forms.section("drop-parts", msg::DROP, &html! {
-        (checkboxes(forms, "dropped", msg::DROPPED_COLUMNS, &column_names(file), &chosen_columns(file, drops_parts)))
-        @if sheets.len() > 1 || !dropped.is_empty() { (checkboxes(forms, "sheet", msg::DROPPED_SHEETS, &sheets, &dropped)) }
-        (forms.button("redact-parts"))
-    })
-}
-
-fn filter(forms: &Forms<'_>) -> Markup {
-    let names = column_names(forms.file);
-    let columns: Vec<_> = names.iter().map(|name| (name.as_str(), name.as_str())).collect();
-    let words = COMPARISONS.map(|(suffix, comparison)| {
-        (suffix, in_language(&Rule::comparison_words(comparison), forms.ui.language()))
+/// Shows the fields for a rule that masks or leaves out some rows.
+pub(super) fn panel(form: &Form<'_>) -> Markup {
+    let (file, fields) = (form.file, form.fields());
+    let names = column_names(file);
+    let columns: Vec<_> = names.iter().map(|name| (name.clone(), cut(name))).collect();
+    let comparisons = COMPARISONS.map(|(suffix, comparison)| {
+        (suffix.to_owned(), in_language(&Rule::comparison_words(comparison), form.ui.language()))
     });
-    let comparisons: Vec<_> = words.iter().map(|(suffix, text)| (*suffix, text.as_str())).collect();
-    let first = names.first().map(String::as_str).unwrap_or_default();
-    forms.section("filter-rows", msg::FILTER, &html! {
-        (forms.fields().select(Line::new("column", msg::COLUMN, first), &columns))
-        (forms.fields().select(Line::new("comparison", msg::COMPARISON, ""), &comparisons))
-        (forms.fields().line(Line::new("value", msg::VALUE, "")))
-        (checkboxes(forms, "masked", msg::MASKED_COLUMNS, &names, &[]))
-        p.buttons {
-            button.button type="submit" name="do" value="redact-mask-rows" { (forms.text(msg::MASK_ROWS)) }
-            button.button.second type="submit" name="do" value="redact-drop-rows" { (forms.text(msg::DROP_ROWS)) }
+    let first = names.first().map_or("", String::as_str);
+    let effects = [
+        ("mask", msg::MASK_ROWS, Some(msg::MASK_ROWS_HINT)),
+        ("drop", msg::DROP_ROWS, Some(msg::DROP_ROWS_HINT)),
+    ];
+    let has_offer_above = has_identity_numbers(file) || file.is_unredactable();
+    form.panel(form.text(msg::FILTER), "show", &html! {
+        div.pair {
+            (form.select(Line::new("column", msg::COLUMN, form.typed("column", first)), &columns))
+            (form.select(Line::new("comparison", msg::COMPARISON, form.typed("comparison", "")), &comparisons))
+            (fields.line(Line::new("value", msg::VALUE, form.typed("value", ""))))
+        }
+        (fields.radios("effect", msg::EFFECT, None, form.typed("effect", ""), &effects))
+        div.masked { (checkboxes(form, "masked", msg::MASKED_COLUMNS, &file.unapplied.all("masked"))) }
+        @if !has_offer_above && file.rules().iter().any(masks_persons) {
+            h3 { (form.text(msg::IDENTITIES)) }
+            (offer(form))
         }
     })
 }
 
-/// Returns the page with the result and all forms.
-pub(super) fn page(forms: &Forms<'_>, done: &str) -> Markup {
-    let Forms { ui, target, file, table } = *forms;
-    let back =
-        html! { p.buttons { a.button href=(super::back(ui, target)) { (ui.text(review::DONE)) } } };
-    let main = html! {
-        h1 { (ui.text(msg::TITLE)) }
-        p { (ui.text(msg::LEAD)) }
-        @if done == "look-again" { p.errors role="alert" { (ui.text(review::LOOK_AGAIN)) } }
-        @if done == "invalid" { p.errors role="alert" { (ui.text(msg::INVALID)) } }
-        div.preview { (super::contents(ui.frame, file, table)) (super::findings_list(ui.frame, file)) }
-        @if file.is_unredactable() { (misfit(ui, target, file)) } @else { (back) }
-        div #rules { (identities(forms)) (parts(forms)) (filter(forms)) }
-        ul.own { @for (index, rule) in rules(file).iter().enumerate() { li {
-            div { (described(ui.frame, file, index, rule)) }
-            form method="post" action=(ui.path(PATH)) {
-                (hidden_fields(ui, target, file))
-                input type="hidden" name="do" value="redact-remove";
-                input type="hidden" name="rule" value=(index);
-                (ui.button(msg::REMOVE, &(index + 1)))
-            }
-        } } }
-        (back)
-    };
-    ui.around(ui.text(msg::TITLE), "/share/datasets", &main)
+/// Removes the rule whose button was pressed.
+pub(super) fn remove(rules: &mut Vec<Rule>, fields: &Fields) {
+    let index = fields.one("do").strip_prefix(REMOVE).and_then(|index| index.parse().ok());
+    if let Some(index) = index.filter(|index| *index < rules.len()) {
+        rules.remove(index);
+    }
 }
 
-/// Returns the file's rules after one form.
-fn edited(mut rules: Vec<Rule>, fields: &Fields) -> Vec<Rule> {
-    let all = |field: &str| -> Vec<String> {
-        fields
-            .pairs()
-            .filter(|(name, _)| *name == field)
-            .map(|(_, value)| value.to_owned())
-            .collect()
-    };
-    let filtered = |rule: Rule| {
-        rule.with_condition(
-            &[fields.one("column"), fields.one("comparison")].concat(),
-            fields.one("value"),
-        )
-    };
+/// Applies the offer and the new rule for rows.
+pub(super) fn apply(
+    rules: &mut Vec<Rule>,
+    file: &WaitingFile,
+    fields: &Fields,
+    effect: &mut Effect,
+) {
+    let is_valid = |rules: &[Rule]| Redaction::default().add(rules).is_ok();
+    let personal = fields.all(PERSONAL);
     match fields.one("do") {
-        "redact-identities" => {
-            rules.retain(|rule| !masks_identities(rule));
-            rules.insert(0, Rule::new(Action::Mask, all("personal")));
+        LEAVE_OUT | MASK_PERSONS if personal.is_empty() => {
+            effect.refuse(INVALID, &[HAS_OFFER]);
         }
-        "redact-parts" => {
-            rules.retain(|rule| !drops_parts(rule));
-            rules.extend(
-                all("dropped").into_iter().map(|name| Rule::new(Action::DropColumns, vec![name])),
-            );
-            rules.extend(all("sheet").iter().map(|name| Rule::drop_sheet(name)));
-        }
-        "redact-mask-rows" => rules.push(filtered(Rule::new(Action::Mask, all("masked")))),
-        "redact-drop-rows" => rules.push(filtered(Rule::new(Action::DropRows, Vec::new()))),
-        _ => {
-            if let Some(index) =
-                fields.one("rule").parse().ok().filter(|index| *index < rules.len())
-            {
-                rules.remove(index);
+        LEAVE_OUT => {
+            rules.retain(|rule| !(masks_persons(rule) && file.is_unredactable()));
+            for name in &personal {
+                sheets::leave_out(rules, name);
             }
         }
+        MASK_PERSONS => {
+            rules.retain(|rule| !masks_persons(rule));
+            rules.insert(0, Rule::new(Action::Mask, personal));
+        }
+        _ => effect.keep(&[HAS_OFFER, PERSONAL]),
     }
-    rules
-}
 
-/// Reads the file under changed rules, and redirects to the result.
-pub(super) async fn submit(
-    app: &App,
-    submitted: &Submitted,
-    target: Chosen<'_>,
-    file: WaitingFile,
-) -> PageResult {
-    let Submitted { signed, fields } = submitted;
-    let language = signed.language();
-    let show = |done| redirect(language, PATH, [target.pair(), VIEW, ("done", done)], "");
-    if !is_current(&file, fields.one("shown")) {
-        return show("look-again");
+    let masked = fields.all("masked");
+    let is_begun = fields.sent("effect").is_some() || !fields.one("value").trim().is_empty();
+    if is_begun || !masked.is_empty() {
+        let rule = match fields.one("effect") {
+            "mask" => Some(Rule::new(Action::Mask, masked)),
+            "drop" => Some(Rule::new(Action::DropRows, Vec::new())),
+            _ => None,
+        };
+        let condition = [fields.one("column"), fields.one("comparison")].concat();
+        let rule = rule.map(|rule| rule.with_condition(&condition, fields.one("value")));
+        match rule.filter(|rule| is_valid(core::slice::from_ref(rule))) {
+            Some(rule) => rules.push(rule),
+            None => effect.refuse(INVALID, &RULE_FIELDS),
+        }
+        effect.needs_look = true;
     }
-    let rules = edited(rules(&file).to_vec(), fields);
-    if Redaction::default().add(&rules).is_err() {
-        return show("invalid");
+    if !is_valid(rules) {
+        *rules = file.rules().to_vec();
+        effect.refuse(TOO_MANY, &RULE_FIELDS);
     }
-    let description = file.read.contents.about.description.clone();
-    let redacted = file.redacted_by(&app.publisher, rules).await;
-    store(app, signed, target, redacted.map_err(|error| files::review_failed(error, language))?);
-    if let Chosen::Draft(id) = target
-        && let Some(mut draft) = find_draft(app, signed, id)
-    {
-        draft.follow_file(&description);
-        save_draft(app, signed, draft)?;
-    }
-    show("redacted")
 }

@@ -5,7 +5,8 @@ use dela_tables::{
 };
 use maud::{Markup, html};
 
-use crate::components::layout::Frame;
+use super::form::Form;
+use super::view::Panel;
 use crate::i18n::review as msg;
 use crate::public::dataset::reading;
 
@@ -26,14 +27,21 @@ fn of_first_measure(table: &TableFile) -> Result<Vec<Warning>, QueryError> {
 }
 
 /// Lists the doubts about a sum of the table's first measure. It reads the disk.
-pub(super) fn doubts(frame: &Frame, table: &TableFile) -> Markup {
+pub(super) fn doubts(form: &Form<'_>, table: &TableFile) -> Markup {
     // A sum that is refused has no doubts, and a table that cannot be read has its own message.
     let doubts = of_first_measure(table).unwrap_or_default();
+    let column_of = |doubt: &Warning| {
+        let named = table.fields().iter().position(|it| Some(it.key()) == doubt.column.as_deref());
+        named.or_else(|| table.fields().iter().position(|it| it.role() == Role::Measure))
+    };
     html! {
         @if !doubts.is_empty() {
-            p.quiet {
-                (frame.text(msg::ABOUT_SUMS))
-                @for doubt in &doubts { " " (reading::message(frame, &doubt.message)) }
+            p.quiet.sums {
+                (form.text(msg::ABOUT_SUMS))
+                @for doubt in &doubts {
+                    " " (reading::message(form.ui.frame, &doubt.message))
+                    @if let Some(place) = column_of(doubt) { " " (form.opener(Panel::Column(place), msg::SETTLE_SUMS)) }
+                }
             }
         }
     }

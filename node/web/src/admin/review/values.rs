@@ -5,21 +5,25 @@
 use dela_tables::{Comparison, Field, Filter, Kind, Query, QueryError, Request, TableFile};
 use maud::{Markup, html};
 
-use super::layout::table_name;
+use super::form::Form;
+use super::view::View;
 use crate::admin::waiting::WaitingFile;
-use crate::components::layout::Frame;
+use crate::components::text::shorten;
 use crate::i18n::{general, review as msg};
 use crate::public::table::{cut, number};
 
 /// How many columns, and how many values of each, are listed. More are better read as rows.
-const COLUMNS_SHOWN: usize = 20;
-const VALUES_SHOWN: usize = 50;
+const COLUMNS_SHOWN: usize = 12;
+const VALUES_SHOWN: usize = 8;
+
+/// The most characters of a listed value.
+const VALUE_CHARS_MAX: usize = 60;
 
 /// A text column that is new or mostly empty.
-pub(super) struct Notable<'a> {
+struct Notable<'a> {
     /// Its position in the table.
-    pub(super) index: usize,
-    pub(super) field: &'a Field,
+    index: usize,
+    field: &'a Field,
     is_new: bool,
     /// How many rows have a value.
     filled: usize,
@@ -32,7 +36,7 @@ pub(super) fn filled(field: &Field) -> Query {
 }
 
 /// Finds the notable columns of the file's table with this index, the new ones first.
-pub(super) fn notable<'a>(
+fn notable<'a>(
     file: &WaitingFile,
     index: usize,
     table: &'a TableFile,
@@ -53,24 +57,26 @@ pub(super) fn notable<'a>(
 }
 
 /// Lists the values of the notable columns in all tables of a file. Reads the disk.
-pub(super) fn list(frame: &Frame, file: &WaitingFile) -> Markup {
-    let Ok((shown, more)) = columns(frame, file) else {
-        return html! { p.warning { (frame.text(msg::ROWS_UNREADABLE)) } };
+pub(super) fn list(form: &Form<'_>) -> Markup {
+    let Ok((shown, more)) = columns(form) else {
+        return html! { p.warning { (form.text(msg::ROWS_UNREADABLE)) } };
     };
     html! {
-        @if !shown.is_empty() {
-            h3 { (frame.text(msg::NOTABLE)) }
-            p { (frame.text(msg::NOTABLE_LEAD)) }
+        @if !shown.is_empty() { section.notable {
+            h2 { (form.text(msg::NOTABLE)) }
+            p.hint { (form.text(msg::NOTABLE_LEAD)) }
             @for column in shown { (column) }
-            @if more > 0 { p.warning { (frame.text(msg::MORE_SUCH_COLUMNS)) " " (number(frame, more)) } }
-        }
+            @if more > 0 { p.warning { (form.text(msg::MORE_SUCH_COLUMNS)) " " (number(form.ui.frame, more)) } }
+        } }
     }
 }
 
 /// Returns the lists of the first columns, and the number of further columns.
-fn columns(frame: &Frame, file: &WaitingFile) -> Result<(Vec<Markup>, usize), QueryError> {
+fn columns(form: &Form<'_>) -> Result<(Vec<Markup>, usize), QueryError> {
+    let (frame, file) = (form.ui.frame, form.file);
     let (mut shown, mut more) = (Vec::new(), 0);
-    for index in 0..file.schemas.len() {
+    for (position, sheet) in form.sheets.iter().enumerate() {
+        let Some(index) = sheet.table else { continue };
         let Some(table) = file.read.table_file(index)? else { continue };
         for column in notable(file, index, &table)? {
             if shown.len() == COLUMNS_SHOWN {
@@ -80,19 +86,27 @@ fn columns(frame: &Frame, file: &WaitingFile) -> Result<(Vec<Markup>, usize), Qu
             let mut values = table.values(column.field.key(), VALUES_SHOWN)?;
             let is_partial = values.len() < column.field.distinct();
             values.retain(|value| !value.trim().is_empty());
+            let from = sheet.columns.iter().position(|it| it.place == Some(column.index));
+            let view = View {
+                filled: Some(column.index),
+                from: from.unwrap_or_default(),
+                ..View::of_sheet(position)
+            };
+            let name = cut(column.field.key());
             shown.push(html! {
                 p {
-                    @if index > 0 { (table_name(frame, file, index)) ": " }
-                    strong { (cut(column.field.key())) } " "
+                    @if form.sheets.len() > 1 { (sheet.label(position)) ": " }
+                    strong { (name) } " "
                     @if column.is_new { span.tag { (frame.text(msg::NEW_COLUMN)) } " " }
                     span.quiet {
                         (frame.text(msg::ROWS_WITH_VALUE)) " " (number(frame, column.filled)) " "
                         (frame.text(general::OF)) " " (number(frame, table.rows()))
                     }
+                    " " (form.link(view, &html! { (frame.text(msg::SHOW_ROWS)) span.hidden { " " (name) } }))
                 }
-                ul { @for value in &values { li { (cut(value)) } } }
-                @if is_partial || values.iter().any(|value| cut(value) != *value) {
-                    p.warning { (frame.text(msg::MORE_VALUES)) }
+                ul {
+                    @for value in &values { li { (shorten(value, VALUE_CHARS_MAX)) } }
+                    @if is_partial { li.quiet { (frame.text(msg::MORE_VALUES)) } }
                 }
             });
         }

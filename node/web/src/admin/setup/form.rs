@@ -18,7 +18,10 @@ pub(super) const REMOVE_LOGO: &str = "remove-logo";
 pub(super) const FROM_GUIDE: &str = "guide";
 
 /// The fields that the first steps leave for later.
-const LATER: [Field; 5] = [Field::Licence, Field::Logo, Field::Kind, Field::Contact, Field::Domain];
+const LATER: [Field; 4] = [Field::Licence, Field::Kind, Field::Contact, Field::Domain];
+
+/// The fields that decide how the site looks.
+const LOOK: [Field; 4] = [Field::Logo, Field::Accent, Field::Tiles, Field::TilesCredit];
 
 /// The form, with the values and errors to show.
 pub(in crate::admin) struct DetailsForm<'a> {
@@ -40,7 +43,11 @@ impl DetailsForm<'_> {
                 @if self.is_in_guide { input type="hidden" name=(FROM_GUIDE) value="yes"; }
                 (self.field(Field::Name))
                 div.pair { (self.field(Field::OrganisationNumber)) (self.field(Field::Email)) }
-                @if !self.is_in_guide { @for field in LATER { (self.field(field)) } }
+                @if !self.is_in_guide {
+                    @for field in LATER { (self.field(field)) }
+                    h2 { (ui.text(msg::LOOK)) }
+                    @for field in LOOK { (self.field(field)) }
+                }
                 p { button.button #save-agency type="submit" { (ui.text(general::SAVE)) } }
             }
         }
@@ -59,10 +66,8 @@ impl DetailsForm<'_> {
         let (mode, autocomplete) = match field {
             Field::Name => ("text", "organization"),
             Field::Email => ("email", "off"),
-            Field::Contact | Field::Domain => ("url", "off"),
-            Field::OrganisationNumber | Field::Kind | Field::Licence | Field::Logo => {
-                ("text", "off")
-            }
+            Field::Contact | Field::Domain | Field::Tiles => ("url", "off"),
+            _ => ("text", "off"),
         };
         html! {
             div.field {
@@ -137,6 +142,9 @@ pub(super) const fn label(field: Field) -> Words {
         Field::Contact => msg::CONTACT,
         Field::Domain => general::DOMAIN,
         Field::Logo => msg::LOGO,
+        Field::Accent => msg::ACCENT,
+        Field::Tiles => msg::TILES,
+        Field::TilesCredit => msg::TILES_CREDIT,
     }
 }
 
@@ -150,6 +158,9 @@ const fn hint(field: Field) -> Words {
         Field::Contact => msg::CONTACT_HINT,
         Field::Domain => msg::DOMAIN_HINT,
         Field::Logo => msg::LOGO_HINT,
+        Field::Accent => msg::ACCENT_HINT,
+        Field::Tiles => msg::TILES_HINT,
+        Field::TilesCredit => msg::TILES_CREDIT_HINT,
     }
 }
 
@@ -168,5 +179,9 @@ pub(super) const fn message(field: Field, fault: Fault) -> Words {
         (_, Field::Contact) => msg::CONTACT_INVALID,
         (_, Field::Domain) => msg::DOMAIN_INVALID,
         (_, Field::Logo) => msg::LOGO_INVALID,
+        (Fault::TooPale, _) => msg::ACCENT_PALE,
+        (_, Field::Accent) => msg::ACCENT_INVALID,
+        (_, Field::Tiles) => msg::TILES_INVALID,
+        (_, Field::TilesCredit) => msg::TILES_CREDIT_NEEDED,
     }
 }

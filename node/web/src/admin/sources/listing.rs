@@ -33,6 +33,13 @@ pub(super) fn read(fields: &Fields) -> ListingSettings {
     settings
 }
 
+/// Returns the settings to show again, with the tick that only a listed source uses.
+pub(super) fn as_entered(fields: &Fields) -> ListingSettings {
+    let mut settings = read(fields);
+    settings.copy_files = settings.publishers.as_ref().map(|_| fields.one("copy_files") == "yes");
+    settings
+}
+
 fn named(ui: &AdminUi<'_>, publishers: &[PublisherCount]) -> Markup {
     html! {
         (ui.text(msg::HAS_OTHERS)) " "

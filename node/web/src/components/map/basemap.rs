@@ -1,7 +1,7 @@
-//! The background of a map: land, borders and place names, or the operator's tiles.
+//! The background of a map: land, borders and place names, or the agency's tiles.
 //!
-//! `scripts/geodata.py` generates the files. Invariant: a coast is sharp only while its error is
-//! hardly visible. Closer in it is blurred, and then left out.
+//! `scripts/geodata.py` generates the files. Invariant: a coast whose error is visible has a note,
+//! and closer in it is left out.
 
 use std::sync::LazyLock;
 
@@ -13,9 +13,9 @@ use super::labels::{Labels, Style};
 use super::path::{Line, Path, UNITS};
 use super::view::{Area, Point, TILE_PIXELS, View, project, whole};
 
-/// The most pixels of error at which the coast is drawn sharp, and at which it is drawn at all.
-const SHARP_PIXELS_MAX: f64 = 7.0;
-const BLURRED_PIXELS_MAX: f64 = 70.0;
+/// The most pixels of error at which the coast needs no note, and at which it is drawn at all.
+const EXACT_PIXELS_MAX: f64 = 7.0;
+const DRAWN_PIXELS_MAX: f64 = 30.0;
 
 /// The zoom levels from which the borders of counties and of municipalities are drawn, and the
 /// latter are named.
@@ -53,8 +53,8 @@ static TOWNS: LazyLock<Vec<(&str, Point)>> = LazyLock::new(|| {
 /// How well the coasts and borders serve a view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Accuracy {
-    Sharp,
-    Blurred,
+    Exact,
+    Approximate,
     Hidden,
 }
 
@@ -77,8 +77,8 @@ fn error_pixels(view: &View) -> f64 {
 
 pub(super) fn accuracy(view: &View) -> Accuracy {
     match error_pixels(view) {
-        pixels if pixels <= SHARP_PIXELS_MAX => Accuracy::Sharp,
-        pixels if pixels <= BLURRED_PIXELS_MAX => Accuracy::Blurred,
+        pixels if pixels <= EXACT_PIXELS_MAX => Accuracy::Exact,
+        pixels if pixels <= DRAWN_PIXELS_MAX => Accuracy::Approximate,
         _ => Accuracy::Hidden,
     }
 }
@@ -107,20 +107,17 @@ fn land(view: &View) -> Markup {
         let lines = SHAPES.iter().filter(|(layer, _)| *layer == name).map(|(_, line)| line);
         Path::new(view, lines, share * vertices_max).data
     };
-    let is_blurred = accuracy == Accuracy::Blurred;
-    let blur = whole(error_pixels(view) * UNITS / 4.0);
     html! {
-        rect.sea width="100%" height="100%" {}
-        @if is_blurred { filter id=(format!("blur-{blur}")) { feGaussianBlur stdDeviation=(blur) {} } }
-        g.coast[!is_blurred] filter=[is_blurred.then(|| format!("url(#blur-{blur})"))] {
-            path.land d=(layer("land", 150)) {}
-            path.land.home d=(layer("sweden", 90)) {}
+            rect.sea width="100%" height="100%" {}
+            g.coast {
+                path.land d=(layer("land", 150)) {}
+                path.land.home d=(layer("sweden", 90)) {}
+            }
+    g.borders.rough[accuracy == Accuracy::Approximate] {
+                @if view.zoom >= MUNICIPALITY_ZOOM_MIN { path d=(layer("municipality", 120)) {} }
+                @if view.zoom >= COUNTY_ZOOM_MIN { path.county d=(layer("county", 40)) {} }
+            }
         }
-        g.borders.rough[is_blurred] {
-            @if view.zoom >= MUNICIPALITY_ZOOM_MIN { path d=(layer("municipality", 120)) {} }
-            @if view.zoom >= COUNTY_ZOOM_MIN { path.county d=(layer("county", 40)) {} }
-        }
-    }
 }
 
 fn tile_images(view: &View, tiles: &Tiles) -> Markup {

@@ -6,6 +6,7 @@
 use dela_tables::{Locator, PlotCounts, Query, QueryError, RowLabel};
 
 use super::MapState;
+use super::basemap::{self, Accuracy};
 use super::clusters::{self, Cluster, Spot};
 use super::path::{Line, Path};
 use super::view::{Area, Point, SIZE, View, ZOOM_MAX, project};
@@ -28,6 +29,9 @@ const MARKER_BYTES: usize = 400;
 
 /// The most strays that are listed.
 const STRAYS_MAX: usize = 10;
+
+/// The most places that are listed in place of a town's map.
+const LISTED_MAX: usize = 40;
 
 /// The most small dots that show how the places of clusters are spread: 9 kB.
 const SPECKS_MAX: usize = 900;
@@ -62,6 +66,8 @@ pub(crate) struct MapData {
     pub(super) lines: Path,
     /// The first places outside a fitted view.
     pub(super) strays: Vec<Marker>,
+    /// The first places that have a name, if the fitted view is too close for the coasts.
+    pub(super) listed: Vec<Marker>,
     /// The coloured municipalities, in place of rows.
     pub(super) regions: Option<super::regions::Regions>,
     /// The sentence with the filters.
@@ -182,6 +188,16 @@ impl MapData {
             for spot in strays.take(STRAYS_MAX.min(count_max)) {
                 let target = rows_at(locator, &[spot])?;
                 data.strays.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
+            }
+        }
+        if !data.is_chosen && shapes.is_empty() && basemap::accuracy(&view) == Accuracy::Hidden {
+            let mut spots: Vec<Spot> = clusters::spots(&mut points).collect();
+            spots.sort_by_key(|spot| spot.ends);
+            for spot in spots.into_iter().take(LISTED_MAX.min(count_max)) {
+                let target = rows_at(locator, &[spot])?;
+                if matches!(&target, Target::Rows { name, .. } if !name.is_empty()) {
+                    data.listed.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
+                }
             }
         }
         Ok(data)

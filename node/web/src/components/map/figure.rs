@@ -40,6 +40,32 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
         return html! { div #map { (undrawn) } };
     };
     let (title, details) = data.texts(frame);
+    let is_list = data.leads_with_list(frame);
+    let map = html! {
+        div.map-view {
+            @if let Some(links) = links {
+                (controls(frame, data, view, links))
+                a.skip-part href="#map-notes" { (frame.text(msg::SKIP)) }
+            }
+            div.map-box data-view=[links.map(|it| it.view(Some(*view)))] {
+                svg.map role=(if links.is_some() { "group" } else { "img" })
+                    aria-label=(format!("{}: {title}", frame.text(MAP))) {
+                    (drawing(frame, data, view, links, frame.site().tiles()))
+                }
+            }
+        }
+        div.map-notes id=[links.map(|_| "map-notes")] {
+            div {
+                @if !is_list { (undrawn) }
+                (notes::outside(frame, data, links))
+                @if let Some(regions) = &data.regions { (regions.list(frame)) }
+                @if let Some(links) = links.filter(|_| !is_list) { (notes::street_links(frame, data, view, links)) }
+                (notes::view(frame, data, view))
+                (notes::credit(frame))
+            }
+            @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
+        }
+    };
     html! {
         figure.chart.places id=[links.map(|_| "map")] {
             figcaption {
@@ -49,28 +75,14 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ma
                     li { svg width="14" height="14" aria-hidden="true" { rect width="14" height="14" fill=(colour) {} } (text) }
                 } } }
             }
-            div.map-view {
-                @if let Some(links) = links {
-                    (controls(frame, data, view, links))
-                    a.map-skip href="#map-notes" { (frame.text(msg::SKIP)) }
-                }
-                div.map-box data-view=[links.map(|it| it.view(Some(*view)))] {
-                    svg.map role=(if links.is_some() { "group" } else { "img" })
-                        aria-label=(format!("{}: {title}", frame.text(MAP))) {
-                        (drawing(frame, data, view, links, frame.site().tiles()))
-                    }
-                }
-            }
-            div.map-notes id=[links.map(|_| "map-notes")] {
-                div {
+            @if is_list {
+                div.listed {
+                    (notes::list(frame, data, view, links))
                     (undrawn)
-                    (notes::outside(frame, data, links))
-                    @if let Some(regions) = &data.regions { (regions.list(frame)) }
-                    @if let Some(links) = links { (notes::street_links(frame, data, view, links)) }
-                    (notes::view(frame, data, view))
-                    (notes::credit(frame))
+                    details { summary { (frame.text(msg::SHOW_SKETCH)) } div.places { (map) } }
                 }
-                @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
+            } @else {
+                (map)
             }
         }
     }

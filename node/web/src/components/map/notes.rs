@@ -86,6 +86,11 @@ impl MapData {
             .collect()
     }
 
+    /// Returns whether its places are listed first, because the map would be dots on a blank ground.
+    pub(crate) fn leads_with_list(&self, frame: &Frame) -> bool {
+        !self.listed.is_empty() && frame.site().tiles().is_none()
+    }
+
     /// States everything that a picture of it leaves out.
     pub(crate) fn omissions(&self, frame: &Frame) -> Vec<String> {
         let mut notes = self.undrawn(frame);
@@ -98,6 +103,31 @@ impl MapData {
     }
 }
 
+/// Returns the URL of a place on a street map.
+fn street_map(view: &View, place: &Marker) -> String {
+    let offset = (place.pixel.0 / view.size.0 - 0.5, place.pixel.1 / view.size.1 - 0.5);
+    let (x, y) = view.panned(offset).position();
+    format!("https://www.openstreetmap.org/?mlat={y:.5}&mlon={x:.5}&zoom=17")
+}
+
+/// Lists the places of a town, each with a link to its rows and to a street map.
+pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) -> Markup {
+    let window = links.and_then(|links| links.window);
+    html! {
+        ul.place-list { @for place in &data.listed { li {
+            @let name = name(frame, place);
+            @match links {
+                Some(links) => a href=(links.target(&place.target)) target=[window] rel="nofollow" { (name) },
+                None => span { (name) },
+            }
+            a.quiet href=(street_map(view, place)) target=[window] { (frame.text(msg::ON_STREET_MAP)) span.hidden { ": " (name) } }
+        } } }
+        @if data.places > data.listed.len() {
+            p.rests { (counted(frame, data.places - data.listed.len(), [msg::NOT_LISTED; 2])) }
+        }
+    }
+}
+
 /// Links each single place in view to a street map, if the view is that of a town.
 pub(super) fn street_links(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Markup {
     let places: Vec<_> =
@@ -106,8 +136,7 @@ pub(super) fn street_links(frame: &Frame, data: &MapData, view: &View, links: &L
         @if !places.is_empty() { details.numbers open[places.len() == 1] {
             summary { (frame.text(msg::STREET_MAP)) }
             ul.strays { @for place in places {
-                @let (x, y) = view.panned((place.pixel.0 / view.size.0 - 0.5, place.pixel.1 / view.size.1 - 0.5)).position();
-                li { a href=(format!("https://www.openstreetmap.org/?mlat={y:.5}&mlon={x:.5}&zoom=17")) target=[links.window] { (name(frame, place)) } }
+                li { a href=(street_map(view, place)) target=[links.window] { (name(frame, place)) } }
             } }
         } }
     }
@@ -162,7 +191,7 @@ pub(super) fn view(frame: &Frame, data: &MapData, view: &View) -> Markup {
                 (frame.text(msg::KILOMETRES_FROM)) " " (town) "."
             }
         }
-        @if accuracy == Some(Accuracy::Blurred) {
+        @if accuracy == Some(Accuracy::Approximate) {
             p.quiet.rests {
                 (frame.text(msg::APPROXIMATE)) " " (basemap::error_kilometres(view)) " "
                 (frame.text(msg::KILOMETRES_OR_MORE))

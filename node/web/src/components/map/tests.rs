@@ -113,7 +113,7 @@ fn a_view_survives_its_parameter_and_a_bad_one_is_refused() {
 fn the_background_is_small_and_its_coast_fades_as_the_view_closes_in() {
     let at = |zoom: f64, position| View::new(project(position), zoom, SIZE);
     let accuracies = [6.0, 9.0, 12.0].map(|zoom| accuracy(&at(zoom, (20.26, 63.83))));
-    assert_eq!(accuracies, [Accuracy::Sharp, Accuracy::Blurred, Accuracy::Hidden]);
+    assert_eq!(accuracies, [Accuracy::Exact, Accuracy::Approximate, Accuracy::Hidden]);
     for zoom in 0..=21 {
         for position in [(18.07, 59.33), (12.5, 57.0), (-1.0, 53.0), (180.0, 90.0)] {
             let bytes = basemap::background(&at(zoom.into(), position), None).0.len();

@@ -7,6 +7,7 @@ use crate::components::ranking::{Bar, Ranking};
 use crate::i18n::quote;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
+use dela_tables::redaction::MASK;
 use dela_tables::schema::Operation;
 use dela_tables::specification::columns;
 use dela_tables::{BETWEEN, Chart, ChartSeries, Comparison, Filter, Query, Step};
@@ -160,7 +161,9 @@ impl Caption {
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(msg::AS_IN_FILE).to_owned());
         }
-        let fixed = [&*chart.only, &*chart.constants].concat();
+        let mut fixed = [&*chart.only, &*chart.constants].concat();
+        // A column that is masked in every row selects nothing.
+        fixed.retain(|it| it.1 != MASK || chart.only.contains(it));
         sentences.extend(selection(self.language, &fixed, self.query.as_ref()));
         if !chart.units.is_empty() {
             let units =

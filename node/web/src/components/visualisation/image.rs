@@ -61,7 +61,9 @@ pub(crate) fn draw(
     canvas.bottom += 16.0;
     match figure {
         Figure::Lines(caption) => canvas.lines(caption),
-        Figure::Bars(ranking) => canvas.bars(&ranking.largest(frame.language)),
+        Figure::Bars(ranking) => {
+            canvas.bars(&ranking.largest(frame.language).rounded(frame.language));
+        }
         Figure::Map(data) => canvas.map(frame, data),
     }
     canvas.bottom += 8.0;

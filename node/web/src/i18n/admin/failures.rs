@@ -141,7 +141,7 @@ pub(crate) const READING_FAILURES: &[(&[&str], Words)] = &[
     (
         &["not an inventory"],
         words(
-            "Filen är en tabell med data, inte en förteckning över datamängder. Dela den som \
+            "Filen är en tabell med data, inte en förteckning över datamängder. Publicera den som \
              fil från Översikt, eller använd mallen för en förteckning.",
             "The file is a table of data, not a list of datasets. Share it as a file from the \
              Overview, or use the template for a list.",

@@ -11,6 +11,8 @@ pub(crate) const LEAD: Words = words(
     "Fill in what you know. Fields marked * are required. Nothing is published until you have seen \
      a preview.",
 );
+pub(crate) const HAS_FILE: Words =
+    words("Har du en fil? Börja med den.", "If you have a file, start with it.");
 pub(crate) const PREVIEW: Words = words("Granska före publicering", "Review before publishing");
 pub(crate) const FAULTS: Words = words("Rätta det här först", "There is a problem");
 pub(crate) const FAULTS_TITLE: Words = words("Fel: ", "Error: ");
@@ -52,15 +54,12 @@ pub(crate) const ISSUER_EDIT_HINT: Words = words(
 );
 pub(crate) const MORE: Words =
     words("Webbsida, standard, språk och EU-regler", "Web page, standard, language and EU rules");
-pub(crate) const ATTACHED: Words = words("Fil:", "File:");
-pub(crate) const THE_FILE: Words = words("Den bifogade filen", "The attached file");
-pub(crate) const SHOW_FILE: Words = words("Visa filens innehåll", "Show the contents of the file");
 pub(crate) const OPEN_TO_ALL: Words = words(
     "Alla kan ladda ner filen när du har publicerat.",
     "Anyone can download the file once you publish.",
 );
 pub(crate) const SHARED_HERE: Words =
-    words("De här filerna delas från webbplatsen:", "These files are shared from this site:");
+    words("De här filerna publiceras på webbplatsen:", "These files are published on this site:");
 pub(crate) const SHARED_HERE_HINT: Words = words(
     "Lägg bara till en webbadress om uppgifterna också finns någon annanstans.",
     "Only add a web address if the data is also available somewhere else.",
@@ -144,8 +143,8 @@ pub(crate) const LICENCE_MISSING: Words = words(
 pub(crate) const CHOOSE_LICENCE: Words = words("Välj en licens", "Choose a licence");
 pub(crate) const ACCESS: Words = words("Vem får ta del av data?", "Who can access the data?");
 pub(crate) const ACCESS_HINT: Words = words(
-    "En fil kan bara delas om alla får ta del av den.",
-    "A file can only be shared if everyone can access it.",
+    "En fil kan bara publiceras om alla får ta del av den.",
+    "A file can only be published if everyone can access it.",
 );
 pub(crate) const ACCESS_PUBLIC: Words = words("Alla", "Everyone");
 pub(crate) const ACCESS_RESTRICTED: Words =

@@ -10,9 +10,9 @@ use dela_protocol::id::FileId;
 use dela_tables::diff::{Counts, Difference, RowChange};
 use maud::{Markup, html};
 
-use super::date;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
+use crate::components::time;
 use crate::i18n::{general, reading as msg};
 use crate::public::table::{cut, number};
 
@@ -46,8 +46,8 @@ pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Ma
             p.by { a href=(frame.path(&dataset)) lang=[lang] { (title) } }
             h1 { (heading) }
             p {
-                (frame.text(msg::NEW_EDITION)) " " (date(&new.issued_at.to_string())) " "
-                (frame.text(msg::OLD_EDITION)) " " (date(&old.issued_at.to_string())) ": "
+                (frame.text(msg::NEW_EDITION)) " " (time::day(new.issued_at)) " "
+                (frame.text(msg::OLD_EDITION)) " " (time::day(old.issued_at)) ": "
                 strong { (counts(frame, difference.counts)) } "."
             }
             (super::reading::warnings(frame, notices))
@@ -163,7 +163,7 @@ fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell
         |value: &str| if value.is_empty() { frame.text(msg::EMPTY).to_owned() } else { cut(value) };
     let cell = |place: usize| {
         let Some((old, new)) = changed_cell(change, place) else {
-            return Cell::plain(values.get(place).map(|value| cut(value)).unwrap_or_default());
+            return Cell::new(values.get(place).map(|value| cut(value)).unwrap_or_default());
         };
         let (old, new) = (shown(old), shown(new));
         let content = html! {
@@ -171,8 +171,8 @@ fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell
             span aria-hidden="true" { " → " }
             span.hidden { ", " (frame.text(msg::NOW)) " " } ins { (new) }
         };
-        Cell::new(format!("{old} → {new}"), content).marked(true)
+        Cell::new(content)
     };
-    let heading = Cell::plain(frame.text(label).to_owned()).heading();
+    let heading = Cell::new(frame.text(label)).heading();
     [heading].into_iter().chain(columns.iter().map(|(place, _)| cell(*place))).collect()
 }

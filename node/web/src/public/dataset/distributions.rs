@@ -5,7 +5,6 @@ use core::cmp::Reverse;
 use dela_catalogue::vocabulary::{self, Format, Service};
 use dela_protocol::api::{DatasetKind, DatasetView};
 use dela_protocol::dcat::{Distribution, Text};
-use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
 use super::code_samples::{ends_in_file, examples, examples_of, leads_to_page};
@@ -39,17 +38,15 @@ pub(super) fn has_data(view: &DatasetView) -> bool {
 
 pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
     let resource = &view.resource;
-    let mut all: Vec<&Distribution> = resource.distribution.iter().collect();
-    all.sort_by_key(|one| (is_metadata(one), Reverse(has_title_in(one, frame.language))));
+    let all = in_order(frame, view);
     let landing_page = landing_page(frame, view);
     let (listed, unlisted) = split(&all, LISTED_MAX);
     let (shown, more) = split(listed, SHOWN);
     let origins = Origins::of(view);
-    let one = |one: &Distribution, with_code| {
-        let read = origins.of_distribution(one);
+    let one = |one: &Distribution| {
         html! {
-            (distribution(frame, one, read.filter(|_| with_code), with_code))
-            @if let Some(file) = read { (read_here(frame, view, file)) }
+            (distribution(frame, one))
+            @if let Some(file) = origins.of_distribution(one) { (read_here(frame, view, file)) }
         }
     };
     html! {
@@ -60,11 +57,11 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
             @if all.is_empty() && resource.endpoint_url.is_empty() && landing_page.is_none() {
                 p { (frame.text(general::NO_DISTRIBUTIONS)) }
             }
-            ul.distributions { @for form in shown { li { (one(form, true)) } } }
+            ul.distributions { @for form in shown { li { (one(form)) } } }
             @if !more.is_empty() {
                 details {
                     summary { "+ " (more.len()) }
-                    ul.distributions { @for form in more { li { (one(form, false)) } } }
+                    ul.distributions { @for form in more { li { (one(form)) } } }
                 }
             }
             @if !unlisted.is_empty() {
@@ -75,6 +72,32 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Markup {
             }
         }
     }
+}
+
+/// Returns the distributions, those with data and with a title in the page's language first.
+fn in_order<'v>(frame: &Frame, view: &'v DatasetView) -> Vec<&'v Distribution> {
+    let mut all: Vec<&Distribution> = view.resource.distribution.iter().collect();
+    all.sort_by_key(|one| (is_metadata(one), Reverse(has_title_in(one, frame.language))));
+    all
+}
+
+/// Shows code that reads the data of the endpoints and of the first distributions.
+pub(super) fn code(frame: &Frame, view: &DatasetView) -> Markup {
+    let (resource, origins) = (&view.resource, Origins::of(view));
+    let format = resource.conforms_to.iter().map(|one| vocabulary::format(one).key);
+    let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
+    let of_endpoint =
+        |url: &String| (url.clone(), examples(frame, url, format.as_deref().unwrap_or("API")));
+    let of_distribution = |one: &Distribution| {
+        let formats = formats(one);
+        let format = formats.first().map_or("", |format| &format.key);
+        let address =
+            address(one).filter(|to| !one.download_url.is_empty() || !leads_to_page(to, format))?;
+        Some((name(frame, one), examples_of(frame, address, format, origins.of_distribution(one))))
+    };
+    let distributions = in_order(frame, view).into_iter().take(SHOWN).filter_map(of_distribution);
+    let all = resource.endpoint_url.iter().map(of_endpoint).chain(distributions);
+    html! { @for (name, samples) in all.filter(|(_, samples)| !samples.0.is_empty()) { h3 { (name) } (samples) } }
 }
 
 /// Splits a slice after at most `first` items.
@@ -101,8 +124,6 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
     let resource = &view.resource;
     let described: Vec<_> =
         resource.endpoint_description.iter().filter_map(|one| url::followable(one)).collect();
-    let format = resource.conforms_to.iter().map(|one| vocabulary::format(one).key);
-    let format = format.into_iter().find(|key| !key.is_empty() && key != vocabulary::OTHER);
     html! {
         @if !described.is_empty() {
             p {
@@ -115,10 +136,7 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Markup {
             p { (frame.text(general::SERVICE_ADDRESS)) }
             ul.plain {
                 @for url in &resource.endpoint_url {
-                    li {
-                        (external_link::address(url))
-                        (examples(frame, url, format.as_deref().unwrap_or("API")))
-                    }
+                    li { (external_link::address(url)) }
                 }
             }
         }
@@ -187,52 +205,51 @@ fn host(address: &str) -> &str {
     host.strip_prefix("www.").unwrap_or(host)
 }
 
-fn distribution(
-    frame: &Frame,
-    one: &Distribution,
-    read: Option<&DataFile>,
-    with_code: bool,
-) -> Markup {
+fn address(one: &Distribution) -> Option<&str> {
+    one.download_url.iter().chain(&one.access_url).next().map(String::as_str)
+}
+
+/// In `PxWeb` catalogues, the distribution titled "metadata" is the table's API.
+fn is_table_api(one: &Distribution) -> bool {
+    is_metadata(one) && address(one).and_then(vocabulary::service) == Some(Service::PxWeb)
+}
+
+fn name(frame: &Frame, one: &Distribution) -> String {
+    is_table_api(one)
+        .then(|| frame.text(msg::TABLE_API))
+        .or_else(|| Text::in_languages(&one.title, &frame.language.preferred()))
+        .map(str::to_owned)
+        .or_else(|| formats(one).first().map(|format| format.label.clone()))
+        .or_else(|| address(one).map(|address| last_segment(address).to_owned()))
+        .unwrap_or_else(|| frame.text(general::UNTITLED).to_owned())
+}
+
+fn distribution(frame: &Frame, one: &Distribution) -> Markup {
     let preferred = frame.language.preferred();
-    let formats = formats(one);
+    let (name, formats) = (name(frame, one), formats(one));
     let title = Text::in_languages(&one.title, &preferred);
-    let address = one.download_url.iter().chain(&one.access_url).next().map(String::as_str);
-    // In `PxWeb` catalogues, the distribution titled "metadata" is the table's API.
-    let is_table = address.is_some_and(|to| vocabulary::service(to) == Some(Service::PxWeb));
-    let table = (is_table && is_metadata(one)).then(|| frame.text(msg::TABLE_API).to_owned());
-    let name = table
-        .clone()
-        .or_else(|| title.map(str::to_owned))
-        .or_else(|| formats.first().map(|format| format.label.clone()))
-        .or_else(|| address.map(|address| last_segment(address).to_owned()))
-        .unwrap_or_else(|| frame.text(general::UNTITLED).to_owned());
-    let format = formats.first().map_or("", |format| &format.key);
-    let readable = address.filter(|to| !one.download_url.is_empty() || !leads_to_page(to, format));
     html! {
-        div.distribution {
-            div {
-                h3 { (name) }
-                @if let Some(title) = title.filter(|_| table.is_some()) { p { (title) } }
-                @if let Some(text) = Text::in_languages(&one.description, &preferred) { (prose(text)) }
-                p.tags {
-                    @for format in &formats { span.tag { (format.label) } }
-                    @for licence in one.license.iter().filter_map(|raw| stated(frame.language, raw)) {
-                        (chip(frame, &licence))
+            div.distribution {
+                div {
+                    h3 { (name) }
+                    @if let Some(title) = title.filter(|_| is_table_api(one)) { p { (title) } }
+                    @if let Some(text) = Text::in_languages(&one.description, &preferred) { (prose(text)) }
+                    p.tags {
+                        @for format in &formats { span.tag { (format.label) } }
+                        @for licence in one.license.iter().filter_map(|raw| stated(frame.language, raw)) {
+                            (chip(frame, &licence))
+                        }
+                        @if let Some(size) = one.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
+                            span.quiet { (size) }
+                        }
+                        @for page in one.page.iter().filter_map(|page| url::followable(page)).take(1) {
+                            a href=(page) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) }
+                        }
                     }
-                    @if let Some(size) = one.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
-                        span.quiet { (size) }
-                    }
-                    @for page in one.page.iter().filter_map(|page| url::followable(page)).take(1) {
-                        a href=(page) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) }
-                    }
-                }
-                @if with_code {
-                    @if let Some(address) = readable { (examples_of(frame, address, format, read)) }
-                }
-            }
-            div.actions { (actions(frame, one, &name)) }
-        }
     }
+                div.actions { (actions(frame, one, &name)) }
+            }
+        }
 }
 
 fn actions(frame: &Frame, one: &Distribution, name: &str) -> Markup {

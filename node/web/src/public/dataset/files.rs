@@ -11,12 +11,11 @@ use dela_catalogue::links::Link;
 use dela_core::files::availability::is_served;
 use dela_core::files::cache::DatasetRef;
 use dela_core::files::tables::{edition_schema, table_list};
-use dela_core::reports::replicas::Coverage;
 use dela_files::EditionSchema;
 use dela_http::app::App;
 use dela_http::error::ApiError;
 use dela_http::tables::citation;
-use dela_protocol::api::{DatasetView, FileReplicas};
+use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
@@ -27,10 +26,12 @@ use super::code_samples::{examples, row_examples};
 use super::decimals::Decimals;
 use super::distributions::size;
 use super::origin::{Origins, lacking, own_name};
-use super::{changes, date, holders, multi_file, reading, url};
+use super::{changes, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
+use crate::components::time;
 use crate::components::{external_link, map, visualisation};
+use crate::i18n::dataset::ISSUED;
 use crate::i18n::links::READ;
 use crate::i18n::multi_file::{EACH_FILE, SHOW_FILE};
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
@@ -62,15 +63,12 @@ pub(crate) fn table_page(frame: &Frame, view: &DatasetView, name: &str, table: u
     frame.url(&format!("/dataset/{}/table", view.summary.id), pairs)
 }
 
-/// The signed schemas and the holders of the files on a dataset's page, and its main table if that
-/// is loaded.
+/// The signed schemas of the files on a dataset's page, and its main table if that is loaded.
 #[derive(Debug, Default)]
 pub(crate) struct Tables {
     /// The schemas by file name: of the files whose rows are shown, or that have sheets or no table.
     schemas: BTreeMap<String, EditionSchema>,
     main: Option<Arc<Table>>,
-    /// The holders of each file's newest edition. Empty if the node has no replica service.
-    holders: Vec<FileReplicas>,
     /// The files that are shown as parts of a multi-file table.
     parts: BTreeSet<String>,
     /// Those tables. The first leads the page, if it answers for the dataset.
@@ -86,11 +84,7 @@ impl Tables {
         main: Option<Arc<Table>>,
         frame: &Frame,
     ) -> Result<Self, ApiError> {
-        let holders = match app.replica_reporter(frame.language) {
-            Ok(mut reporter) => reporter.dataset(view, Coverage::Newest)?.files,
-            Err(_) => Vec::new(),
-        };
-        let mut tables = Self { main, holders, ..Self::default() };
+        let mut tables = Self { main, ..Self::default() };
         tables.group_files(app, view, frame)?;
 
         let (agency, dataset, mut schemas) =
@@ -135,13 +129,14 @@ impl Tables {
             if table.lone_file().is_some() {
                 continue;
             }
-            let (markup, image) = multi_file::show(app, frame, view, &table, index == 0)?;
+            let shown = multi_file::show(app, frame, view, &table, index == 0)?;
+            let Shown { list, technical, .. } = &mut self.merged;
+            *technical = html! { (technical) h3 { (table.name) } (shown.technical) };
             if index == 0 {
-                self.merged.lead = html! { div.files { (markup) } };
-                self.merged.image = image;
+                self.merged.lead = html! { div.files { (shown.lead) } };
+                (self.merged.actions, self.merged.image) = (shown.actions, shown.image);
             } else {
-                self.merged.list =
-                    html! { (self.merged.list) article.file { h3 { (table.name) } (markup) } };
+                *list = html! { (list) article.file { h3 { (table.name) } (shown.lead) (shown.actions) } };
             }
             self.parts.extend(table.files);
         }
@@ -191,7 +186,7 @@ struct LeadingFile {
     note: Markup,
 }
 
-/// The main table of a file in brief, as a dataset's page and the publisher's review show it.
+/// The main table of a file in brief.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Glance<'a> {
     /// The name of the file.
@@ -256,9 +251,7 @@ impl Glance<'_> {
             let cell = |(place, column): &(usize, &ColumnOutline)| {
                 let value = row.get(*place).map_or("", String::as_str);
                 let is_odd = is_odd(column, value);
-                let text = decimals.show(&column.name, value, is_odd).into_owned();
-                let content = reading::cell(frame, &text, is_odd);
-                Cell::new(text, content).marked(is_odd)
+                Cell::new(reading::cell(frame, &decimals.show(&column.name, value, is_odd), is_odd))
             };
             columns.iter().map(cell).collect()
         };
@@ -266,7 +259,7 @@ impl Glance<'_> {
         let headings = columns.iter().map(heading).collect();
         let shown = DataTable::new(&name, headings, rows().map(cells).collect());
         html! {
-            div.first-rows { (shown.with_caption(&outline.title).show()) }
+            (shown.with_caption(&outline.title).show())
             @if columns.len() < outline.columns.len() {
                 p.quiet.rests { (table::column_chooser::count(frame, columns.len(), outline.columns.len())) }
             }
@@ -285,11 +278,15 @@ pub(crate) fn column_title(schema: Option<&TableSchema>, column: &ColumnOutline)
 /// The parts of a dataset's page that come from its files.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Shown {
-    /// The figures of the main table, or else its first rows, and its actions.
+    /// The links to the rows and the download of the main table.
+    pub(super) actions: Markup,
+    /// The figures of the main table, or else its first rows.
     pub(super) lead: Markup,
     /// The URL of a picture of its first figure.
     pub(super) image: Option<String>,
     pub(super) list: Markup,
+    /// The checksums, and the code that reads the files.
+    pub(super) technical: Markup,
 }
 
 pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown {
@@ -326,32 +323,29 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
                 (glance.rows(frame), figures)
             };
             let quote = shown.image.as_ref().map(|_| link("quote"));
-            shown.lead = html! { div.files { (note) (warnings) (first) (actions(frame, view, file, (link_name, msg::SHOW_ALL), quote.as_deref())) } };
+            shown.actions =
+                actions(frame, view, file, (link_name, msg::SHOW_ALL), quote.as_deref());
+            shown.lead = html! { div.files { (note) (warnings) (first) } };
             rest
         } else {
             let label = if is_part { SHOW_FILE } else { msg::SHOW_ALL };
             html! { (actions(frame, view, file, (&file.name, label), None)) (warnings) (glance.rows(frame)) }
         };
-        let held = tables.holders.iter().find(|held| held.edition == edition.file);
-        let samples = if is_part {
-            html! {}
-        } else {
-            for_programs(frame, view, file, edition)
+        let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
+        shown.technical = html! {
+            (shown.technical)
+            h3 { (file.name) }
+            @if glance.outline.is_some() { (reading::status(frame, status.unwrap_or(Status::Inferred))) }
+            (checksums(edition))
+            @if !is_part { (for_programs(frame, view, file, edition)) }
         };
-        let article = shared(
-            frame,
-            view,
-            (file, edition, held),
-            (origin, schema),
-            (&glance, &content),
-            &samples,
-        );
+        let article = shared(frame, view, (file, edition), (origin, schema), &glance, &content);
         if is_part { &mut parts } else { &mut articles }.push(article);
     }
     shown.list = html! {
         @if !view.files.is_empty() {
             section.files aria-labelledby="files" {
-                h2 #files { (frame.text(msg::IN_SHORT)) }
+                h2 #files { (frame.text(general::FILES)) }
                 (shown.list)
                 @if !parts.is_empty() { details #parts {
                     summary { (frame.text(EACH_FILE)) " (" (parts.len()) ")" }
@@ -409,44 +403,35 @@ fn news(
 fn shared(
     frame: &Frame,
     view: &DatasetView,
-    (file, edition, held): (&DataFile, &Edition, Option<&FileReplicas>),
+    (file, edition): (&DataFile, &Edition),
     (origin, schema): (Option<&Link<'_>>, Option<&EditionSchema>),
-    (glance, content): (&Glance<'_>, &Markup),
-    samples: &Markup,
+    glance: &Glance<'_>,
+    content: &Markup,
 ) -> Markup {
-    let shown = glance.outline;
-    let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
     html! {
-        article.file {
-            h3 { (origin.map_or(&*file.name, |_| own_name(file))) }
-            p.tags {
-                @if let Some(table) = edition.tables.first() {
-                    span.tag { (rows(frame, table.rows)) }
+            article.file {
+                h3 { (origin.map_or(&*file.name, |_| own_name(file))) }
+                p.tags {
+                    @if let Some(table) = edition.tables.first() {
+                        span.tag { (rows(frame, table.rows)) }
+                    }
+                    @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
+                    span.quiet {
+                        (frame.text(if origin.is_some() { READ } else { ISSUED })) " "
+                        (time::day(edition.issued_at))
+                        @if let Some(origin) = origin { " " (frame.text(general::FROM)) " " (external_link::address(&origin.address)) }
+                    }
                 }
-                @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
-                span.quiet {
-                    (frame.text(if origin.is_some() { READ } else { msg::SHARED })) " "
-                    (date(&edition.issued_at.to_string()))
-                    @if let Some(origin) = origin { " " (frame.text(general::FROM)) " " (external_link::address(&origin.address)) }
+                (news(frame, view, file, schema))
+                @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
+                    (reading::no_table(frame, refusal))
                 }
+                (content)
+    (sheets(frame, view, &file.name, edition, schema))
+                @if let Some(table) = glance.outline { (meanings(frame, &table.columns)) }
+                (citations(frame, view, file))
             }
-            (news(frame, view, file, schema))
-            @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
-                (reading::no_table(frame, refusal))
-            }
-            (content)
-            @if shown.is_some() { (reading::status(frame, status.unwrap_or(Status::Inferred))) }
-            @if let Some(held) = held {
-                p.quiet.holders { (holders::summary(frame.language, held)) }
-                (holders::names(frame.language, held))
-            }
-            (sheets(frame, view, &file.name, edition, schema))
-            @if let Some(table) = shown { (meanings(frame, &table.columns)) }
-            (samples)
-            (citations(frame, view, file))
-            (checksums(frame, edition))
         }
-    }
 }
 
 /// Lists the tables of a file that has several.
@@ -536,7 +521,7 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
         details {
             summary { (frame.text(heading)) }
             dl { @for (number, edition) in file.editions.iter().enumerate() {
-                @let day = date(&edition.issued_at.to_string());
+                @let day = time::day(edition.issued_at);
                 dt { (frame.text(if number == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (day) }
                 @let cited = citation(&here, view, file, edition, frame.language);
                 dd { (cited) }
@@ -560,16 +545,13 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Markup {
     }
 }
 
-fn checksums(frame: &Frame, edition: &Edition) -> Markup {
+fn checksums(edition: &Edition) -> Markup {
     html! {
-        details {
-            summary { (frame.text(msg::CHECKSUMS)) }
-            dl {
-                dt { "BLAKE3" }
-                dd { code.id { (edition.file) } }
-                dt { "SHA-256" }
-                dd { code.id { (edition.sha256) } }
-            }
+        dl {
+            dt { "BLAKE3" }
+            dd { code.id { (edition.file) } }
+            dt { "SHA-256" }
+            dd { code.id { (edition.sha256) } }
         }
     }
 }

@@ -12,7 +12,7 @@ use dela_protocol::limits::REPLICAS_TARGET;
 use dela_protocol::time::Timestamp;
 use maud::{Markup, html};
 
-use super::date;
+use crate::components::time;
 use crate::i18n::language::Language;
 use crate::i18n::{general, replicas as msg};
 
@@ -56,13 +56,13 @@ fn checked(today: Day, language: Language, at: Timestamp) -> Markup {
         (msg::CHECKED.text(language)) " "
         @match recent.iter().find(|(known, _)| *known == day) {
             Some((_, name)) => time datetime=(at) { (name.text(language)) },
-            None => (date(&at.to_string())),
+            None => (time::day(at)),
         }
     }
 }
 
 /// Names the holders in a closed disclosure, if there are any.
-pub(super) fn names(language: Language, file: &FileReplicas) -> Markup {
+pub(crate) fn names(language: Language, file: &FileReplicas) -> Markup {
     let today = Day::of(now());
     html! {
         @if !file.holders.is_empty() {

@@ -13,7 +13,7 @@ use dela_tables::Warning;
 use maud::{Markup, html};
 
 use super::code_samples::row_examples;
-use super::files::{Glance, rows};
+use super::files::{Glance, Shown, rows};
 use super::{reading, url};
 use crate::components::layout::Frame;
 use crate::i18n::files::SHOW_ALL;
@@ -37,15 +37,14 @@ pub(crate) fn at_hand(app: &App, table: &MultiFileTable) -> Option<MergedFiles> 
     }
 }
 
-/// Shows a table, and returns the URL of a picture of its first figure. Only the leading table has
-/// figures. It reads the disk.
+/// Shows a table. Only the leading table has figures. It reads the disk.
 pub(super) fn show(
     app: &App,
     frame: &Frame,
     view: &DatasetView,
     table: &MultiFileTable,
     is_leading: bool,
-) -> Result<(Markup, Option<String>), ApiError> {
+) -> Result<Shown, ApiError> {
     let id = view.summary.id;
     let named = ("_file", table.name.as_str());
     let link = |form: &str| frame.url(&format!("/dataset/{id}/{form}"), [named]);
@@ -66,7 +65,7 @@ pub(super) fn show(
     let texts = texts.filter(|column| matches!(column.kind.as_str(), "text" | "code"));
     let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
 
-    let markup = html! {
+    let lead = html! {
         p.tags {
             @if let Some(merged) = &merged { span.tag { (rows(frame, merged.table.rows() as u64)) } }
             span { (files::count(frame, table)) }
@@ -77,14 +76,17 @@ pub(super) fn show(
             p.quiet { (frame.text(msg::FIRST_ROWS_OF)) " " (file.name) }
             (Glance { name: &file.name, outline, schema: None, chart: None, table: None }.show(frame))
         }
+    };
+    let actions = html! {
         div.toolbar {
             a.main href=(link("table")) { (frame.text(SHOW_ALL)) span.hidden { ": " (table.name) } }
             @if has_figures { (actions::quote_link(frame, &link("quote"))) }
             a href=(api("csv-semicolon")) rel="nofollow" { (frame.text(msg::DOWNLOAD_ALL)) span.hidden { ": " (table.name) } }
         }
-        @if let Some(address) = frame.absolute(&api("csv")) { (row_examples(frame, &address, &texts)) }
     };
-    Ok((markup, has_figures.then(|| link("chart.png"))))
+    let samples = frame.absolute(&api("csv")).map(|address| row_examples(frame, &address, &texts));
+    let image = has_figures.then(|| link("chart.png"));
+    Ok(Shown { actions, lead, image, technical: samples.unwrap_or_default(), ..Shown::default() })
 }
 
 /// Returns the chart and the map of all rows, with the warnings that concern them.

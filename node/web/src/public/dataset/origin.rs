@@ -11,10 +11,10 @@ use dela_protocol::edition::{DataFile, TableOutline};
 use dela_tables::pxweb::Extent;
 use maud::{Markup, html};
 
-use super::date;
 use super::files::table_page;
 use crate::components::external_link;
 use crate::components::layout::Frame;
+use crate::components::time;
 use crate::i18n::language::Language;
 use crate::i18n::{general, links as msg};
 
@@ -56,7 +56,7 @@ pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> M
     let Some(edition) = file.newest() else { return html! {} };
     html! {
         p.quiet {
-            "✓ " (frame.text(msg::READ_HERE)) " " (date(&edition.issued_at.to_string())) ". "
+            "✓ " (frame.text(msg::READ_HERE)) " " (time::day(edition.issued_at)) ". "
             @if !edition.tables.is_empty() {
                 a href=(table_page(frame, view, &file.name, 0)) {
                     (frame.text(msg::SHOW_TABLE)) span.hidden { ": " (own_name(file)) }
@@ -75,7 +75,7 @@ pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: 
     html! {
         @if let Some(edition) = newest {
             p.quiet {
-                (frame.text(msg::READ)) " " (date(&edition.issued_at.to_string())) " "
+                (frame.text(msg::READ)) " " (time::day(edition.issued_at)) " "
                 (frame.text(general::FROM)) " " (external_link::address(&origin.address))
             }
             @if let Some(table) = edition.tables.get(table) { (lacking(frame, origin, table)) }

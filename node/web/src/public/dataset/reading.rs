@@ -5,7 +5,7 @@
 
 use dela_core::publish::in_language;
 use dela_tables::schema::Status;
-use dela_tables::{Refusal, Sentence, Table, Warning};
+use dela_tables::{Refusal, Sentence, Table, Warning, WarningCode};
 use maud::{Markup, html};
 
 use crate::components::layout::Frame;
@@ -20,13 +20,29 @@ pub(crate) fn message(frame: &Frame, sentence: &Sentence) -> String {
     shorten(&in_language(sentence, frame.language), MESSAGE_CHARS_MAX)
 }
 
-/// Lists the reasons to doubt a table.
+/// Returns whether a warning only states that the publisher has hidden something on purpose.
+pub(crate) fn is_about_masking(warning: &Warning) -> bool {
+    warning.is_any_of(&[WarningCode::Redacted, WarningCode::RowsRedacted])
+}
+
+/// Lists the reasons to doubt a table, and states plainly what its publisher has hidden.
 pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Markup {
     html! {
-        @if !warnings.is_empty() {
+        (doubts(frame, warnings))
+        @for note in warnings.iter().filter(|it| is_about_masking(it)) {
+            p.quiet.rests.masking { (message(frame, &note.message)) }
+        }
+    }
+}
+
+/// Lists only the reasons to doubt a table.
+pub(crate) fn doubts(frame: &Frame, warnings: &[Warning]) -> Markup {
+    let doubts: Vec<&Warning> = warnings.iter().filter(|it| !is_about_masking(it)).collect();
+    html! {
+        @if !doubts.is_empty() {
             div.warning.doubts role="note" {
                 strong { span aria-hidden="true" { "⚠ " } (frame.text(msg::WARNINGS)) }
-                ul { @for warning in warnings { li { (message(frame, &warning.message)) } } }
+                ul { @for warning in doubts { li { (message(frame, &warning.message)) } } }
             }
         }
     }
@@ -50,7 +66,7 @@ pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
 pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
     html! {
         @match status {
-            Status::Confirmed => p.good.rests { "✓ " (frame.text(msg::CONFIRMED)) },
+            Status::Confirmed => p.quiet.rests { (frame.text(msg::CONFIRMED)) },
             Status::Declared => p.quiet.rests { (frame.text(msg::DECLARED)) },
             _ => p.quiet.rests { (frame.text(msg::INFERRED)) },
         }

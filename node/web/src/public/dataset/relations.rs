@@ -4,8 +4,8 @@ use dela_catalogue::language::words;
 use dela_protocol::api::{DatasetView, Related, Relation};
 use maud::{Markup, html};
 
-use super::date;
 use crate::components::layout::Frame;
+use crate::components::time;
 use crate::i18n::dataset::EARLIER_VERSIONS;
 use crate::i18n::language::Localised as _;
 
@@ -55,7 +55,7 @@ pub(super) fn earlier(frame: &Frame, view: &DatasetView) -> Markup {
             dt { (frame.text(EARLIER_VERSIONS)) }
             @for version in &view.earlier {
                 dd {
-                    (date(&version.issued_at.to_string())) " "
+                    (time::day(version.issued_at)) " "
                     code title=(version.record) { (version.record.short()) }
                 }
             }

@@ -32,8 +32,9 @@ use maud::{Markup, html};
 use self::relation::Relation;
 use super::{Layout, Tab, invitation, lead, listed, publishers};
 use crate::components::aggregate;
-use crate::components::chart::{amount, stretch};
+use crate::components::chart::amount;
 use crate::components::layout::Frame;
+use crate::components::ranking;
 use crate::i18n::{files, general, groups, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
@@ -365,7 +366,7 @@ impl View<'_> {
                         @let notes = self.notes(bar, has_periods);
                         @if !notes.is_empty() { " " small { (notes.join(" · ")) } }
                     }
-                    td { (stretch(part(0.0), part(bar.value.unwrap_or_default()))) span { (self.text(bar)) } }
+                    td { (ranking::bar(part(0.0), part(bar.value.unwrap_or_default()))) span { (self.text(bar)) } }
                 } } }
             }
         }

@@ -27,8 +27,9 @@ use dela_core::query::{Index, IndexError, SearchRequest};
 use dela_files::EditionSchema;
 use dela_http::url;
 use dela_protocol::api::{DatasetSummary, Sort};
-use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
-use dela_search::Filters;
+use dela_protocol::edition::{ColumnOutline, Edition, TableOutline};
+use dela_protocol::id::EntityId;
+use dela_search::{Filters, Term};
 use dela_tables::pxweb::Extent;
 use dela_tables::schema::{Status, TableSchema};
 use maud::{Markup, html};
@@ -66,64 +67,100 @@ const UNWRAPPED_CHARS_MAX: usize = 12;
 pub(super) struct Previews {
     /// The number of datasets that have a table.
     pub(super) total: u64,
+    /// The cards of the site's own agency, each with its dataset.
+    pub(super) own: Vec<(EntityId, Markup)>,
+    /// The cards of other agencies, and of combined tables.
     pub(super) cards: Vec<Markup>,
 }
 
 impl Previews {
-    /// Renders the newest tables, from as many agencies as possible. Those with a chart or a map come
-    /// first, and the datasets of one combined table share a card.
+    /// Renders the newest tables. The site's own agency gets half of the cards, or all that other
+    /// agencies cannot fill.
     pub(super) fn find(
         frame: &Frame,
         index: &Index,
         tables: &Tables,
         today: Day,
+        has_own: bool,
     ) -> Result<Self, IndexError> {
-        let found = index.search(&SearchRequest {
-            filters: Filters::default().with_table(true),
-            sort: Sort::Modified,
-            limit: CANDIDATES_MAX,
-            ..SearchRequest::default()
-        })?;
+        let search = |filters: Filters| {
+            let (sort, limit) = (Sort::Modified, CANDIDATES_MAX);
+            let filters = filters.with_table(true);
+            index.search(&SearchRequest { filters, sort, limit, ..SearchRequest::default() })
+        };
+        let mut all = search(Filters::default())?;
+        let own_filter = Filters::default().with(Term::Agency, [index.own().to_string()]);
+        let own = if has_own { search(own_filter)?.datasets } else { Vec::new() };
+        all.datasets.retain(|it| it.agency != index.own() || frame.is_listed(&it.agency, &it.id));
+
+        let maker = CardMaker { frame, index, tables, today };
+        let reserved = own.len().min(PREVIEWS_MAX / 2);
+        let cards = maker.cards(&all.datasets, PREVIEWS_MAX - reserved, true)?;
+        let own = maker.cards(&own, PREVIEWS_MAX - cards.len(), false)?;
+        let cards = cards.into_iter().map(|(_, card)| card).collect();
+        Ok(Self { total: all.total, own, cards })
+    }
+}
+
+struct CardMaker<'a> {
+    frame: &'a Frame,
+    index: &'a Index,
+    tables: &'a Tables,
+    today: Day,
+}
+
+impl CardMaker<'_> {
+    /// Renders up to `count` of the newest tables, from as many agencies as possible. Those with a
+    /// chart or a map come first. If `combines`, the datasets of one combined table share a card.
+    fn cards(
+        &self,
+        datasets: &[DatasetSummary],
+        count: usize,
+        combines: bool,
+    ) -> Result<Vec<(EntityId, Markup)>, IndexError> {
+        let Self { frame, index, tables, today } = *self;
         let mut candidates = Vec::new();
-        for dataset in found.datasets.iter().filter(|dataset| is_served(index, &dataset.agency)) {
+        for dataset in datasets.iter().filter(|dataset| is_served(index, &dataset.agency)) {
             let files = index.public_files(&dataset.agency, &dataset.id)?;
-            let newest = files.into_iter().filter(DataFile::has_table).filter_map(|file| {
-                let edition = file.editions.into_iter().next()?;
-                Some(Candidate { dataset, name: file.name, edition })
+            let groups = index
+                .groups_among(DatasetKey { agency: dataset.agency, dataset: dataset.id }, &files)?;
+            let newest = files.iter().filter(|file| file.has_table()).filter_map(|file| {
+                let (name, edition) = (file.name.clone(), file.newest()?.clone());
+                Some(Candidate { dataset, is_part: groups.is_one_of_several(&name), name, edition })
             });
             candidates.extend(newest.max_by_key(|candidate| candidate.edition.issued_at));
         }
         candidates.sort_by_key(|candidate| Reverse(candidate.edition.issued_at));
         let (mut cards, mut agencies, mut plain) = (Vec::new(), Vec::new(), Vec::new());
         let mut combined = BTreeSet::new();
-        while cards.len() < PREVIEWS_MAX && !candidates.is_empty() {
+        while cards.len() < count && !candidates.is_empty() {
             let other = candidates.iter().position(|one| !agencies.contains(&one.dataset.agency));
             let candidate = candidates.remove(other.unwrap_or_default());
-            if let Some(joined) =
-                index.specifications_of(&candidate.dataset.agency, &candidate.dataset.id)?.first()
-            {
+            let (agency, id) = (candidate.dataset.agency, candidate.dataset.id);
+            if combines && let Some(joined) = index.specifications_of(&agency, &id)?.first() {
                 if !combined.insert(joined.id) {
                     continue;
                 }
                 if let Some(card) = combined_card(frame, tables, joined) {
-                    cards.push(card);
+                    cards.push((id, card));
                     continue;
                 }
             }
             let (figure, rows) = candidate.preview(frame, index, tables)?;
-            agencies.extend(figure.as_ref().or(rows.as_ref()).map(|_| candidate.dataset.agency));
+            agencies.extend(figure.as_ref().or(rows.as_ref()).map(|_| agency));
             match figure {
                 Some(figure) => {
                     let figure = html! { (figure) (folded_notes(frame, &BTreeSet::new())) };
-                    cards.push(candidate.card(frame, Some(&figure), today));
+                    cards.push((id, candidate.card(frame, Some(&figure), today)));
                 }
                 None => plain.push((candidate, rows)),
             }
         }
         plain.sort_by_key(|(_, rows)| rows.is_none());
-        let rest = plain.iter().take(PREVIEWS_MAX - cards.len());
-        cards.extend(rest.map(|(candidate, rows)| candidate.card(frame, rows.as_ref(), today)));
-        Ok(Self { total: found.total, cards })
+        for (candidate, rows) in plain.iter().take(count - cards.len()) {
+            cards.push((candidate.dataset.id, candidate.card(frame, rows.as_ref(), today)));
+        }
+        Ok(cards)
     }
 }
 
@@ -189,6 +226,8 @@ struct Candidate<'a> {
     dataset: &'a DatasetSummary,
     name: String,
     edition: Edition,
+    /// Whether the file is one of several that form a table.
+    is_part: bool,
 }
 
 impl Candidate<'_> {
@@ -199,7 +238,7 @@ impl Candidate<'_> {
         index: &Index,
         tables: &Tables,
     ) -> Result<(Option<Markup>, Option<Markup>), IndexError> {
-        let Self { dataset, name, edition } = self;
+        let Self { dataset, name, edition, is_part } = self;
         let Some(outline) = edition.tables.first() else { return Ok((None, None)) };
         let named = DatasetRef { agency: dataset.agency, dataset: dataset.id };
         let signed = edition_schema(index, named, name, &edition.file)?;
@@ -208,13 +247,13 @@ impl Candidate<'_> {
             .columns
             .iter()
             .any(|column| Extent::read(&column.description).is_some_and(|extent| extent.is_part()));
-        if is_extract || schema.is_some_and(|schema| !schema.warnings.is_empty()) {
+        let warnings = schema.map_or(&[][..], |schema| &schema.warnings);
+        if is_extract || !warnings.iter().all(reading::is_about_masking) {
             return Ok((None, None));
         }
-        // Under the dataset's title, a figure of one month would pass for the whole.
-        let files = index.public_files(&dataset.agency, &dataset.id)?;
-        let key = DatasetKey { agency: dataset.agency, dataset: dataset.id };
-        if index.groups_among(key, &files)?.is_one_of_several(name) {
+        // Under the dataset's title, a figure of one month or of the unmasked rows would pass for
+        // the whole.
+        if *is_part || !warnings.is_empty() {
             return Ok((None, first_rows(frame, outline, schema)));
         }
         let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
@@ -226,16 +265,18 @@ impl Candidate<'_> {
             let data =
                 MapData::read(&table, &Request::from(Query::default()), &MapState::default())
                     .ok()??;
-            Some(map::figure(frame, &data, None)).filter(|it| data.has_view() && fits(it))
+            Some(map::figure(frame, &data, None))
+                .filter(|it| data.has_view() && !data.leads_with_list(frame) && fits(it))
         };
         Ok((chart.or_else(map), first_rows(frame, outline, schema)))
     }
 
     fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
-        let Self { dataset, name, edition } = self;
+        let Self { dataset, name, edition, is_part } = self;
         let (title, lang) = frame.title(&dataset.title);
         let (page, day) = (format!("/dataset/{}", dataset.id), Day::of(edition.issued_at));
-        let table = url::with_query(&format!("{page}/table"), [("_file", name.as_str())]);
+        let file = (!is_part).then_some(("_file", name.as_str()));
+        let table = url::with_query(&format!("{page}/table"), file);
         html! {
             h3 { a href=(frame.path(&page)) lang=[lang] { (cut(title)) } }
             p.by {
@@ -249,7 +290,7 @@ impl Candidate<'_> {
             p.onward {
                 a href=(url::in_language(&table, frame.language.tag())) {
                     (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (cut(title)) }
-                    @if let Some(outline) = edition.tables.first() { " (" (rows(frame, outline.rows)) ")" }
+                    @if let Some(outline) = edition.tables.first().filter(|_| !is_part) { " (" (rows(frame, outline.rows)) ")" }
                 }
             }
         }

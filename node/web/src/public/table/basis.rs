@@ -52,12 +52,12 @@ fn cells(frame: &Frame, own: &PublisherBasis) -> Vec<Cell> {
     let names: Vec<_> = own.table.iter().chain(&own.publisher).map(|name| cut(name)).collect();
     let name =
         if names.is_empty() { frame.text(msg::THIS_TABLE).to_owned() } else { names.join(": ") };
-    let mut cells = vec![Cell::plain(name).heading()];
-    cells.extend(own.counts().map(|(_, count)| Cell::plain(frame.language.number(count))));
+    let mut cells = vec![Cell::new(name).heading()];
+    cells.extend(own.counts().map(|(_, count)| Cell::new(frame.language.number(count))));
     if own.repeated.is_none() {
-        cells.push(Cell::plain(frame.text(msg::NOT_CHECKED).to_owned()));
+        cells.push(Cell::new(frame.text(msg::NOT_CHECKED)));
     }
-    cells.push(Cell::plain(if own.days.is_empty() {
+    cells.push(Cell::new(if own.days.is_empty() {
         "–".to_owned()
     } else {
         days(own).to_string()
@@ -81,7 +81,7 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
         (msg::REPEATED, Flow::Amount),
         (msg::PERIOD, Flow::Text),
     ];
-    let columns = columns.map(|(name, flow)| Column::new(frame.text(name).to_owned(), flow));
+    let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
     let rows = shown.into_iter().take(SHOWN_MAX).map(|own| cells(frame, own)).collect();
     html! {
         details.remarks #basis {

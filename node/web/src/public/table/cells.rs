@@ -9,7 +9,7 @@ use dela_tables::{Field, Function, Role, ValueType, export_type};
 use maud::{Markup, html};
 
 use super::listing::{self, Listing};
-use super::sheet::{ORDER, THEN_ORDER, THEN_SORT, TableView, is_sort};
+use super::sheet::{THEN_ORDER, THEN_SORT, TableView, is_sort};
 use super::{combined, cut, grouping, kind_name};
 use crate::components::aggregate::{self, plain_number};
 use crate::components::chart::amount;
@@ -31,14 +31,12 @@ pub(super) fn table(frame: &Frame, sheet: &TableView, listing: &Listing) -> Mark
     let rows = links.iter().enumerate();
     let rows = rows.map(|(number, link)| row(frame, sheet, listing, number, link.as_deref()));
     let columns = listing.fields.iter().map(|field| heading(frame, sheet, listing, field));
-    let columns: Vec<Column> = columns.collect();
-    let tools = card_tools(frame, sheet, listing, &columns);
-    let shown = DataTable::new(sheet.name(), columns, rows.collect()).with_tools("rows", tools);
+    let shown = DataTable::new(sheet.name(), columns.collect(), rows.collect());
     let mut aggregates = listing.fields.iter().filter_map(Field::aggregate);
     let has_average = aggregates.any(|one| matches!(one.function, Function::Avg | Function::Per));
     html! {
         @if links.iter().any(Option::is_some) { p.quiet.rests { (frame.text(groups::CHOOSE_GROUP)) } }
-        div.groups[listing.request.is_grouped()].combined[!listing.origins.is_empty()] { (shown.show()) }
+        div.groups[listing.request.is_grouped()].combined[!listing.origins.is_empty()] #rows { (shown.show()) }
         (combined::legend(frame, sheet, &listing.origins))
         @if listing.origins.is_empty() && listing.rows.iter().flatten().any(|cell| cell.is_odd) {
             (reading::odd_legend(frame))
@@ -74,52 +72,19 @@ fn row(
             let content = html! {
                 a href=(link) rel="nofollow" { span.hidden { (frame.text(groups::SHOW_ROWS)) " " } (value) }
             };
-            Cell::new(text, content).heading().marked(cell.is_odd)
+            Cell::new(content).heading()
         } else if let Some(origin) = listing.origins.get(number) {
             let content = html! {
                 (origin.cell(frame, field, &text, cell.is_odd))
                 @if index == 0 { (origin.source(frame, &listing.fields)) }
             };
-            Cell::new(text, content).marked(cell.is_odd || index == 0 || origin.deviates_in(field))
+            Cell::new(content)
         } else {
-            Cell::new(text, value).marked(cell.is_odd)
+            Cell::new(value)
         }
     };
     let cells = listing.rows.get(number).into_iter().flatten();
     listing.fields.iter().zip(cells).enumerate().map(show).collect()
-}
-
-/// Shows the controls above cards: a form that sorts them, and a button for the script that shows
-/// them as a table that scrolls.
-fn card_tools(frame: &Frame, sheet: &TableView, listing: &Listing, columns: &[Column]) -> Markup {
-    let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
-    let keys = listing.fields.iter().zip(columns);
-    let keys = keys.map(|(field, column)| (field.key().to_owned(), column.label()));
-    let keys: Vec<_> = [option("", words::UNSORTED)].into_iter().chain(keys).collect();
-    let sort = listing.request.query.sort.as_ref();
-    let chosen = sort.and_then(|(key, _)| keys.iter().find(|(one, _)| one == key));
-    let orders = [option("", words::ASCENDING), option("desc", words::DESCENDING)];
-    let order = orders.get(usize::from(sort.is_some_and(|(_, descends)| *descends)));
-    let kept =
-        sheet.non_empty_pairs().chain(sheet.chart.pairs()).filter(|(name, _)| !is_sort(name));
-    html! {
-        details.change.sorting {
-            summary {
-                (frame.text(words::SORT))
-                @if let Some(((_, name), (_, order))) = chosen.zip(order) {
-                    ": " (name) ", " (order.to_lowercase())
-                }
-            }
-            form method="get" action=(format!("{}#rows", sheet.path())) {
-                (sheet.hidden_fields(frame, kept))
-                (grouping::select(frame, ("_sort", general::SORT_LABEL), &keys, chosen))
-                (grouping::select(frame, (ORDER, words::ORDER), &orders, order))
-                button.button type="submit" { (frame.text(words::SORT)) }
-            }
-        }
-        p.quiet.scroll-hint { (frame.text(words::SCROLLS)) }
-        button.small type="button" hidden data-layout=(frame.text(words::AS_CARDS)) { (frame.text(words::AS_TABLE)) }
-    }
 }
 
 /// Shows the form that adds a second column to sort by, if the result is sorted by one.
@@ -214,7 +179,7 @@ fn heading(frame: &Frame, sheet: &TableView, listing: &Listing, field: &Field) -
         }
     };
     let flow = Flow::of_kind(kind_name(field.column().kind()));
-    Column::new(name, flow).with_note(note).sorted_by(link, descends)
+    Column::new(link, flow).with_note(note).sorted(descends)
 }
 
 #[cfg(test)]

@@ -154,11 +154,6 @@ impl Origin {
         }
     }
 
-    /// Returns whether the row's cell in a column deviates from the specification.
-    pub(super) fn deviates_in(&self, field: &Field) -> bool {
-        self.deviations.iter().any(|it| is_about(it, field))
-    }
-
     /// Shows a cell of the row, with the reasons why it deviates from the specification. If it
     /// has none, it is shown like a cell of any table, and only then does `is_odd` mark it.
     pub(super) fn cell(&self, frame: &Frame, field: &Field, text: &str, is_odd: bool) -> Markup {

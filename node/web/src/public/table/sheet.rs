@@ -28,7 +28,7 @@ use crate::public::dataset::decimals::Decimals;
 const PAGING: [&str; 3] = ["_after", "_limit", "_size"];
 
 /// The parameter by which the sort form reverses `_sort`. A form cannot rename it to `_sort_desc`.
-pub(super) const ORDER: &str = "_order";
+const ORDER: &str = "_order";
 
 /// The parameter with the second column to sort by, and the one by which its form reverses it.
 pub(super) const THEN_SORT: &str = "_then_sort";

@@ -1,0 +1,112 @@
+//! The ticks above the columns and beside the sheets decide what becomes public.
+
+use super::super::share::untouched;
+use super::{Clerk, PUBLISH, REVIEW, SHARE, assert_has, assert_lacks, get, node};
+
+const PREMISES: &str = "Lokal;Hyra;Hyresgäst\nSal 1;900;Prov Provsson\nSal 2;931;Test Testsson\n";
+
+impl Clerk<'_> {
+    /// Presses a button of the review as a browser would. A change to an empty value unticks a box.
+    async fn press(&self, page: &str, button: &str, changes: &[(&str, &str)]) -> String {
+        let all = untouched(page);
+        let all = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let kept = all.filter(|(name, _)| *name != "do" && changes.iter().all(|(changed, _)| changed != name));
+        let changed = changes.iter().copied().filter(|(_, value)| !value.is_empty());
+        let fields: Vec<_> = kept.chain(changed).chain([("do", button)]).collect();
+        let path = if button == "publish" { SHARE } else { REVIEW };
+        self.page(&self.browser.post_bare(path, &fields, &[]).await).await
+    }
+
+    async fn download(&self, name: &str) -> String {
+        get(self.node, &format!("/dataset/{}/file/{name}", self.dataset)).await.text()
+    }
+}
+
+#[tokio::test]
+async fn one_press_leaves_out_a_column_and_keeps_the_settings_of_the_others() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let review = clerk.upload("lokaler.csv", PREMISES).await;
+    let done = clerk.press(&review, "publish", &[("publish-0", ""), ("c1-unit", "kr")]).await;
+    assert_has(&done, &["The file has been published."]);
+    assert_lacks(&clerk.download("lokaler.csv").await, &["Sal", "Lokal"]);
+    assert_has(&clerk.public("", "").await, &["(kr)", "Prov Provsson"]);
+
+    let next = clerk.upload("lokaler.csv", &format!("{PREMISES}Sal 3;950;Ny Provsson\n")).await;
+    assert_lacks(&next, &["Sal 3"]);
+    clerk.press(&next, "publish", &[]).await;
+    assert_lacks(&clerk.download("lokaler.csv").await, &["Sal"]);
+}
+
+#[tokio::test]
+async fn a_column_can_be_ticked_again_until_the_file_is_published() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let review = clerk.upload("lokaler.csv", PREMISES).await;
+    let review = clerk.press(&review, "go:view=layout", &[("publish-2", "")]).await;
+    assert_lacks(&review, &["Provsson"]);
+    // Cells that have not been shown are not published at once.
+    let review = clerk.press(&review, "publish", &[("publish-2", "Hyresgäst")]).await;
+    assert_has(&review, &["Nothing has been published yet", "Prov Provsson"]);
+    clerk.press(&review, "publish", &[]).await;
+    assert_eq!(clerk.download("lokaler.csv").await, PREMISES);
+}
+
+#[tokio::test]
+async fn a_file_without_a_ticked_column_is_not_published() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let review = clerk.upload("lokaler.csv", PREMISES).await;
+    clerk
+        .press(&review, "publish", &[("publish-0", ""), ("publish-1", ""), ("publish-2", "")])
+        .await;
+    assert_eq!(clerk.files().await, []);
+}
+
+#[tokio::test]
+async fn identity_numbers_are_marked_and_left_out_with_the_unticked_columns() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = "Klubb;Belopp;Ombud;Personnummer\nÖSK;900;Tolvan;19121212-1212\nIFK;400;Ingen;\n";
+    let review = clerk.upload("bidrag.csv", file).await;
+    assert_has(&review, &["id=\"first-mark\">19121212-1212", "Leave out Personnummer"]);
+    assert_lacks(&review, &["Mask only the rows"]);
+    let review = clerk.press(&review, "leave-out", &[("publish-2", "")]).await;
+    clerk.press(&review, "publish", &[]).await;
+    assert_eq!(clerk.csv().await, "Klubb,Belopp\nÖSK,900\nIFK,400\n");
+}
+
+#[tokio::test]
+async fn a_sheet_is_left_out_of_a_format_that_the_node_cannot_write() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let table = |heading: &str, value: &str| {
+        format!("<table><tr><th>{heading}<th>Antal<tr><td>{value}<td>12<tr><td>Annan<td>4</table>")
+    };
+    let file =
+        format!("<html><body>{}{}</body></html>", table("Bad", "Åviken"), table("Vakt", "Eva"));
+    let review = clerk.upload("bad.xls", &file).await;
+    assert_has(&clerk.press(&review, "go:rows=1", &[]).await, &[">Eva<"]);
+    let review = clerk.press(&review, "publish", &[("sheet-1", "")]).await;
+    assert_has(&review, &["Nothing has been published yet", "bad.xlsx"]);
+    clerk.press(&review, "publish", &[]).await;
+    assert_eq!(clerk.files().await, [("bad.xlsx".to_owned(), 1)]);
+    assert_lacks(&clerk.public("", "").await, &["Eva", "Tables in the file"]);
+}
+
+#[tokio::test]
+async fn the_review_of_forty_columns_names_them_all_in_less_than_100_kb() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let line = |cell: &dyn Fn(usize) -> String| (0..40).map(cell).collect::<Vec<_>>().join(";");
+    let mut lines = vec![line(&|column| format!("Uppgift om ärendet {column}"))];
+    lines.extend((0..300).map(|row| {
+        line(&|column| {
+            if column % 2 == 0 { format!("Åtgärd {row}") } else { (row * 997).to_string() }
+        })
+    }));
+    let sent = clerk.browser.begin_with_file("", "bred.csv", &lines.join("\n")).await;
+    let review = clerk.page(&sent).await;
+    assert_has(&review, &["name=\"publish-39\" value=\"Uppgift om ärendet 39\"", PUBLISH]);
+    assert!(review.len() < 100_000, "{} bytes", review.len());
+}

@@ -1,0 +1,233 @@
+//! A dataset's page for staff: its files, jobs, contracts, copies, quality and use.
+
+use core::time::Duration;
+
+use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Words;
+use dela_core::publish::{Publisher, earlier_with_findings};
+use dela_core::query::{DatasetName, Index};
+use dela_core::reports::replicas::Coverage;
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_http::session::Secret;
+use dela_os::clock::now;
+use dela_protocol::api::{DatasetFiles, DatasetView, FileReplicas};
+use dela_protocol::edition::DataFile;
+use maud::{Markup, html};
+
+use super::findings;
+use super::draft::{ReadOnlyFields, own_dataset};
+use super::auth::SignedIn;
+use super::files::{Chosen, PATH};
+use super::joining::combined_link;
+use super::joining::membership::Membership;
+use super::{AdminUi, entrance, held, jobs, removal, review, series_rules};
+use crate::components::layout::Frame;
+use crate::i18n::{admin, files as msg, general, joining, listings, replicas, review as correct};
+use crate::page::PageResult;
+use crate::public::dataset::files::{self, rows};
+use crate::public::dataset::holders;
+use crate::public::quality;
+use crate::public::statistics::usage_link;
+
+/// How long the page waits for the first check of the files' holders. Connected holders respond
+/// within this.
+const HOLDERS_WAIT: Duration = Duration::from_millis(250);
+
+/// Lets a signed-in publisher update or edit a dataset from its public page.
+pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Markup {
+    let dataset = view.summary.id.to_string();
+    if frame.is_listed(&view.summary.agency, &view.summary.id) {
+        let href = frame.url(PATH, [("dataset", &*dataset)]);
+        return html! { p.actions { a.button.second href=(href) { (frame.text(listings::ATTACH_OR_MAP)) } } };
+    }
+    html! {
+        p.actions {
+            a.button.second href=(frame.url(PATH, [("dataset", &*dataset)])) { (frame.text(msg::UPDATE_DATA)) }
+            a.button.second href=(frame.url("/share/dataset", [("of", &*dataset)])) { (frame.text(msg::EDIT_DESCRIPTION)) }
+        }
+        details.offer {
+            summary { (frame.text(msg::PUBLISH_FILE)) }
+            (entrance::form(frame, secret, Chosen::Dataset(&dataset), false))
+        }
+    }
+}
+
+pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
+    let (dataset, done) = (signed.param("dataset"), signed.param("done"));
+    let name = dataset.parse::<DatasetName>()?;
+    let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
+    // Rendering the page reports an unknown dataset, and copies that have not been checked.
+    app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT).await.ok();
+    let node = app.clone();
+    let all_jobs = app.jobs().map(|jobs| jobs.list().jobs).unwrap_or_default();
+    let make = move |index: &Index, ui: &AdminUi<'_>| {
+        let (view, scored) = index.dataset_scored(&name, ui.language())?;
+        let (id, publisher) = (view.summary.id, &node.publisher);
+        if ui.frame.is_listed(&view.summary.agency, &id) {
+            return super::organisations::dataset_page(index, ui, &view, &done);
+        }
+        let membership = Membership::load(index, &view, publisher.shares().keeper(&id).is_some())?;
+        let editions = held::of_dataset(ui, publisher, &view)?;
+        let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
+        let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
+        let main = html! {
+            (heading(ui, &view))
+            (notices(ui, publisher, (&view, &membership), &done))
+            @if let Some(file) = &waiting {
+                p.warning #waiting {
+                    strong { (file.name()) } " " (ui.text(msg::WAITS)) " "
+                    a href=(ui.path_with(review::PATH, [("dataset", &*dataset)])) { (ui.text(general::CONTINUE)) }
+                }
+            }
+            (super::multi_file::summary(&node, ui, &view)?)
+            (rule_alerts)
+            (editions.pending)
+            section {
+                h2 { (ui.text(msg::UPDATE_DATA)) }
+                (entrance::form(ui.frame, ui.csrf_token, Chosen::Dataset(&id.to_string()), done == "none"))
+            }
+            (list(ui, &view, &copies(&node, ui, &view)?))
+            (jobs::of_dataset(ui, &all_jobs, id))
+            (editions.guard)
+            (rule_links)
+            (membership.section(ui))
+            @if let Some(scored) = &scored { (quality::of_dataset(ui.frame, scored)) }
+            (to_improve(index, ui, &view))
+            h2 { (ui.text(crate::i18n::uses::TITLE)) }
+            @if used.uses.total() == 0 { p { (ui.text(msg::NOT_USED)) } }
+            @else { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
+        };
+        Ok(ui.around(ui.frame.title(&view.summary.title).0, "/share/datasets", &main))
+    };
+    Ok(signed.show(app, make).await)
+}
+
+/// Returns the holders of each file's newest edition, if the node has a replica service.
+fn copies(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result<Vec<FileReplicas>, ApiError> {
+    match app.replica_reporter(ui.language()) {
+        Ok(mut reporter) => Ok(reporter.dataset(view, Coverage::Newest)?.files),
+        Err(_) => Ok(Vec::new()),
+    }
+}
+
+/// Lists what DCAT-AP-SE asks of the description, with links to the fields. Reads the disk.
+fn to_improve(index: &Index, ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
+    // Only the agency's own datasets have a form.
+    let Ok((described, existing)) = own_dataset(index, view.summary.id) else { return html! {} };
+    let address = ui.path_with("/share/dataset", [("of", &*view.summary.id.to_string())]);
+    let read_only = ReadOnlyFields::new(&described.description, existing.kept(existing.draft()));
+    let form = findings::Form { address: &address, read_only, files: &view.files };
+    findings::published(ui.language(), &described.description, &form)
+}
+
+fn heading(ui: &AdminUi<'_>, view: &DatasetView) -> Markup {
+    let (title, lang) = ui.frame.title(&view.summary.title);
+    let id = view.summary.id.to_string();
+    html! {
+        h1 lang=[lang] { (title) }
+        p.actions {
+            a.button.second href=(ui.path_with("/share/dataset", [("of", &*id)])) { (ui.text(msg::EDIT_DESCRIPTION)) }
+            a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(msg::AS_VISITOR)) }
+            a.button.second href=(ui.path_with("/share/withdraw", [("id", &*id)])) { (ui.text(admin::WITHDRAW)) }
+        }
+    }
+}
+
+/// Shows the result of the last action, and the earlier editions that should be deleted.
+fn notices(
+    ui: &AdminUi<'_>,
+    publisher: &Publisher,
+    (view, membership): (&DatasetView, &Membership),
+    done: &str,
+) -> Markup {
+    let address = ui.path(&format!("/dataset/{}", view.summary.id));
+    let notice = match done {
+        "shared" | "corrected" => Some(msg::IS_PUBLISHED),
+        "same" => Some(msg::IS_SAME),
+        "accepted" => Some(correct::IS_ACCEPTED),
+        "taken-back" => Some(msg::IS_DELETED),
+        "edition-deleted" => Some(msg::EDITION_DELETED),
+        "given-up" => Some(msg::IS_GIVEN_UP),
+        "current" => Some(held::IS_CURRENT),
+        "tables" => Some(super::multi_file::SAVED),
+        "guard" => Some(held::GUARD_SAVED),
+        "joined" => Some(joining::IS_JOINED),
+        "left" => Some(joining::HAS_LEFT),
+        _ => None,
+    };
+    html! {
+        @if let Some(notice) = notice {
+            p.done role="status" { "✓ " (ui.text(notice)) " " a href=(address) { (ui.text(admin::VIEW)) } }
+        }
+        @if done == "no-review" { p.notice role="status" { (ui.text(msg::NO_REVIEW)) } }
+        @if matches!(done, "shared" | "corrected" | "accepted" | "joined") {
+            @for one in &membership.followed { p { (combined_link(ui, one)) } }
+        }
+        @if matches!(done, "taken-back" | "edition-deleted") {
+            p { a href={ (ui.path(super::replicas::PATH)) "#removals" } { (ui.text(replicas::FOLLOW_REMOVAL)) } }
+        }
+        (removal::notices(ui, publisher, view, done))
+        @if done == "corrected" { (removal::offer_after_correction(ui, view)) }
+        @for file in &view.files {
+            @for edition in earlier_with_findings(publisher.files(), file) {
+                div.errors role="alert" {
+                    p { strong { (file.name) } ": " (ui.text(msg::EARLIER_HAS_FINDINGS)) }
+                    (removal::of_edition(ui, view, file, edition))
+                }
+            }
+        }
+    }
+}
+
+/// Lists a dataset's files, with their copies and the buttons that review and delete them.
+pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]) -> Markup {
+    html! {
+        h2 { (ui.text(general::FILES)) }
+        @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
+            ul.own.own-files { @for file in &view.files { li {
+                @let newest = file.newest();
+                @let held = copies.iter().find(|held| newest.is_some_and(|it| it.file == held.edition));
+                div {
+                    a href=(files::address(view, file)) { (file.name) }
+                    @if let Some(table) = newest.and_then(|edition| edition.tables.first()) {
+                        div.quiet { (rows(ui.frame, table.rows)) }
+                    }
+                    @if let Some(held) = held {
+                        p.quiet.holders { (holders::summary(ui.language(), held)) }
+                        (holders::names(ui.language(), held))
+                    }
+                }
+                (review_form(ui, view, file))
+                (super::editions::earlier(ui, view, file))
+                (removal::of_file(ui, view, file))
+            } } }
+        }
+    }
+}
+
+/// The button that starts the review of a published file, if it has a table.
+fn review_form(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Markup {
+    html! {
+        @if file.has_table() {
+            (ui.form(review::PATH, &[("dataset", &view.summary.id), ("name", &file.name)], &html! {
+                button.button.second type="submit" name="do" value="begin" {
+                    (ui.text(correct::REVIEW)) span.hidden { " " (file.name) }
+                }
+            }))
+        }
+    }
+}
+
+/// Lists datasets with their uploaded files under a lead sentence; nothing if there are none.
+pub(super) fn by_dataset(ui: &AdminUi<'_>, lead: Words, datasets: &[DatasetFiles]) -> Markup {
+    html! {
+        @if !datasets.is_empty() {
+            p.warning { (ui.text(lead)) }
+            ul { @for dataset in datasets { li {
+                a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (dataset.title) }
+                ": " (dataset.files.join(", "))
+            } } }
+        }
+    }
+}

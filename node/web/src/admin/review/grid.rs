@@ -1,0 +1,245 @@
+//! The spreadsheet of the review: its sheets, the controls above each column, and its rows.
+//!
+//! Invariant: its buttons lead to every cell of every sheet, and only geometries are shortened.
+
+use dela_tables::{
+    Comparison, Filter, Kind, Query, QueryError, Request, Table, TableFile, mask_identity_numbers,
+};
+use maud::{Markup, html};
+
+use super::form::Form;
+use super::sheets::{self, COLUMNS_PER_PAGE, Sheet, SheetColumn};
+use super::view::View;
+use super::{columns, values};
+use crate::admin::waiting::WaitingFile;
+use crate::i18n::admin::form::PUBLISH;
+use crate::i18n::files::{NEXT, PREVIOUS};
+use crate::i18n::{general, review as msg};
+use crate::public::dataset::{files, reading};
+use crate::public::table::{cut, number};
+
+/// The most cells on a page, which keeps it below 100 kB, and the least and the most rows.
+const CELLS_MAX: usize = 480;
+const ROWS_MIN: usize = 12;
+const ROWS_MAX: usize = 100;
+
+/// How many distinct values of a column are searched for its first identity number.
+const VALUES_SEARCHED: usize = 200_000;
+
+/// The id of the first marked cell on a page.
+pub(super) const FIRST_MARK: &str = "first-mark";
+
+fn may_be_identity_number(value: &str) -> bool {
+    mask_identity_numbers(value) != value
+}
+
+/// Returns the view that begins with the first row of a privacy finding. Reads the disk.
+pub(super) fn locate(file: &WaitingFile, finding: usize) -> Option<View> {
+    let finding = file.read.contents.findings.get(finding)?;
+    let (key, sheets) = (finding.column.as_ref()?, sheets::all(file));
+    let position = sheets.iter().position(|sheet| sheet.table == Some(finding.table))?;
+    let table = file.read.table_file(finding.table).ok()??;
+    let place = table.fields().iter().position(|field| field.key() == key);
+    let from = sheets.get(position)?.columns.iter().position(|column| column.place == place)?;
+    let first_row = || {
+        let values = table.values(key, VALUES_SEARCHED).ok()?;
+        let value = values.into_iter().find(|value| may_be_identity_number(value))?;
+        let filters = vec![Filter { column: key.clone(), comparison: Comparison::Exact, value }];
+        let request = Request::from(Query { filters, limit: 1, ..Query::default() });
+        table.run(&request).ok()?.next_batch().ok()??.places().first().copied()
+    };
+    Some(View { from, after: first_row().unwrap_or_default() as usize, ..View::of_sheet(position) })
+}
+
+/// Shows the sheets, and the one in view. Reads the disk.
+pub(super) fn show(form: &Form<'_>) -> Markup {
+    let Some(sheet) = form.sheet() else { return html! {} };
+    html! {
+        div #sheet tabindex="-1" {
+            @if form.is_editable() { input type="hidden" name=(sheets::HAS_TICKS) value="yes"; }
+            (tabs(form))
+            @if !sheet.is_ticked {
+                p { (form.text(msg::SHEET_LEFT_OUT)) }
+            } @else {
+                (column_pages(form, sheet))
+                @match grid(form, sheet) {
+                    Ok(grid) => (grid),
+                    Err(_) => {
+                        p.errors role="alert" { (form.text(msg::ROWS_UNREADABLE)) }
+                        (table(form, sheet, &html! {}))
+                    },
+                }
+            }
+        }
+    }
+}
+
+/// Lists the sheets of a file that has several, each with its tick.
+fn tabs(form: &Form<'_>) -> Markup {
+    html! {
+        @if form.sheets.len() > 1 {
+            fieldset.sheets {
+                legend { (form.text(msg::SHEETS)) }
+                @for (position, sheet) in form.sheets.iter().enumerate() {
+                    @let name = sheet.label(position);
+                    @let is_current = position == form.view.sheet;
+                    div.current[is_current] {
+                        @if form.is_editable() {
+                            input type="checkbox" name=(sheets::sheet_tick(position)) value="yes"
+                                aria-label={ (form.text(PUBLISH)) " " (name) } checked[sheet.is_ticked];
+                        }
+                        @if is_current { strong aria-current="true" { (name) } }
+                        @else { (form.link(View::of_sheet(position), &name)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Leads to the other columns of a sheet that is too wide for one page.
+fn column_pages(form: &Form<'_>, sheet: &Sheet) -> Markup {
+    let (count, shown) = (sheet.columns.len(), sheet.shown(form.view));
+    html! {
+        @if count > COLUMNS_PER_PAGE {
+            p.warning.tags {
+                (form.text(msg::MORE_COLUMNS))
+                @for from in (0..count).step_by(COLUMNS_PER_PAGE) {
+                    @let label = format!("{}–{}", from + 1, count.min(from + COLUMNS_PER_PAGE));
+                    @if from == shown.start { strong aria-current="true" { (label) } }
+                    @else { (form.link(View { from, ..form.view }, &label)) }
+                }
+            }
+        }
+    }
+}
+
+fn shown_columns<'s>(
+    form: &Form<'_>,
+    sheet: &'s Sheet,
+) -> impl Iterator<Item = (usize, &'s SheetColumn)> + use<'s> {
+    sheet.shown(form.view).filter_map(|position| Some((position, sheet.columns.get(position)?)))
+}
+
+/// Returns whether the privacy check has found identity numbers in a column.
+fn has_finding(form: &Form<'_>, sheet: &Sheet, column: &SheetColumn) -> bool {
+    let stated = column.place.and_then(|place| form.schema()?.columns.get(place));
+    let mut findings = form.file.read.contents.findings.iter();
+    stated.is_some_and(|stated| {
+        findings.any(|it| Some(it.table) == sheet.table && it.column.as_ref() == Some(&stated.name))
+    })
+}
+
+fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Markup, QueryError> {
+    let Some(stored) = form.table else { return Ok(table(form, sheet, &html! {})) };
+    let limit = (CELLS_MAX / sheet.shown(form.view).len().max(1)).clamp(ROWS_MIN, ROWS_MAX);
+    let field = form.view.filled.and_then(|place| stored.fields().get(place));
+    let query = field.map(values::filled).unwrap_or_default();
+    let after = form.view.after.min(stored.rows());
+    let mut cursor = stored.run(&Request::from(Query { after, limit, ..query }))?;
+    let batch = cursor.next_batch()?;
+    let (end, total) = (after + batch.as_ref().map_or(0, |it| it.places().len()), cursor.total());
+    let body = batch.map(|batch| rows(form, sheet, stored, batch.table(), batch.places()));
+    let body = body.unwrap_or_default();
+    let frame = form.ui.frame;
+    let from = |after, label| form.link(View { after, ..form.view }, &form.text(label));
+    Ok(html! {
+        (table(form, sheet, &body))
+        p.pages {
+            @if after > 0 { (from(after.saturating_sub(limit), PREVIOUS)) }
+            span {
+                @if end > after { (number(frame, after + 1)) "–" (number(frame, end)) " " (form.text(general::OF)) " " }
+                (files::rows(frame, total as u64))
+                @if let Some(field) = field { " " (form.text(msg::WITH_VALUE_IN)) " " (cut(field.key())) }
+            }
+            @if end < total { (from(end, NEXT)) }
+            @if field.is_some() { (form.link(View { filled: None, after: 0, ..form.view }, &form.text(msg::ALL_ROWS))) }
+        }
+        @if body.0.contains("class=\"odd\"") { (reading::odd_legend(frame)) }
+    })
+}
+
+fn table(form: &Form<'_>, sheet: &Sheet, body: &Markup) -> Markup {
+    let controls = |column: &SheetColumn| {
+        let place = column.place.filter(|_| form.is_editable());
+        place.and_then(|place| columns::controls(form, place))
+    };
+    let all: Vec<_> = shown_columns(form, sheet).map(|(at, it)| (at, it, controls(it))).collect();
+    html! {
+        a.skip-part href="#after-sheet" { (form.text(msg::SKIP)) }
+        div.rows.grid role="region" tabindex="0" aria-label=(form.file.name()) {
+            table {
+                thead {
+                    tr {
+                        th scope="col" { (form.text(msg::ROW_NUMBER)) }
+                        @for (position, column, controls) in &all {
+                            @let name = cut(&column.header);
+                            th class=[has_finding(form, sheet, column).then_some("finding")] scope="col" {
+                                @if form.is_editable() { label {
+                                    input type="checkbox" name=(sheets::column_tick(*position)) value=(name)
+                                        checked[column.is_ticked];
+                                    (form.text(PUBLISH)) span.hidden { " " (name) }
+                                } }
+                                @match controls {
+                                    Some(controls) => (controls.name),
+                                    None => strong { (name) },
+                                }
+                            }
+                        }
+                    }
+                    @if form.is_editable() { tr.kinds {
+                        td {}
+                        @for (_, column, controls) in &all { td {
+                            @if let Some(controls) = controls { (controls.reading) }
+                            @else if !column.is_ticked { (form.text(msg::LEFT_OUT)) }
+                        } }
+                    } }
+                }
+                tbody { (body) }
+            }
+        }
+        span #after-sheet tabindex="-1" {}
+    }
+}
+
+/// Shows rows as the file has them, each with its number in the table.
+fn rows(
+    form: &Form<'_>,
+    sheet: &Sheet,
+    stored: &TableFile,
+    batch: &Table,
+    places: &[u32],
+) -> Markup {
+    let frame = form.ui.frame;
+    let columns: Vec<_> = shown_columns(form, sheet)
+        .map(|(_, column)| {
+            let cells = batch.columns().get(column.place?)?;
+            let read = stored.fields().get(column.place?)?.column();
+            Some((cells, read, has_finding(form, sheet, column)))
+        })
+        .collect();
+    let mut first_mark = Some(FIRST_MARK);
+    html! {
+        @for (row, place) in places.iter().enumerate() { tr {
+            th scope="row" { (number(frame, *place as usize + 1)) }
+            @for column in &columns {
+                @if let Some((cells, read, has_finding)) = column {
+                    @let value = cells.value(row);
+                    td class=[(read.kind() == Kind::Number).then_some("amount")] {
+                        @if *has_finding && may_be_identity_number(value) {
+                            mark.finding id=[first_mark.take()] {
+                                (value) span.hidden { " (" (form.text(msg::IDENTITY_NUMBER)) ")" }
+                            }
+                        } @else if read.kind() == Kind::Geometry {
+                            (cut(value))
+                        } @else {
+                            (reading::cell(frame, value, read.is_odd(value)))
+                        }
+                    }
+                } @else {
+                    td.left-out {}
+                }
+            }
+        } }
+    }
+}

@@ -1,0 +1,161 @@
+//! The messages around the spreadsheet: the result of the last button, the privacy findings, and the
+//! differences from the previous edition.
+
+use dela_core::publish::in_language;
+use maud::{Markup, html};
+
+use super::form::{Form, button};
+use super::saving::FINDING;
+use super::view::View;
+use super::{LOOK_AGAIN, columns, range, redaction};
+use crate::admin::waiting::is_misfit;
+use crate::i18n::{files as words, reading as changed, redaction as rules, review as msg};
+use crate::public::dataset::{changes, reading};
+
+/// How many privacy findings, and how many warnings about the file, are listed.
+const LISTED: usize = 20;
+
+/// How many of the rows that differ from the previous edition are listed.
+const CHANGES_SHOWN: usize = 12;
+
+/// Shows the result of the last button.
+pub(super) fn outcome(form: &Form<'_>, done: &str) -> Markup {
+    let fault = match done {
+        LOOK_AGAIN => msg::LOOK_AGAIN,
+        "no-table" => msg::NO_TABLE_LEFT,
+        "unpublished" => msg::SEE_RESULT,
+        range::BAD_RANGE => msg::BAD_RANGE,
+        columns::NAME_TAKEN => msg::NAME_TAKEN,
+        columns::UNKNOWN_TOTAL => msg::UNKNOWN_TOTAL,
+        redaction::INVALID => rules::INVALID,
+        redaction::TOO_MANY => rules::TOO_MANY,
+        redaction::PENDING => rules::PENDING,
+        "saved" => return form.ui.success(msg::IS_SAVED),
+        _ => return html! {},
+    };
+    html! { p.errors role="alert" { (form.text(fault)) } }
+}
+
+/// Lists the identity numbers, the hidden content and the sharp changes of an upload.
+pub(super) fn findings(form: &Form<'_>) -> Markup {
+    let (file, language) = (form.file, form.ui.language());
+    html! {
+        @if file.has_findings() && !file.is_unredactable() {
+            div.errors #findings {
+                div role="alert" {
+                    h2 { (form.text(words::LOOK_FIRST)) }
+                    ul {
+                        @for (number, found) in file.read.contents.findings.iter().enumerate().take(LISTED) { li {
+                            (in_language(&found.message, language)) " "
+                            @if found.column.is_some() {
+                                (button(form.ui, "plain", &format!("{FINDING}{number}"), &html! {
+                                    (form.text(msg::SHOW_IN_TABLE)) span.hidden { " (" (number + 1) ")" }
+                                }))
+                            } @else {
+                                (in_language(&found.remedy, language))
+                            }
+                        } }
+                        @for concern in &file.concerns { li { (in_language(&concern.message, language)) } }
+                    }
+                }
+                @if redaction::has_identity_numbers(file) { (redaction::offer(form)) }
+            }
+        }
+    }
+}
+
+/// Explains why a file that does not fit its schema or its rules cannot be published.
+pub(super) fn misfit(form: &Form<'_>) -> Markup {
+    html! {
+        @if form.file.is_unredactable() { (redaction::misfit(form)) }
+        @else if form.file.is_misfit() {
+            div.errors #misfit tabindex="-1" {
+                h2 { (form.text(msg::MISFIT)) }
+                p { (form.text(msg::MISFIT_TEXT)) }
+                @if form.is_editable() {
+                    p { (button(form.ui, "button", "reread", &form.text(msg::USE_NEW_READING))) }
+                }
+            }
+        }
+    }
+}
+
+/// Lists the doubts about the file and about the sheet in view, and leads to the other sheets that
+/// do not fit their schemas.
+pub(super) fn warnings(form: &Form<'_>) -> Markup {
+    let (frame, contents) = (form.ui.frame, &form.file.read.contents);
+    let signed = form.schema().map(|schema| schema.warnings.as_slice());
+    let warnings = form.table.map(|table| table.outline().warnings()).or(signed);
+    let others =
+        form.sheets.iter().enumerate().filter(|(position, _)| *position != form.view.sheet);
+    let misfits = others.filter_map(|(position, sheet)| {
+        let schema = form.file.schemas.get(sheet.table?).filter(|schema| is_misfit(schema))?;
+        Some((position, sheet, schema))
+    });
+    html! {
+        @if let Some(refusal) = contents.refusal.as_ref().filter(|_| !form.file.is_unredactable()) {
+            (reading::no_table(frame, refusal))
+            p { (form.text(words::CAN_BE_DOWNLOADED)) }
+        }
+        (reading::doubts(frame, warnings.unwrap_or_default()))
+        @for (position, sheet, schema) in misfits.take(LISTED) {
+            p { (form.link(View::of_sheet(position), &sheet.label(position))) }
+            (reading::doubts(frame, &schema.warnings))
+        }
+        @for warning in contents.warnings.iter().take(LISTED) {
+            p.warning { (in_language(warning, frame.language)) }
+        }
+    }
+}
+
+/// States how many rows differ from the previous edition.
+pub(super) fn difference(form: &Form<'_>) -> Markup {
+    let (frame, read) = (form.ui.frame, &form.file.read);
+    html! {
+        @if read.is_too_large_to_compare { p.quiet { (frame.text(msg::NOT_COMPARED)) } }
+        @if let Some(difference) = &read.difference {
+            p {
+                (frame.text(changed::SINCE_PREVIOUS)) " "
+                strong { (changes::counts(frame, difference.counts)) } ". "
+                a href="#changes" { (frame.text(changed::SHOW_CHANGES)) }
+            }
+        }
+    }
+}
+
+/// Shows the first of those rows.
+pub(super) fn changed_rows(form: &Form<'_>) -> Markup {
+    let frame = form.ui.frame;
+    html! {
+        @if let Some(difference) = &form.file.read.difference {
+            div #changes tabindex="-1" {
+                h2 { (frame.text(changed::CHANGED_ROWS)) }
+                (changes::caveats(frame, difference))
+                @if difference.rows.is_empty() { p { (changes::counts(frame, difference.counts)) "." } }
+                @else { (changes::rows(frame, difference, CHANGES_SHOWN)) }
+            }
+        }
+    }
+}
+
+/// Asks the publisher to confirm the privacy findings, and explains the effect of publishing.
+pub(super) fn consent(form: &Form<'_>, is_unsaid: bool) -> Markup {
+    let file = form.file;
+    html! {
+        @if file.has_findings() {
+            @if is_unsaid { p.error #anyway-error { "⚠ " (form.text(words::YES_NEEDED)) } }
+            div.choice {
+                input #anyway type="checkbox" name="anyway" value="yes"
+                    checked[file.unapplied.sent("anyway").is_some()]
+                    aria-invalid=[is_unsaid.then_some("true")]
+                    aria-describedby=[is_unsaid.then_some("anyway-error")];
+                div {
+                    label for="anyway" { (form.text(words::PUBLISH_ANYWAY)) } " "
+                    a href="#findings" { (form.text(msg::READ_FINDINGS)) }
+                }
+            }
+        }
+        @if file.upload().is_some() { p #access-rule { (form.text(crate::i18n::admin::form::OPEN_TO_ALL)) } }
+        @if !file.schemas.is_empty() { p.hint { (form.text(msg::CONFIRMS)) } }
+    }
+}

@@ -1,0 +1,209 @@
+//! The sheets and columns of the original with their "publish" ticks, and the redaction rules that
+//! the ticks stand for.
+//!
+//! Invariant: every column that will be public belongs to one sheet here.
+
+use core::ops::Range;
+use std::collections::{BTreeMap, VecDeque};
+
+use dela_tables::redaction::{Action, Rule, SourceTable};
+use dela_tables::schema::TableSchema;
+
+use super::view::View;
+use crate::admin::auth::Fields;
+use crate::admin::waiting::WaitingFile;
+use crate::public::table::cut;
+
+/// How many columns of a sheet one page shows.
+pub(super) const COLUMNS_PER_PAGE: usize = 100;
+
+/// The field that shows that a form has ticks. A box without a tick is not sent.
+pub(super) const HAS_TICKS: &str = "ticks";
+
+/// A sheet, list or archive member of the original.
+pub(super) struct Sheet {
+    name: String,
+    /// Its position among the tables that will be public.
+    pub(super) table: Option<usize>,
+    pub(super) is_ticked: bool,
+    pub(super) columns: Vec<SheetColumn>,
+}
+
+/// A column of the original.
+pub(super) struct SheetColumn {
+    pub(super) header: String,
+    /// Its position in the public table.
+    pub(super) place: Option<usize>,
+    pub(super) is_ticked: bool,
+}
+
+pub(super) fn sheet_tick(sheet: usize) -> String {
+    format!("sheet-{sheet}")
+}
+
+pub(super) fn column_tick(column: usize) -> String {
+    format!("publish-{column}")
+}
+
+fn applies_to(rule: &Rule, sheet: &str) -> bool {
+    rule.sheet.as_ref().is_none_or(|own| own.to_lowercase() == sheet.to_lowercase())
+}
+
+fn drops_sheet(rule: &Rule, sheet: &str) -> bool {
+    rule.action == Action::DropSheet && applies_to(rule, sheet)
+}
+
+fn drops_column(rule: &Rule, sheet: &str, header: &str) -> bool {
+    rule.action == Action::DropColumns && applies_to(rule, sheet) && rule.names_column(header)
+}
+
+/// Lists the sheets of a file, each beside the public table that it becomes.
+pub(super) fn all(file: &WaitingFile) -> Vec<Sheet> {
+    let rules = file.rules();
+    let sources =
+        if file.read.redacted().is_some() { file.read.source_tables() } else { Vec::new() };
+    let mut unpaired: Vec<usize> = (0..file.schemas.len()).collect();
+    let source_of = |table: usize| file.schemas.get(table).map_or("", |schema| &schema.source);
+    let mut sheets = Vec::new();
+    for source in &sources {
+        let is_dropped =
+            |header: &String| rules.iter().any(|rule| drops_column(rule, &source.name, header));
+        let is_ticked = !rules.iter().any(|rule| drops_sheet(rule, &source.name));
+        let is_kept = is_ticked && !source.columns.iter().all(is_dropped);
+        // Writing the redacted file may change a sheet's name, but not the order.
+        let named = unpaired.iter().position(|table| source_of(*table) == source.name);
+        let renamed = || {
+            let is_new = |table: &usize| sources.iter().all(|it| it.name != source_of(*table));
+            unpaired.iter().position(is_new)
+        };
+        let table = named.or_else(renamed).filter(|_| is_kept).map(|at| unpaired.remove(at));
+        let columns = match table.and_then(|table| file.schemas.get(table)) {
+            Some(schema) => merged(&source.columns, schema),
+            None => source
+                .columns
+                .iter()
+                .map(|header| SheetColumn {
+                    header: header.clone(),
+                    place: None,
+                    is_ticked: !is_dropped(header),
+                })
+                .collect(),
+        };
+        sheets.push(Sheet { name: source.name.clone(), table, is_ticked, columns });
+    }
+    for (table, schema) in unpaired.into_iter().filter_map(|at| Some((at, file.schemas.get(at)?))) {
+        let (name, columns) = (schema.source.clone(), merged(&[], schema));
+        sheets.push(Sheet { name, table: Some(table), is_ticked: true, columns });
+    }
+    sheets
+}
+
+/// Returns the columns of a public table, with those that it has lost at their original positions.
+fn merged(original: &[String], public: &TableSchema) -> Vec<SheetColumn> {
+    let headers = SourceTable::from_schema(public).columns;
+    let mut places: BTreeMap<&str, VecDeque<usize>> = BTreeMap::new();
+    for (place, header) in headers.iter().enumerate() {
+        places.entry(header).or_default().push_back(place);
+    }
+    let mut take = |header: &String| {
+        let place = places.get_mut(header.as_str()).and_then(VecDeque::pop_front);
+        SheetColumn { header: header.clone(), place, is_ticked: place.is_some() }
+    };
+    let mut columns: Vec<SheetColumn> = original.iter().map(&mut take).collect();
+    columns.extend(headers.iter().map(take).filter(|column| column.is_ticked));
+    columns
+}
+
+impl Sheet {
+    /// Returns its name, or else its number.
+    pub(super) fn label(&self, position: usize) -> String {
+        if self.name.is_empty() { (position + 1).to_string() } else { cut(&self.name) }
+    }
+
+    /// Returns the positions of the columns that a view shows.
+    pub(super) fn shown(&self, view: View) -> Range<usize> {
+        let count = self.columns.len();
+        let start = view.from.min(count.saturating_sub(1)) / COLUMNS_PER_PAGE * COLUMNS_PER_PAGE;
+        start..count.min(start + COLUMNS_PER_PAGE)
+    }
+}
+
+/// Changes the rules by the ticks of a form. Returns how many public columns they leave out.
+pub(super) fn apply(rules: &mut Vec<Rule>, sheets: &[Sheet], view: View, fields: &Fields) -> usize {
+    if fields.sent(HAS_TICKS).is_none() {
+        return 0;
+    }
+    let mut left_out = 0;
+    for (position, sheet) in sheets.iter().enumerate() {
+        let is_ticked = sheets.len() == 1 || fields.sent(&sheet_tick(position)).is_some();
+        let mut public = 0;
+        if position == view.sheet && sheet.is_ticked {
+            public = apply_to_columns(rules, sheets, sheet, view, fields);
+        }
+        if sheet.is_ticked && !is_ticked {
+            rules.push(Rule::drop_sheet(&sheet.name));
+            public = sheet.columns.iter().filter(|column| column.place.is_some()).count();
+        } else if is_ticked && !sheet.is_ticked {
+            rules.retain(|rule| !drops_sheet(rule, &sheet.name));
+        }
+        left_out += public;
+    }
+    left_out
+}
+
+fn apply_to_columns(
+    rules: &mut Vec<Rule>,
+    sheets: &[Sheet],
+    sheet: &Sheet,
+    view: View,
+    fields: &Fields,
+) -> usize {
+    let mut left_out = 0;
+    for (position, column) in sheet.shown(view).filter_map(|at| Some((at, sheet.columns.get(at)?)))
+    {
+        match (column.is_ticked, fields.sent(&column_tick(position)).is_some()) {
+            (true, false) => {
+                leave_out(rules, &column.header);
+                left_out += usize::from(column.place.is_some());
+            }
+            (false, true) => put_back(rules, sheets, sheet, &column.header),
+            _ => {}
+        }
+    }
+    left_out
+}
+
+/// Leaves a column out of every sheet, so that the names of the other months are not overlooked.
+pub(super) fn leave_out(rules: &mut Vec<Rule>, header: &str) {
+    let rule = Rule::new(Action::DropColumns, vec![header.to_owned()]);
+    if !rules.iter().any(|known| known.covers(&rule)) {
+        rules.push(rule);
+    }
+}
+
+/// Puts a column back into one sheet. It stays out of the others.
+fn put_back(rules: &mut Vec<Rule>, sheets: &[Sheet], sheet: &Sheet, header: &str) {
+    let ended: Vec<Rule> =
+        rules.extract_if(.., |rule| drops_column(rule, &sheet.name, header)).collect();
+    for rule in ended {
+        for name in &rule.columns {
+            let mut single = Rule::new(Action::DropColumns, vec![name.clone()]);
+            single.sheet.clone_from(&rule.sheet);
+            if !single.names_column(header) {
+                rules.push(single);
+                continue;
+            }
+            let has_column = |other: &&Sheet| {
+                let mut columns = other.columns.iter();
+                other.name != sheet.name
+                    && other.is_ticked
+                    && columns.any(|column| drops_column(&single, &other.name, &column.header))
+            };
+            for other in sheets.iter().filter(has_column) {
+                let mut scoped = single.clone();
+                scoped.sheet = Some(other.name.clone());
+                rules.push(scoped);
+            }
+        }
+    }
+}

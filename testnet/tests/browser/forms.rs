@@ -1,0 +1,143 @@
+//! No button of a form for staff loses what was entered, unless it cancels or removes.
+
+use std::cell::Cell;
+use std::fs;
+
+use serde_json::{Value, json};
+
+use super::driver::{Browser, DESK};
+use super::site::{Site, closed_pages, sign_in};
+
+/// The buttons of the forms that have something to fill in.
+const BUTTONS: &str = "[...document.querySelectorAll('main form button')].filter((button) =>
+    button.form.querySelector('input:not([type=hidden], [type=file]), textarea, select')
+    && button.matches(arguments[0]))";
+
+/// Changes the fields of a button's form, and returns the new values. Numbers get the digit 1.
+const FILL_IN: &str = "
+    const [, place, wanted, round] = arguments, { form } = buttons[place];
+    const fields = [...form.elements].filter((field) => field.name && field.matches(wanted)
+        && !field.matches(':disabled, [readonly], button, [type=hidden], [type=file]'));
+    for (const [number, field] of fields.entries()) {
+        const isNumber = field.type === 'number' || field.inputMode === 'numeric';
+        if (field.type === 'checkbox') field.checked = !field.checked;
+        else if (field.type === 'radio') field.checked ||= field.value !== '';
+        else if (field.type === 'select-one') field.selectedIndex = field.length - 1;
+        else if (field.type === 'date') field.value = '2099-02-03';
+        else field.value = isNumber ? '1' : `Prov ${round} ${number}`;
+    }
+    return fields.filter((field) => field.type !== 'radio' || field.checked)
+        .map(({ name, type, value, checked }) => ({ name, type, value, checked }))";
+
+/// Returns those of the values that the page does not have in its fields.
+const MISSING: &str = "
+    return arguments[0].filter(({ name, type, value, checked }) => {
+        const isTick = type === 'checkbox' || type === 'radio', isText = value.startsWith('Prov ');
+        const fields = isText ? document.querySelectorAll('main [name]') : document.getElementsByName(name);
+        const isSet = (field) => field.value === value && (!isTick || field.type === 'hidden' || field.checked);
+        return [...fields].some(isSet) !== (!isTick || checked);
+    })";
+
+/// The buttons whose purpose is to discard something.
+const DISCARDING: &str = "#cancel, .danger, [value^=remove], [value=start-over], \
+                          [value=suggest-chart], [formaction*=discard]";
+
+struct Clerk {
+    browser: Browser,
+    /// Counts the presses, so that no value is entered twice.
+    round: Cell<u32>,
+}
+
+impl Clerk {
+    /// Changes the `fields` of a page before each of its `buttons`, and returns the number of
+    /// presses. A value must be in a field of the next page or of the same page, unless the action
+    /// was carried out and its result shows the text.
+    fn press_each(&self, url: &str, buttons: &str, fields: &str) -> usize {
+        let browser = &self.browser;
+        let buttons = json!(format!(":is({buttons}):not({DISCARDING})"));
+        browser.go(url);
+        let count =
+            browser.run(&format!("return {BUTTONS}.length"), std::slice::from_ref(&buttons));
+        let count = usize::try_from(count.as_u64().unwrap()).unwrap();
+        for place in 0..count {
+            browser.go(url);
+            self.round.set(self.round.get() + 1);
+            let arguments = [buttons.clone(), json!(place), json!(fields), json!(self.round.get())];
+            let with_buttons =
+                |script| browser.run(&format!("const buttons = {BUTTONS}; {script}"), &arguments);
+            let entered = with_buttons(FILL_IN);
+            let label = with_buttons("return buttons[arguments[1]].textContent");
+            browser.leave(|| {
+                with_buttons(
+                    "const button = buttons[arguments[1]];
+                     button.form.noValidate = true; button.form.requestSubmit(button)",
+                );
+            });
+            let missing = browser.run(MISSING, &[entered]);
+            let is_refused = browser.has("main :is(.errors, .error, .failure)");
+            let result = browser.run("return document.querySelector('main').textContent", &[]);
+            if missing == json!([]) {
+                continue;
+            }
+            browser.go(url);
+            let mut lost = browser.run(MISSING, &[missing]).as_array().unwrap().clone();
+            let is_used = |field: &Value| {
+                let value = field["value"].as_str().unwrap();
+                let is_choice = !value.starts_with("Prov ") && !url.contains("/review");
+                !is_refused && (is_choice || result.as_str().unwrap().contains(value))
+            };
+            lost.retain(|field| !is_used(field));
+            assert_eq!(lost, [] as [Value; 0], "{label} on {url}: {result}");
+        }
+        count
+    }
+}
+
+#[test]
+fn every_form_for_staff_keeps_its_values() {
+    let site = Site::start();
+    let clerk = Clerk { browser: Browser::of(DESK), round: Cell::new(0) };
+    let mut paths = closed_pages(&clerk.browser, &site);
+    paths.retain(|path| !path.contains("/review") && !path.contains("/withdraw"));
+    paths.extend(["/share/jobs/new".to_owned(), format!("/share/dataset?id={}", site.id_of(""))]);
+    // A specification takes its columns from the chosen table, and keeps those instead.
+    let fields = ":not(select[name=table])";
+    let press = |path: &String| clerk.press_each(&format!("{}{path}", site.first()), "*", fields);
+    let presses: usize = paths.iter().map(press).sum();
+    assert!(presses >= 30, "only {presses} buttons were found");
+}
+
+#[test]
+fn the_review_shows_ten_rows_and_keeps_its_values_at_every_button() {
+    let site = Site::with_catalogue("");
+    let clerk = Clerk { browser: Browser::of(DESK), round: Cell::new(0) };
+    let (browser, file) = (&clerk.browser, site.cluster.folder().join("bad.csv"));
+    let rows = (1..=30).map(|day| format!("2025-01-{day:02};Vik {};{};Eva\n", day % 4, day * 7));
+    fs::write(&file, format!("Dag;Plats;Antal;Vakt\n{}", rows.collect::<Vec<_>>().concat()))
+        .unwrap();
+    sign_in(browser, &site);
+    browser.resize((1280, 800));
+    browser.choose_file(&file);
+    let url = browser.address();
+    let tenth = "return document.querySelector('.grid tbody tr:nth-child(10)')
+        .getBoundingClientRect().bottom <= innerHeight";
+    assert_eq!(browser.run(tenth, &[]), true);
+
+    // The last column is ticked and unticked in turn. The last type in each list, yes or no, would
+    // not fit the values, and a chart that is picked is no longer among those to pick.
+    let fields = ":not([name^=publish-], [name^=c3-], [name$=-kind], [name=candidate]), \
+                  [name=publish-3]";
+    let buttons =
+        "#publish, .hidden, [value=show], [value=other-file], [value^=go]:not([value$='-3'])";
+    assert!(clerk.press_each(&url, buttons, fields) >= 10);
+    for (view, fields) in [
+        ("column-2", "#panel *"),
+        ("layout", "[name=footer], [name=range], [name=encoding]"),
+        ("chart", "[name=measure], [name=operation]"),
+        // Without a choice of what should happen, the rule is incomplete.
+        ("redaction", "#panel :not([name=effect])"),
+    ] {
+        let fields = format!("{fields}, [name=publish-3], [name=title_sv]");
+        assert_eq!(clerk.press_each(&format!("{url}&view={view}"), "#panel *", &fields), 2);
+    }
+}
