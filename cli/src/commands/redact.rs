@@ -78,6 +78,9 @@ pub(super) struct RuleArgs {
     /// Leave out this sheet; can be repeated
     #[arg(long, value_name = "SHEET", help_heading = HEADING)]
     drop_sheet: Vec<String>,
+    /// Leave out everything outside the tables, such as the lines above them
+    #[arg(long, help_heading = HEADING)]
+    drop_outside: bool,
     /// Read rules from a JSON file, as `dela redact --json` prints them
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     rules: Option<String>,
@@ -106,6 +109,7 @@ impl RuleArgs {
             rules.push(with_filter(Rule::new(Action::DropRows, Vec::new()), filter)?);
         }
         rules.extend(self.drop_sheet.iter().map(|name| Rule::drop_sheet(name)));
+        rules.extend(self.drop_outside.then(|| Rule::new(Action::DropOutside, Vec::new())));
         let mut rules: Vec<Value> = rules.iter().map(|rule| json!(rule)).collect();
         rules.extend(self.rules.as_deref().map(read_rules).transpose()?.into_iter().flatten());
         if !self.replace_rules && rules.is_empty() && self.rename_column.is_empty() {

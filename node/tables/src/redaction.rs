@@ -25,7 +25,7 @@ use std::io::{self, Write};
 use serde::{Deserialize, Serialize};
 
 use self::evidence::Evidence;
-pub use self::identities::{has_organisation_numbers, suggested_mask};
+pub use self::identities::{has_sole_traders, suggested_mask};
 pub use self::notices::{is_notice, is_redacted};
 use self::output::Format;
 pub use self::rule::{Action, Rule};
@@ -35,7 +35,7 @@ use crate::limits::COLUMNS_MAX;
 use crate::model::table::Table;
 use crate::privacy::has_identity_number;
 use crate::read::input::Input;
-use crate::read::layout::range_misfit;
+use crate::read::layout::{ABOVE, BELOW, lines_around, range_misfit};
 use crate::read::{Hint, read_input};
 use crate::schema::TableSchema;
 pub use crate::text::kind::MASK;
@@ -172,6 +172,12 @@ impl Report {
     pub fn misfit(redaction: &Redaction, reason: Sentence) -> Self {
         Self { misfit: Some(reason), next: redaction.clone(), ..Self::default() }
     }
+}
+
+/// Returns the first lines above and below a table in its sheet.
+pub fn lines_outside(table: &Table) -> Vec<&str> {
+    let title = table.title().filter(|_| table.source.is_empty() && !table.head.is_empty());
+    title.into_iter().chain(lines_around(table, ABOVE)).chain(lines_around(table, BELOW)).collect()
 }
 
 /// Returns the media type of a redacted file with this name, if its format can be written.

@@ -350,7 +350,7 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
     let node = node();
     let clerk = Clerk::new(&node).await;
     let (mut old, mut new) = ("Bad;Besök;Anm\n".to_owned(), "Bad;Besök;Anm;Vakt\n".to_owned());
-    for row in 1..=150 {
+    for row in 1..=250 {
         let note = if row == 140 { "Vaktmästaren sjukskriven" } else { "" };
         writeln!(old, "Strand {row};{row};{note}").unwrap();
         writeln!(new, "Strand {row};{row};{note};{}", if row == 149 { "Bo <b>" } else { "Ingen" })
@@ -359,14 +359,14 @@ async fn every_row_and_the_text_of_new_and_sparse_columns_can_be_read_before_sha
     assert_has(&clerk.upload("bad.csv", &old).await, &["<li>Vaktmästaren sjukskriven</li>"]);
     clerk.accept().await;
     let review = clerk.upload("bad.csv", &new).await;
-    assert_has(&review, &["New column", "<li>Bo &lt;b&gt;</li>", "1 of 150", "go:filled=2"]);
+    assert_has(&review, &["New column", "<li>Bo &lt;b&gt;</li>", "1 of 250", "go:filled=2"]);
     assert_lacks(&review, &["more text than is shown", "<li>Strand"]);
 
     let first = clerk.corrections("&rows=0").await;
-    assert_has(&first, &[">Strand 1<", ">Strand 100<", "go:after=100"]);
-    assert_lacks(&first, &[">Strand 101<", ">Previous"]);
-    let last = clerk.corrections("&rows=0&after=100").await;
-    assert_has(&last, &[">Strand 101<", ">Strand 150<", "101–150 of 150", "Bo &lt;b&gt;"]);
+    assert_has(&first, &[">Strand 1<", ">Strand 200<", "go:after=200"]);
+    assert_lacks(&first, &[">Strand 201<", ">Previous"]);
+    let last = clerk.corrections("&rows=0&after=200").await;
+    assert_has(&last, &[">Strand 201<", ">Strand 250<", "201–250 of 250"]);
     assert_lacks(&last, &[">Next"]);
     assert_has(&clerk.corrections("&rows=0&filled=2").await, &[">Strand 140<", "1–1 of 1"]);
     assert_has(&clerk.corrections("&rows=7").await, &[">Strand 1<"]);

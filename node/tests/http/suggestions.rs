@@ -51,7 +51,7 @@ async fn a_specification_is_suggested_until_it_is_followed_or_hidden() {
     assert_has(&open(&browser, OVERVIEW).await[1], &["One other member shares"]);
     other_signs(&node, &[profile(&node.other, "Aby kommun")]);
     let shown = open(&browser, OVERVIEW).await;
-    assert_has(&shown[0], &["Share “&lt;b&gt;Beaches”", "One other municipality shares"]);
+    assert_has(&shown[0], &["Publish “&lt;b&gt;Beaches”", "One other municipality shares"]);
     assert_has(&shown[1], &["Read the files that you link to"]);
     let start = browser.get(&between(&shown[0], "href=\"", "\"").replace("&amp;", "&")).await;
     assert_has(&start.text(), &["template.xlsx", "type=\"file\"", "/share/jobs"]);

@@ -263,7 +263,7 @@ fn first_day(reader: Reader) {
     clerk.expect(".hit", AGENCY);
     // The file's record and its schema may arrive after the description.
     let dataset = format!("{}{}", colleague.http, clerk.browser.attribute(".hit h3 a", "href"));
-    clerk.wait_for(&dataset, "main:has(figure.chart) p.good.rests");
+    clerk.wait_for(&dataset, "main:has(figure.chart) #technical .confirmed");
     clerk.expect("h1", &title);
     clerk.browser.click("#technical > summary");
     clerk.expect("#technical", CONFIRMED);

@@ -56,11 +56,17 @@ impl Clerk {
         let browser = &self.browser;
         let buttons = json!(format!(":is({buttons}):not({DISCARDING})"));
         browser.go(url);
-        let count =
-            browser.run(&format!("return {BUTTONS}.length"), std::slice::from_ref(&buttons));
-        let count = usize::try_from(count.as_u64().unwrap()).unwrap();
+        let count_buttons = || {
+            let script = format!("return {BUTTONS}.length");
+            browser.run(&script, std::slice::from_ref(&buttons)).as_u64().unwrap()
+        };
+        let count = usize::try_from(count_buttons()).unwrap();
         for place in 0..count {
             browser.go(url);
+            // An earlier button may have completed the task of the page.
+            if place >= usize::try_from(count_buttons()).unwrap() {
+                return place;
+            }
             self.round.set(self.round.get() + 1);
             let arguments = [buttons.clone(), json!(place), json!(fields), json!(self.round.get())];
             let with_buttons =
@@ -109,7 +115,7 @@ fn every_form_for_staff_keeps_its_values() {
 
 #[test]
 fn the_review_shows_ten_rows_and_keeps_its_values_at_every_button() {
-    let site = Site::with_catalogue("");
+    let site = Site::start();
     let clerk = Clerk { browser: Browser::of(DESK), round: Cell::new(0) };
     let (browser, file) = (&clerk.browser, site.cluster.folder().join("bad.csv"));
     let rows = (1..=30).map(|day| format!("2025-01-{day:02};Vik {};{};Eva\n", day % 4, day * 7));

@@ -84,7 +84,7 @@ fn bars_fit_a_narrow_embed_and_a_map_fills_a_wide_page() {
         browser.run(&script, &[]).as_f64().unwrap()
     };
     browser.go(&format!("{ledger}/compare/embed?_view=chart"));
-    assert!(width(".bar .part") >= 100.0, "{}", width(".bar .part"));
+    assert!(width(".bars rect") >= 100.0, "{}", width(".bars rect"));
     browser.resize((1280, 800));
     browser.go(&places);
     assert!(width(".map-box") >= 1000.0, "{}", width(".map-box"));

@@ -225,10 +225,13 @@ pub(crate) fn sign_in(browser: &Browser, site: &Site) {
     sign_in_at(browser, &site.cluster.members[0]);
 }
 
-/// Signs in at a node.
+/// Signs in at a node, unless the browser is signed in there already.
 pub(crate) fn sign_in_at(browser: &Browser, node: &Member) {
     let token = fs::read_to_string(node.data.join("token")).unwrap();
     browser.go(&format!("{}/share?lang=sv", node.http));
+    if !browser.has("input[type=password]") {
+        return;
+    }
     browser.type_into("input[type=password]", token.trim());
     browser.follow("main form button[type=submit]");
     assert!(!browser.has("input[type=password]"), "{}", browser.text("main"));

@@ -332,8 +332,8 @@ fn of_one_kind(found: &[(&str, &Warning)]) -> Option<Warning> {
     if let Some(others) = listed(found.iter().map(|(file, _)| file).filter(|file| **file != first))
     {
         let more = sentence(
-            format!("En liknande varning gäller {}.", others.swedish),
-            format!("There is a similar warning about {}.", others.english),
+            format!("Något liknande gäller {}.", others.swedish),
+            format!("Something similar applies to {}.", others.english),
         );
         append(&mut warning.message, &more);
     }

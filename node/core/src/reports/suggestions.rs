@@ -247,11 +247,11 @@ fn campaigns(all: &[CampaignSummary], found: &Opportunities, say: Localiser) -> 
         let deadline = &campaign.deadline;
         let reason = say.of(
             format!(
-                "{author} ber er dela ”{title}” senast {deadline}. \
+                "{author} ber er publicera ”{title}” senast {deadline}. \
                  Medlemmar som redan gör det: {members}."
             ),
             format!(
-                "{author} asks you to share “{title}” by {deadline}. \
+                "{author} asks you to publish “{title}” by {deadline}. \
                  Members that already do: {members}."
             ),
         );
@@ -301,7 +301,7 @@ fn specifications(
                 format!("{who} data enligt den här specifikationen från {author}."),
                 format!("{who} data that follow this specification by {author}."),
             );
-            let title = say.of(format!("Dela ”{title}”"), format!("Share “{title}”"));
+            let title = say.of(format!("Publicera ”{title}”"), format!("Publish “{title}”"));
             (
                 specification.agency,
                 count,

@@ -35,7 +35,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RedactionRule {
-    /// `drop-columns`, `drop-sheet`, `drop-rows` or `mask`.
+    /// `drop-columns`, `drop-sheet`, `drop-rows`, `drop-outside` or `mask`.
     #[schema(value_type = String)]
     action: Action,
     /// The columns to leave out or to mask. Here and in a filter, `a|b` is a column with either name.

@@ -241,7 +241,7 @@ impl Evidence {
                     && column_hashes(table).all(|name| self.columns.contains(&name))
             }
             Action::DropSheet => self.sheets.contains(&name_hash(&table.source)),
-            Action::DropRows | Action::Mask => false,
+            Action::DropRows | Action::Mask | Action::DropOutside => false,
         };
         self.has_tried(rule) && tables.iter().all(|table| is_known(table.original))
     }

@@ -51,9 +51,15 @@ pub(super) fn rows(table: &Table, masked: &[&Column]) -> Bits {
     rows
 }
 
+/// Returns whether a column has both organisation numbers and identity numbers, so that only some of
+/// its rows are about persons.
+pub fn has_sole_traders(column: &Column) -> bool {
+    column.different().any(privacy::has_organisation_number)
+        && column.different().any(privacy::has_identity_number)
+}
+
 /// Returns whether a table identifies several organisations by their numbers. One is only the buyer.
-#[doc(hidden)]
-pub fn has_organisation_numbers(table: &Table) -> bool {
+pub(super) fn has_organisation_numbers(table: &Table) -> bool {
     table.columns.iter().any(|column| {
         privacy::lists_legal_ids(header(column), column)
             && column.different().filter(|id| privacy::has_organisation_number(id)).nth(1).is_some()

@@ -163,11 +163,12 @@ fn summary(table: &RedactedTable<'_>, rules: &[Rule]) -> Warning {
     if has(Action::DropSheet) {
         parts.push(say("Blad är utelämnade.", "Sheets are left out."));
     }
-    if !output::omitted_lines(table.original).is_empty() {
-        parts.push(say(
-            "Text utanför tabellen är utelämnad.",
-            "Text outside the table is left out.",
-        ));
+    if table.drops_outside || !output::omitted_lines(table.original).is_empty() {
+        parts.push(if output::kept_lines(table).is_empty() {
+            say("Text utanför tabellen är utelämnad.", "Text outside the table is left out.")
+        } else {
+            say("Text under tabellen är utelämnad.", "Text below the table is left out.")
+        });
     }
     let (swedish, english): (Vec<_>, Vec<_>) =
         parts.into_iter().map(|part| (part.swedish, part.english)).unzip();

@@ -109,15 +109,20 @@ pub(super) fn omitted_lines(table: &Table) -> Vec<&str> {
     lines
 }
 
-/// Returns the rows before a table's data, and the dialect that describes them. The lines above the
-/// header are kept, because they often state the unit or the period.
+/// Returns the lines above a table that are copied, because they often state the unit or the period.
+pub(super) fn kept_lines<'t>(table: &RedactedTable<'t>) -> Vec<&'t str> {
+    let original = table.original;
+    if table.drops_outside || !has_plain_heading(original) {
+        return Vec::new();
+    }
+    let title = original.title().filter(|_| original.source.is_empty());
+    title.into_iter().chain(lines_around(original, ABOVE)).collect()
+}
+
+/// Returns the rows before a table's data, and the dialect that describes them.
 pub(super) fn heading<'t>(table: &'t RedactedTable<'_>) -> (Vec<Vec<&'t str>>, Dialect) {
     let original = table.original;
-    let mut rows = Vec::new();
-    if has_plain_heading(original) {
-        let title = original.title().filter(|_| original.source.is_empty());
-        rows.extend(title.into_iter().chain(lines_around(original, ABOVE)).map(|line| vec![line]));
-    }
+    let mut rows: Vec<_> = kept_lines(table).into_iter().map(|line| vec![line]).collect();
     let columns = table.columns();
     rows.push(columns.iter().map(|column| header(column.original)).collect());
     let mut dialect =

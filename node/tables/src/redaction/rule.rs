@@ -26,6 +26,8 @@ pub enum Action {
     DropRows,
     /// Masks columns in the rows that match a filter, or without one in rows with an identity number.
     Mask,
+    /// Leaves out everything but the tables, also the lines above them.
+    DropOutside,
 }
 
 /// One rule. An unknown field is an error, because ignoring it could publish too much.
@@ -130,6 +132,7 @@ impl Rule {
             Action::DropSheet => self.sheet.is_some() && !has_columns && !has_filter,
             Action::DropRows => has_filter && !has_columns,
             Action::Mask => has_columns,
+            Action::DropOutside => self.sheet.is_none() && !has_columns && !has_filter,
         };
         if !is_complete || self.named_columns().iter().any(|name| is_blank(name)) {
             return Err(say(
@@ -168,6 +171,9 @@ impl Rule {
             }
             Action::DropColumns => {
                 sentence!("Utelämna kolumnen {columns}", "Leave out the column {columns}")
+            }
+            Action::DropOutside => {
+                say("Utelämna allt utanför tabellerna", "Leave out everything outside the tables")
             }
             Action::DropRows => sentence!("Utelämna {swedish}", "Leave out {english}"),
             Action::Mask => {

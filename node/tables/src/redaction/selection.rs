@@ -31,6 +31,8 @@ pub(super) struct RedactedTable<'t> {
     masks: BTreeMap<usize, Bits>,
     /// Whether a rule leaves out rows of it, even if this edition has none.
     pub(super) drops_rows: bool,
+    /// Whether the lines above it are left out.
+    pub(super) drops_outside: bool,
 }
 
 /// A remaining column.
@@ -63,7 +65,11 @@ impl<'t> Selection<'t> {
         let evidence = &task.redaction.evidence;
         let mut effects = Vec::new();
         for rule in rules {
-            if task.applied.iter().any(|applied| applied.covers(rule)) {
+            let is_outside = rule.action == Action::DropOutside;
+            for table in &mut kept {
+                table.drops_outside |= is_outside;
+            }
+            if is_outside || task.applied.iter().any(|applied| applied.covers(rule)) {
                 effects.push(Observation::default());
                 continue;
             }
@@ -111,6 +117,7 @@ impl<'t> RedactedTable<'t> {
             dropped_rows: Bits::none(original.rows),
             masks: BTreeMap::new(),
             drops_rows: false,
+            drops_outside: false,
         }
     }
 

@@ -1,5 +1,6 @@
 //! The ticks above the columns and beside the sheets decide what becomes public.
 
+use super::super::requests::between;
 use super::super::share::untouched;
 use super::{Clerk, PUBLISH, REVIEW, SHARE, assert_has, assert_lacks, get, node};
 
@@ -10,7 +11,9 @@ impl Clerk<'_> {
     async fn press(&self, page: &str, button: &str, changes: &[(&str, &str)]) -> String {
         let all = untouched(page);
         let all = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        let kept = all.filter(|(name, _)| *name != "do" && changes.iter().all(|(changed, _)| changed != name));
+        let kept = all.filter(|(name, _)| {
+            *name != "do" && changes.iter().all(|(changed, _)| changed != name)
+        });
         let changed = changes.iter().copied().filter(|(_, value)| !value.is_empty());
         let fields: Vec<_> = kept.chain(changed).chain([("do", button)]).collect();
         let path = if button == "publish" { SHARE } else { REVIEW };
@@ -109,4 +112,39 @@ async fn the_review_of_forty_columns_names_them_all_in_less_than_100_kb() {
     let review = clerk.page(&sent).await;
     assert_has(&review, &["name=\"publish-39\" value=\"Uppgift om ärendet 39\"", PUBLISH]);
     assert!(review.len() < 100_000, "{} bytes", review.len());
+}
+
+#[tokio::test]
+async fn text_and_cells_outside_the_table_are_shown_and_have_a_tick() {
+    let node = node();
+    let clerk = Clerk::new(&node).await;
+    let file = format!("Hyror 2026;;\nFråga Eva, som är sjuk;;\n;;\n{PREMISES}");
+    let review = clerk.upload("lokaler.csv", &file).await;
+    assert_has(between(&review, "class=\"outside", "</div>"), &["Hyror 2026", "som är sjuk"]);
+    let review = clerk.press(&review, "show", &[("range", "A4:B6")]).await;
+    assert_has(between(&review, "class=\"outside", "</div>"), &["Prov Provsson", "outside A4:B6"]);
+    clerk.press(&review, "publish", &[("outside", "")]).await;
+    let public = clerk.download("lokaler.csv").await;
+    assert_eq!(public, "\u{feff}Lokal;Hyra\nSal 1;900\nSal 2;931\n");
+    assert_has(&clerk.public("", "").await, &["Text outside the table is left out."]);
+}
+
+#[tokio::test]
+async fn a_total_row_is_set_aside_before_or_after_a_column_is_unticked() {
+    let rows = (1..=9).map(|number| format!("Sal {number};{number}00;Eva\n"));
+    let file = format!("Lokal;Hyra;Ombud\n{}Summa;4500;\n", rows.collect::<Vec<_>>().concat());
+    for buttons in [["total-row", "show"], ["show", "total-row"]] {
+        let node = node();
+        let clerk = Clerk::new(&node).await;
+        let mut review = clerk.upload("lokaler.csv", &file).await;
+        for button in buttons {
+            assert_has(&review, &[&format!("value=\"{button}\"")]);
+            let untick = [("publish-2", "")];
+            review =
+                clerk.press(&review, button, if button == "show" { &untick } else { &[] }).await;
+        }
+        assert_lacks(&review, &["total-row", "Please note"]);
+        clerk.press(&review, "publish", &[("c1-unit", "kr")]).await;
+        assert!(clerk.csv().await.ends_with("Sal 9,900\n"), "{}", clerk.csv().await);
+    }
 }

@@ -15,10 +15,10 @@ use dela_protocol::api::{DatasetFiles, DatasetView, FileReplicas};
 use dela_protocol::edition::DataFile;
 use maud::{Markup, html};
 
-use super::findings;
-use super::draft::{ReadOnlyFields, own_dataset};
 use super::auth::SignedIn;
+use super::draft::{ReadOnlyFields, own_dataset};
 use super::files::{Chosen, PATH};
+use super::findings;
 use super::joining::combined_link;
 use super::joining::membership::Membership;
 use super::{AdminUi, entrance, held, jobs, removal, review, series_rules};

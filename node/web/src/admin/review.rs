@@ -26,12 +26,14 @@ mod form;
 mod grid;
 mod layout;
 mod notices;
+mod outside;
 mod page;
 mod range;
 pub(super) mod redaction;
 mod saving;
 mod sheets;
 mod sums;
+mod total_row;
 mod values;
 mod view;
 

@@ -73,8 +73,10 @@ pub(crate) const TOO_MANY: Words = words(
      identity number. Remove the columns in the file itself instead.",
 );
 pub(crate) const LAYOUT_FIXED: Words = words(
-    "Rubriker, rader och tecken kan bara rättas när inget är utelämnat eller maskerat.",
-    "Headers, rows and characters can be corrected only while nothing is left out or masked.",
+    "Rubriker, rader och tecken kan bara rättas när inget är utelämnat eller maskerat. Kryssa i \
+     allt igen, rätta, och kryssa sedan ur det på nytt. Inget publiceras under tiden.",
+    "Headers, rows and characters can be corrected only while nothing is left out or masked. Tick \
+     everything again, correct them, and then untick it again. Nothing is published meanwhile.",
 );
 pub(crate) const STILL_SHOWN: Words =
     words("Värden som fortfarande syns i", "Values that are still shown in");

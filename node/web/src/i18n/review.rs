@@ -64,6 +64,15 @@ pub(crate) const SHEETS: Words = words("Blad att publicera", "Sheets to publish"
 pub(crate) const SHEET_LEFT_OUT: Words =
     words("Det här bladet utelämnas.", "This sheet is left out.");
 pub(crate) const LEFT_OUT: Words = words("Utelämnas", "Left out");
+pub(crate) const OUTSIDE: Words = words("Utanför tabellen", "Outside the table");
+pub(crate) const BESIDE_RANGE: Words = words(
+    "Alla celler utanför {} följer med i filen som går att ladda ner, om du inte kryssar ur rutan.",
+    "All cells outside {} are in the file that can be downloaded, unless you untick the box.",
+);
+pub(crate) const LEAVE_OUT_TOTAL: Words =
+    words("Räkna inte summaraden som data", "Do not count the total row as data");
+pub(crate) const FIRST_PAGE: Words = words("Första", "First");
+pub(crate) const LAST_PAGE: Words = words("Sista", "Last");
 pub(crate) const SKIP: Words = words("Hoppa över tabellen", "Skip the table");
 pub(crate) const IDENTITY_NUMBER: Words = words("personnummer", "identity number");
 pub(crate) const WITH_VALUE_IN: Words = words("med värde i", "with a value in");

@@ -3,7 +3,7 @@
 //! Invariant: a field changes something only if it was sent and differs from what the page showed.
 
 use dela_core::publish::{PublishError, Publisher};
-use dela_tables::redaction::Rule;
+use dela_tables::redaction::{Action, Rule};
 use dela_tables::schema::{ChartChoice, ColumnSchema, Status, TableSchema};
 
 use super::view::View;
@@ -52,8 +52,13 @@ impl Edits {
         let mut rules = file.rules().to_vec();
         redaction::remove(&mut rules, fields);
         edits.left_out = sheets::apply(&mut rules, &sheets, view, fields);
+        super::outside::apply(&mut rules, fields);
         redaction::apply(&mut rules, file, fields, &mut edits.effect);
         edits.rules = Some(rules).filter(|rules| rules != file.rules());
+        // Text that was left out has not been shown.
+        let is_outside = |rule: &Rule| rule.action == Action::DropOutside;
+        edits.effect.needs_look |= file.rules().iter().any(is_outside)
+            && edits.rules.as_ref().is_some_and(|rules| !rules.iter().any(is_outside));
         let table = sheets.get(view.sheet).and_then(|sheet| sheet.table);
         edits.read_schemas(file, table, fields);
         edits

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use super::form::Form;
 use super::sheets::{self, COLUMNS_PER_PAGE, Sheet, SheetColumn};
 use super::view::View;
-use super::{columns, values};
+use super::{columns, outside, values};
 use crate::admin::waiting::WaitingFile;
 use crate::i18n::admin::form::PUBLISH;
 use crate::i18n::files::{NEXT, PREVIOUS};
@@ -18,10 +18,12 @@ use crate::i18n::{general, review as msg};
 use crate::public::dataset::{files, reading};
 use crate::public::table::{cut, number};
 
-/// The most cells on a page, which keeps it below 100 kB, and the least and the most rows.
-const CELLS_MAX: usize = 480;
+/// The most cells on a page, which keeps it below 100 kB, and the least and the most rows. The
+/// controls of a column take as much room as thirty cells.
+const CELLS_MAX: usize = 1_700;
+const CONTROLS_AS_CELLS: usize = 30;
 const ROWS_MIN: usize = 12;
-const ROWS_MAX: usize = 100;
+const ROWS_MAX: usize = 200;
 
 /// How many distinct values of a column are searched for its first identity number.
 const VALUES_SEARCHED: usize = 200_000;
@@ -61,6 +63,7 @@ pub(super) fn show(form: &Form<'_>) -> Markup {
             @if !sheet.is_ticked {
                 p { (form.text(msg::SHEET_LEFT_OUT)) }
             } @else {
+                (outside::show(form))
                 (column_pages(form, sheet))
                 @match grid(form, sheet) {
                     Ok(grid) => (grid),
@@ -132,7 +135,8 @@ fn has_finding(form: &Form<'_>, sheet: &Sheet, column: &SheetColumn) -> bool {
 
 fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Markup, QueryError> {
     let Some(stored) = form.table else { return Ok(table(form, sheet, &html! {})) };
-    let limit = (CELLS_MAX / sheet.shown(form.view).len().max(1)).clamp(ROWS_MIN, ROWS_MAX);
+    let room = CELLS_MAX / sheet.shown(form.view).len().max(1);
+    let limit = room.saturating_sub(CONTROLS_AS_CELLS).clamp(ROWS_MIN, ROWS_MAX);
     let field = form.view.filled.and_then(|place| stored.fields().get(place));
     let query = field.map(values::filled).unwrap_or_default();
     let after = form.view.after.min(stored.rows());
@@ -146,6 +150,7 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Markup, QueryError> {
     Ok(html! {
         (table(form, sheet, &body))
         p.pages {
+            @if after > limit { (from(0, msg::FIRST_PAGE)) }
             @if after > 0 { (from(after.saturating_sub(limit), PREVIOUS)) }
             span {
                 @if end > after { (number(frame, after + 1)) "–" (number(frame, end)) " " (form.text(general::OF)) " " }
@@ -153,6 +158,7 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Markup, QueryError> {
                 @if let Some(field) = field { " " (form.text(msg::WITH_VALUE_IN)) " " (cut(field.key())) }
             }
             @if end < total { (from(end, NEXT)) }
+            @if end + limit < total { (from(total - limit, msg::LAST_PAGE)) }
             @if field.is_some() { (form.link(View { filled: None, after: 0, ..form.view }, &form.text(msg::ALL_ROWS))) }
         }
         @if body.0.contains("class=\"odd\"") { (reading::odd_legend(frame)) }

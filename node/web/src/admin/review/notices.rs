@@ -98,6 +98,7 @@ pub(super) fn warnings(form: &Form<'_>) -> Markup {
             p { (form.text(words::CAN_BE_DOWNLOADED)) }
         }
         (reading::doubts(frame, warnings.unwrap_or_default()))
+        (super::total_row::button(form))
         @for (position, sheet, schema) in misfits.take(LISTED) {
             p { (form.link(View::of_sheet(position), &sheet.label(position))) }
             (reading::doubts(frame, &schema.warnings))

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use dela_catalogue::language::Words;
 use dela_core::publish::in_language;
 use dela_tables::Comparison;
-use dela_tables::redaction::{Action, Redaction, Rule, has_organisation_numbers, suggested_mask};
+use dela_tables::redaction::{Action, Redaction, Rule, has_sole_traders, suggested_mask};
 use maud::{Markup, html};
 
 use super::edits::Effect;
@@ -151,10 +151,10 @@ pub(super) fn is_offer_pending(file: &WaitingFile) -> bool {
 
 /// Returns whether a table lists organisations by their numbers, so that only its sole traders need
 /// to be hidden. Reads the disk.
-fn has_sole_traders(file: &WaitingFile) -> bool {
+fn lists_sole_traders(file: &WaitingFile) -> bool {
     let tables: BTreeSet<usize> = file.read.contents.findings.iter().map(|it| it.table).collect();
     let mut tables = tables.into_iter().filter_map(|table| file.read.table(table).ok().flatten());
-    tables.any(|table| has_organisation_numbers(&table))
+    tables.any(|table| table.columns().iter().any(has_sole_traders))
 }
 
 /// Offers to leave out the columns that identify a person. In a table of organisations, it also
@@ -163,7 +163,7 @@ pub(super) fn offer(form: &Form<'_>) -> Markup {
     let file = form.file;
     let typed = file.unapplied.sent(HAS_OFFER).map(|_| file.unapplied.all(PERSONAL));
     let chosen = typed.unwrap_or_else(|| suggested(file));
-    let may_mask = file.rules().iter().any(masks_persons) || has_sole_traders(file);
+    let may_mask = file.rules().iter().any(masks_persons) || lists_sole_traders(file);
     let choice = |action, label, hint| {
         html! { div { (form.button(action, label)) p.hint { (form.text(hint)) } } }
     };

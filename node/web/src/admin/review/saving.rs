@@ -7,6 +7,7 @@ use dela_tables::About;
 use super::edits::{Edits, Effect};
 use super::view::{GO, Panel, View};
 use super::{LOOK_AGAIN, PATH, ended, failed, find, grid, is_current, redaction, store};
+use super::{sheets, total_row};
 use crate::admin::auth::{Fields, Submitted};
 use crate::admin::draft::{find_draft, save_draft};
 use crate::admin::files::{Chosen, own_dataset};
@@ -70,6 +71,15 @@ pub(super) async fn save(
         let edits = blocking(move || Ok(Edits::read(&file, view, &form))).await?;
         let applied = Box::pin(edits.apply(&app.publisher, &before)).await;
         (saved.file, saved.effect) = applied.map_err(|error| failed(signed, target, error))?;
+        if fields.one("do") == total_row::ACTION {
+            let table = sheets::all(&saved.file).get(view.sheet).and_then(|sheet| sheet.table);
+            if let Some(schema) = table.and_then(|table| saved.file.schemas.get(table)) {
+                let shorter =
+                    total_row::leave_out(&app.publisher, saved.file.clone(), &schema.source);
+                saved.file =
+                    Box::pin(shorter).await.map_err(|error| failed(signed, target, error))?;
+            }
+        }
     }
     if saved.file.has_only_findings_of(&before) {
         saved.effect.keep(&["anyway"]);

@@ -18,6 +18,7 @@ use dela_http::tables::citation;
 use dela_protocol::api::DatasetView;
 use dela_protocol::edition::{ColumnOutline, DataFile, Edition, TableOutline};
 use dela_protocol::limits::FILES_PER_DATASET_MAX;
+use dela_tables::Warning;
 use dela_tables::schema::{ChartChoice, Status, TableSchema};
 use dela_tables::{Chart, Table};
 use maud::{Markup, html};
@@ -200,12 +201,13 @@ pub(crate) struct Glance<'a> {
 impl Glance<'_> {
     /// Shows the warnings, the figures and the first rows.
     pub(crate) fn show(&self, frame: &Frame) -> Markup {
-        html! { (self.warnings(frame)) (self.figures(frame, None)) (self.rows(frame)) }
+        let warnings = reading::warnings(frame, self.warnings());
+        html! { (warnings) (self.figures(frame, None)) (self.rows(frame)) }
     }
 
-    fn warnings(&self, frame: &Frame) -> Markup {
+    fn warnings(&self) -> &[Warning] {
         let signed = self.schema.map(|schema| schema.warnings.as_slice());
-        reading::warnings(frame, self.table.map(Table::warnings).or(signed).unwrap_or_default())
+        self.table.map(Table::warnings).or(signed).unwrap_or_default()
     }
 
     /// Shows the map and the chart, or the chart first if the publisher chose it. `page` is the URL of
@@ -308,8 +310,9 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
         };
         let warnings = html! {
             @if let Some((origin, table)) = origin.zip(glance.outline) { (lacking(frame, origin, table)) }
-            (glance.warnings(frame))
+            (reading::doubts(frame, glance.warnings()))
         };
+        let masking = reading::masking(frame, glance.warnings());
         let content = if let Some(LeadingFile { link_name, note, .. }) = leading {
             let link = |form: &str| {
                 frame
@@ -325,11 +328,11 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             let quote = shown.image.as_ref().map(|_| link("quote"));
             shown.actions =
                 actions(frame, view, file, (link_name, msg::SHOW_ALL), quote.as_deref());
-            shown.lead = html! { div.files { (note) (warnings) (first) } };
+            shown.lead = html! { div.files { (note) (warnings) (first) (masking) } };
             rest
         } else {
             let label = if is_part { SHOW_FILE } else { msg::SHOW_ALL };
-            html! { (actions(frame, view, file, (&file.name, label), None)) (warnings) (glance.rows(frame)) }
+            html! { (actions(frame, view, file, (&file.name, label), None)) (warnings) (glance.rows(frame)) (masking) }
         };
         let status = glance.schema.map(|schema| schema.status).or(glance.table.map(Table::status));
         shown.technical = html! {

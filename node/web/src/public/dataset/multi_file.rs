@@ -57,7 +57,7 @@ pub(super) fn show(
     let merged = if is_leading { at_hand(app, table) } else { None };
     let drawn = merged.as_ref().map(|merged| figures(frame, merged, &link("table")));
     let (figures, warnings) = drawn.transpose()?.unwrap_or_default();
-    let has_figures = !figures.0.is_empty();
+    let (has_figures, warnings) = (!figures.0.is_empty(), [notices, warnings].concat());
 
     let first = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
     let outline = first.and_then(|file| file.newest()?.tables.first());
@@ -70,12 +70,13 @@ pub(super) fn show(
             @if let Some(merged) = &merged { span.tag { (rows(frame, merged.table.rows() as u64)) } }
             span { (files::count(frame, table)) }
         }
-        (reading::warnings(frame, &[notices, warnings].concat()))
+        (reading::doubts(frame, &warnings))
         (figures)
         @if let (true, false, Some(file)) = (is_leading, has_figures, first) {
             p.quiet { (frame.text(msg::FIRST_ROWS_OF)) " " (file.name) }
             (Glance { name: &file.name, outline, schema: None, chart: None, table: None }.show(frame))
         }
+        (reading::masking(frame, &warnings))
     };
     let actions = html! {
         div.toolbar {

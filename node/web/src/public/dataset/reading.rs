@@ -27,8 +27,12 @@ pub(crate) fn is_about_masking(warning: &Warning) -> bool {
 
 /// Lists the reasons to doubt a table, and states plainly what its publisher has hidden.
 pub(crate) fn warnings(frame: &Frame, warnings: &[Warning]) -> Markup {
+    html! { (doubts(frame, warnings)) (masking(frame, warnings)) }
+}
+
+/// States only what the publisher has hidden.
+pub(crate) fn masking(frame: &Frame, warnings: &[Warning]) -> Markup {
     html! {
-        (doubts(frame, warnings))
         @for note in warnings.iter().filter(|it| is_about_masking(it)) {
             p.quiet.rests.masking { (message(frame, &note.message)) }
         }
@@ -66,7 +70,7 @@ pub(crate) fn remarks(frame: &Frame, table: &Table) -> Markup {
 pub(crate) fn status(frame: &Frame, status: Status) -> Markup {
     html! {
         @match status {
-            Status::Confirmed => p.quiet.rests { (frame.text(msg::CONFIRMED)) },
+            Status::Confirmed => p.quiet.rests.confirmed { (frame.text(msg::CONFIRMED)) },
             Status::Declared => p.quiet.rests { (frame.text(msg::DECLARED)) },
             _ => p.quiet.rests { (frame.text(msg::INFERRED)) },
         }

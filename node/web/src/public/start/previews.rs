@@ -6,6 +6,8 @@
 //!   extract of a larger table, is only named, because a preview has no room for the caveats.
 
 use crate::components::map::{self, MapData, MapState};
+use crate::components::text::shorten;
+use crate::i18n::language::Localised as _;
 use crate::public::dataset::reading;
 use crate::public::specification::{Tab, gaps, names};
 use crate::public::table::listing::Listing;
@@ -59,6 +61,9 @@ const TABLE_ROWS_MAX: u64 = 10_000;
 const ROWS_MAX: usize = 5;
 const COLUMNS_MAX: usize = 3;
 const CELL_CHARS_MAX: usize = 40;
+
+/// How much of a description a card shows: about two lines.
+const DESCRIPTION_CHARS_MAX: usize = 140;
 
 /// The longest number, date or code in a preview. Unlike text, it is never wrapped.
 const UNWRAPPED_CHARS_MAX: usize = 12;
@@ -274,6 +279,8 @@ impl Candidate<'_> {
     fn card(&self, frame: &Frame, preview: Option<&Markup>, today: Day) -> Markup {
         let Self { dataset, name, edition, is_part } = self;
         let (title, lang) = frame.title(&dataset.title);
+        let description =
+            frame.language.choose_text(&dataset.description).filter(|(text, _)| *text != title);
         let (page, day) = (format!("/dataset/{}", dataset.id), Day::of(edition.issued_at));
         let file = (!is_part).then_some(("_file", name.as_str()));
         let table = url::with_query(&format!("{page}/table"), file);
@@ -286,6 +293,7 @@ impl Candidate<'_> {
                 (cut(&dataset.agency_name)) " · "
                 time datetime=(day) { (in_words(frame.language, day, today)) }
             }
+            @if let Some((text, lang)) = description { p.about lang=[lang] { (shorten(text, DESCRIPTION_CHARS_MAX)) } }
             @if let Some(preview) = preview { (preview) }
             p.onward {
                 a href=(url::in_language(&table, frame.language.tag())) {
